@@ -175,6 +175,8 @@ const needPrograms = [
   'test/release/**',
   'test/golden/**',
   'test/e2e/**',
+  // `npm run acceptance` runs these.
+  'test/acceptance/**',
   // `npm run gitops` runs these. They need Argo CD, whose build takes ten minutes.
   'test/gitops/**',
 ];
