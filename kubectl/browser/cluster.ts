@@ -1,10 +1,11 @@
 /** One cluster: first how it is and what a person can do, then the details. All of it is what the commands of this program answer. */
 import { html, nothing, type TemplateResult } from 'lit-html';
+import { bytes } from '../../api/bytes.ts';
 import { WATCH } from '../core/actions.ts';
 import type { ClusterPage } from '../core/cluster-page.ts';
 import type { DiskTime, MemberMeasures } from '../core/measures.ts';
 import { readMessage } from '../core/message.ts';
-import { ago, bytes, distance, duration, withDistances } from '../core/page.ts';
+import { ago, distance, duration, withDistances } from '../core/page.ts';
 import { isGood, type SnapshotInfo } from '../core/snapshots.ts';
 import { PHASE_WORDS, proofWords } from '../core/snapshots-text.ts';
 import type { MemberStatus } from '../core/status.ts';

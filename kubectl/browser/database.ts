@@ -1,8 +1,9 @@
 /** How large the database was, beside the size at which etcd refuses writes. */
 import { html, nothing, svg, type TemplateResult } from 'lit-html';
+import { bytes } from '../../api/bytes.ts';
 import { type Chart, chartOf, HEIGHT, WIDTH } from '../core/chart.ts';
 import type { ClusterPage, DatabaseSize } from '../core/cluster-page.ts';
-import { ago, bytes } from '../core/page.ts';
+import { ago } from '../core/page.ts';
 import { type Shown, section, table } from './parts.ts';
 
 const minute = (time: string): string => `${time.slice(0, 16).replace('T', ' ')} UTC`;

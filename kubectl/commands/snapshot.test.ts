@@ -57,7 +57,7 @@ describe('kubectl etcd snapshot take', () => {
     );
     assert.equal(code, 0, said);
     assert.match(said, /stores it in bucket etcd at https:\/\/s3\.example\.org/);
-    assert.match(said, /Snapshot before is complete, 1\.4 GiB\. It has everything up to revision 42\./);
+    assert.match(said, /Snapshot before is complete, 1\.3 GiB\. It has everything up to revision 42\./);
   });
 
   it('says why it failed, and follows one that exists instead of making another', async () => {
@@ -138,7 +138,7 @@ describe('kubectl etcd snapshot list', () => {
     put(place, 'new', { phase: 'Failed', ...failed('Ready', 'StoreFull', 'enlarge it') });
     const { code, said } = await runAs(place, snapshotListing, { name: 'demo' });
     assert.equal(code, 2);
-    assert.match(said, /new +failed.*\nold +complete +20 min ago +42 +1\.4 GiB +none/);
+    assert.match(said, /new +failed.*\nold +complete +20 min ago +42 +1\.3 GiB +none/);
     assert.match(said, /new: StoreFull.*: enlarge it/);
   });
 

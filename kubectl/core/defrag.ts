@@ -1,8 +1,9 @@
 /** How far a defragmentation is that a person asked for. */
+
+import { bytes } from '../../api/bytes.ts';
 import type { EtcdDefrag, EtcdDefragRule } from '../../api/etcddefrag.gen.ts';
 import { API_VERSION } from '../../api/names.ts';
 import { present } from '../../api/present.ts';
-import { bytes } from './page.ts';
 import { type Stage, type Staged, WAITS } from './stage.ts';
 import { OUTPUT_VERSION } from './status.ts';
 

@@ -125,12 +125,3 @@ export const withDistances = (now: number, text: string): string =>
   text.replaceAll(/\b\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d+)?Z/g, (time) =>
     Number.isNaN(Date.parse(time)) ? time : `${time} (${distance(now, time)})`,
   );
-
-const SIZES = ['bytes', 'KiB', 'MiB', 'GiB', 'TiB'] as const;
-
-/** A size with one unit, such as `1.4 GiB`. */
-export const bytes = (count: number): string => {
-  const step = Math.min(Math.floor(Math.log2(Math.max(count, 1)) / 10), SIZES.length - 1);
-  const value = count / 1024 ** step;
-  return `${step === 0 || value >= 10 ? Math.round(value) : value.toFixed(1)} ${SIZES[step]}`;
-};

@@ -1,8 +1,10 @@
 /** Decides what belongs into the archive of `report`, and tells what is in it. */
+
+import { bytes } from '../../api/bytes.ts';
 import { LABELS } from '../../api/names.ts';
 import type { KubeObject } from '../../runtime/ports/kube.ts';
 import { isAbout, readLog } from './logs.ts';
-import { bytes, labelled, type Page, sections } from './page.ts';
+import { labelled, type Page, sections } from './page.ts';
 import type { NotShown } from './seen.ts';
 import type { OUTPUT_VERSION } from './status.ts';
 import { notShownText } from './status-text.ts';

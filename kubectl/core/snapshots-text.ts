@@ -1,5 +1,7 @@
 /** Writes the list of snapshots for people: what could bring the data back, and what is wrong with the rest. */
-import { ago, bytes, type Cell, labelled, type Page, sections, table } from './page.ts';
+
+import { bytes } from '../../api/bytes.ts';
+import { ago, type Cell, labelled, type Page, sections, table } from './page.ts';
 import { isGood, type SnapshotInfo, type SnapshotList } from './snapshots.ts';
 import { inFull } from './status-text.ts';
 

@@ -1,4 +1,6 @@
 /** Makes what `snapshot list`, `take` and `prove` answer. Scripts read these objects, see {@link OUTPUT_VERSION}. */
+
+import { bytes } from '../../api/bytes.ts';
 import type { EtcdCluster } from '../../api/etcdcluster.gen.ts';
 import type { EtcdSnapshot, EtcdSnapshotDestination } from '../../api/etcdsnapshot.gen.ts';
 import type { EtcdSnapshotSchedule } from '../../api/etcdsnapshotschedule.gen.ts';
@@ -6,7 +8,7 @@ import { ANNOTATIONS, API_VERSION, LONGEST_SNAPSHOT_NAME, nameEnding } from '../
 import { present } from '../../api/present.ts';
 import type { StoreKind, Stores } from '../../api/stores.ts';
 import { type Cause, causeOf, type ExitCode } from './judge.ts';
-import { bytes, duration } from './page.ts';
+import { duration } from './page.ts';
 import { type Stage, type Staged, WAITS } from './stage.ts';
 import { OUTPUT_VERSION } from './status.ts';
 

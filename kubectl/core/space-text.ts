@@ -1,5 +1,7 @@
 /** Writes for people which keys take the space. */
-import { ago, bytes, type Page, paint, sections, table, wrap } from './page.ts';
+
+import { bytes } from '../../api/bytes.ts';
+import { ago, type Page, paint, sections, table, wrap } from './page.ts';
 import type { ClusterSpace } from './space.ts';
 
 export const spaceText = (page: Page, { name, at, snapshot, takenAt, sizeBytes, prefixes }: ClusterSpace): string =>

@@ -36,11 +36,11 @@ describe('the space of a cluster', () => {
     );
     assert.ok(!('missing' in found));
     const [says, , ...rows] = spaceText({ width: 200, colours: false }, found).split('\n');
-    assert.equal(says, 'The keys of demo had 4.0 KiB when snapshot measured was taken, 2 h ago.');
+    assert.equal(says, 'The keys of demo had 4 KiB when snapshot measured was taken, 2 h ago.');
     assert.deepEqual(rows.slice(0, 3), [
-      'SHARE  SIZE     KEYS  WRITES  PREFIX',
-      '75%    3.0 KiB  12    90      /registry/events/',
-      '25%    1.0 KiB  1     1       all others, and keys without a slash',
+      'SHARE  SIZE   KEYS  WRITES  PREFIX',
+      '75%    3 KiB  12    90      /registry/events/',
+      '25%    1 KiB  1     1       all others, and keys without a slash',
     ]);
   });
 

@@ -3,12 +3,12 @@
  * what the operator has recorded in its objects comes first.
  */
 import type { Event } from 'kubernetes-types/core/v1.js';
+import { bytes } from '../../api/bytes.ts';
 import type { EtcdCluster } from '../../api/etcdcluster.gen.ts';
 import type { EtcdQuorumStatus } from '../../api/etcdquorum.gen.ts';
 import type { EtcdSnapshot } from '../../api/etcdsnapshot.gen.ts';
 import { present } from '../../api/present.ts';
 import { REASONS, type Reason } from '../../api/reasons.ts';
-import { bytes } from './page.ts';
 import { ifKnown, missingIn, type NotShown, type Read, type SeenCluster } from './seen.ts';
 import { OUTPUT_VERSION } from './status.ts';
 

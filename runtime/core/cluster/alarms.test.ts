@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { observed } from '../../../test/scenarios/world.ts';
 import { brokenInvariant } from '../invariants.ts';
-import { agreementOf, alarmsIn, bytes, hasRoom, isFragmented, isNearQuota, spaceOf } from './alarms.ts';
+import { agreementOf, alarmsIn, hasRoom, isFragmented, isNearQuota, spaceOf } from './alarms.ts';
 import type { SeenMember } from './observed.ts';
 import { classify, type Situation } from './situation.ts';
 import type { Step } from './steps.ts';
@@ -72,10 +72,6 @@ describe('space', () => {
       assert.deepEqual([hasRoom(space), isFragmented(space), isNearQuota(space)], [room, fragmented, near]);
     });
   }
-
-  it('is written with one unit', () => {
-    assert.deepEqual([2n << 30n, (3n << 20n) + 1n, 1536n, 7n].map(bytes), ['2 GiB', '3 MiB', '1.5 KiB', '7 B']);
-  });
 });
 
 describe('agreement', () => {

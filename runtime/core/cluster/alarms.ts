@@ -78,18 +78,6 @@ export const isFragmented = ({ inUse, quota }: Space): boolean => inUse * 4n <= 
 /** Whether to warn a person: the file has reached four fifths of the quota, at which etcd refuses every write. */
 export const isNearQuota = ({ size, quota }: Space): boolean => size * 5n >= quota * 4n;
 
-/** `2 GiB`, `16 MiB`. */
-export const bytes = (count: bigint): string => {
-  for (const [unit, size] of [
-    ['GiB', 1n << 30n],
-    ['MiB', 1n << 20n],
-    ['KiB', 1n << 10n],
-  ] as const) {
-    if (count >= size) return `${Number((count * 10n) / size) / 10} ${unit}`;
-  }
-  return `${count} B`;
-};
-
 // Equal data
 
 /** The hash that one voter reports, as text for a message. */

@@ -1,7 +1,8 @@
 /** Computes the status of an EtcdDefrag from what became of each member. */
+
+import { bytes } from '../../../api/bytes.ts';
 import type { EtcdDefragMember, EtcdDefragStatus } from '../../../api/etcddefrag.gen.ts';
 import { present } from '../../../api/present.ts';
-import { bytes } from '../cluster/alarms.ts';
 import { conditions, type Said } from '../cluster/conditions.ts';
 import type { Instant, SeenDefrag } from '../cluster/observed.ts';
 

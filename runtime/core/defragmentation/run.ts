@@ -2,8 +2,10 @@
  * Carries out an EtcdDefrag. Its status records each member before the runtime defragments it, and what became of it. So another
  * process of the runtime can continue the run.
  */
+
+import { bytes } from '../../../api/bytes.ts';
 import type { EtcdDefragMember } from '../../../api/etcddefrag.gen.ts';
-import { alarmsIn, bytes } from '../cluster/alarms.ts';
+import { alarmsIn } from '../cluster/alarms.ts';
 import type { SeenDefrag } from '../cluster/observed.ts';
 import { named, type Rule } from '../cluster/rule.ts';
 import { isLeader, type Listed } from '../cluster/situation.ts';

@@ -3,8 +3,10 @@
  * is room again. The runtime never compacts, because it does not know which history is needed. The user makes room, or etcd's own
  * compaction if the claim asks for it. The runtime then defragments the databases and disarms the alarm.
  */
+
+import { bytes } from '../../../api/bytes.ts';
 import type { EtcdAlarm } from '../../ports/etcd.ts';
-import { alarmsIn, bytes, hasRoom, isFragmented, type Space, spaceOf } from '../cluster/alarms.ts';
+import { alarmsIn, hasRoom, isFragmented, type Space, spaceOf } from '../cluster/alarms.ts';
 import { named, type Rule } from '../cluster/rule.ts';
 import { isHealthyVoter, isLeader, type Listed, type Situation, type Slot } from '../cluster/situation.ts';
 import type { Step } from '../cluster/steps.ts';

@@ -1,11 +1,12 @@
 /** The state of one member, and the status of its EtcdMember. It saves writes for the same reason as report.ts. */
 
+import { bytes } from '../../../api/bytes.ts';
 import { equalJson } from '../../../api/equal-json.ts';
 import type { EtcdMemberStatus } from '../../../api/etcdmember.gen.ts';
 import { CONTAINER, incarnationName } from '../../../api/names.ts';
 import { present } from '../../../api/present.ts';
 import type { Reason } from '../../../api/reasons.ts';
-import { agreementOf, alarmsIn, bytes, hasRoom, isNearQuota, spaceOf } from '../cluster/alarms.ts';
+import { agreementOf, alarmsIn, hasRoom, isNearQuota, spaceOf } from '../cluster/alarms.ts';
 import { conditions, truth } from '../cluster/conditions.ts';
 import type { SeenPod } from '../cluster/observed.ts';
 import { isPaused } from '../cluster/old-members.ts';
