@@ -43,6 +43,11 @@ const HOSTILE: readonly string[] = [
   'curl -H "bearer hunter2"',
   'mysql --pass hunter2 and pass=hunter2',
   'password := hunter2, "password" => "hunter2"',
+  'the password is hunter2',
+  'The password for user root was: correct horse hunter2',
+  'password is not-hunter2',
+  'password has been changed to "hunter2", and the token is hunter2',
+  'log in with password hunter2 or passphrase "my hunter2"',
   'AWS_SECRET_ACCESS_KEY wJalrXUtnFEMIhunter2K7MDENGbPxRfiCYEXAMPLEKEY',
 ];
 
@@ -87,6 +92,8 @@ describe('what a stranger may read', () => {
       'QuorumLost: 1 of 3 voters answer, 2 are needed; missing: demo-1, demo-2',
       'secretName: demo-server-tls',
       'Secret demo-root is missing; make it',
+      'the password is wrong, or the token is expired',
+      'root has the password from the Secret now',
       'dial tcp 10.0.0.1:2380: connect: connection refused',
       'PersistentVolumeClaim/demo-0-x7k2p: no space left',
       'User "system:serviceaccount:crossplane-system:crossplane" cannot list resource "etcdmembers"',

@@ -48,6 +48,15 @@ const VARIABLE = new RegExp(
 );
 /** A user of etcdctl can have the password behind a colon. Accounts of Kubernetes have colons, too. */
 const LOGIN = /(?<!\w)(user(?: add)?["'\\]{0,9}[ =:,]{1,9}["'\\]{0,9})(?!system:)[^\s"',:]{1,200}:[^\s"',]{1,4000}/gi;
+/** What messages say about a secret, as in "the password is wrong". They explain a fault, so they stay. */
+const STATES = 'missing|wrong|invalid|empty|expired|required|refused|rejected|unknown|not';
+/** As in "the password of root is …". A password may have spaces, so the rest of the line goes. */
+const SENTENCE = new RegExp(
+  `((?:passw(?:or)?d|passphrase|token|secret|(?:api|access|secret) key)s?(?: (?:of|for)(?: \\S{1,99}){1,3}?)? (?:is|was|are|(?:(?:has been|will be) )?(?:set|reset|changed) to):? )(?!(?:${STATES})(?: |[.,;:"]{0,2}(?:\\s|$)))[^\\n]{1,4000}`,
+  'gi',
+);
+/** As in "log in with password …". Only quotes, digits or signs tell such a word from the rest of a sentence. */
+const NEXT_WORD = /((?:password|passphrase) )(?:\\{0,8}["'`][^\n]{1,4000}|(?=\S{0,99}[\d!@#$%^&*_+])\S{1,4000})/gi;
 const WEB_TOKEN = /(?<!\w)eyJ[\w-]{8,}(?:\.[\w-]*){1,4}/g;
 const LONG_WORD = /[\w+/-]{32,}={0,2}/g;
 
@@ -73,6 +82,8 @@ export const textWithoutSecrets = (text: string): string =>
     .replace(FLAG, `$1${CUT}`)
     .replace(VARIABLE, `$1${CUT}`)
     .replace(LOGIN, `$1${CUT}`)
+    .replace(SENTENCE, `$1${CUT}`)
+    .replace(NEXT_WORD, `$1${CUT}`)
     .replace(WEB_TOKEN, CUT)
     .replace(LONG_WORD, (word) => (isOpaque(word) ? CUT : word));
 
