@@ -43,8 +43,7 @@ export const bundled = {
   // Only the runtime reads kubeconfigs by this library. It would make the program ten times as large.
   external: ['@kubernetes/client-node'],
   // Node.js reads the whole file at each start.
-  minifySyntax: true,
-  minifyWhitespace: true,
+  minify: true,
   legalComments: 'eof',
   logLevel: 'warning',
 } satisfies BuildOptions;
