@@ -419,6 +419,10 @@ export interface EtcdSnapshotStatus {
    */
   duration?: string;
   /**
+   * The image of the operator when the snapshot was stored. `kubectl etcd snapshot download` reads it with this image.
+   */
+  agentImage?: string;
+  /**
    * The Job that takes the snapshot.
    */
   jobName?: string;

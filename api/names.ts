@@ -89,6 +89,8 @@ export const ANNOTATIONS = {
    * On an EtcdMember, by a person: start it once although its data was refused, or repair it once more. The runtime removes it.
    */
   retry: `${GROUP}/retry`,
+  /** On an EtcdMember, by a person: let it lead once that is safe. The runtime removes it. */
+  lead: `${GROUP}/lead`,
   /**
    * On an EtcdMember: a fingerprint of the spec that the function has rendered. By it the function sees whether Crossplane has applied
    * the last change of the claim.

@@ -1,7 +1,6 @@
 /** The program `kubectl-etcd`, which kubectl runs for `kubectl etcd`. It connects the commands with the process. */
 import { once } from 'node:events';
-import { readFile, writeFile } from 'node:fs/promises';
-import { resolve } from 'node:path';
+import { readFile } from 'node:fs/promises';
 import { createInterface } from 'node:readline/promises';
 import { text } from 'node:stream/consumers';
 import { PORTS } from '../api/names.ts';
@@ -12,11 +11,12 @@ import { askPod } from '../runtime/adapters/kube/request.ts';
 import { isFault } from '../runtime/ports/kube.ts';
 import { connect } from './access/access.ts';
 import type { AccessFlags } from './access/kubeconfig.ts';
-import { askKubectl, kubectlArguments, readKubectl, runKubectl } from './access/run-kubectl.ts';
+import { askKubectl, kubectlArguments, readKubectl, runKubectl, streamKubectl } from './access/run-kubectl.ts';
 import type { Kubectl } from './core/actions.ts';
 import { type Flags, grammar, runProgram } from './program.ts';
 import type { Connection, Surroundings } from './shell/command.ts';
 import { complete } from './shell/complete.ts';
+import { save } from './shell/save.ts';
 
 const { env, stdin, stdout, stderr } = process;
 
@@ -57,6 +57,7 @@ const connectionFor = async (flags: Flags, canAsk: boolean): Promise<Connection>
       askPod(config, { namespace: of, name, port: PORTS.metrics, path: 'metrics' }, options),
     run: (args, readsInput) => runKubectl(kubectlArguments(flags, namespace, args), readsInput, ended.signal),
     read: (args) => readKubectl(kubectlArguments(flags, namespace, args), ended.signal),
+    stream: (args) => streamKubectl(kubectlArguments(flags, namespace, args), ended.signal),
     ask: (args, input) => askKubectl(kubectlArguments(flags, namespace, args), input, ended.signal),
   };
 };
@@ -107,11 +108,7 @@ const surroundings = (flags: Flags): Surroundings => {
     print: (text) => void stdout.write(`${text}\n`),
     complain,
     readText: (path) => (path === '-' ? text(stdin) : readFile(path, 'utf8')),
-    save: async (name, content) => {
-      // With `wx`, no link that another user has put there decides which file is written.
-      await writeFile(name, content, { flag: 'wx', mode: 0o600 });
-      return resolve(name);
-    },
+    save,
     connect: () => {
       connection ??= connectionFor(flags, canAsk);
       return connection;

@@ -1,4 +1,5 @@
 /** The table of commands, and the flags that all of them have. */
+
 import { CommanderError, InvalidArgumentError, Option, Command as Parser } from 'commander';
 import type { AccessFlags } from './access/kubeconfig.ts';
 import { certs } from './commands/certs.ts';
@@ -6,7 +7,9 @@ import { check } from './commands/check.ts';
 import { convert } from './commands/convert.ts';
 import { ctl } from './commands/ctl.ts';
 import { defrag } from './commands/defrag.ts';
+import { snapshotDownload } from './commands/download.ts';
 import { explain } from './commands/explain.ts';
+import { lead } from './commands/lead.ts';
 import { logs } from './commands/logs.ts';
 import { manifests } from './commands/manifests.ts';
 import { plan } from './commands/plan.ts';
@@ -34,9 +37,11 @@ const COMMANDS: readonly Command[] = [
   snapshotListing,
   snapshotTaking,
   snapshotProving,
+  snapshotDownload,
   restore,
   replace,
   retry,
+  lead,
   defrag,
   space,
   timeline,
@@ -52,7 +57,7 @@ const COMMANDS: readonly Command[] = [
 ];
 
 /** The first words of commands that have two. */
-const GROUPS: Readonly<Record<string, string>> = { snapshot: 'list, take and prove snapshots' };
+const GROUPS: Readonly<Record<string, string>> = { snapshot: 'list, take, prove and download snapshots' };
 
 export type Flags = AccessFlags & { readonly output: Output; readonly requestTimeout?: number | undefined };
 

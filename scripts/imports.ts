@@ -83,7 +83,11 @@ const APART: Readonly<Record<string, readonly string[]>> = {
  */
 const LATE: Readonly<Record<string, readonly string[]>> = {
   'kubectl/foresight/': ['functions/', 'runtime/core/', 'runtime/ports/'],
-  'kubectl/rules.ts': ['runtime/controllers/template-hash.ts'],
+  'kubectl/rules.ts': [
+    'runtime/controllers/template-hash.ts',
+    'runtime/core/snapshots/download-pod.ts',
+    'runtime/agent/verified-database.ts',
+  ],
   'kubectl/browser.ts': [],
   'kubectl/browser/': [],
 };

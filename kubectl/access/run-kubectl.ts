@@ -9,6 +9,8 @@ import { type AccessFlags, KubeconfigProblem } from './kubeconfig.ts';
 
 const FLAGS = ['kubeconfig', 'context', 'cluster', 'user', 'server', 'as'] as const satisfies (keyof AccessFlags)[];
 
+const NO_KUBECTL = 'This command needs the program kubectl. Put its folder into your PATH.';
+
 /** The person's own flags, so that kubectl reaches the same Kubernetes cluster with the same rights. */
 export const kubectlArguments = (flags: AccessFlags, namespace: string, args: readonly string[]): string[] => [
   `--namespace=${namespace}`,
@@ -29,7 +31,7 @@ export const runKubectl = async (
     const [code] = await once(child, 'close');
     return typeof code === 'number' ? code : 1;
   } catch {
-    throw new KubeconfigProblem('This command needs the program kubectl. Put its folder into your PATH.');
+    throw new KubeconfigProblem(NO_KUBECTL);
   }
 };
 
@@ -78,6 +80,23 @@ export const askKubectl = async (
     if (error instanceof Error && error.name === 'AbortError') {
       throw new KubeconfigProblem('The API server did not answer kubectl in time.');
     }
-    throw new KubeconfigProblem('This command needs the program kubectl. Put its folder into your PATH.');
+    throw new KubeconfigProblem(NO_KUBECTL);
   }
 };
+
+/** The bytes that kubectl prints. Throws at their end if it fails, with what it complains about. */
+export async function* streamKubectl(args: readonly string[], signal: AbortSignal): AsyncGenerator<Uint8Array> {
+  const child = spawn('kubectl', args, { stdio: ['ignore', 'pipe', 'pipe'], signal });
+  const failure = Promise.all([once(child, 'close'), text(child.stderr)]).then(
+    ([[code], complaint]) => (code === 0 ? undefined : complaint.trim()),
+    () => NO_KUBECTL,
+  );
+  try {
+    yield* child.stdout;
+    const why = await failure;
+    signal.throwIfAborted();
+    if (why !== undefined) throw new Error(why);
+  } finally {
+    child.kill();
+  }
+}

@@ -53,6 +53,7 @@ const call = (line: string, run: (args: readonly string[]) => Promise<number>): 
       metrics: () => assert.fail('no metrics are needed'),
       run,
       read: () => assert.fail('nothing is read by kubectl'),
+      stream: () => assert.fail('nothing is read by kubectl'),
       ask: () => assert.fail('nothing is read by kubectl'),
     }),
   };

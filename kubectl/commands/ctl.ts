@@ -1,75 +1,17 @@
 /** `kubectl etcd ctl`: runs etcdctl with the right endpoints, certificates and password. */
+
 import { randomBytes } from 'node:crypto';
-import type { Pod } from 'kubernetes-types/core/v1.js';
 import type { EtcdQuorum } from '../../api/etcdquorum.gen.ts';
 import { CONTAINER, nameEnding } from '../../api/names.ts';
-import { isFault, resources } from '../../runtime/ports/kube.ts';
 import { callOf } from '../core/etcdctl.ts';
 import { ETCDCTL, inMember, inOwnPod, type Members, membersIn, podFor } from '../core/etcdctl-pod.ts';
+import { unknownMemberIn } from '../core/message.ts';
 import { ifKnown } from '../core/seen.ts';
+import { statusOf } from '../core/status.ts';
 import type { Command, Connection, Surroundings } from '../shell/command.ts';
+import { execIn, runInOwnPod } from '../shell/own-pod.ts';
 import { Problem } from '../shell/problem.ts';
 import { readCluster, readerOf } from '../shell/read.ts';
-
-/** An image that has to be pulled may take this long. */
-const START_MS = 60_000;
-const LOOK_EVERY_MS = 200;
-
-export const execIn = (pod: string, container: string, readsInput: boolean, words: readonly string[]): string[] => [
-  'exec',
-  ...(readsInput ? ['--stdin'] : []),
-  `--container=${container}`,
-  pod,
-  '--',
-  ...words,
-];
-
-const waitingFor = ({ status }: Pod): string => {
-  const { waiting, terminated } = status?.containerStatuses?.[0]?.state ?? {};
-  const { reason, message } = waiting ?? terminated ?? status ?? {};
-  return [reason, message].filter((part) => part !== undefined).join(': ') || 'Kubernetes has not started it';
-};
-
-const started = async ({ kube, namespace }: Connection, name: string, around: Surroundings): Promise<void> => {
-  const until = around.now() + START_MS;
-  for (;;) {
-    const pod = await kube.get({ resource: resources.pods, namespace, name }, { signal: around.signal });
-    if (pod?.status?.phase === 'Running') return;
-    if (pod === undefined || pod.status?.phase === 'Failed' || around.now() > until) {
-      throw new Problem(`Pod ${name}, which is to run etcdctl, does not start: ${pod ? waitingFor(pod) : 'deleted'}`);
-    }
-    await around.pause(LOOK_EVERY_MS);
-  }
-};
-
-const create = async ({ kube }: Connection, pod: Pod, signal: AbortSignal): Promise<string> => {
-  try {
-    return (await kube.create(resources.pods, pod, { signal })).metadata.name;
-  } catch (error) {
-    if (!isFault(error, 'Forbidden')) throw error;
-    throw new Problem(
-      `etcdctl needs a Pod of its own to log in with a password, or to run until you stop it. ${error.message}`,
-    );
-  }
-};
-
-/** Makes a Pod for one command, and deletes it in any case. */
-const runInOwnPod = async (
-  around: Surroundings,
-  connection: Connection,
-  pod: Pod,
-  run: (name: string) => Promise<number>,
-): Promise<number> => {
-  const { kube, namespace } = connection;
-  const name = await create(connection, pod, around.signal);
-  try {
-    await started(connection, name, around);
-    return await run(name);
-  } finally {
-    // The Pod has to go after Ctrl-C, too. So Ctrl-C must not end this call.
-    await kube.delete({ resource: resources.pods, namespace, name }, { gracePeriodSeconds: 0 });
-  }
-};
 
 const needsPassword = (quorum: EtcdQuorum, name: string): boolean => {
   if (quorum.status?.authEnabled !== true) return false;
@@ -93,6 +35,16 @@ const placeOf = async (around: Surroundings, connection: Connection, name: strin
   throw new Problem(`No member of ${name} runs. To see why: ${connection.kubectl(`etcd explain ${name}`)}`);
 };
 
+/** The unknown member about which the operator asks. While one of the others is away, its vote may be needed. */
+const removableIn = async (around: Surroundings, name: string): Promise<string | undefined> => {
+  const connection = await around.connect();
+  const { waitsFor, members } = statusOf(
+    await readCluster(readerOf(connection, around), connection.namespace, name, around.now),
+  );
+  const isSafe = members?.every(({ role, serving }) => serving || role === 'None') === true;
+  return isSafe && waitsFor?.reason === 'MemberListUnknownMember' ? unknownMemberIn(waitsFor.message) : undefined;
+};
+
 export const ctl: Command = {
   name: 'ctl',
   summary: 'run etcdctl, with endpoints, certificates and login',
@@ -107,7 +59,8 @@ Examples:
 
 The exit code is that of etcdctl.`,
   run: async (around, { name = '', rest, options }) => {
-    const call = callOf(rest, options.write === true, name);
+    const removable = rest[1] === 'remove' ? await removableIn(around, name) : undefined;
+    const call = callOf(rest, options.write === true, name, removable);
     if ('refused' in call) throw new Problem(call.refused);
     if (call.readsPassword && around.canAsk) {
       throw new Problem('Give the password on standard input, since a terminal would show it: … < FILE');
@@ -123,7 +76,8 @@ The exit code is that of etcdctl.`,
       );
     }
     const pod = podFor(quorum, members, nameEnding(name, `-${ETCDCTL}-${randomBytes(3).toString('hex')}`));
-    return await runInOwnPod(around, connection, pod, (own) =>
+    const why = 'etcdctl needs a Pod of its own to log in with a password, or to run until you stop it.';
+    return await runInOwnPod(around, pod, why, (own) =>
       connection.run(execIn(own, ETCDCTL, readsInput, inOwnPod(args)), readsInput),
     );
   },

@@ -1,5 +1,7 @@
 /** A person who runs one command against a fake API server. What the operator would do happens while the command pauses. */
+
 import assert from 'node:assert/strict';
+import { buffer } from 'node:stream/consumers';
 import { resources } from '../../runtime/ports/kube.ts';
 import { type InProcessKube, kubeInProcess } from '../../test/fakes/fake-kube-in-process.ts';
 import { fakeKubeStore, type Store } from '../../test/fakes/fake-kube-store.ts';
@@ -29,6 +31,9 @@ export type Person = {
   readonly asked?: (args: string, input: string) => { readonly said: string; readonly complaint: string };
   /** What the file or the standard input has that the person names. */
   readonly file?: string;
+  /** The bytes that a command in a Pod sends. */
+  readonly sent?: () => AsyncIterable<Uint8Array>;
+  readonly now?: () => number;
   /** Gets the files that the command writes. */
   readonly saved?: (name: string, content: Uint8Array) => void;
 };
@@ -40,7 +45,7 @@ export const runAs = async (
   { server }: Pick<Place, 'server'>,
   command: Command,
   { name, rest = [], options = {} }: Partial<Given>,
-  { answer, output = 'text', meanwhile = [], kubectl, asked, file, saved }: Person = {},
+  { answer, output = 'text', meanwhile = [], kubectl, asked, file, saved, sent, now = () => NOW }: Person = {},
 ): Promise<{ readonly code: number; readonly said: string }> => {
   const ended = new AbortController();
   const events = typeof meanwhile === 'function' ? undefined : [...meanwhile];
@@ -56,7 +61,7 @@ export const runAs = async (
       return answer?.();
     },
     signal: ended.signal,
-    now: () => NOW,
+    now,
     pause: async () => {
       pauses += 1;
       const next = typeof meanwhile === 'function' ? meanwhile : events?.shift();
@@ -71,7 +76,10 @@ export const runAs = async (
     },
     readText: async () => file ?? assert.fail('no file is needed'),
     save: async (name, content) => {
-      (saved ?? assert.fail('no file is written'))(name, content);
+      (saved ?? assert.fail('no file is written'))(
+        name,
+        content instanceof Uint8Array ? content : await buffer(content),
+      );
       return `/home/me/${name}`;
     },
     connect: async () => ({
@@ -81,6 +89,7 @@ export const runAs = async (
       kubectl: (words) => `kubectl ${words}`,
       metrics: () => assert.fail('no metrics are needed'),
       run: () => assert.fail('kubectl is not needed'),
+      stream: () => sent?.() ?? assert.fail('no Pod sends anything'),
       read: async (args) => kubectl?.(args.join(' ')),
       ask: async (args, input) => asked?.(args.join(' '), input) ?? assert.fail('kubectl is not asked'),
     }),

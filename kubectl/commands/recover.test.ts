@@ -76,6 +76,7 @@ const run = async (stage: Stage, { answer, options = {}, leavesAt, atFirst }: Pe
       metrics: () => assert.fail('no metrics are needed'),
       run: () => assert.fail('kubectl is not needed'),
       read: () => assert.fail('kubectl is not needed'),
+      stream: () => assert.fail('kubectl is not needed'),
       ask: () => assert.fail('kubectl is not needed'),
     }),
   };

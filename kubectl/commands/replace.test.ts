@@ -1,9 +1,11 @@
 /** The real runtime replaces a member of a cluster of fakes, while the command follows it. */
+
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { resources } from '../../runtime/ports/kube.ts';
 import { openStage, type Stage } from '../../test/controllers/stage.ts';
 import type { Command } from '../shell/command.ts';
+import { lead } from './lead.ts';
 import { runAs } from './person.fixture.ts';
 import { replace, retry } from './replace.ts';
 
@@ -16,7 +18,12 @@ const withMembers = async (replicas = 3): Promise<Stage> => {
 };
 
 const run = (stage: Stage, command: Command, name: string, answer?: () => string | Promise<string>) =>
-  runAs(stage, command, { name }, { ...(answer === undefined ? {} : { answer }), meanwhile: () => stage.pass(2_000) });
+  runAs(
+    stage,
+    command,
+    { name },
+    { ...(answer === undefined ? {} : { answer }), now: stage.clock.now, meanwhile: () => stage.pass(2_000) },
+  );
 
 const incarnations = (stage: Stage) => stage.members.map(({ status }) => status?.incarnation);
 
@@ -73,6 +80,22 @@ describe('kubectl etcd retry', () => {
     const stage = await withMembers();
     const { code, said } = await run(stage, retry, 'demo-1');
     assert.deepEqual([code, said.trim()], [2, 'demo-1 serves. There is nothing to try again.']);
+    stage.close();
+  });
+});
+
+describe('kubectl etcd lead', () => {
+  it('tries once for each request, and refuses a member that does not serve', async () => {
+    const stage = await withMembers();
+    const former = stage.leader();
+    const chosen = (former + 1) % 3;
+    stage.etcd.failNext({ operation: 'moveLeader', reason: 'Timeout' });
+    const failed = await run(stage, lead, `demo-${chosen}`);
+    assert.deepEqual([failed.code, stage.leader()], [2, former], failed.said);
+    const done = await run(stage, lead, `demo-${chosen}`);
+    assert.deepEqual([done.code, stage.leader(), stage.steps.get('MoveLeader')], [0, chosen, 2], done.said);
+    stage.kubelet.loseNode(`node-${former}`);
+    assert.match((await run(stage, lead, `demo-${former}`)).said, /^demo-\d does not serve, so it cannot lead/);
     stage.close();
   });
 });

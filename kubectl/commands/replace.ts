@@ -21,7 +21,7 @@ const readerFor = async (around: Surroundings): Promise<Reader> => readerOf(awai
 type Found = { readonly member: Stored<EtcdMember>; readonly seen: SeenCluster };
 
 /** The member with its cluster, of which every part has to be known: a gap could hide that another member is away. */
-const memberNamed = async (around: Surroundings, name: string): Promise<Found> => {
+export const memberNamed = async (around: Surroundings, name: string): Promise<Found> => {
   const { namespace } = await around.connect();
   const reader = await readerFor(around);
   const members = await readAll(reader, kind, namespace);
@@ -39,6 +39,13 @@ const memberNamed = async (around: Surroundings, name: string): Promise<Found> =
       throw new Problem(`It is not known how ${cluster} is, so nothing was changed: ${part.missing.why}.`);
   }
   return { member, seen };
+};
+
+/** Sets an annotation that the operator removes when it takes the request up. */
+export const askOfMember = async (around: Surroundings, name: string, request: 'retry' | 'lead'): Promise<void> => {
+  const { kube, namespace } = await around.connect();
+  const metadata = { annotations: { [ANNOTATIONS[request]]: '' } };
+  await kube.mergePatch({ resource: kind, namespace, name }, { metadata }, await readerFor(around));
 };
 
 const replacementText = (page: Page, { stage, says, name, remarks = [] }: MemberReplacement): string | undefined =>
@@ -94,18 +101,10 @@ export const retry: Command = {
   more: TASK_CODES_TEXT,
   run: task<MemberRetry>({
     prepare: async (around, { name = '' }) => {
-      const { kube, namespace } = await around.connect();
       const { member, seen } = await memberNamed(around, name);
       return {
         report: retryOf(seen, member, false),
-        begin: async () => {
-          const annotations = { [ANNOTATIONS.retry]: '' };
-          await kube.mergePatch(
-            { resource: kind, namespace, name },
-            { metadata: { annotations } },
-            await readerFor(around),
-          );
-        },
+        begin: () => askOfMember(around, name, 'retry'),
         look: async () => {
           const now = await memberNamed(around, name);
           return retryOf(now.seen, now.member, true);

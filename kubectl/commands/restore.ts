@@ -11,10 +11,10 @@ import { restoreText } from '../core/restore-text.ts';
 import { ifKnown, type SeenCluster } from '../core/seen.ts';
 import { newName } from '../core/snapshots.ts';
 import type { Command, Connection } from '../shell/command.ts';
+import { execIn } from '../shell/own-pod.ts';
 import { Problem } from '../shell/problem.ts';
 import { readAll, readCluster, readerOf } from '../shell/read.ts';
 import { TASK_CODES_TEXT, task } from '../shell/task.ts';
-import { execIn } from './ctl.ts';
 
 const kind = resources.etcdrestores as Resource<EtcdRestore>;
 

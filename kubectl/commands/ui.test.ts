@@ -53,6 +53,7 @@ const person = (kube: Kube, metrics: () => string = forbidden): Surroundings => 
       kubectl: (words, namespace) => `kubectl ${words} -n ${namespace}`,
       run: () => assert.fail('kubectl is not needed'),
       read: () => assert.fail('kubectl is not needed'),
+      stream: () => assert.fail('kubectl is not needed'),
       ask: () => assert.fail('kubectl is not needed'),
     }),
   };

@@ -22,6 +22,7 @@ describe('a shell completes', () => {
       'restore',
       'replace',
       'retry',
+      'lead',
       'defrag',
       'space',
       'timeline',
@@ -47,7 +48,7 @@ describe('a shell completes', () => {
   });
 
   it('commands of two words, and what each of their words names', () => {
-    assert.deepEqual(words('snapshot '), ['list', 'take', 'prove']);
+    assert.deepEqual(words('snapshot '), ['list', 'take', 'prove', 'download']);
     assert.equal(words('snapshot take '), 'clusters');
     assert.deepEqual(words('snapshot take demo '), [], 'the name of a new snapshot');
     assert.equal(words('snapshot prove '), 'snapshots');

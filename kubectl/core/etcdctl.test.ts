@@ -32,13 +32,13 @@ describe('a command of etcdctl', () => {
       ['member remove 1', /kubectl etcd replace/],
       ['member update 1', /by itself/],
       ['member promote 1', /by itself/],
-      ['move-leader 1', /kubectl cordon/],
+      ['move-leader 1', /kubectl etcd lead/],
       ['defrag --cluster', /by itself/],
       ['alarm disarm', /by itself/],
       ['downgrade enable 3.5', /spec\.version/],
       ['auth disable', /spec\.auth\.enabled/],
       ['snapshot restore x', /EtcdRestore/],
-      ['snapshot save x', /EtcdSnapshot/],
+      ['snapshot save x', /snapshot download/],
     ];
     for (const [line, way] of ways) assert.match(refusal(line, true), way, line);
   });

@@ -70,10 +70,12 @@ const COMMANDS: Readonly<Record<string, Use>> = {
   ),
   'member update': instead(`${BY_ITSELF} when the address of a member changes`),
   'move-leader': instead(
-    `${BY_ITSELF} before it restarts the leader, and when you cordon its node: kubectl cordon NODE`,
+    `${BY_ITSELF} before it restarts the leader, and when you cordon its node. At other times: kubectl etcd lead MEMBER`,
   ),
   'snapshot restore': instead('Make an EtcdRestore (docs/restore-in-place.md)'),
-  'snapshot save': instead('Make an EtcdSnapshot (docs/snapshots.md). Without a quorum: docs/quorum-loss.md'),
+  'snapshot save': instead(
+    'Run kubectl etcd snapshot take NAME, then kubectl etcd snapshot download SNAPSHOT. Without a quorum: docs/quorum-loss.md',
+  ),
 };
 
 /** Flags that would replace the connection of this program. Other processes could also read a password in them. */
@@ -131,15 +133,16 @@ const problem = (command: string, args: readonly string[], mayWrite: boolean, cl
   return userProblem(command, args);
 };
 
-/** `words`: what a person wants etcdctl to do. */
-export const callOf = (words: readonly string[], mayWrite: boolean, cluster: string): Call => {
+/** `words`: what a person wants etcdctl to do. `removable`: the ID of a member that the operator leaves to a person. */
+export const callOf = (words: readonly string[], mayWrite: boolean, cluster: string, removable?: string): Call => {
   const [first = '', second = ''] = words;
   const isGroup = Object.keys(COMMANDS).some((name) => name.startsWith(`${first} `));
   const command = isGroup ? `${first} ${second}` : first;
   const start = isGroup ? 2 : 1;
   const end = words.indexOf('--');
   const rest = words.slice(start, end < 0 ? undefined : end);
-  const refused = problem(command.trim(), rest, mayWrite, cluster);
+  const isLeftToPerson = command === 'member remove' && words.length === 3 && words[2] === removable;
+  const refused = isLeftToPerson && mayWrite ? undefined : problem(command.trim(), rest, mayWrite, cluster);
   if (refused !== undefined) return { refused };
   const asksPassword = /^user (add|passwd)$/.test(command) && !rest.includes('--no-password');
   return {

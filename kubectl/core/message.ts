@@ -60,3 +60,7 @@ export const readMessage = (message: string): Message => {
   }
   return { facts, consents };
 };
+
+/** The ID of the unknown member about which this message asks. Undefined if it may belong to a cluster that is taken over. */
+export const unknownMemberIn = (message = ''): string | undefined =>
+  /run "etcdctl member remove ([0-9a-f]{1,16})" once the other members are healthy$/.exec(message)?.[1];

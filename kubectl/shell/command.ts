@@ -30,8 +30,8 @@ export type Surroundings = {
   complain(text: string): void;
   /** The text of a file, or of the standard input for `-`. */
   readText(path: string): Promise<string>;
-  /** Writes a new file into the present folder, which only this person can read. Returns its whole path. */
-  save(name: string, content: Uint8Array): Promise<string>;
+  /** Writes a new file, which only this person can read. Returns its whole path. */
+  save(name: string, content: Uint8Array | AsyncIterable<Uint8Array>): Promise<string>;
   /** Connects on the first call, so that `help` and `version` need no kubeconfig. */
   connect(): Promise<Connection>;
 };
@@ -48,6 +48,8 @@ export type Connection = {
   run(args: readonly string[], readsInput: boolean): Promise<number>;
   /** What kubectl prints. Undefined if it fails, for example because a right is missing. */
   read(args: readonly string[]): Promise<string | undefined>;
+  /** The bytes that kubectl prints, however many. Throws at their end if it fails. */
+  stream(args: readonly string[]): AsyncIterable<Uint8Array>;
   /** Gives kubectl a text to read. Returns what it prints, and why it failed. */
   ask(args: readonly string[], input: string): Promise<{ readonly said: string; readonly complaint: string }>;
 };

@@ -48,7 +48,7 @@ const agrees = async (around: Surroundings, given: Given, { consent }: Prepared<
 };
 
 /** The API server puts the missing right into the middle of a long sentence. This says the right alone. */
-const refusal = (message: string): string => {
+export const refusal = (message: string): string => {
   const [, verb, resource, namespace] =
     /cannot (\w+) resource "([\w/]+)".* in the namespace "([\w-]+)"/.exec(message) ?? [];
   return verb === undefined ? message : `You lack the right to ${verb} ${resource} in namespace ${namespace}.`;

@@ -3,6 +3,7 @@
  * programs. Each step can be repeated from its beginning. A step writes its result into the termination message, because the
  * runtime has no access to logs.
  */
+
 import { access, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
@@ -20,6 +21,7 @@ import { checkCommand } from './opened-data.ts';
 import { placeData, wasPlaced } from './placed-data.ts';
 import { compareRestored, fetchToProve, reported } from './prove-snapshot.ts';
 import { saveSnapshot } from './saved-snapshot.ts';
+import { sendCommand } from './send-snapshot.ts';
 import { snapshotCommand } from './snapshot-command.ts';
 
 const RESULT = 'saved.json';
@@ -171,6 +173,11 @@ program
   .action(async ({ keys, from, to }: { keys: string; from: string; to: string }) => {
     say({ decrypted: to, ...(await decryptFile({ keys, from, to })) });
   });
+
+program
+  .command('send')
+  .description('write the stored snapshot that the environment names to the standard output, decrypted')
+  .action(sendCommand);
 
 program
   .command('proof-fetch')

@@ -298,15 +298,8 @@ const ORDER: Readonly<Record<string, Order>> = {
     free: 'never both: one needs a member that does not serve, the other that all do',
   },
   'deleteLostVolumes, defragment': { free: 'one deletes volumes of a former cluster, the other changes no volume' },
-  'defragment, spaceExhausted': {
-    both: () =>
-      seen(
-        ...FORMED,
-        'alarm NOSPACE b1',
-        'defrag now all',
-        ...[0, 1, 2].map((i) => voter(i).replace(' | volume', ' | space 16/15/16 | volume')),
-      ),
-  },
+  'defragment, moveLeaderOnRequest': { both: () => fullAndAskedToLead('defrag now all') },
+  'moveLeaderOnRequest, spaceExhausted': { both: () => fullAndAskedToLead() },
   'spaceExhausted, growVolumes': {
     both: () => {
       const full = seen(
@@ -332,6 +325,15 @@ const ORDER: Readonly<Record<string, Order>> = {
 };
 
 const HOSTED = 'running ready voter proven host=ready';
+const fullAndAskedToLead = (...more: readonly string[]): Observed =>
+  seen(
+    ...FORMED,
+    'alarm NOSPACE b1',
+    ...more,
+    ...[0, 1, 2].map((i) =>
+      voter(i, HOSTED).replace(' | volume', ' | space 16/15/16 | volume').replace('slot 1', 'slot 1 lead'),
+    ),
+  );
 const ONLY = ['formed c1', 'want 1', 'list 0-aaaaa=a1'];
 
 const neighbours = PHASES.flatMap(({ rules }) =>

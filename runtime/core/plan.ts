@@ -46,6 +46,7 @@ import { takeOver } from './takeover/begin.ts';
 import { downgrade } from './updates/downgrade.ts';
 import { moveLeaderOffNode } from './updates/drain.ts';
 import { growFullVolume } from './updates/full-volume.ts';
+import { moveLeaderOnRequest } from './updates/lead.ts';
 import { updatePeerAddress } from './updates/peer-address.ts';
 import { growVolumes, remakeOutdatedPods, rollOut, waitForMembers, writeMetadata } from './updates/rules.ts';
 
@@ -187,6 +188,8 @@ export const PHASES: readonly Phase[] = [
     deleteLostVolumes,
     // Needs every member to serve. A person may have asked for it because of the alarm for which spaceExhausted asks a person.
     defragment,
+    // Rollouts and defragmentations move leadership too, and would undo this at once.
+    moveLeaderOnRequest,
     // Asks a person only if no rollout can still raise the quota.
     spaceExhausted,
     // If a StorageClass refuses to grow a volume, this delays only the rules below.

@@ -206,6 +206,7 @@ spec:
                 startTime: {type: string, format: date-time, description: When its Job was made.}
                 completionTime: {type: string, format: date-time, description: 'When it ended, complete or failed.'}
                 duration: {type: string, description: 'Time from the start of the Job until the manifest was written, such as 12s.'}
+                agentImage: {type: string, description: 'The image of the operator when the snapshot was stored. `kubectl etcd snapshot download` reads it with this image.'}
                 jobName: {type: string, description: The Job that takes the snapshot.}
                 observedGeneration: {type: integer, format: int64, description: The metadata.generation that this status describes.}
                 conditions:

@@ -349,6 +349,7 @@ const seenSlot = (line: string, shape: Shape): SeenMember => {
     finalized: !words.has('unfinalized'),
     firstClaim: words.get('claim') ?? (words.has('unfinalized') ? undefined : CLAIM_UID),
     retry: words.has('retry'),
+    askedToLead: words.has('lead'),
     claimedPod: words.has('begun') ? incarnationName(name, words.get('begun') ?? '') : undefined,
     spec: memberSpec(shape),
     status,

@@ -20,6 +20,7 @@ import {
   type Scene,
   writeMember,
 } from '../writes.ts';
+import { forgetRequest } from './repair-budget.ts';
 
 const begun = ({ world, seen }: Scene, s: Situation, step: BeginOperation): Partial<EtcdQuorumStatus> => ({
   operation: {
@@ -67,8 +68,12 @@ export const promote = async (scene: Scene, { target, memberID }: StepOf<'Promot
   return outcome;
 };
 
-export const moveLeader = async (scene: Scene, step: StepOf<'MoveLeader'>): Promise<Outcome> =>
-  callInTurn(provenClients(scene).slice(0, 1), (client) => client.moveLeader(step.to, { signal: scene.signal }));
+export const moveLeader = async (scene: Scene, step: StepOf<'MoveLeader'>): Promise<Outcome> => {
+  // etcd takes no writes during a handover. So the request goes first: a handover that fails must not be tried without end.
+  if (step.askedBy !== undefined) await forgetRequest(scene, step.askedBy, 'lead');
+  if (step.from === step.to) return DONE;
+  return callInTurn(provenClients(scene).slice(0, 1), (client) => client.moveLeader(step.to, { signal: scene.signal }));
+};
 
 export const removeMember = async (scene: Scene, { memberID }: StepOf<'RemoveMember'>): Promise<Outcome> =>
   callInTurn(

@@ -8,14 +8,18 @@ import { isFault } from '../../ports/kube.ts';
 import { FIELD_MANAGER, kinds } from '../world.ts';
 import { changeQuorum, keep, type Scene } from '../writes.ts';
 
-/** Removes the `retry` annotation: a person who sets it allows one start or one repair. */
-export const forgetRetry = async ({ world, seen, signal }: Scene, member: ObjectName): Promise<void> => {
+/** Removes the annotation by which a person has asked for something, since each request counts once. */
+export const forgetRequest = async (
+  { world, seen, signal }: Scene,
+  member: ObjectName,
+  request: 'retry' | 'lead',
+): Promise<void> => {
   try {
     keep(
       world.caches.members,
       await world.kube.mergePatch<EtcdMember>(
         { resource: kinds.members, namespace: seen.namespace, name: member.name },
-        { metadata: { uid: member.uid, annotations: { [ANNOTATIONS.retry]: null } } },
+        { metadata: { uid: member.uid, annotations: { [ANNOTATIONS[request]]: null } } },
         { signal, fieldManager: FIELD_MANAGER },
       ),
     );
@@ -32,5 +36,5 @@ export const countRepair = async (
   const member = scene.seen.members.find(({ name }) => name === repair.member);
   await changeQuorum(scene, { repairs: withRepair(scene.decision.situation, repair.member, repair.cause) });
   // The annotation allows one repair. Left in place, it would allow any number of them.
-  if (member?.retry === true) await forgetRetry(scene, member);
+  if (member?.retry === true) await forgetRequest(scene, member, 'retry');
 };

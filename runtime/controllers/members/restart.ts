@@ -20,7 +20,7 @@ import {
   raiseFloor,
   type Scene,
 } from '../writes.ts';
-import { countRepair, forgetRetry } from './repair-budget.ts';
+import { countRepair, forgetRequest } from './repair-budget.ts';
 
 const startMember = async (scene: Scene, place: Placement): Promise<Cause | undefined> => {
   const { world, seen, decision } = scene;
@@ -66,7 +66,7 @@ const startMember = async (scene: Scene, place: Placement): Promise<Cause | unde
     if (nothingMade) await claimSlot(scene, place.member, []);
     return { reason: 'PodRefused', message: error.message };
   }
-  if (member.retry) await forgetRetry(scene, member);
+  if (member.retry) await forgetRequest(scene, member, 'retry');
   return undefined;
 };
 

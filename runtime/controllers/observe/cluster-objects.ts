@@ -53,6 +53,7 @@ const seenMember = (
     finalized: metadata.finalizers?.includes(MEMBER_FINALIZER) ?? false,
     firstClaim: metadata.annotations?.[ANNOTATIONS.clusterUID] ?? status?.clusterUID,
     retry: metadata.annotations?.[ANNOTATIONS.retry] !== undefined,
+    askedToLead: metadata.annotations?.[ANNOTATIONS.lead] !== undefined,
     claimedPod: spec.resourceRefs?.find(({ kind, name }) => kind === 'Pod' && !isSeedPod({ name }))?.name,
     spec,
     status: status ?? {},

@@ -183,6 +183,8 @@ export type SeenMember = {
   readonly firstClaim: string | undefined;
   /** A person has set the `retry` annotation: the runtime starts the member again although it refused its data. */
   readonly retry: boolean;
+  /** A person has set the `lead` annotation. */
+  readonly askedToLead?: boolean;
   /** Name of its Pod from `spec.resourceRefs`. The runtime writes that name before it makes the Pod. */
   readonly claimedPod: string | undefined;
   readonly spec: EtcdMemberSpec;

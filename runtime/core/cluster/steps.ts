@@ -200,7 +200,14 @@ export type Step =
       /** The Pods that wait for this entry, and the ID of their container start. */
       readonly silent: readonly { readonly name: string; readonly container: string }[];
     }
-  | { readonly do: 'MoveLeader'; readonly from: string; readonly to: string; readonly why?: string }
+  | {
+      readonly do: 'MoveLeader';
+      readonly from: string;
+      readonly to: string;
+      readonly why?: string;
+      /** The EtcdMember whose annotation asks for this. If it leads already, the runtime only removes the annotation. */
+      readonly askedBy?: ObjectName;
+    }
   /**
    * Calls etcd's downgrade API. After `enable`, etcd rewrites its data for the minor version `target`. etcd refuses a repeat with
    * DowngradeRefused, and the next pass reads the actual state.

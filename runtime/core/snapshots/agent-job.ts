@@ -17,7 +17,7 @@ export const SNAPSHOT_OF_LABEL = LABELS.snapshotOf;
 export const HOPELESS = 3;
 
 /** Last limit for a Job that hangs. The agent has shorter deadlines of its own, for example for a stalled stream. */
-const LONGEST_SECONDS = 4 * 3_600;
+export const LONGEST_SECONDS = 4 * 3_600;
 
 export type AgentJobOf = {
   /** Name of the Job. */
@@ -51,7 +51,7 @@ export type AgentJobOf = {
 };
 
 /** The user ID is that of the runtime's image. */
-const RESTRICTED_POD: PodSpec['securityContext'] & object = {
+export const RESTRICTED_POD: PodSpec['securityContext'] & object = {
   runAsNonRoot: true,
   runAsUser: 65532,
   runAsGroup: 65532,

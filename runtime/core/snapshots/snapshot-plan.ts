@@ -193,7 +193,7 @@ const complete = (
         memberID: manifest.memberID,
         completionTime: manifest.takenAt,
         duration: seconds(ended - began),
-        ...present({ retention }),
+        ...present({ retention, agentImage: seen.agentImage }),
       },
     ),
   };

@@ -4,18 +4,18 @@ import type { Rule } from '../cluster/rule.ts';
 import { isCordoned, isHealthyVoter, isLeader, type Listed, type Situation, type Slot } from '../cluster/situation.ts';
 import { isOutdated } from '../pods/outdated.ts';
 
+/** Whether the member serves, and nothing is about to end it. */
+export const canLead = (slot: Slot): boolean =>
+  slot.serving &&
+  isHealthyVoter(slot) &&
+  slot.pod?.host?.is === 'ready' &&
+  !isCordoned(slot) &&
+  !slot.member.deleting &&
+  slot.volume?.deleting !== true;
+
 /** The member that can lead longest: its node is not being drained, and a rollout will not restart it soon. */
 const successor = (s: Situation): Slot | undefined => {
-  const able = s.occupied.filter(
-    (slot) =>
-      !isLeader(s, slot) &&
-      slot.serving &&
-      isHealthyVoter(slot) &&
-      slot.pod?.host?.is === 'ready' &&
-      !isCordoned(slot) &&
-      !slot.member.deleting &&
-      slot.volume?.deleting !== true,
-  );
+  const able = s.occupied.filter((slot) => !isLeader(s, slot) && canLead(slot));
   return able.find((slot) => !isOutdated(slot)) ?? able[0];
 };
 

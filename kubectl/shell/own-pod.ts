@@ -1,0 +1,66 @@
+/** Runs a command in a Pod, which this program makes for that one command. */
+import type { Pod } from 'kubernetes-types/core/v1.js';
+import { isFault, resources } from '../../runtime/ports/kube.ts';
+import type { Connection, Surroundings } from './command.ts';
+import { Problem } from './problem.ts';
+import { refusal } from './task.ts';
+
+/** An image that has to be pulled may take this long. */
+const START_MS = 60_000;
+const LOOK_EVERY_MS = 200;
+
+export const execIn = (pod: string, container: string, readsInput: boolean, words: readonly string[]): string[] => [
+  'exec',
+  ...(readsInput ? ['--stdin'] : []),
+  `--container=${container}`,
+  pod,
+  '--',
+  ...words,
+];
+
+const waitingFor = ({ status }: Pod): string => {
+  const { waiting, terminated } = status?.containerStatuses?.[0]?.state ?? {};
+  const unplaced = status?.conditions?.find(({ reason }) => reason === 'Unschedulable');
+  const { reason, message } = waiting ?? terminated ?? unplaced ?? status ?? {};
+  return [reason, message].filter((part) => part !== undefined).join(': ') || 'Kubernetes has not started it';
+};
+
+const started = async ({ kube, namespace }: Connection, name: string, around: Surroundings): Promise<void> => {
+  const until = around.now() + START_MS;
+  for (;;) {
+    const pod = await kube.get({ resource: resources.pods, namespace, name }, { signal: around.signal });
+    if (pod?.status?.phase === 'Running') return;
+    if (pod === undefined || pod.status?.phase === 'Failed' || around.now() > until) {
+      throw new Problem(`Pod ${name}, which this command needs, does not start: ${pod ? waitingFor(pod) : 'deleted'}`);
+    }
+    await around.pause(LOOK_EVERY_MS);
+  }
+};
+
+const create = async ({ kube }: Connection, pod: Pod, why: string, signal: AbortSignal): Promise<string> => {
+  try {
+    return (await kube.create(resources.pods, pod, { signal })).metadata.name;
+  } catch (error) {
+    if (!isFault(error, 'Forbidden')) throw error;
+    throw new Problem(`${why} ${refusal(error.message)}`);
+  }
+};
+
+/** Makes a Pod for one command, and deletes it in any case. `why` explains the Pod to a person who may not make it. */
+export const runInOwnPod = async <T>(
+  around: Surroundings,
+  pod: Pod,
+  why: string,
+  run: (name: string) => Promise<T>,
+): Promise<T> => {
+  const connection = await around.connect();
+  const { kube, namespace } = connection;
+  const name = await create(connection, pod, why, around.signal);
+  try {
+    await started(connection, name, around);
+    return await run(name);
+  } finally {
+    // The Pod has to go after Ctrl-C, too. So Ctrl-C must not end this call.
+    await kube.delete({ resource: resources.pods, namespace, name }, { gracePeriodSeconds: 0 });
+  }
+};

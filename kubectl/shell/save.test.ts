@@ -1,0 +1,22 @@
+import assert from 'node:assert/strict';
+import { mkdtemp, readdir, readFile, rm, stat } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { save } from './save.ts';
+
+async function* broken(): AsyncGenerator<Uint8Array> {
+  yield Buffer.from('half');
+  throw new Error('cut off');
+}
+
+test('a file is whole or absent, private, and replaces no other one', async (t) => {
+  const folder = await mkdtemp(join(tmpdir(), 'kubectl-etcd-'));
+  t.after(() => rm(folder, { recursive: true }));
+  const path = join(folder, 'a.db');
+  await assert.rejects(save(path, broken()), /cut off/);
+  assert.deepEqual(await readdir(folder), []);
+  await save(path, Buffer.from('first'));
+  await assert.rejects(save(path, Buffer.from('second')), /exists already/);
+  assert.deepEqual([await readFile(path, 'utf8'), (await stat(path)).mode & 0o777], ['first', 0o600]);
+});

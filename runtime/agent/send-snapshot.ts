@@ -1,0 +1,45 @@
+/** `agent send`: writes a stored snapshot to the standard output, decrypted. No file of the node ever has the data. */
+import { pipeline } from 'node:stream/promises';
+import { SEND_ORDER, type SendOrder } from '../core/snapshots/download-pod.ts';
+import { fileNameOf } from '../core/store/manifest.ts';
+import { storeOf } from '../core/store/stores.ts';
+import type { SnapshotStore } from '../ports/snapshot-store.ts';
+import { digested } from './digested.ts';
+import { openStore } from './open-store.ts';
+import { unsealed } from './sealed-database.ts';
+import { keysOf } from './snapshot-keys.ts';
+
+/** Sends the last bytes only after the check. So the receiver never has a whole database that is the wrong one. */
+export async function* checkedSnapshot(
+  { location, sha256: promised }: SendOrder,
+  store: Pick<SnapshotStore, 'read' | 'uri'>,
+): AsyncGenerator<Uint8Array> {
+  const { key = '' } = storeOf(location);
+  const keys = await keysOf(location);
+  const object = digested(store.read(key));
+  let last: Uint8Array | undefined;
+  for await (const chunk of keys === undefined
+    ? object.bytes
+    : unsealed(object.bytes, { keys, name: fileNameOf(key) })) {
+    if (last !== undefined) yield last;
+    last = chunk;
+  }
+  const { sha256 } = object.summary();
+  if (sha256 !== promised) {
+    throw new Error(
+      `${store.uri(key)} has SHA-256 ${sha256}, but its EtcdSnapshot says ${promised}: it was altered; take another snapshot`,
+    );
+  }
+  if (last !== undefined) yield last;
+}
+
+export const sendCommand = async (): Promise<void> => {
+  const order = JSON.parse(process.env[SEND_ORDER] ?? 'null') as SendOrder | null;
+  if (order === null) throw new Error(`${SEND_ORDER} is not set: use kubectl etcd snapshot download`);
+  const store = await openStore(order.location);
+  try {
+    await pipeline(checkedSnapshot(order, store), process.stdout);
+  } finally {
+    store.close();
+  }
+};

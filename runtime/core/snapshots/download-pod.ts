@@ -1,0 +1,68 @@
+/**
+ * Builds the Pod through which `kubectl etcd snapshot download` reads a stored snapshot. The Pod has the login of the store and the
+ * keys for decryption, so neither reaches the machine of the person.
+ */
+import type { Container, Pod, PodSpec } from 'kubernetes-types/core/v1.js';
+import type { EtcdSnapshot } from '../../../api/etcdsnapshot.gen.ts';
+import { API_VERSION } from '../../../api/names.ts';
+import { present } from '../../../api/present.ts';
+import { AGENT } from '../restore/seeding.ts';
+import { type KnownSnapshot, knownSnapshot } from '../store/known-snapshots.ts';
+import type { StoreAccess } from '../store/location.ts';
+import { storeAccess } from '../store/stores.ts';
+import { LONGEST_SECONDS, RESTRICTED_CONTAINER, RESTRICTED_POD } from './agent-job.ts';
+
+/** The order for the agent, as JSON in its environment. It has no secrets. */
+export type SendOrder = Pick<KnownSnapshot, 'location' | 'sha256'>;
+export const SEND_ORDER = 'ETCD_OPERATOR_SEND';
+
+/** What the person runs in the Pod. */
+export const SENDING = { container: 'send', command: [...AGENT, 'send'] } as const;
+
+const container = (image: string, { location, sha256 }: SendOrder, store: StoreAccess): Container => ({
+  name: SENDING.container,
+  image,
+  imagePullPolicy: 'IfNotPresent',
+  // Only waits. If this process sent the data, the node would keep it as the log of the container.
+  command: [AGENT[0], '--eval', 'setInterval(() => {}, 60_000)'],
+  env: [{ name: SEND_ORDER, value: JSON.stringify({ location, sha256 }) }, ...store.env],
+  resources: { requests: { cpu: '50m', memory: '96Mi' }, limits: { memory: '512Mi' } },
+  securityContext: RESTRICTED_CONTAINER,
+  volumeMounts: [...store.mounts],
+});
+
+/** Undefined unless the snapshot is complete. `member` is the Pod of a member, which tells on which nodes this one may run. */
+export const downloadPod = (
+  snapshot: EtcdSnapshot,
+  name: string,
+  image: string,
+  member: Partial<PodSpec> = {},
+): Pod | undefined => {
+  const stored = knownSnapshot(snapshot);
+  if (stored === undefined) return undefined;
+  // The person makes this Pod with their own rights, and could use the identity of a node in any other Pod as well.
+  const store = storeAccess(stored.location, true, { nodeIdentity: true });
+  const { nodeSelector, tolerations, imagePullSecrets } = member;
+  const { namespace = '', uid = '' } = snapshot.metadata;
+  return {
+    apiVersion: 'v1',
+    kind: 'Pod',
+    metadata: {
+      name,
+      namespace,
+      labels: { 'app.kubernetes.io/name': 'etcd-download' },
+      ownerReferences: [{ apiVersion: API_VERSION, kind: 'EtcdSnapshot', name: stored.name, uid }],
+    },
+    spec: {
+      restartPolicy: 'Never',
+      activeDeadlineSeconds: LONGEST_SECONDS,
+      terminationGracePeriodSeconds: 0,
+      automountServiceAccountToken: false,
+      enableServiceLinks: false,
+      securityContext: RESTRICTED_POD,
+      ...present({ serviceAccountName: store.serviceAccountName, nodeSelector, tolerations, imagePullSecrets }),
+      containers: [container(image, stored, store)],
+      volumes: [...store.volumes],
+    },
+  };
+};
