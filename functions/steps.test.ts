@@ -527,23 +527,12 @@ describe('status', () => {
     assert.equal(statusOf(compose(request('Status', settled))).observedGeneration, 4);
   });
 
-  test('conditions change one call after the fields of the status, since Crossplane would write the old conditions back', () => {
-    const observed = { quorum: quorumWith(SETTLED, { status: { readyMembers: 3, members: '3/3' } }) };
-    const present = [
-      { type: 'Available', status: 'True', reason: 'QuorumAvailable', message: 'old' },
-      { type: 'Ready', status: 'False', reason: 'Creating', message: '' },
-    ];
-    const before = { conditions: present, readyMembers: 2 };
-    const first = compose(request('Status', { observed, status: before }));
-    assert.equal(statusOf(first).readyMembers, 3);
-    assert.equal(first.conditions?.find(({ type }) => type === 'Available')?.message, 'old');
-    assert.equal(first.desired?.composite?.ready, 'False');
-    assert.equal(first.ttlSeconds, 5, 'the event of the write may be dropped');
-
-    const second = compose(request('Status', { observed, status: { ...before, ...statusOf(first) } }));
-    assert.deepEqual(statusOf(second), statusOf(first));
-    assert.equal(second.conditions?.find(({ type }) => type === 'Available')?.message, 'x');
-    assert.equal(second.desired?.composite?.ready, 'True');
+  test('is only for the version of the claim that Crossplane has read, since it would write old conditions back', () => {
+    const asked = request('Status', settled);
+    const claim = asked.observed?.composite?.resource as { metadata: object };
+    const composite = { resource: { ...claim, metadata: { ...claim.metadata, resourceVersion: '17' } } };
+    const { desired } = compose({ ...asked, observed: { ...asked.observed, composite } });
+    assert.partialDeepStrictEqual(desired?.composite?.resource, { metadata: { resourceVersion: '17' } });
   });
 
   test('a change that only the EtcdMembers show ends when they have it and the runtime has seen it', () => {

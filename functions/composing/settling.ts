@@ -53,12 +53,12 @@ export const hasFormed = (request: RunFunctionRequest, claim: Claim): 'yes' | 'n
 
 export const isText = (value: unknown): value is string => typeof value === 'string' && value !== '';
 
-const UNSETTLED_SECONDS = 5;
-const SETTLED_SECONDS = 60;
-const CALM_SECONDS = 900;
+export const UNSETTLED_SECONDS = 5;
+export const SETTLED_SECONDS = 60;
+export const CALM_SECONDS = 900;
 
 /** Crossplane's circuit breaker drops events for this long after it has opened. */
-const BREAKER_OPEN_MS = 5 * 60_000;
+export const BREAKER_OPEN_MS = 5 * 60_000;
 
 /**
  * Seconds until Crossplane calls the function again. Usually an event makes it call earlier. But its circuit breaker drops events once

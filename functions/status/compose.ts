@@ -11,7 +11,7 @@ import { type Claim, claimAsWritten, claimOf, isNotBegun, policyVerdict, record 
 import { conditionOf, isTrue } from '../composing/conditions.ts';
 import type { Compose, Condition, Ready, RunFunctionRequest, RunFunctionResponse } from '../composing/exchange.ts';
 import { renderable, respond } from '../composing/response.ts';
-import { hasExisted, isAnswered, isText, quorumOf, ttlSeconds } from '../composing/settling.ts';
+import { hasExisted, isAnswered, isText, quorumOf, ttlSeconds, UNSETTLED_SECONDS } from '../composing/settling.ts';
 import { isDeleting } from '../composing/slots.ts';
 import { renderVersionOf } from '../composing/step-input.ts';
 
@@ -23,7 +23,6 @@ export const composeStatus: Compose = renderable((request) => {
   if (isNotBegun(request)) return notBegun(request);
   const { claim, refusal } = accepted(request, claimOf(request));
   const quorum = quorumOf(request);
-  const before = record(request.desired?.composite?.resource);
   const { observedGeneration, ...projected } = projectedStatus(request, claim);
   const reported = [
     acceptance(refusal, consentRefusal(request, claim)),
@@ -31,50 +30,50 @@ export const composeStatus: Compose = renderable((request) => {
   ];
   // After a change of the claim, the EtcdQuorum is still Ready from before until the runtime has seen the change.
   const ready = isTrue(quorum, 'Ready') && !isDeleting(quorum) && isAsked(request, claim) ? 'True' : 'False';
-  const conditionsWait = isStatusAhead(request, projected);
   const judged = isJudged(request, reported, ready);
+  const status = {
+    ...projected,
+    ...present({ observedGeneration: judged ? observedGeneration : claim.status.observedGeneration }),
+  };
   return respond(request, {
-    composite: {
-      resource: {
-        apiVersion: API_VERSION,
-        kind: 'EtcdCluster',
-        ...before,
-        status: {
-          ...record(before.status),
-          ...projected,
-          ...present({ observedGeneration: judged ? observedGeneration : claim.status.observedGeneration }),
-        },
-      },
-      // Without this field Crossplane derives Ready from all objects. It would wait for ever for an object that a platform
-      // team's own step adds without a ready flag.
-      ready: conditionsWait ? readiness(request, ready) : ready,
-    },
-    conditions: conditionsWait ? reported.map((condition) => asItStands(request, condition)) : reported,
-    // The write of the status causes the next call, which writes the conditions. An open circuit breaker may drop that event.
-    ttlSeconds:
-      conditionsWait || !judged || !isAsked(request, claim) ? CONDITIONS_WAIT_SECONDS : ttlSeconds(request, claim),
+    // Without `ready` Crossplane derives it from all objects. It would wait for ever for an object that a platform team's own step
+    // adds without a ready flag.
+    composite: { resource: claimWith(request, status), ready },
+    conditions: reported,
+    // The write of the conditions causes the next call, which writes `observedGeneration`. An open circuit breaker may drop that event.
+    ttlSeconds: judged && isAsked(request, claim) ? ttlSeconds(request, claim) : UNSETTLED_SECONDS,
   });
 });
+
+/**
+ * The claim as Crossplane shall apply it. Crossplane adds the conditions that it has read from its cache, which often lacks its own
+ * last write. Old conditions would then come back, such as Ready=True in the middle of a change. With the `resourceVersion` of the
+ * cached copy, the API server refuses that write, and Crossplane reads the claim again (see docs/decisions/0016).
+ */
+const claimWith = ({ observed, desired }: RunFunctionRequest, status: ProjectedStatus): object => {
+  const before = record(desired?.composite?.resource);
+  const { resourceVersion } = record(record(observed?.composite?.resource).metadata);
+  return {
+    apiVersion: API_VERSION,
+    kind: 'EtcdCluster',
+    ...before,
+    ...present({ metadata: isText(resourceVersion) ? { ...record(before.metadata), resourceVersion } : undefined }),
+    status: { ...record(before.status), ...status },
+  };
+};
 
 /** The status of a new cluster that a policy refuses. No other step has made anything for it. */
 const notBegun = (request: RunFunctionRequest): RunFunctionResponse => {
   const claim = claimAsWritten(request);
   const refusal = policyVerdict(request).refusal;
-  const before = record(request.desired?.composite?.resource);
   const { reason = 'PolicyRefused', message = '' } = refusal ?? {};
   const no = (type: string): Condition => ({ type, status: 'False', reason, message });
   return respond(request, {
     composite: {
-      resource: {
-        apiVersion: API_VERSION,
-        kind: 'EtcdCluster',
-        ...before,
-        status: {
-          ...record(before.status),
-          ...projectedStatus(request, claim),
-          ...present({ observedGeneration: claim.generation }),
-        },
-      },
+      resource: claimWith(request, {
+        ...projectedStatus(request, claim),
+        ...present({ observedGeneration: claim.generation }),
+      }),
       ready: 'False',
     },
     conditions: [
@@ -87,27 +86,6 @@ const notBegun = (request: RunFunctionRequest): RunFunctionResponse => {
     // Crossplane 2.3 does not notice a change of an EtcdPolicy by itself.
     ttlSeconds: 60,
   });
-};
-
-const CONDITIONS_WAIT_SECONDS = 5;
-
-/**
- * Whether this call changes fields of the claim's status. If so, the conditions stay unchanged until the next call.
- *
- * Crossplane writes the status first and the conditions second. The first write makes it reconcile again at once, with a copy
- * of the claim that lacks the second write. It writes the old conditions back, corrects them, and so reconciles again. Ready
- * then changes back and forth. Each round costs the claim four tokens of its circuit breaker, and this went on until the
- * breaker opened.
- */
-const isStatusAhead = (request: RunFunctionRequest, projected: ProjectedStatus): boolean => {
-  const composite = request.observed?.composite?.resource;
-  const present = record(record(composite).status);
-  return (
-    conditionOf(composite, 'Available') !== undefined &&
-    // Only plain values are compared: the API server returns them as they were written. A value that always differed would
-    // keep the conditions from ever changing.
-    Object.entries(projected).some(([key, value]) => typeof value !== 'object' && present[key] !== value)
-  );
 };
 
 /** The conditions by which programs judge whether a claim was carried out. */
@@ -130,18 +108,6 @@ const isJudged = (request: RunFunctionRequest, conditions: readonly Condition[],
   return conditions
     .filter(({ type }) => VERDICTS.includes(type))
     .every(({ type, status }) => conditionOf(composite, type)?.status === status);
-};
-
-const asItStands = (request: RunFunctionRequest, condition: Condition): Condition => {
-  const present = conditionOf(request.observed?.composite?.resource, condition.type);
-  if (present === undefined) return condition;
-  const { type, status, reason, message } = present;
-  return { type, status, reason, ...(message === '' ? {} : { message }) };
-};
-
-const readiness = (request: RunFunctionRequest, wanted: Ready): Ready => {
-  const present = conditionOf(request.observed?.composite?.resource, 'Ready')?.status;
-  return present === undefined ? wanted : present === 'True' ? 'True' : 'False';
 };
 
 /**
