@@ -433,6 +433,9 @@ export const observed = (notation: string): Observed => {
       case 'formed':
         status = { ...status, clusterID: rest[0] ?? '', clusterUID: CLAIM_UID };
         break;
+      case 'phase':
+        status = { ...status, phase: rest[0] as NonNullable<EtcdQuorumStatus['phase']> };
+        break;
       case 'want':
         replicas = Number(rest[0]);
         break;

@@ -14,7 +14,7 @@ import { isLeader, type Situation, type Slot } from '../cluster/situation.ts';
 import { fillingLoss, nodeLoss } from '../members/lost-nodes.ts';
 import { isPodless, isProvenStart, isSpare, refusalOf, refusalRemedy } from '../members/standing.ts';
 import { exitReasons, lastExitOf } from '../pods/exit-reasons.ts';
-import { isOfReplacedCluster } from './planned.ts';
+import { isOfReplacedCluster, waitsAfterDrain } from './planned.ts';
 
 /** The scheduler and the provisioner need a moment. Until then, a Pod without a node or volume is not reported as trouble. */
 const PATIENCE_MS = 4_000;
@@ -91,6 +91,7 @@ const startingReport = (s: Situation, slot: Slot, restarting: boolean): MemberRe
   const { pod, volume } = slot;
   const phase = restarting ? 'Restarting' : 'Provisioning';
   if (pod === undefined) return report(phase, restarting ? 'Restarting' : 'Starting', 'the runtime is making its Pod');
+  if (waitsAfterDrain(s, slot)) return report(phase, 'Restarting', `Pod ${pod.name} waits for a node after a drain`);
   const away = awayOf(s, slot);
   if (away !== undefined) return report(phase, 'NodeLost', away, true);
   if (pod.deleting) return report(phase, 'Restarting', `Pod ${pod.name} is ending`);

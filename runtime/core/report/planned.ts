@@ -5,7 +5,7 @@
 import type { EtcdQuorumStatus } from '../../../api/etcdquorum.gen.ts';
 import type { Instant } from '../cluster/observed.ts';
 import { hasOldMembers, wantedSize } from '../cluster/old-members.ts';
-import { isCordoned, type Situation, type Slot } from '../cluster/situation.ts';
+import { isCordoned, isHealthyVoter, type Situation, type Slot } from '../cluster/situation.ts';
 import { isTerminal } from '../members/standing.ts';
 import { isOutdated } from '../pods/outdated.ts';
 import { trustsOthers } from '../updates/rollout.ts';
@@ -58,6 +58,20 @@ const downSince = (s: Situation, { member, pod }: Slot): Instant => {
 };
 
 const isLate = (s: Situation, slot: Slot): boolean => s.seen.now - downSince(s, slot) > RESTART_MS;
+
+/**
+ * Whether a drain has evicted the member, and no node takes it yet. That is part of a drain: a member on a local disk waits until its
+ * node is uncordoned, perhaps after a reboot. For an only member it is trouble, because its clients wait, too.
+ */
+export const waitsAfterDrain = (s: Situation, slot: Slot): boolean =>
+  phaseBefore(s) === 'Moving' && s.occupied.length > 1 && slot.pod?.unschedulable !== undefined && !isLate(s, slot);
+
+/**
+ * Whether the member votes again after its restart in a rollout. On a busy node, a new Pod can be ready and then not ready for a second.
+ * The next member restarts by then, and two would seem to be down.
+ */
+const isBackAlready = (s: Situation, slot: Slot): boolean =>
+  phaseBefore(s) === 'Updating' && isHealthyVoter(slot) && !needsRestart(s, slot) && !isLate(s, slot);
 
 /** Why a single member is down, if that was planned. */
 const plannedFor = (s: Situation, slot: Slot): Phase | undefined => {
@@ -115,7 +129,7 @@ export const phaseInService = (s: Situation, down: readonly Slot[], troubled: Re
   if (others.length === 0) return changeUnderWay(s);
   const outage = plannedOutage(s, troubled);
   if (outage !== undefined) return outage;
-  const [first, second] = others;
+  const [first, second] = others.length > 1 ? others.filter((slot) => !isBackAlready(s, slot)) : others;
   if (first === undefined || second !== undefined || isLate(s, first)) return 'Degraded';
   // A rollout replaces members in memory. Only a repair has a cause.
   if (operation?.kind === 'ReplaceMember' && operation.target === first.member.name) {

@@ -45,7 +45,12 @@ const available = (state: State): Said => {
   }
   // A majority has just confirmed the member list, so etcd has its quorum. Kubernetes may call Pods not ready all the same, for
   // example because it has lost contact to their nodes.
-  if (phase === 'Degraded' && s.seen.membership.known && serving > 0 && alarmsIn(s).length === 0) {
+  if (
+    (phase === 'Degraded' || phase === 'Updating') &&
+    s.seen.membership.known &&
+    serving > 0 &&
+    alarmsIn(s).length === 0
+  ) {
     const message = `etcd has its quorum, but Kubernetes calls Pods not ready, so the Service leads clients to only ${serving} of ${replicas} members`;
     return { status: 'True', reason: 'PodsNotReady', message };
   }

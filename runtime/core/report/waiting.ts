@@ -8,6 +8,7 @@ import { isOutdated } from '../pods/outdated.ts';
 import { advice } from '../quorum-loss/consent.ts';
 import { trustsOthers } from '../updates/rollout.ts';
 import { type Cause, DATA_ELSEWHERE, type Phase, type Picture, sentence } from './picture.ts';
+import { waitsAfterDrain } from './planned.ts';
 
 /** Reasons of members that do not answer. Without a quorum they say nothing new: they are the loss itself. */
 const AWAY = new Set<string>(['NodeLost', 'NotAnswering'] satisfies Reason[]);
@@ -140,6 +141,11 @@ const waitingFor = (picture: Picture, whole: boolean, underway: Cause | undefine
   }
   if (wait?.reason === 'Downgrading') return wait;
   if (phase === 'Updating') return updating(s);
+  const drained = s.occupied.find((slot) => waitsAfterDrain(s, slot));
+  if (drained !== undefined && phase === 'Moving') {
+    const message = `${drained.member.name} waits for a node after a drain; if its volume is on the drained node, it starts when you uncordon that node`;
+    return { reason: 'Unschedulable', message };
+  }
   if (phase === 'Resuming') return { reason: 'Starting', message: `${replicas} members start again on their data` };
   if (wait !== undefined && about === 'RestoreAtStart') return wait;
   if (phase === 'Pending' || phase === 'Bootstrapping') {
