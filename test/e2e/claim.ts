@@ -38,6 +38,10 @@ export const clusterSelector = (name: string): string => `${LABELS.cluster}=${na
 export const claimIn = async (place: Place, name: string): Promise<Stored<EtcdCluster>> =>
   (await place.get(seenKinds.etcdclusters, name)) ?? notYet(`there is no EtcdCluster ${name}`);
 
+/** Merges `spec` into the claim. A field that is `null` is removed. */
+export const edit = (place: Place, name: string, spec: object): Promise<string> =>
+  place.kubectl(['patch', 'etcdcluster', name, '--type=merge', '-p', JSON.stringify({ spec })]);
+
 export const quorumIn = async (place: Place, name: string): Promise<Stored<EtcdQuorum>> =>
   (await place.get(quorums, name)) ?? notYet(`there is no EtcdQuorum ${name}`);
 

@@ -9,7 +9,8 @@ import { claim, claimIn, conditionOf, membersOf, podsOf, quorumIn, ready, said }
 import { eventually, notYet } from '../eventually.ts';
 import { follow } from '../history.ts';
 import { issuedBy } from '../issuers.ts';
-import { authority, clientIdentity, peerIdentity, serverIdentity, tlsSecret } from '../own-secrets.ts';
+import { anotherAuthority, bringOwnCertificates, ownTls } from '../own-certificates.ts';
+import { tlsSecret } from '../own-secrets.ts';
 import { inNamespace, type Place, seenKinds } from '../place.ts';
 import { secureTraffic, shownAt, wayOf } from '../secure-traffic.ts';
 
@@ -18,8 +19,6 @@ const quorums = seenKinds.etcdquorums as Resource<EtcdQuorum>;
 
 /** A busy machine answers within this time. A wrong order of certificates would refuse clients for minutes. */
 const patienceMs = 30_000;
-
-const drawn = (): string => Math.random().toString(36).slice(2, 8);
 
 type Way = {
   readonly tls: NonNullable<EtcdCluster['spec']['tls']>;
@@ -32,20 +31,8 @@ type Way = {
 };
 
 const own: Way = {
-  tls: {
-    client: { serverSecretRef: { name: 'own-server' }, operatorClientSecretRef: { name: 'own-client' } },
-    peer: { secretRef: { name: 'own-peer' } },
-  },
-  bring: async (place) => {
-    const of = { cluster: NAME, namespace: place.namespace };
-    // Each CA has another name, as the documentation asks. Clients with OpenSSL cannot distinguish two CAs with the same name.
-    const [clients, peers] = [authority(`clients-${drawn()}`), authority(`peers-${drawn()}`)];
-    await place.apply(
-      tlsSecret('own-server', serverIdentity(clients, of), clients.certificate),
-      tlsSecret('own-client', clientIdentity(clients), clients.certificate),
-      tlsSecret('own-peer', peerIdentity(peers, of), peers.certificate),
-    );
-  },
+  tls: ownTls,
+  bring: (place) => bringOwnCertificates(place, NAME),
   client: inUseName(NAME, 'operator-client'),
   pods: 9,
 };
@@ -55,7 +42,7 @@ const issued: Way = {
   tls: issuedBy('clients', 'peers'),
   bring: async (place) => {
     for (const name of ['clients', 'peers']) {
-      const ca = authority(`${name}-${drawn()}`);
+      const ca = anotherAuthority(name);
       await place.apply(tlsSecret(`${name}-ca`, ca, undefined), {
         apiVersion: 'cert-manager.io/v1',
         kind: 'Issuer',

@@ -11,7 +11,7 @@ import type { Reason } from '../../../api/reasons.ts';
 import { createEtcdClients } from '../../../runtime/adapters/etcd/clients.ts';
 import { EtcdFault, type EtcdMemberClient } from '../../../runtime/ports/etcd.ts';
 import type { KubeObject } from '../../../runtime/ports/kube.ts';
-import { claim, claimIn, condition, podsOf, quorumIn, ready, uidsOf } from '../claim.ts';
+import { claim, claimIn, condition, edit, podsOf, quorumIn, ready, uidsOf } from '../claim.ts';
 import { eventually, notYet } from '../eventually.ts';
 import { authority, clientIdentity, serverIdentity, tlsSecret } from '../own-secrets.ts';
 import { connected, inNamespace, type Place } from '../place.ts';
@@ -102,9 +102,6 @@ const recorded = (place: Place, name: string, on: boolean): Promise<void> =>
     },
     { deadlineMs: LONG_MS },
   );
-
-const edit = (place: Place, name: string, spec: object): Promise<string> =>
-  place.kubectl(['patch', 'etcdcluster', name, '--type=merge', '-p', JSON.stringify({ spec })]);
 
 const asking = { enabled: true, rootCredentialsSecretRef: { name: 'root' } };
 

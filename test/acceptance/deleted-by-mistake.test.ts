@@ -1,0 +1,79 @@
+/** A person deletes a cluster in use with kubectl, and gets it back as docs/deletion.md says. `npm run gitops` has the same with Git. */
+import assert from 'node:assert/strict';
+import { type TestContext, test } from 'node:test';
+import { secondsSince } from '../cluster/progress.ts';
+import { type Bucket, bucketIn } from '../e2e/bucket.ts';
+import { claim, nothingLeft, podsOf, ready } from '../e2e/claim.ts';
+import { countKeys, fill, writer } from '../e2e/client.ts';
+import { eventually, notYet } from '../e2e/eventually.ts';
+import { oneCluster, reachable } from '../e2e/identity.ts';
+import { inNamespace, MARK, namespaceGone, onSameCluster, type Place, seenKinds } from '../e2e/place.ts';
+
+const MEMBERS = 5;
+const KEYS = 100_000;
+const patience = { deadlineMs: 300_000 };
+
+const aMember = async (place: Place) => reachable(await podsOf(place, 'demo'))[0] ?? notYet('no Pod has an address');
+
+const assertAllKeys = async (place: Place): Promise<void> =>
+  assert.equal(await countKeys(place, await aMember(place), 'fill/'), KEYS);
+
+const claimDeleted = async (place: Place, t: TestContext, cascade: string): Promise<void> => {
+  const before = await oneCluster(place, 'demo', MEMBERS);
+  await using writes = await writer(place, 'demo');
+  await eventually('the writer has begun', () => assert.ok(writes.sofar().acknowledged > 10));
+  await place.kubectl(['delete', 'etcdcluster', 'demo', `--cascade=${cascade}`, '--wait=false']);
+  await nothingLeft(place, 'demo', patience);
+  const started = performance.now();
+  await place.apply(claim('demo', { replicas: MEMBERS }));
+  await ready(place, 'demo', patience);
+  t.diagnostic(`back after ${secondsSince(started)}`);
+  assert.deepEqual(await oneCluster(place, 'demo', MEMBERS), before);
+  await assertAllKeys(place);
+  assert.deepEqual((await writes.stop()).lost, []);
+};
+
+/** Gives the cluster backups, and returns the key of its first snapshot. */
+const backedUp = async (place: Place, bucket: Bucket): Promise<string> => {
+  const backup = { schedule: '0 3 * * *', destination: { s3: bucket.location } };
+  await place.apply(bucket.secret('s3'), claim('demo', { replicas: MEMBERS, backup }));
+  const stored = async (): Promise<string> => {
+    const complete = (await place.list(seenKinds.etcdsnapshots)).find(({ status }) => status?.phase === 'Complete');
+    return complete?.status?.artifact?.uri ?? notYet('none is complete');
+  };
+  return bucket.keyOf(await eventually('a snapshot is stored', stored, patience));
+};
+
+const namespaceDeleted = async (place: Place, t: TestContext): Promise<void> => {
+  const bucket = await bucketIn(place.cluster, 'deleted-by-mistake');
+  const key = await backedUp(place, bucket);
+  assert.ok(key.startsWith(`${place.namespace}/demo/`), `a person can find ${key} by namespace and name`);
+  await place.kube.delete({ resource: seenKinds.namespaces, name: place.namespace });
+  await namespaceGone(place, patience.deadlineMs);
+  const started = performance.now();
+  await place.kube.create(seenKinds.namespaces, { metadata: { name: place.namespace, labels: { [MARK]: 'true' } } });
+  const bootstrap = { restore: { source: { s3: { ...bucket.location, key } } } };
+  await place.apply(bucket.secret('s3'), claim('demo', { replicas: MEMBERS, bootstrap }));
+  await ready(place, 'demo', patience);
+  t.diagnostic(`back after ${secondsSince(started)}`);
+  await oneCluster(place, 'demo', MEMBERS);
+  await assertAllKeys(place);
+};
+
+test(
+  `a cluster of ${MEMBERS} members comes back with its ${KEYS} keys`,
+  inNamespace('mistake', async (place, t) => {
+    await place.apply(claim('demo', { replicas: MEMBERS }));
+    await ready(place, 'demo', patience);
+    await fill(place, await aMember(place), KEYS);
+    const here = { place, t };
+    for (const cascade of ['foreground', 'background']) {
+      await onSameCluster(here, `on its volumes, after a deletion in the ${cascade}`, (own) =>
+        claimDeleted(place, own, cascade),
+      );
+    }
+    await onSameCluster(here, 'from its bucket, after the deletion of its namespace', (own) =>
+      namespaceDeleted(place, own),
+    );
+  }),
+);

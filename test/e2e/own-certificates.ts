@@ -1,0 +1,24 @@
+/** A cluster with mutual TLS whose Secrets a person writes. */
+import { randomBytes } from 'node:crypto';
+import { authority, clientIdentity, peerIdentity, serverIdentity, tlsSecret } from './own-secrets.ts';
+import type { Place } from './place.ts';
+
+export const ownTls = {
+  client: { serverSecretRef: { name: 'own-server' }, operatorClientSecretRef: { name: 'own-client' } },
+  peer: { secretRef: { name: 'own-peer' } },
+} as const;
+
+/** Each CA has another name, as the documentation asks. Clients with OpenSSL cannot distinguish two CAs with the same name. */
+export const anotherAuthority = (name: string): ReturnType<typeof authority> =>
+  authority(`${name}-${randomBytes(3).toString('hex')}`);
+
+/** Writes the Secrets of {@link ownTls}, each time with new CAs. */
+export const bringOwnCertificates = (place: Place, cluster: string): Promise<void> => {
+  const of = { cluster, namespace: place.namespace };
+  const [clients, peers] = [anotherAuthority('clients'), anotherAuthority('peers')];
+  return place.apply(
+    tlsSecret('own-server', serverIdentity(clients, of), clients.certificate),
+    tlsSecret('own-client', clientIdentity(clients), clients.certificate),
+    tlsSecret('own-peer', peerIdentity(peers, of), peers.certificate),
+  );
+};
