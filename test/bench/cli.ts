@@ -6,10 +6,12 @@
 import { loadavg } from 'node:os';
 import { connect } from '../cluster/cluster.ts';
 import { installOperator } from '../cluster/install.ts';
-import { benchBootstrap, benchBreaker, benchScale, benchSettled } from './cluster.ts';
+import { benchBreaker } from './breaker.ts';
+import { benchBootstrap, benchScale } from './cluster.ts';
 import { benchFunction, type Measurement } from './function.ts';
 import { benchPolicy } from './policy.ts';
 import { benchRenewal } from './renewal.ts';
+import { benchSettled } from './settled.ts';
 import { benchSnapshot } from './snapshot.ts';
 import { benchUpgrade } from './upgrade.ts';
 

@@ -11,11 +11,12 @@ import { claim, conditionOf, inMemory, nothingLeft, podOf, podsOf, ready } from 
 import { follow } from '../e2e/history.ts';
 import { leaderAndFollower, listOf, oneCluster, reachable } from '../e2e/identity.ts';
 import { connected, MARK, type Place, placeIn, seenKinds } from '../e2e/place.ts';
-import { BREAKER_TOKENS, versionsIn, watchBreaker } from '../e2e/traffic.ts';
 import type { Measurement } from './function.ts';
 
 const RUNS = Number(process.env.ETCD_OPERATOR_BENCH_RUNS ?? 5);
 const GIVE_UP_MS = 300_000;
+/** Crossplane's circuit breaker gets the tokens of a change back in this time. If it opened, later runs would take longer. */
+const BETWEEN_CHANGES_MS = 30_000;
 
 /** The best and worst times of the operator from which this API comes, on such a cluster with the same images and volumes. */
 const PEER = {
@@ -187,20 +188,20 @@ const untilListed = async (
   return Promise.any(pods.map(asked));
 };
 
-const memoryPodLost = (): Promise<number> =>
+/** Seconds until another member votes in the place of a follower that has lost its data, or whose EtcdMember was deleted. */
+const replacement = (deleted: 'memory Pod' | 'EtcdMember'): Promise<number> =>
   inPlace(async (place) => {
-    await place.apply(claim('bench', { storage: inMemory }));
+    await place.apply(claim('bench', deleted === 'memory Pod' ? { storage: inMemory } : {}));
     await ready(place, 'bench');
     const { follower } = await leaderAndFollower(place, 'bench');
     const { name } = (await podOf(place, follower)).metadata;
     const gone = (names: readonly string[]): boolean => !names.includes(name) && !names.includes('');
-    return untilListed(
-      place,
-      'bench',
-      3,
-      () => place.kube.delete({ resource: seenKinds.pods, namespace: place.namespace, name }),
-      gone,
-    );
+    const { namespace } = place;
+    const doomed =
+      deleted === 'memory Pod'
+        ? { resource: seenKinds.pods, namespace, name }
+        : { resource: seenKinds.etcdmembers, namespace, name: follower };
+    return untilListed(place, 'bench', 3, () => place.kube.delete(doomed), gone);
   });
 
 export const benchScale = async (): Promise<Measurement[]> => {
@@ -211,11 +212,10 @@ export const benchScale = async (): Promise<Measurement[]> => {
     await place.apply(claim('bench'));
     await ready(place, 'bench');
     for (let run = 0; run < RUNS; run++) {
-      // Wait until Crossplane's circuit breaker has all of its tokens again. Otherwise later runs could take longer.
-      await pause(BREAKER_TOKENS * 1000);
+      await pause(BETWEEN_CHANGES_MS);
       grown.push(await timed(place, 'bench', () => setReplicas(place, 'bench', 5)));
       await oneCluster(place, 'bench', 5);
-      await pause(30_000);
+      await pause(BETWEEN_CHANGES_MS);
       let again: Promise<number> | undefined;
       shrunk.push(
         await timed(place, 'bench', () => {
@@ -227,39 +227,13 @@ export const benchScale = async (): Promise<Measurement[]> => {
       await oneCluster(place, 'bench', 3);
     }
   });
-  const lost = await repeated(memoryPodLost);
+  const lost = await repeated(() => replacement('memory Pod'));
+  const replaced = await repeated(() => replacement('EtcdMember'));
   return [
-    ...compared('scale 3 → 5', grown, PEER.grow, 0.5),
+    ...compared('scale 3 → 5', grown, PEER.grow, 0.35),
     ...compared('scale 5 → 3, until etcd lists 3 voters', listed, PEER.shrink, 1),
     { what: 'scale 5 → 3, until the claim is Ready', value: median(shrunk), unit: 's' },
-    ...compared('memory Pod deleted → 3 voters', lost, PEER.memoryPod, 0.5),
+    ...compared('memory Pod deleted → 3 voters', lost, PEER.memoryPod, 0.35),
+    { what: `EtcdMember on a volume deleted → 3 voters, median of ${RUNS}`, value: median(replaced), unit: 's' },
   ];
 };
-
-export const benchBreaker = (): Promise<Measurement[]> =>
-  inPlace(async (place) => {
-    await using breaker = await watchBreaker(place);
-    await place.apply(claim('bench', { replicas: 9, storage: inMemory }));
-    await ready(place, 'bench', { deadlineMs: 180_000 });
-    say(
-      `Responsive was ${breaker.opened() ? 'NOT ' : ''}True throughout; fewest tokens left: ${breaker.least()} of ${BREAKER_TOKENS}`,
-    );
-    return [{ what: 'breaker tokens for bringing up 9 members', value: breaker.tokens(), unit: '', budget: 80 }];
-  });
-
-export const benchSettled = (): Promise<Measurement[]> =>
-  inPlace(async (place) => {
-    const seconds = Number(process.env.ETCD_OPERATOR_SETTLED_SECONDS ?? 300);
-    await place.apply(claim('disk'), claim('ram', { storage: inMemory }));
-    await ready(place, 'disk');
-    await ready(place, 'ram');
-    await pause(20_000);
-    const before = await versionsIn(place);
-    await pause(seconds * 1000);
-    const after = await versionsIn(place);
-    const changed = [...new Set([...before.keys(), ...after.keys()])].filter(
-      (one) => before.get(one) !== after.get(one),
-    );
-    if (changed.length > 0) say(`written: ${changed.join(', ')}`);
-    return [{ what: `objects written in ${seconds} settled seconds`, value: changed.length, unit: '', budget: 0 }];
-  });

@@ -2,7 +2,7 @@
 import type { EtcdCluster } from '../../api/etcdcluster.gen.ts';
 import type { KubeObject, Resource } from '../../runtime/ports/kube.ts';
 import { conditionOf } from './claim.ts';
-import { follow } from './history.ts';
+import { follow, type Happening } from './history.ts';
 import { type Place, seenKinds } from './place.ts';
 
 /** Crossplane's default for each claim. One token is added each second. */
@@ -19,7 +19,7 @@ export type Breaker = AsyncDisposable & {
 
 /**
  * Counts the tokens in the same way as Crossplane, which watches the claim and its composed objects. A change costs two tokens, because
- * Crossplane counts the old and the new object.
+ * Crossplane counts the old and the new object. Objects that are being deleted cost nothing.
  */
 export const watchBreaker = async (place: Place): Promise<Breaker> => {
   let spent = 0;
@@ -27,8 +27,8 @@ export const watchBreaker = async (place: Place): Promise<Breaker> => {
   let least = left;
   let at = performance.now();
   let opened = false;
-  const take = (type: string): void => {
-    if (type === 'PRESENT') return;
+  const take = ({ type, object }: Happening<KubeObject>): void => {
+    if (type === 'PRESENT' || object.metadata.deletionTimestamp !== undefined) return;
     const now = performance.now();
     left = Math.min(BREAKER_TOKENS, left + (now - at) / 1000);
     at = now;
@@ -41,14 +41,15 @@ export const watchBreaker = async (place: Place): Promise<Breaker> => {
     seenKinds.etcdmembers,
     seenKinds.etcdquorums,
     seenKinds.services,
+    seenKinds.configmaps,
   ] as unknown as readonly Resource<KubeObject>[];
   const histories = await Promise.all([
-    follow<EtcdCluster>(place.kube, seenKinds.etcdclusters as Resource<EtcdCluster>, place, ({ type, object }) => {
-      take(type);
-      const responsive = conditionOf(object, 'Responsive');
+    follow<EtcdCluster>(place.kube, seenKinds.etcdclusters as Resource<EtcdCluster>, place, (happening) => {
+      take(happening);
+      const responsive = conditionOf(happening.object, 'Responsive');
       if (responsive !== undefined && responsive.status !== 'True') opened = true;
     }),
-    ...kinds.map((kind) => follow(place.kube, kind, place, ({ type }) => take(type))),
+    ...kinds.map((kind) => follow(place.kube, kind, place, take)),
   ]);
   return {
     tokens: () => spent,

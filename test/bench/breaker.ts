@@ -1,0 +1,65 @@
+/** Measures how many tokens of Crossplane's circuit breaker each kind of change takes, and whether many changes open it. */
+import { setTimeout as pause } from 'node:timers/promises';
+import type { EtcdClusterSpec } from '../../api/etcdcluster.gen.ts';
+import { claim, edit, inMemory, OLDER_VERSION, ready, VERSION } from '../e2e/claim.ts';
+import type { Place } from '../e2e/place.ts';
+import { watchBreaker } from '../e2e/traffic.ts';
+import { inPlace, median } from './cluster.ts';
+import type { Measurement } from './function.ts';
+
+type Spec = Partial<EtcdClusterSpec>;
+
+const patience = { deadlineMs: 180_000 };
+/** The last writes of a change come after the claim is Ready. */
+const LAST_WRITES_MS = 7_000;
+const CHANGES = 10;
+const EVERY_MS = 30_000;
+
+const tokensOf = async (place: Place, change: () => Promise<unknown>): Promise<number> => {
+  await using breaker = await watchBreaker(place);
+  await change();
+  await ready(place, 'bench', patience);
+  await pause(LAST_WRITES_MS);
+  return breaker.tokens();
+};
+
+const creation = (spec: Spec): Promise<number> =>
+  inPlace((place) => tokensOf(place, () => place.apply(claim('bench', spec))));
+
+/** Each change has a new cluster. An open breaker would hide writes, and changes in a row could open it. */
+const change = (from: Spec, to: Spec): Promise<number> =>
+  inPlace(async (place) => {
+    await tokensOf(place, () => place.apply(claim('bench', from)));
+    return tokensOf(place, () => edit(place, 'bench', to));
+  });
+
+const tokens = (what: string, value: number): Measurement => ({ what, value, unit: 'tokens' });
+
+const changesOfSize = async (place: Place): Promise<Measurement[]> => {
+  await using breaker = await watchBreaker(place);
+  const created = await tokensOf(place, () => place.apply(claim('bench')));
+  // One token comes back each second.
+  await pause(created * 1_000);
+  const grown: number[] = [];
+  const shrunk: number[] = [];
+  for (let made = 0; made < CHANGES; made++) {
+    const [replicas, costs] = made % 2 === 0 ? [5, grown] : [3, shrunk];
+    const [cost] = await Promise.all([tokensOf(place, () => edit(place, 'bench', { replicas })), pause(EVERY_MS)]);
+    costs.push(cost);
+  }
+  return [
+    tokens('a new cluster of 3', created),
+    { ...tokens(`3 → 5, median of ${grown.length}`, median(grown)), budget: 15 },
+    { ...tokens(`5 → 3, median of ${shrunk.length}`, median(shrunk)), budget: 15 },
+    { ...tokens('ten of these in five minutes: fewest left', breaker.least()), atLeast: 1 },
+    { what: 'ten of these in five minutes: breakers opened', value: Number(breaker.opened()), unit: '', budget: 0 },
+  ];
+};
+
+export const benchBreaker = async (): Promise<Measurement[]> => [
+  ...(await inPlace(changesOfSize)),
+  { ...tokens('a new cluster of 9', await creation({ replicas: 9, storage: inMemory })), budget: 80 },
+  tokens('another label, 3 members', await change({}, { additionalMetadata: { labels: { team: 'a' } } })),
+  tokens('another option, 3 members', await change({}, { options: { snapshotCount: 20_000 } })),
+  tokens('an upgrade, 3 members', await change({ version: OLDER_VERSION }, { version: VERSION })),
+];

@@ -1,0 +1,70 @@
+/** Measures what many clusters cost while none of them changes. Each has one member, so that they fit on a small machine. */
+import { setTimeout as pause } from 'node:timers/promises';
+import { functionName, runtimeName } from '../../deploy/names.ts';
+import { BREAKER_OPEN_MS, CALM_SECONDS, SETTLED_SECONDS } from '../../functions/composing/settling.ts';
+import { claim, ready } from '../e2e/claim.ts';
+import { type Place, seenKinds } from '../e2e/place.ts';
+import { versionsIn } from '../e2e/traffic.ts';
+import { inPlace } from './cluster.ts';
+import type { Measurement } from './function.ts';
+
+const CLAIMS = Number(process.env.ETCD_OPERATOR_BENCH_CLAIMS ?? 100);
+const AT_ONCE = 10;
+
+const programs = [
+  { what: 'the function', pods: new RegExp(`^${functionName}-`), budget: 0.5 },
+  { what: 'Crossplane', pods: /^crossplane-(?!rbac)/, budget: 0.5 },
+  { what: 'the runtime', pods: new RegExp(`^${runtimeName}-`) },
+] as const;
+
+type Summary = { pods: { podRef: { name: string }; cpu?: { usageCoreNanoSeconds?: number } }[] };
+
+/** The processor time of each Pod so far, as the kubelets report it. */
+const processorSeconds = async ({ cluster, kube }: Place): Promise<Map<string, number>> => {
+  const seconds = new Map<string, number>();
+  for (const { metadata } of (await kube.list(seenKinds.nodes)).items) {
+    const path = `/api/v1/nodes/${metadata.name}/proxy/stats/summary?only_cpu_and_memory=true`;
+    const { pods } = JSON.parse(await cluster.kubectl(['get', '--raw', path])) as Summary;
+    for (const { podRef, cpu } of pods) seconds.set(podRef.name, (cpu?.usageCoreNanoSeconds ?? Number.NaN) / 1e9);
+  }
+  return seconds;
+};
+
+const sumOf = (seconds: ReadonlyMap<string, number>, pods: RegExp): number => {
+  const found = [...seconds].filter(([name]) => pods.test(name));
+  if (found.length === 0) throw new Error(`no kubelet reports a Pod whose name matches ${pods}`);
+  return found.reduce((sum, [, used]) => sum + used, 0);
+};
+
+const bringUp = async (place: Place): Promise<void> => {
+  const all = Array.from({ length: CLAIMS }, (_, n) => `bench-${n}`);
+  for (let from = 0; from < CLAIMS; from += AT_ONCE) {
+    const names = all.slice(from, from + AT_ONCE);
+    await place.apply(...names.map((name) => claim(name, { replicas: 1 })));
+    for (const name of names) await ready(place, name, { deadlineMs: 300_000 });
+  }
+};
+
+export const benchSettled = (): Promise<Measurement[]> =>
+  inPlace(async (place) => {
+    await bringUp(place);
+    // Crossplane asks for a new claim each minute at first. In the time that is measured after that, it asks for each claim once.
+    const calmMs = BREAKER_OPEN_MS + SETTLED_SECONDS * 1_000;
+    console.log(`${CLAIMS} clusters are ready; the result comes in ${calmMs / 60_000 + CALM_SECONDS / 60} minutes`);
+    await pause(calmMs);
+    const [versions, before] = await Promise.all([versionsIn(place), processorSeconds(place)]);
+    await pause(CALM_SECONDS * 1_000);
+    const [later, after] = await Promise.all([versionsIn(place), processorSeconds(place)]);
+    const names = new Set([...versions.keys(), ...later.keys()]);
+    const written = [...names].filter((name) => versions.get(name) !== later.get(name));
+    if (written.length > 0) console.log(`written: ${written.join(', ')}`);
+    return [
+      ...programs.map(({ what, pods, ...budget }) => ({
+        what: `${CLAIMS} settled claims: ${what}, part of a processor`,
+        value: ((sumOf(after, pods) - sumOf(before, pods)) / CALM_SECONDS) * 100,
+        unit: '%',
+        ...budget,
+      })),
+      { what: `objects written in ${CALM_SECONDS / 60} minutes`, value: written.length, unit: '', budget: 0 },
+    ];
+  });
