@@ -434,6 +434,14 @@ export interface EtcdClusterTakeover {
    */
   clusterID?: string;
   /**
+   * Set it if the old members run with --peer-auto-tls. Like them, the new members then check no certificate of a peer. When the last old member has left, they restart one by one and check them. Needs spec.tls.peer, with any CA.
+   */
+  peerAutoTLS?: boolean;
+  /**
+   * The only namespace in which to look for an older operator that still runs. When absent, such an operator in any namespace stops the takeover.
+   */
+  operatorNamespace?: string;
+  /**
    * While true, no old member leaves. Old and new members then serve together until you remove this field.
    */
   keepOldMembers?: boolean;
@@ -887,6 +895,10 @@ export interface EtcdClusterAuth {
    * Whether clients must log in. Needs spec.tls.client, since passwords would otherwise be sent unencrypted.
    */
   enabled?: boolean;
+  /**
+   * For data that was taken over or restored, and whose user root has no password. The operator logs in with its client certificate, which needs the common name root. It cannot turn authentication on in this way.
+   */
+  rootWithoutPassword?: boolean;
   /**
    * Secret of type kubernetes.io/basic-auth with root's password under the key password.
    */

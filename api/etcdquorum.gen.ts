@@ -206,6 +206,18 @@ export interface EtcdQuorumTakeover {
    */
   clusterID?: string;
   /**
+   * Whether the old members make their own certificates for each other.
+   */
+  peerAutoTLS?: boolean;
+  /**
+   * The only namespace in which an older operator counts.
+   */
+  operatorNamespace?: string;
+  /**
+   * Whether a snapshot is stored before the first new member joins.
+   */
+  snapshotFirst?: boolean;
+  /**
    * Whether the old members stay for now.
    */
   keepOldMembers?: boolean;
@@ -525,6 +537,16 @@ export interface EtcdQuorumSpec {
    */
   resourceRefs?: EtcdQuorumResourceRef[];
 }
+export interface EtcdQuorumTakingOverSnapshotFrom {
+  /**
+   * Its name.
+   */
+  member: string;
+  /**
+   * Where it serves clients.
+   */
+  url: string;
+}
 export interface EtcdQuorumTakingOverOldMember {
   /**
    * etcd's ID of the member.
@@ -551,6 +573,10 @@ export interface EtcdQuorumTakingOver {
    * How many members the cluster had then.
    */
   size: number;
+  /**
+   * The old members from which snapshots are taken until a new member serves.
+   */
+  snapshotFrom?: EtcdQuorumTakingOverSnapshotFrom[];
   /**
    * Those that have not left yet.
    */

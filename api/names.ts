@@ -61,6 +61,8 @@ export const ANNOTATIONS = {
    */
   clientCA: `${GROUP}/client-ca`,
   peerCA: `${GROUP}/peer-ca`,
+  /** On a Pod that was made during a takeover: what its member does not check in the certificates of peers. */
+  unchecked: `${GROUP}/unchecked-in-peers`,
   /**
    * On a Pod: the certificates that it should mount. The kubelet reads the Secrets again at once when this annotation changes.
    */

@@ -19,6 +19,7 @@ import { contendForLease } from './adapters/kube/leader-lease.ts';
 import { createNamedSecrets } from './adapters/kube/named-secrets.ts';
 import type { WatchCache } from './adapters/kube/watch-cache.ts';
 import { tracingFromEnv } from './adapters/otel/tracing-from-env.ts';
+import { peers } from './adapters/peers.ts';
 import { systemClock } from './adapters/system-clock.ts';
 import { readTlsSecret } from './adapters/tls-secret.ts';
 import { createDialler } from './controllers/certificates/dialler.ts';
@@ -123,6 +124,7 @@ const world: PassWorld = {
   etcd,
   probe: createEtcdHealthProbe(),
   handshake,
+  peers,
   agentImage,
   installation: { etcdRepository: options.etcdRepository, nodeIdentity: options.nodeIdentity },
   secrets,

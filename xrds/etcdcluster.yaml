@@ -386,6 +386,19 @@ spec:
                         etcd's ID of that cluster, in lower-case hex. With it you consent to the takeover. While it is
                         absent, the operator only checks that cluster, and the condition Stalled shows its ID. Remove
                         the ID again before the first old member has left, and the new members leave instead.
+                    peerAutoTLS:
+                      type: boolean
+                      description: >-
+                        Set it if the old members run with --peer-auto-tls. Like them, the new members then check no
+                        certificate of a peer. When the last old member has left, they restart one by one and check
+                        them. Needs spec.tls.peer, with any CA.
+                    operatorNamespace:
+                      type: string
+                      minLength: 1
+                      maxLength: 63
+                      description: >-
+                        The only namespace in which to look for an older operator that still runs. When absent, such an
+                        operator in any namespace stops the takeover.
                     keepOldMembers:
                       type: boolean
                       description: >-
@@ -1772,11 +1785,15 @@ spec:
                     Users and permissions in etcd. When enabled, the user root has the password of the Secret, and an
                     edit of the Secret changes it. You can turn it on and off at any time.
                   x-kubernetes-validations:
-                    - rule: '!self.enabled || has(self.rootCredentialsSecretRef)'
+                    - rule: '!self.enabled || has(self.rootCredentialsSecretRef) || (has(self.rootWithoutPassword) && self.rootWithoutPassword)'
                       fieldPath: .rootCredentialsSecretRef
                       message: >-
                         spec.auth.enabled needs spec.auth.rootCredentialsSecretRef, the Secret with root's password;
                         name it
+                    - rule: '!has(self.rootCredentialsSecretRef) || !has(self.rootWithoutPassword) || !self.rootWithoutPassword'
+                      fieldPath: .rootWithoutPassword
+                      message: >-
+                        spec.auth.rootWithoutPassword contradicts spec.auth.rootCredentialsSecretRef; remove one of them
                   properties:
                     enabled:
                       type: boolean
@@ -1784,6 +1801,12 @@ spec:
                       description: >-
                         Whether clients must log in. Needs spec.tls.client, since passwords would otherwise be sent
                         unencrypted.
+                    rootWithoutPassword:
+                      type: boolean
+                      description: >-
+                        For data that was taken over or restored, and whose user root has no password. The operator logs
+                        in with its client certificate, which needs the common name root. It cannot turn authentication
+                        on in this way.
                     rootCredentialsSecretRef:
                       type: object
                       required: [name]

@@ -207,6 +207,7 @@ const SHAPES: { readonly [path: string]: Shape } = {
   takeover: 'an object',
   'takeover.service': 'text',
   'takeover.clusterID': 'text',
+  'takeover.operatorNamespace': 'text',
 };
 
 /** Splits the paths only once, because each step of each reconcile needs them. */

@@ -77,7 +77,7 @@ const quorum = (request: RunFunctionRequest, claim: Claim): Resource => {
         ...tlsAndAuth(claim),
         ...present({ additionalMetadata, policy: policyVerdict(request).accepted ?? observed?.spec.policy }),
         ...(claim.spec.bootstrap?.restore === undefined ? {} : { restore: claim.spec.bootstrap.restore }),
-        ...present({ recovery: claim.spec.recovery, takeover: claim.spec.takeover }),
+        ...present({ recovery: claim.spec.recovery, takeover: takeoverOf(claim) }),
       },
     } satisfies EtcdQuorum,
     ready: isTrue(observed, 'Ready') && !isDeleting(observed) ? 'True' : 'False',
@@ -159,3 +159,7 @@ const memberReady = (request: RunFunctionRequest, claim: Claim, slot: Slot | und
     !isDeleting(slot?.required);
   return serves ? 'True' : 'False';
 };
+
+/** Crossplane may make the EtcdSnapshotSchedule after the EtcdQuorum. So the runtime could not tell from it that there is a store. */
+const takeoverOf = ({ spec: { takeover, backup } }: Claim): EtcdQuorum['spec']['takeover'] =>
+  takeover === undefined || backup === undefined ? takeover : { ...takeover, snapshotFirst: true };

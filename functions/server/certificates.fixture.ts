@@ -3,6 +3,7 @@
  * another usage. And they need certificates like Crossplane's: with the subject of their issuer, and no key identifiers.
  */
 import { generateKeyPairSync, type KeyObject, randomBytes, sign } from 'node:crypto';
+import { isIPv4 } from 'node:net';
 
 const tlv = (tag: number, ...content: Uint8Array[]): Buffer => {
   const body = Buffer.concat(content);
@@ -59,6 +60,9 @@ export type Authority = Identity & { readonly subject: string; readonly privateK
 
 const HOUR = 3_600_000;
 
+const altName = (host: string): Buffer =>
+  isIPv4(host) ? tlv(0x87, Buffer.from(host.split('.').map(Number))) : tlv(0x82, Buffer.from(host));
+
 export type Wish = {
   subject: string;
   /** With authentication on, etcd takes the client for the user of this name. */
@@ -66,6 +70,7 @@ export type Wish = {
   issuer?: Authority;
   /** Extended key usages. Without them the certificate has no such extension. */
   usages?: string[];
+  /** IPv4 addresses may be among them. */
   dnsNames?: string[];
   /** Milliseconds relative to now. */
   notBefore?: number;
@@ -80,9 +85,7 @@ export const issue = (wish: Wish): Authority => {
   const extensions = [
     ...(wish.authority === true ? [extension('2.5.29.19', true, sequence(tlv(0x01, Buffer.from([255]))))] : []),
     ...(wish.usages === undefined ? [] : [extension('2.5.29.37', false, sequence(...wish.usages.map(oid)))]),
-    ...(wish.dnsNames === undefined
-      ? []
-      : [extension('2.5.29.17', false, sequence(...wish.dnsNames.map((dns) => tlv(0x82, Buffer.from(dns)))))]),
+    ...(wish.dnsNames === undefined ? [] : [extension('2.5.29.17', false, sequence(...wish.dnsNames.map(altName)))]),
   ];
   const now = Date.now();
   const algorithm = wish.rsa === undefined ? ECDSA_SHA256 : RSA_SHA256;

@@ -51,6 +51,7 @@ import {
 } from './restore/in-place.ts';
 import { abandonRestore, advanceRestore, beginRestore, completeRestore, seedFromSnapshot } from './restore/restore.ts';
 import { seed } from './restore/seed.ts';
+import { snapshotOldMembers } from './snapshots/first-snapshot.ts';
 import { beginTakeover } from './takeover/begin.ts';
 import { downgrade, growVolumes, updatePeer, writeMetadata } from './updates/without-restart.ts';
 import type { World } from './world.ts';
@@ -134,6 +135,7 @@ const ACTIONS: { readonly [Do in Step['do']]: (scene: Scene, step: StepOf<Do>) =
   FetchCertificates: fetchCertificates,
 
   BeginTakeover: beginTakeover,
+  SnapshotOldMembers: snapshotOldMembers,
   BeginReturn: beginReturn,
   TakeBack: takeBack,
   DeleteExpired: deleteExpired,

@@ -17,6 +17,7 @@ import type { EtcdClients, EtcdHealthProbe, EtcdMemberClient } from '../ports/et
 import type { Handshake } from '../ports/handshake.ts';
 import type { Kube, KubeObject, Resource, Stored } from '../ports/kube.ts';
 import { resources } from '../ports/kube.ts';
+import type { Peers } from '../ports/peers.ts';
 import type { NamedSecrets } from '../ports/secrets.ts';
 import type { Tracing } from '../ports/tracing.ts';
 
@@ -147,6 +148,7 @@ export type World = {
   readonly etcd: EtcdClients;
   readonly probe: EtcdHealthProbe;
   readonly handshake: Handshake;
+  readonly peers: Peers;
   /** Image of this runtime. The Pods that fill volumes run the agent from it. */
   readonly agentImage: string | undefined;
   readonly installation: Installation;

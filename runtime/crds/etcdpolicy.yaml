@@ -387,11 +387,15 @@ spec:
                       type: object
                       description: Users and permissions in etcd. When enabled, the user root has the password of the Secret, and an edit of the Secret changes it. You can turn it on and off at any time.
                       x-kubernetes-validations:
-                        - rule: '!self.enabled || has(self.rootCredentialsSecretRef)'
+                        - rule: '!self.enabled || has(self.rootCredentialsSecretRef) || (has(self.rootWithoutPassword) && self.rootWithoutPassword)'
                           fieldPath: .rootCredentialsSecretRef
                           message: spec.defaults.auth.enabled needs spec.defaults.auth.rootCredentialsSecretRef, the Secret with root's password; name it
+                        - rule: '!has(self.rootCredentialsSecretRef) || !has(self.rootWithoutPassword) || !self.rootWithoutPassword'
+                          fieldPath: .rootWithoutPassword
+                          message: spec.defaults.auth.rootWithoutPassword contradicts spec.defaults.auth.rootCredentialsSecretRef; remove one of them
                       properties:
                         enabled: {type: boolean, default: false, description: 'Whether clients must log in. Needs spec.tls.client, since passwords would otherwise be sent unencrypted.'}
+                        rootWithoutPassword: {type: boolean, description: 'For data that was taken over or restored, and whose user root has no password. The operator logs in with its client certificate, which needs the common name root. It cannot turn authentication on in this way.'}
                         rootCredentialsSecretRef:
                           type: object
                           required: [name]

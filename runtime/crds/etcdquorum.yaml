@@ -118,6 +118,9 @@ spec:
                   properties:
                     service: {type: string, maxLength: 63, description: Name of the Service that leads to all old members.}
                     clusterID: {type: string, maxLength: 16, description: ID of the cluster. Absent without consent.}
+                    peerAutoTLS: {type: boolean, description: Whether the old members make their own certificates for each other.}
+                    operatorNamespace: {type: string, maxLength: 63, description: The only namespace in which an older operator counts.}
+                    snapshotFirst: {type: boolean, description: Whether a snapshot is stored before the first new member joins.}
                     keepOldMembers: {type: boolean, description: Whether the old members stay for now.}
                 recovery:
                   type: object
@@ -285,6 +288,16 @@ spec:
                     clusterID: {type: string, description: ID of the cluster.}
                     since: {type: string, format: date-time, description: When the takeover began.}
                     size: {type: integer, format: int32, description: How many members the cluster had then.}
+                    snapshotFrom:
+                      type: array
+                      maxItems: 32
+                      description: The old members from which snapshots are taken until a new member serves.
+                      items:
+                        type: object
+                        required: [member, url]
+                        properties:
+                          member: {type: string, description: Its name.}
+                          url: {type: string, description: Where it serves clients.}
                     oldMembers:
                       type: array
                       maxItems: 32

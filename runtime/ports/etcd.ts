@@ -94,6 +94,8 @@ export type EtcdMemberStatus = {
   readonly revision: bigint;
   /** etcd's messages about alarms and a missing leader. */
   readonly errors: readonly string[];
+  /** The client has logged in and got a JWT, and not one of etcd's simple tokens. */
+  readonly signsTokens?: true | undefined;
 };
 
 export type EtcdAlarmKind = 'NOSPACE' | 'CORRUPT';

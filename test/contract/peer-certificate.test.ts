@@ -9,6 +9,7 @@ import { describe, test } from 'node:test';
 import { present } from '../../api/present.ts';
 import { CLIENT_AUTH, type Identity, issue, SERVER_AUTH } from '../../functions/server/certificates.fixture.ts';
 import { peerNames } from '../../functions/tls/certificate-names.ts';
+import { peers } from '../../runtime/adapters/peers.ts';
 import { peersName } from '../../runtime/core/cluster/trust.ts';
 import { type EtcdTlsFiles, etcdConfigFile } from '../../runtime/core/pods/etcd-config.ts';
 import { memberEtcdVersions } from '../cluster/versions.ts';
@@ -42,7 +43,11 @@ const start = async (
   bench: EtcdWorkbench,
   version: string,
   place: Place,
-  { allowedName, members = [place] }: { allowedName?: string; members?: readonly Place[] },
+  {
+    allowedName,
+    members = [place],
+    joinsAutoTls = false,
+  }: { allowedName?: string; members?: readonly Place[]; joinsAutoTls?: boolean },
 ): Promise<EtcdProcess> => {
   const file = async (name: string, text: string): Promise<string> => {
     await bench.write(text, place.name, name);
@@ -51,18 +56,18 @@ const start = async (
   const peerTls: EtcdTlsFiles = {
     certFile: await file('tls.crt', own.certificate),
     keyFile: await file('tls.key', own.key),
-    trustedCAFile: await file('ca.crt', ca.certificate),
-    clientCertAuth: true,
+    trustedCAFile: joinsAutoTls ? undefined : await file('ca.crt', ca.certificate),
+    clientCertAuth: !joinsAutoTls,
     ...present({ allowedName }),
   };
   const initialCluster = members.map(({ name, peerURL }) => ({ name, peerURL }));
   const config = configOf(version, place, bench.path(place.name, 'data'), {
     token: 'contract',
-    state: 'new',
+    state: joinsAutoTls ? 'existing' : 'new',
     initialCluster,
   });
   const listen = { ...config.listen, peer: place.peerURL.replace('localhost', '127.0.0.1') };
-  return bench.start(version, place.name, etcdConfigFile({ ...config, listen, peerTls }));
+  return bench.start(version, place.name, etcdConfigFile({ ...config, listen, peerTls, trustsAnyPeer: joinsAutoTls }));
 };
 
 /** The answer to a request that members send to each other, or the error with which the connection ends. */
@@ -79,7 +84,40 @@ const askAs = async ({ certificate, key }: Identity, peerURL: string): Promise<s
   }
 };
 
+const greetAs = ({ certificate, key }: Identity, { peerURL }: Place) =>
+  peers.greet(
+    { host: '127.0.0.1', port: Number(new URL(peerURL).port) },
+    {
+      ca: Buffer.from(ca.certificate),
+      certificate: Buffer.from(certificate),
+      key: Buffer.from(key),
+      serverName: 'localhost',
+    },
+    AbortSignal.timeout(20_000),
+  );
+
 for (const version of memberEtcdVersions) {
+  test(`a new member of etcd ${version} joins an old one with --peer-auto-tls, by a key that etcd does not document`, async () => {
+    await using bench = await EtcdWorkbench.open();
+    const members = [await placeOf('old'), await placeOf('new')] as const;
+    const [old, joining] = members;
+    const config = configOf(version, old, bench.path('old', 'data'), {
+      token: 'old',
+      state: 'new',
+      initialCluster: [old],
+    });
+    const running = await bench.start(
+      version,
+      'old',
+      `${etcdConfigFile(config)}peer-transport-security: {auto-tls: true}\n`,
+    );
+    await running.saw(/serving client traffic/);
+    assert.deepEqual(await greetAs(own, old), { distrusted: 'DEPTH_ZERO_SELF_SIGNED_CERT', refuses: false });
+    const body = JSON.stringify({ peerURLs: [joining.peerURL], isLearner: true });
+    assert.ok((await fetch(`${old.clientURL}/v3/cluster/member/add`, { method: 'POST', body })).ok);
+    await (await start(bench, version, joining, { members, joinsAutoTls: true })).saw(/ready to serve client requests/);
+  });
+
   describe(`a member of etcd ${version} whose CA also signs for other clusters`, () => {
     test('accepts members of its own cluster, and refuses those of others', async () => {
       await using bench = await EtcdWorkbench.open();
@@ -87,6 +125,8 @@ for (const version of memberEtcdVersions) {
       const member = await start(bench, version, place, { allowedName: NAME });
       await member.saw(/ready to serve client requests/);
       assert.equal(await askAs(own, place.peerURL), '200');
+      assert.deepEqual(await greetAs(own, place), { distrusted: undefined, refuses: false });
+      assert.equal((await greetAs(issue({ subject: 'stranger' }), place)).refuses, true);
       for (const foreign of [memberOf('demo', 'team-b'), memberOf('other', 'team-a')]) {
         assert.match(await askAs(foreign, place.peerURL), /ALERT_BAD_CERTIFICATE|ECONNRESET/);
       }

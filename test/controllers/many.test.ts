@@ -137,6 +137,7 @@ test('a pass over each of five hundred settled clusters writes nothing', async (
     caches,
     etcd,
     probe: stage.etcd.probe,
+    peers: { isNameMissing: () => assert.fail('no takeover'), greet: () => assert.fail('no takeover') },
     handshake: () => assert.fail('a settled cluster needs no TLS handshake'),
     agentImage: undefined,
     installation: DEFAULT_INSTALLATION,

@@ -463,6 +463,7 @@ export const openStage = ({ tracing, ...more }: Pick<World, 'tracing' | 'takeDef
       caches,
       etcd: clients,
       probe: etcd.probe,
+      peers: { isNameMissing: async () => false, greet: async () => ({ distrusted: undefined, refuses: false }) },
       handshake: async ({ host, port }) => fingerprintOf(kubelet.shown(host, port)),
       agentImage: 'runtime:test',
       installation: DEFAULT_INSTALLATION,

@@ -170,6 +170,7 @@ export type SimClaim = {
 };
 
 export type World = {
+  firstSnapshot?: Observed['firstSnapshot'];
   now: number;
   draws: number;
   namespaceTerminating: boolean;
@@ -963,6 +964,7 @@ const seenWorld = (w: World): Observed => {
               .map(({ seen }) => ({ name: seen.name, ip: '10.0.0.9', etcd: seen.etcd })),
           ),
           oldOperators: known([]),
+          firstSnapshot: w.firstSnapshot,
         }
       : {}),
     agentImage: 'runtime:test',
@@ -1257,6 +1259,9 @@ function* act(w: World, decision: Decision): Generator<void, Cause | undefined> 
     }
     case 'RecordClusterID':
       changeQuorum(w, decision, { clusterID: step.clusterID });
+      return undefined;
+    case 'SnapshotOldMembers':
+      w.firstSnapshot = {};
       return undefined;
     case 'BeginTakeover': {
       const { clusterID, oldMembers } = step;

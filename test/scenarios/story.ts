@@ -103,6 +103,8 @@ export const told = (step: Step): string => {
       return `RecordClusterID ${step.clusterID}`;
     case 'BeginTakeover':
       return `BeginTakeover of ${step.clusterID} with ${names(step.oldMembers)}`;
+    case 'SnapshotOldMembers':
+      return `SnapshotOldMembers ${step.name} from ${step.sources.map(({ member }) => member).join(' ')}`;
     case 'ForgetRecord':
       return `ForgetRecord: ${step.why}`;
     case 'Adopt':
@@ -515,10 +517,20 @@ export const play = (w: World, directive: string): string => {
       const clusterID = words.get('consent') || (words.has('consent') ? w.etcd[0]?.id : undefined);
       w.claim.takeover = words.has('off')
         ? undefined
-        : { service: 'mydb', ...present({ clusterID, keepOldMembers: words.has('keep') ? true : undefined }) };
+        : {
+            service: 'mydb',
+            ...present({
+              clusterID,
+              keepOldMembers: words.has('keep') ? true : undefined,
+              snapshotFirst: words.has('backup') ? true : undefined,
+            }),
+          };
       turnCrossplane(w);
       return 'ok';
     }
+    case 'first-snapshot':
+      w.firstSnapshot = first === 'deleted' ? undefined : { phase: first === 'fails' ? 'Failed' : 'Complete' };
+      return 'ok';
     case 'quiet':
       w.quiet = !words.has('off');
       return 'ok';

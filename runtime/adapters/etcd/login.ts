@@ -17,9 +17,15 @@ export type Token = Promise<string | undefined>;
 export class Login {
   readonly #endpoint: EtcdEndpoint;
   #token: Token | undefined;
+  #isSigned = false;
 
   constructor(endpoint: EtcdEndpoint) {
     this.#endpoint = endpoint;
+  }
+
+  /** Whether the last login gave a JWT, which has three parts. */
+  get isSigned(): boolean {
+    return this.#isSigned;
   }
 
   /** Several calls wait for the same login. */
@@ -43,7 +49,9 @@ export class Login {
 
   async #authenticate(wire: Wire, auth: EtcdAuth): Token {
     try {
-      return await logInAtMemberOrVoter(wire, auth);
+      const token = await logInAtMemberOrVoter(wire, auth);
+      this.#isSigned = token.split('.').length === 3;
+      return token;
     } catch (failure) {
       this.#token = undefined;
       // A client may have a password before authentication is turned on, and after it was turned off.

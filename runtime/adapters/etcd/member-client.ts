@@ -103,7 +103,10 @@ export const createMemberClient = (endpoint: EtcdEndpoint, options: MemberClient
   return {
     url,
 
-    status: (call) => ask(read('status', call), ['Maintenance', 'Status'], {}, toStatus),
+    status: async (call) => {
+      const status = await ask(read('status', call), ['Maintenance', 'Status'], {}, toStatus);
+      return session.login.isSigned ? { ...status, signsTokens: true } : status;
+    },
 
     memberList: ({ linearizable }, call) =>
       ask(read('memberList', call), ['Cluster', 'MemberList'], { linearizable }, toMembership),

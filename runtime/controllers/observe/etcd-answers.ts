@@ -95,7 +95,7 @@ export const askMember = async (
 };
 
 /** A member that was asked for its status. */
-type Answering = Pick<SeenPod, 'name' | 'ip' | 'etcd'> & {
+export type Answering = Pick<SeenPod, 'name' | 'ip' | 'etcd'> & {
   readonly config?: string | undefined;
   readonly tlsName?: string | undefined;
 };

@@ -15,9 +15,11 @@ import { claimAndNamespace, mustReadClaim } from './claim.ts';
 import { seenBudget, seenMembers, seenQuorum, seenRestores } from './cluster-objects.ts';
 import { seenDefrags } from './defrags.ts';
 import { lookDeeper, memberList, withMetrics } from './etcd-answers.ts';
+import { seenFirstSnapshot } from './first-snapshot.ts';
 import { foreignOf } from './foreign.ts';
 import { askOldMembers, oldPlaces, speakersFor } from './old-members.ts';
 import { oldOperators } from './old-operators.ts';
+import { withOldPeers } from './old-peers.ts';
 import { seenAuth, servingVoters } from './passwords.ts';
 import { seenPod } from './pods.ts';
 import { retainedOf } from './retained.ts';
@@ -85,11 +87,12 @@ const look = async (world: World, cluster: ClusterName, signal: AbortSignal): Pr
     oldOperators(world, quorum, signal),
   ]);
   const { budget, budgetTaken } = seenBudget(world, cluster);
-  const auth = await seenAuth(world, cluster, quorum, pods, signal);
+  const speakers = [...pods, ...speakersFor(quorum, oldMembers)];
+  const auth = await seenAuth(world, cluster, quorum, speakers, signal);
   const unlabelled = await unlabelledOf(world, cluster, members, quorum?.spec.replicas === 0, signal);
   const restores = seenRestores(world, cluster);
   const [membership, retained, { claim, namespaceTerminating }] = await Promise.all([
-    memberList(world, cluster, [...pods, ...speakersFor(quorum, oldMembers)], signal),
+    memberList(world, cluster, speakers, signal),
     retainedOf(world, cluster, quorum, signal),
     claimAndNamespace(world, cluster, mustReadClaim({ members, quorum, budget, restores }), signal),
   ]);
@@ -114,8 +117,9 @@ const look = async (world: World, cluster: ClusterName, signal: AbortSignal): Pr
     agentImage: world.agentImage,
     ...(restores.length === 0 ? {} : { restores }),
     ...seenDefrags(world, cluster),
+    ...seenFirstSnapshot(world, cluster, quorum),
   };
   const asked = isShowingAsked({ seen }) ? await withShown(world, seen, signal) : seen;
   const strangers = await strangersOf(world, asked, signal);
-  return strangers.length === 0 ? asked : { ...asked, strangers };
+  return withOldPeers(world, strangers.length === 0 ? asked : { ...asked, strangers }, signal);
 };

@@ -19,6 +19,9 @@ const MOST_PLACES = 16;
 
 type Place = Omit<SeenOldMember, 'etcd'>;
 
+const nameIn = (domain: string, hostname: string | undefined): string =>
+  hostname === undefined ? domain : `${hostname}.${domain}`;
+
 /** The addresses behind the Service, without the Pods that this operator has made. */
 const placesIn = (
   slices: readonly Stored<EndpointSlice>[],
@@ -33,7 +36,8 @@ const placesIn = (
             {
               name: targetRef?.name ?? ip,
               ip,
-              ...(domain === undefined ? {} : { tlsName: hostname === undefined ? domain : `${hostname}.${domain}` }),
+              // The certificate of a machine outside of Kubernetes has no name of a Service.
+              ...(domain === undefined ? {} : { tlsName: targetRef === undefined ? ip : nameIn(domain, hostname) }),
               // Kubernetes copies the labels of the Service.
               ...present({ managedBy: metadata.labels?.['app.kubernetes.io/managed-by'] }),
             },

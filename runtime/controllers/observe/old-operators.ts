@@ -1,5 +1,5 @@
 import { type Fact, known, type SeenOldOperator, type SeenQuorum, unknownBy } from '../../core/cluster/observed.ts';
-import { mayHaveOldMembers } from '../../core/cluster/old-members.ts';
+import { isBeforeTakeover } from '../../core/cluster/old-members.ts';
 import { OLD_OPERATOR_LEASES } from '../../core/takeover/old-operators.ts';
 import { resources } from '../../ports/kube.ts';
 import type { World } from '../world.ts';
@@ -10,7 +10,7 @@ export const oldOperators = async (
   quorum: SeenQuorum | undefined,
   signal: AbortSignal,
 ): Promise<Fact<readonly SeenOldOperator[]> | undefined> => {
-  if (quorum === undefined || !mayHaveOldMembers(quorum) || quorum.status.takingOver !== undefined) return undefined;
+  if (!isBeforeTakeover(quorum)) return undefined;
   try {
     // The runtime may list Leases only by these names.
     const lists = await Promise.all(

@@ -1,18 +1,11 @@
 /** Finds out whether etcd asks for passwords, and which members can check them. */
 import type { Pod } from 'kubernetes-types/core/v1.js';
 import { ANNOTATIONS } from '../../../api/names.ts';
-import {
-  type Fact,
-  known,
-  type SeenAuth,
-  type SeenPod,
-  type SeenQuorum,
-  unknown,
-  unknownBy,
-} from '../../core/cluster/observed.ts';
+import { type Fact, known, type SeenAuth, type SeenQuorum, unknown, unknownBy } from '../../core/cluster/observed.ts';
+import { isBeforeTakeover } from '../../core/cluster/old-members.ts';
 import type { Stored } from '../../ports/kube.ts';
 import { type ClusterName, clusterKey, type Dialled, type World } from '../world.ts';
-import { leads, MAJORITY_DEADLINE_MS } from './etcd-answers.ts';
+import { type Answering, leads, MAJORITY_DEADLINE_MS } from './etcd-answers.ts';
 import { isServing } from './pods.ts';
 
 const AGAIN_MS = 300_000;
@@ -29,16 +22,16 @@ export const servingVoters = (pods: readonly Stored<Pod>[]): readonly Dialled[] 
 const askLeader = async (
   world: World,
   cluster: ClusterName,
-  pods: readonly SeenPod[],
+  pods: readonly Answering[],
   signal: AbortSignal,
 ): Promise<Fact<boolean>> => {
   const leader = pods.find((pod) => leads(pod) && pod.ip !== undefined);
   if (leader?.ip === undefined) return unknown('no leader answers');
-  const { name, ip, config } = leader;
+  const { name, ip, config, tlsName } = leader;
   try {
     for (;;) {
       const loginNumber = world.dialler.loginNumber(cluster);
-      const client = world.dialler.client(cluster, { name, ip, config });
+      const client = world.dialler.client(cluster, { name, ip, config, tlsName });
       const status = await client.authStatus({ signal, deadlineMs: MAJORITY_DEADLINE_MS });
       // etcd has taken the runtime's certificate for another user than root. That user can read the status, but etcd would
       // refuse every change.
@@ -58,7 +51,7 @@ export const seenAuth = async (
   world: World,
   cluster: ClusterName,
   quorum: SeenQuorum | undefined,
-  pods: readonly SeenPod[],
+  pods: readonly Answering[],
   signal: AbortSignal,
 ): Promise<SeenAuth | undefined> => {
   const { auth, tls } = quorum?.spec ?? {};
@@ -66,6 +59,9 @@ export const seenAuth = async (
   const seen = (enabled: Fact<boolean>): SeenAuth => ({ ...world.dialler.login(cluster), enabled });
   const { accepted } = world.dialler.login(cluster);
   if (accepted === 'none') return seen(known(true));
+  // Older versions of etcd tell their status to every client, and only refuse to add a member.
+  if (isBeforeTakeover(quorum) && pods.every(({ config }) => config === undefined))
+    return seen(await askLeader(world, cluster, pods, signal));
   // Without mutual TLS, a member refuses every call that has no password. Then no question is needed to see that
   // authentication is on.
   const mutualTls = tls?.client?.operatorClientSecretName !== undefined;
@@ -75,7 +71,8 @@ export const seenAuth = async (
   const now = world.clock.elapsed();
   const fresh = before !== undefined && now - before.at < AGAIN_MS;
   const agreed = (auth?.enabled ?? false) === recorded && before?.enabled === recorded;
-  if (fresh && agreed && (!recorded || accepted === 'password')) return seen(known(before.enabled));
+  const expected = auth?.rootCredentialsSecretName === undefined ? 'certificate' : 'password';
+  if (fresh && agreed && (!recorded || accepted === expected)) return seen(known(before.enabled));
   const enabled = await askLeader(world, cluster, pods, signal);
   if (enabled.known) world.authAnswers.set(key, { at: now, enabled: enabled.value });
   return seen(enabled);

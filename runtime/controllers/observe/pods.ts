@@ -46,7 +46,12 @@ const seenContainer = (status: ContainerStatus | undefined): SeenContainer => {
 };
 
 const trustIn = (annotations: Readonly<Record<string, string>> = {}): SeenPod['trust'] => {
-  const { [ANNOTATIONS.clientCA]: client, [ANNOTATIONS.peerCA]: peer } = annotations;
+  const {
+    [ANNOTATIONS.clientCA]: client,
+    [ANNOTATIONS.peerCA]: peer,
+    [ANNOTATIONS.unchecked]: unchecked,
+  } = annotations;
+  if (unchecked === 'name' || unchecked === 'everything') return { client, peer, unchecked };
   return client === undefined && peer === undefined ? undefined : { client, peer };
 };
 

@@ -14,7 +14,7 @@ import {
 import type { SeenCluster } from '../../core/snapshots/snapshot-plan.ts';
 import { isFault, resources, type Stored } from '../../ports/kube.ts';
 import { isTerminating } from '../observe/claim.ts';
-import { type Cache, clusterKey, FIELD_MANAGER } from '../world.ts';
+import { type Cache, clusterKey, FIELD_MANAGER, type World } from '../world.ts';
 import { LOOK_AGAIN_MS, recorded, type SnapshotWorld, snapshotKind } from './snapshot-jobs.ts';
 import { seenCluster } from './snapshots.ts';
 
@@ -104,10 +104,11 @@ const setFinalizers = async (
   );
 };
 
-const begin = async (
-  { kube, caches }: LastSnapshotWorld,
-  { metadata: { name, namespace } }: Stored<EtcdCluster>,
-  step: Extract<LastSnapshotStep, { do: 'Begin' }>,
+/** Makes an EtcdSnapshot that only a person deletes. */
+export const makeLastingSnapshot = async (
+  { kube, caches }: Pick<World, 'kube'> & { readonly caches: Pick<World['caches'], 'snapshots'> },
+  { namespace, name }: { readonly namespace?: string | undefined; readonly name: string },
+  step: Omit<Extract<LastSnapshotStep, { do: 'Begin' }>, 'do'>,
   signal: AbortSignal,
 ): Promise<void> => {
   const snapshot: EtcdSnapshot = {
@@ -151,7 +152,7 @@ export const passOverClaim = async (
       tell();
       return step.recheckMs;
     case 'Begin':
-      await begin(world, claim, step, signal);
+      await makeLastingSnapshot(world, claim.metadata, step, signal);
       tell();
       return LOOK_AGAIN_MS;
     case 'Hold':

@@ -54,19 +54,21 @@ export const seenCluster = (
   const { tls } = quorum.spec;
   const rootSecret = rootSecretOf(secrets, { namespace, name }, quorum);
   const uid = quorum.metadata.ownerReferences?.find(({ kind }) => kind === 'EtcdCluster')?.uid;
+  const serving = caches.pods
+    .byIndex(clusterKey({ namespace, name }))
+    .filter((pod) => isServing(pod) && pod.metadata.deletionTimestamp === undefined)
+    .map(({ metadata }) => ({
+      member: metadata.labels?.[LABELS.member] ?? metadata.name,
+      url: clientURL(name, namespace, metadata.name, tls?.client === undefined ? 'http' : 'https'),
+    }))
+    .toSorted((a, b) => (a.member < b.member ? -1 : 1));
+  const { oldMembers = [], snapshotFrom = [] } = quorum.status?.takingOver ?? {};
   return {
     clusterUID: uid ?? quorum.metadata.uid,
     clusterID: quorum.status?.clusterID,
     paused: quorum.spec.replicas === 0,
     deleting: quorum.metadata.deletionTimestamp !== undefined,
-    sources: caches.pods
-      .byIndex(clusterKey({ namespace, name }))
-      .filter((pod) => isServing(pod) && pod.metadata.deletionTimestamp === undefined)
-      .map(({ metadata }) => ({
-        member: metadata.labels?.[LABELS.member] ?? metadata.name,
-        url: clientURL(name, namespace, metadata.name, tls?.client === undefined ? 'http' : 'https'),
-      }))
-      .toSorted((a, b) => (a.member < b.member ? -1 : 1)),
+    sources: serving.length === 0 && oldMembers.length > 0 ? snapshotFrom : serving,
     access: {
       ...(tls?.client === undefined ? {} : { caSecret: inUseName(name, 'server') }),
       ...(tls?.client?.operatorClientSecretName === undefined

@@ -1,4 +1,5 @@
 /** Records that a person has consented to a takeover, and which members the cluster had then. */
+import { knownOr } from '../../core/cluster/observed.ts';
 import type { StepOf } from '../../core/cluster/steps.ts';
 import { changeQuorum, DONE, type Outcome, type Scene } from '../writes.ts';
 
@@ -9,6 +10,8 @@ export const beginTakeover = async (
   const since = new Date(scene.seen.now).toISOString();
   await changeQuorum(scene, {
     clusterID,
+    // A snapshot of the old members needs root's password then.
+    ...(knownOr(scene.seen.auth?.enabled, false) ? { authEnabled: true } : {}),
     takingOver: { clusterID, since, size: oldMembers.length, oldMembers: [...oldMembers] },
   });
   return DONE;

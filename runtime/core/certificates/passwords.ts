@@ -96,6 +96,9 @@ export const configureAuth: Rule<Listed> = {
       }
       return recorded ? { do: 'RecordAuth', enabled: false } : undefined;
     }
+    // The claim says that root has no password, and etcd has accepted the runtime's certificate.
+    if (on && quorum.spec.auth?.rootCredentialsSecretName === undefined)
+      return recorded ? undefined : { do: 'RecordAuth', enabled: true };
     if (!auth.password.known) return { do: 'AskHuman', reason: auth.password.reason, message: auth.password.why };
     const inForce = on && auth.accepted === 'password';
     if (!auth.kept.known) {

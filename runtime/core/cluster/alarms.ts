@@ -47,7 +47,7 @@ export const alarmsIn = ({ occupied, clusterID }: Situation): readonly EtcdAlarm
 // Space in the database
 
 /** The quota that etcd uses if none or 0 is set. */
-const DEFAULT_QUOTA = 2_147_483_648n;
+export const DEFAULT_QUOTA = 2_147_483_648n;
 
 export type Space = {
   /** Size of the database file with its free pages. etcd compares this with the quota. */

@@ -3,13 +3,16 @@
  * unknown with a cause. The plan never reads unknown as zero, false or absent. The lists are sorted, so that equal states give
  * equal values.
  */
+
 import type { EtcdDefragSpec, EtcdDefragStatus } from '../../../api/etcddefrag.gen.ts';
 import type { EtcdMemberSpec, EtcdMemberStatus } from '../../../api/etcdmember.gen.ts';
 import type { EtcdQuorumSpec, EtcdQuorumStatus } from '../../../api/etcdquorum.gen.ts';
 import type { EtcdRestoreStatus } from '../../../api/etcdrestore.gen.ts';
+import type { EtcdSnapshotStatus } from '../../../api/etcdsnapshot.gen.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import type { RetainedMember } from '../../../api/retained-notes.ts';
 import type { EtcdMemberStatus as EtcdAnswer, EtcdHashKv, EtcdMembership } from '../../ports/etcd.ts';
+import type { PeerGreeting } from '../../ports/peers.ts';
 import type { KnownSnapshot } from '../store/known-snapshots.ts';
 import type { StoreLocation } from '../store/location.ts';
 import type { SeenCertificate, Trust } from './trust.ts';
@@ -288,6 +291,15 @@ export type SeenOldMember = {
   readonly etcd: Fact<EtcdAnswer>;
 };
 
+/** What a new member would meet at the URL by which an old member is known to its peers. */
+export type SeenOldPeer = {
+  readonly name: string;
+  readonly url: string;
+  readonly nameIsMissing: Fact<boolean>;
+  /** Undefined unless both the old member and the claim have TLS between members. */
+  readonly greeting?: Fact<PeerGreeting> | undefined;
+};
+
 /** Another etcd operator that has run in this Kubernetes cluster, and may still run. */
 export type SeenOldOperator = {
   readonly namespace: string;
@@ -363,6 +375,9 @@ export type Observed = {
   readonly oldMembers?: Fact<readonly SeenOldMember[]> | undefined;
   /** Absent unless a takeover is about to begin. */
   readonly oldOperators?: Fact<readonly SeenOldOperator[]> | undefined;
+  readonly oldPeers?: readonly SeenOldPeer[] | undefined;
+  /** The status of the EtcdSnapshot that is taken before a takeover. Absent if there is none. */
+  readonly firstSnapshot?: EtcdSnapshotStatus | undefined;
   readonly budget: SeenBudget | undefined;
   /** A PodDisruptionBudget with this cluster's name belongs to something else. The runtime does not touch it. */
   readonly budgetTaken?: true | undefined;

@@ -12,6 +12,10 @@ export const mayHaveOldMembers = ({ spec, status }: SeenQuorum): boolean =>
     ? spec.takeover !== undefined && status.bootstrap === undefined
     : status.takingOver.oldMembers.length > 0;
 
+/** Whether the claim asks for a takeover that has not begun. */
+export const isBeforeTakeover = (quorum: SeenQuorum | undefined): boolean =>
+  quorum !== undefined && mayHaveOldMembers(quorum) && quorum.status.takingOver === undefined;
+
 /** The Service that leads to the old members. The Go operator gives it the name of the cluster. */
 export const oldService = ({ spec }: SeenQuorum, cluster: string): string => spec.takeover?.service ?? cluster;
 

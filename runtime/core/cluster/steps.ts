@@ -138,6 +138,12 @@ export type Step =
       readonly clusterID: string;
       readonly oldMembers: readonly { readonly id: string; readonly name: string }[];
     }
+  /** Records where the old members serve, and makes the EtcdSnapshot that is taken from them. */
+  | {
+      readonly do: 'SnapshotOldMembers';
+      readonly name: string;
+      readonly sources: readonly { readonly member: string; readonly url: string }[];
+    }
   /** Clears the record of a deleted claim of the same name, once nothing else of that cluster exists. */
   | { readonly do: 'ForgetRecord'; readonly why: string }
   /** A person applied an orphaned claim again: makes it the controller of Pods and disruption budget, and records its UID. */

@@ -251,6 +251,8 @@ export type Trust = {
   readonly client?: string | undefined;
   /** CAs of peers' certificates. */
   readonly peer?: string | undefined;
+  /** What the member does not check in the certificates of peers, so that it accepts the old members of a takeover. */
+  readonly unchecked?: 'name' | 'everything' | undefined;
 };
 
 /** The CAs of several Secrets as one PEM text. Each occurs once, in the order of fingerprints, so equal sets give equal texts. */

@@ -1,4 +1,5 @@
 /** Decides which membership change begins next. */
+
 import { present } from '../../../api/present.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import { wantedSize } from '../cluster/old-members.ts';
@@ -7,6 +8,7 @@ import { isCordoned, isHealthyVoter, isLeader, type Listed, type Situation, type
 import type { Step } from '../cluster/steps.ts';
 import { differing } from './corrupt.ts';
 import { damagedData } from './damaged-data.ts';
+import { untilSnapshotIsStored } from './first-snapshot.ts';
 import { lostWithNodes } from './lost-nodes.ts';
 import {
   isDataless,
@@ -166,7 +168,8 @@ export const scale: Rule<Listed> = {
       return (
         refusedSpec([free]) ??
         refusedBesideOld(s, free) ??
-        untilOldMembersAnswer(s) ?? {
+        untilOldMembersAnswer(s) ??
+        untilSnapshotIsStored(s) ?? {
           do: 'BeginOperation',
           kind: 'AddMember',
           target: free.member.name,

@@ -45,6 +45,8 @@ export type EtcdConfig = {
   readonly options?: EtcdMemberOptions | undefined;
   readonly clientTls?: EtcdTlsFiles | undefined;
   readonly peerTls?: EtcdTlsFiles | undefined;
+  /** Whether the member connects to peers whatever certificate they show. */
+  readonly trustsAnyPeer?: boolean | undefined;
   /**
    * Whether etcd compares its data with the other members' before it serves. Only false turns this off. From 3.6 on, members that
    * start together wait seven seconds for the hash of each other member, and none serves it yet. Three members wait 14 s and five
@@ -148,6 +150,8 @@ const entries = (config: EtcdConfig): Record<string, Value> => {
     ...Object.fromEntries(options),
     ...(config.clientTls === undefined ? {} : { 'client-transport-security': transportSecurity(config.clientTls) }),
     ...(config.peerTls === undefined ? {} : { 'peer-transport-security': transportSecurity(config.peerTls) }),
+    // etcd documents no key for this, but reads each field of its configuration by its name in Go. See decision 58.
+    ...(config.trustsAnyPeer === true ? { PeerTLSInfo: { InsecureSkipVerify: true } } : {}),
     ...(config.forceNewCluster === true ? { 'force-new-cluster': true } : {}),
   };
 };

@@ -27,6 +27,7 @@ import {
   everyAddress,
   lockedConfig,
 } from './etcd-config.ts';
+import { uncheckedInPeers } from './old-peers.ts';
 
 export type MemberConfig = {
   readonly text: string;
@@ -44,7 +45,7 @@ export const trustOf = (s: Situation, { member }: Slot): Trust | undefined => {
   const { client, peer } = member.spec.tls ?? {};
   const trust = {
     ...(client?.mutual === true ? { client: s.trust.client } : {}),
-    ...(peer === undefined ? {} : { peer: s.trust.peer }),
+    ...(peer === undefined ? {} : { peer: s.trust.peer, ...present({ unchecked: uncheckedInPeers(s) }) }),
   };
   return Object.keys(trust).length === 0 ? undefined : trust;
 };
@@ -60,10 +61,13 @@ const transport = (mount: string, authorities: string | undefined): NonNullable<
  * The CA of a ClusterIssuer signs certificates for the members of other clusters as well. So a member accepts only certificates
  * with the name of its own cluster. Each certificate of peers has this name, or the runtime would not give it to the members.
  */
-const peerTransport = (s: Situation, { member }: Slot): NonNullable<EtcdConfig['peerTls']> => ({
-  ...transport(PEER_TLS_MOUNT, PEER_CA_FILE),
-  ...(checksNames(member.spec.version) ? { allowedName: peersName(s.seen.cluster, s.seen.namespace) } : {}),
-});
+const peerTransport = (s: Situation, { member }: Slot): Pick<EtcdConfig, 'peerTls' | 'trustsAnyPeer'> => {
+  const unchecked = uncheckedInPeers(s);
+  if (unchecked === 'everything') return { peerTls: transport(PEER_TLS_MOUNT, undefined), trustsAnyPeer: true };
+  const peerTls = transport(PEER_TLS_MOUNT, PEER_CA_FILE);
+  if (unchecked === 'name' || !checksNames(member.spec.version)) return { peerTls };
+  return { peerTls: { ...peerTls, allowedName: peersName(s.seen.cluster, s.seen.namespace) } };
+};
 
 const base = (s: Situation, slot: Slot, incarnation: string, minor: EtcdMinor): EtcdConfig => {
   const { namespace, cluster } = s.seen;
@@ -89,7 +93,7 @@ const base = (s: Situation, slot: Slot, incarnation: string, minor: EtcdMinor): 
     ...(tls?.client === undefined
       ? {}
       : { clientTls: transport(CLIENT_TLS_MOUNT, tls.client.mutual ? CLIENT_CA_FILE : undefined) }),
-    ...(tls?.peer === undefined ? {} : { peerTls: peerTransport(s, slot) }),
+    ...(tls?.peer === undefined ? {} : peerTransport(s, slot)),
     ...present({ options: slot.member.spec.options }),
   };
 };

@@ -70,6 +70,7 @@ export const memberPod = (of: Incarnation): Pod => {
         [ANNOTATIONS.config]: of.config,
         ...(of.trust?.client === undefined ? {} : { [ANNOTATIONS.clientCA]: of.trust.client }),
         ...(of.trust?.peer === undefined ? {} : { [ANNOTATIONS.peerCA]: of.trust.peer }),
+        ...present({ [ANNOTATIONS.unchecked]: of.trust?.unchecked }),
         [ANNOTATIONS.template]: of.templateHash,
         [ANNOTATIONS.restart]: of.restartHash,
         [ANNOTATIONS.metadata]: metadataRecord(metadata),

@@ -83,6 +83,12 @@ export const wordsFor = (step: Step): Words | undefined => {
         reason: step.reason,
         message: `${step.why}: ${step.pods.map(({ name }) => name).join(', ')}`,
       };
+    case 'SnapshotOldMembers':
+      return {
+        type: 'Normal',
+        reason: 'TakingOver',
+        message: `EtcdSnapshot ${step.name} is stored before new members join`,
+      };
     case 'BeginTakeover':
       return {
         type: 'Normal',

@@ -18,8 +18,17 @@ const SLOW_JOIN_MS = 30_000;
 /** The phases in which every member serves that should, except for those that the runtime itself has stopped. */
 const COMPLETE = new Set<Phase>(['Running', 'Updating', 'Moving', 'Growing', 'Shrinking', 'Restoring']);
 
+/** What a joining member waits for. Most members join within seconds. If one does not, the cause is worth the tokens. */
+const slowJoin = ({ s, decision: { step } }: Picture): string => {
+  const since = s.quorum?.status.operation?.since;
+  const isSlow = since !== undefined && s.seen.now - Date.parse(since) > SLOW_JOIN_MS;
+  return isSlow && step.do === 'Wait' ? `; now: ${step.message}` : '';
+};
+
 /** How far a takeover is. Undefined if there is none, or if a person wants the old members to stay for now. */
-const takeoverOf = ({ s, replicas, decision: { step } }: Picture): Cause | undefined => {
+const takeoverOf = (picture: Picture): Cause | undefined => {
+  const { s, replicas } = picture;
+  const { step } = picture.decision;
   if (!hasOldMembers(s)) return undefined;
   // A person may have to start an old member.
   if (step.do === 'Wait' && (step.reason === 'TakingOver' || step.reason === 'Removing')) return step;
@@ -36,7 +45,7 @@ const takeoverOf = ({ s, replicas, decision: { step } }: Picture): Cause | undef
   if (stay && s.occupied.length >= replicas) return undefined;
   return {
     reason,
-    message: `new members join the cluster that ran before${stay ? '' : ', then its old members leave'}`,
+    message: `new members join the cluster that ran before${stay ? '' : ', then its old members leave'}${slowJoin(picture)}`,
   };
 };
 
@@ -45,9 +54,8 @@ const takeoverOf = ({ s, replicas, decision: { step } }: Picture): Cause | undef
  * docs/decisions/0016). Other fields of the status tell how many members there are and which one is next.
  */
 const underwayOf = (picture: Picture): Cause | undefined => {
-  const { s, phase, replicas, decision } = picture;
-  const { step } = decision;
-  const { kind, target, since } = s.quorum?.status.operation ?? {};
+  const { s, phase, replicas } = picture;
+  const { kind, target } = s.quorum?.status.operation ?? {};
   const takeover = takeoverOf(picture);
   if (takeover !== undefined) return takeover;
   const missing = s.clusterID !== undefined && COMPLETE.has(phase) ? replicas - s.occupied.length : 0;
@@ -57,10 +65,7 @@ const underwayOf = (picture: Picture): Cause | undefined => {
   }
   if (kind === 'ReplaceMember') return { reason: 'Replacing', message: `${target} is being replaced` };
   if (kind === 'AddMember' || missing > 0) {
-    // Most members join within this time. If one does not, the cause is worth the tokens.
-    const isSlow = since !== undefined && s.seen.now - Date.parse(since) > SLOW_JOIN_MS;
-    const now = isSlow && step.do === 'Wait' ? `; now: ${step.message}` : '';
-    return { reason: 'Adding', message: `members are added until there are ${replicas}${now}` };
+    return { reason: 'Adding', message: `members are added until there are ${replicas}${slowJoin(picture)}` };
   }
   if (kind === 'RemoveMember' || missing < 0) {
     return { reason: 'Removing', message: `members are removed until ${replicas} are left` };

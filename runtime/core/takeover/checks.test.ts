@@ -2,7 +2,14 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { answer, observed } from '../../../test/scenarios/world.ts';
 import type { EtcdMember, EtcdMemberStatus } from '../../ports/etcd.ts';
-import { known, type Observed, type SeenOldMember, unknown } from '../cluster/observed.ts';
+import {
+  known,
+  type Observed,
+  type SeenAuth,
+  type SeenOldMember,
+  type SeenOldPeer,
+  unknown,
+} from '../cluster/observed.ts';
 import { classify, isRecorded } from '../cluster/situation.ts';
 import { check } from './checks.ts';
 
@@ -53,6 +60,32 @@ const GO_OPERATOR = 'aa20b3a9.etcd-operator.cozystack.io';
 const PREDECESSOR = '1b04a718.etcd.aenix.io';
 
 const peerTls = { tls: { peer: { source: 'Secret', secretName: 'peer' } } };
+
+const withTls = listing(...ids.map((id) => entry(id, { peerURLs: [`https://mydb-${id}.mydb:2380`] })));
+
+const meeting = (peer: Partial<SeenOldPeer>, takeover: object = {}): string =>
+  said(
+    { ...withTls, oldPeers: [{ name: 'mydb-a1', url: 'https://a:2380', nameIsMissing: known(false), ...peer }] },
+    { ...peerTls, takeover },
+  );
+const greeted = (distrusted: string | undefined, refuses = false) => ({ greeting: known({ distrusted, refuses }) });
+const AUTO = { peerAutoTLS: true };
+
+const loggingIn = (accepted: SeenAuth['accepted'], auth?: object, enabled: SeenAuth['enabled'] = known(true)): string =>
+  said(
+    { auth: { accepted, enabled, password: { known: true }, kept: known('missing') } },
+    { auth, tls: { client: {} } },
+  );
+const PASSWORD = { enabled: true, rootCredentialsSecretName: 'root' };
+
+const sized = (dbSize: bigint): string => {
+  const volumeClaimTemplate = { metadata: {}, spec: { resources: { requests: { storage: '1Gi' } } } };
+  const members = observed('want 3\nslot 0').members.map((one) => ({
+    ...one,
+    spec: { ...one.spec, volumeClaimTemplate },
+  }));
+  return said({ members, ...places(place('a1'), place('b1', { dbSize }), place('c1')) });
+};
 
 describe('the check before a takeover', () => {
   const table: readonly (readonly [name: string, text: string, expected: RegExp])[] = [
@@ -127,11 +160,35 @@ describe('the check before a takeover', () => {
       /etcdctl member update/,
     ],
     ['refuses TLS between new members only', said({}, peerTls), /without TLS .*remove it/],
+    ['refuses TLS between old members only', said(withTls), /with TLS .*same CA/],
     [
-      'refuses TLS between old members only',
-      said(listing(...ids.map((id) => entry(id, { peerURLs: [`https://mydb-${id}.mydb:2380`] })))),
-      /with TLS .*same CA/,
+      'ignores the Lease of another tenant',
+      said(operator(GO_OPERATOR, 0), { takeover: { operatorNamespace: 'ours' } }),
+      /^ready$/,
     ],
+    [
+      'heeds the Lease in the named namespace',
+      said(operator(GO_OPERATOR, 0), { takeover: { operatorNamespace: 'etcd-system' } }),
+      /still runs/,
+    ],
+    ['accepts peers of the same CA', meeting(greeted(undefined)), /^ready$/],
+    ['refuses a name without an address', meeting({ nameIsMissing: known(true) }), /does not resolve/],
+    ['refuses if DNS does not answer', meeting({ nameIsMissing: unknown('timeout') }), /does not resolve.*timeout/],
+    ['refuses a peer that cannot be tried', meeting({ greeting: unknown('timeout') }), /cannot try .*timeout/],
+    ['refuses a peer that refuses new members', meeting(greeted('UNKNOWN', true), AUTO), /--peer-trusted-ca-file/],
+    ['refuses a peer of another CA', meeting(greeted('SELF_SIGNED')), /SELF_SIGNED.*peerAutoTLS/],
+    ['accepts auto-TLS if the claim says so', meeting(greeted('SELF_SIGNED'), AUTO), /^ready$/],
+    ['refuses to check less than it could', meeting(greeted(undefined), AUTO), /remove spec.takeover.peerAutoTLS/],
+    ['accepts root by password', loggingIn('password', PASSWORD), /^ready$/],
+    ['accepts root by certificate', loggingIn('certificate', { enabled: true }), /^ready$/],
+    ['refuses without root', loggingIn('none', PASSWORD), /only root may add/],
+    ["refuses to replace root's password", loggingIn('certificate', PASSWORD), /Secret root does not have/],
+    ['refuses to turn passwords off', loggingIn('certificate', { enabled: false }), /have to log in/],
+    ['refuses to turn passwords on', loggingIn('password', PASSWORD, known(false)), /lock their clients out/],
+    ['refuses if it cannot tell about passwords', loggingIn('password', PASSWORD, unknown('timeout')), /cannot tell/],
+    ['refuses JWT', said(places(place('a1', { signsTokens: true }), place('b1'), place('c1'))), /--auth-token=simple/],
+    ['refuses a database above the quota', sized(3n << 30n), /3072 MiB.*quotaBackendBytes/],
+    ['refuses a database above the volume', sized(3n << 29n), /1536 MiB.*storage.size/],
   ];
   for (const [name, text, expected] of table) it(name, () => assert.match(text, expected));
 });

@@ -7,7 +7,11 @@ import type { EtcdMemberStatus, EtcdMembership } from '../../ports/etcd.ts';
 import type { SeenOldMember } from '../cluster/observed.ts';
 import { oldService } from '../cluster/old-members.ts';
 import type { Recorded } from '../cluster/situation.ts';
+import { firstProblem } from '../cluster/trust.ts';
 import { operatorProblem } from './old-operators.ts';
+import { peerProblem } from './peers.ts';
+import { authProblem, loginProblem, tokenProblem } from './rights.ts';
+import { roomProblem } from './room.ts';
 
 type Answering = SeenOldMember & { readonly answer: EtcdMemberStatus };
 
@@ -32,46 +36,8 @@ const versionProblem = (running: string, wanted: string): string | undefined =>
     ? `etcd ${running} runs and the claim asks for ${wanted}: a lower version cannot join; set spec.version to ${running}`
     : undefined);
 
-/** Whether the new members cannot reach the old ones at this URL, or only without the encryption that the claim asks for. */
-const peerProblem = (name: string, url: string, encrypted: boolean): string | undefined => {
-  const { protocol, hostname } = URL.parse(url) ?? {};
-  if (hostname === undefined) return `old member ${name} tells the others that it is at "${url}", which is no URL`;
-  if (['localhost', '127.0.0.1', '[::1]'].includes(hostname)) {
-    return `old member ${name} tells the others that it is at ${url}, where a new member would find only itself; give it an address with "etcdctl member update"`;
-  }
-  if ((protocol === 'https:') === encrypted) return undefined;
-  return encrypted
-    ? `the old members reach each other without TLS (${url}), and the claim asks for spec.tls.peer; remove it until the takeover is over`
-    : `the old members reach each other with TLS (${url}); set spec.tls.peer to certificates of the same CA`;
-};
-
-export const check = (s: Recorded): Checked => {
-  const { oldMembers, membership } = s.seen;
-  const service = oldService(s.quorum, s.seen.cluster);
-  if (oldMembers?.known !== true)
-    return blocked(`the runtime cannot read where Service ${service} leads: ${oldMembers?.why}`);
-  const places = oldMembers.value;
-  if (places.length === 0) {
-    return blocked(
-      `Service ${service} leads to no member; set spec.takeover.service to a Service in this namespace that leads to all old members, or remove spec.takeover to form a new cluster`,
-    );
-  }
-  const running = operatorProblem(s.seen.oldOperators, places, s.seen.now);
-  if (running !== undefined) return blocked(running);
-  const answering = places.flatMap((place) => (place.etcd.known ? [{ ...place, answer: place.etcd.value }] : []));
-  const [first] = answering;
-  const silent = places.find(({ etcd }) => !etcd.known);
-  if (first === undefined) {
-    return blocked(
-      `no old member answers behind Service ${service}; ${silent?.name}: ${silent?.etcd.known === false ? silent.etcd.why : ''}`,
-    );
-  }
-  const other = answering.find(({ answer }) => answer.clusterId !== first.answer.clusterId);
-  if (other !== undefined) {
-    return blocked(
-      `Service ${service} leads to members of two clusters: ${first.name} is of ${first.answer.clusterId}, ${other.name} of ${other.answer.clusterId}`,
-    );
-  }
+const checkCluster = (s: Recorded, answering: readonly Answering[], service: string): Checked => {
+  const { membership } = s.seen;
   if (!membership.known) return blocked(`the old members have no quorum: ${membership.why}`);
   const { members } = membership.value;
   const learner = members.find(({ isLearner }) => isLearner);
@@ -85,16 +51,47 @@ export const check = (s: Recorded): Checked => {
       `old member ${missing.name || missing.id} does not answer, and etcd adds no member while one is away; start it, or make Service ${service} lead to it`,
     );
   }
-  const [alarm] = answering.flatMap(({ answer }) => answer.errors);
+  const answers = answering.map(({ answer }) => answer);
+  const [alarm] = answers.flatMap(({ errors }) => errors);
   if (alarm !== undefined) return blocked(`the old cluster has an alarm, which has to be cleared first: ${alarm}`);
   const versions = rangeOf(answering);
   if (versions === undefined) return blocked('an old member does not tell which version of etcd it runs');
   const problem =
     versionProblem(versions, s.quorum.spec.version) ??
-    members
-      .flatMap(({ name, peerURLs }) =>
-        peerURLs.map((url) => peerProblem(name, url, s.quorum.spec.tls?.peer !== undefined)),
-      )
-      .find((one) => one !== undefined);
+    peerProblem(s, members) ??
+    authProblem(s, versions) ??
+    tokenProblem(answers) ??
+    roomProblem(s, answers);
   return problem === undefined ? { is: 'ready', membership: membership.value, versions } : blocked(problem);
+};
+
+export const check = (s: Recorded): Checked => {
+  const { oldMembers, certificates, cluster, namespace, now } = s.seen;
+  const service = oldService(s.quorum, cluster);
+  if (oldMembers?.known !== true)
+    return blocked(`the runtime cannot read where Service ${service} leads: ${oldMembers?.why}`);
+  const places = oldMembers.value;
+  if (places.length === 0) {
+    return blocked(
+      `Service ${service} leads to no member; set spec.takeover.service to a Service in this namespace that leads to all old members, or remove spec.takeover to form a new cluster`,
+    );
+  }
+  const problem =
+    operatorProblem(s, places) ?? firstProblem(certificates, cluster, namespace, now)?.message ?? loginProblem(s);
+  if (problem !== undefined) return blocked(problem);
+  const answering = places.flatMap((place) => (place.etcd.known ? [{ ...place, answer: place.etcd.value }] : []));
+  const [first] = answering;
+  const silent = places.find(({ etcd }) => !etcd.known);
+  if (first === undefined) {
+    return blocked(
+      `no old member answers behind Service ${service}; ${silent?.name}: ${silent?.etcd.known === false ? silent.etcd.why : ''}. They have to serve at port 2379, with TLS exactly if the claim has spec.tls.client, and then with its CA`,
+    );
+  }
+  const other = answering.find(({ answer }) => answer.clusterId !== first.answer.clusterId);
+  if (other !== undefined) {
+    return blocked(
+      `Service ${service} leads to members of two clusters: ${first.name} is of ${first.answer.clusterId}, ${other.name} of ${other.answer.clusterId}`,
+    );
+  }
+  return checkCluster(s, answering, service);
 };

@@ -1,5 +1,6 @@
 /** Finds out whether the operator that made the old members still runs. It would remove new members, or bring old ones back. */
-import type { Fact, Instant, SeenOldMember, SeenOldOperator } from '../cluster/observed.ts';
+import type { SeenOldMember } from '../cluster/observed.ts';
+import type { Recorded } from '../cluster/situation.ts';
 
 /** The Leases with which the Go operator of this API and its predecessor choose their leader. */
 const GO_OPERATOR = 'aa20b3a9.etcd-operator.cozystack.io';
@@ -13,19 +14,21 @@ const RUNS_WITHIN_MS = 60_000;
 const isOfPredecessor = ({ managedBy }: SeenOldMember): boolean => managedBy === 'etcd-operator';
 
 export const operatorProblem = (
-  operators: Fact<readonly SeenOldOperator[]> | undefined,
+  { quorum, seen: { oldOperators: operators, now } }: Recorded,
   oldMembers: readonly SeenOldMember[],
-  now: Instant,
 ): string | undefined => {
   if (operators?.known !== true) {
     return `the runtime cannot see whether the operator of the old members still runs: ${operators?.why}`;
   }
-  const running = operators.value.find(
+  // Any tenant can make a Lease of such a name in a namespace of their own. So the claim can say which namespace counts.
+  const only = quorum.spec.takeover?.operatorNamespace;
+  const counted = operators.value.filter(({ namespace }) => only === undefined || namespace === only);
+  const running = counted.find(
     ({ lease, renewedAt }) =>
       // A time far in the future is from no operator that runs now. It would block every takeover for ever.
       Math.abs(now - renewedAt) < RUNS_WITHIN_MS && (lease === GO_OPERATOR || oldMembers.some(isOfPredecessor)),
   );
   return running === undefined
     ? undefined
-    : `an older etcd operator still runs in namespace ${running.namespace} (it renews Lease ${running.lease}) and would work against the takeover; scale its Deployment to zero`;
+    : `an older etcd operator still runs in namespace ${running.namespace} (it renews Lease ${running.lease}) and would work against the takeover; scale its Deployment to zero. If it is not the operator of these members, set spec.takeover.operatorNamespace to the namespace of theirs, or to this one`;
 };

@@ -20,6 +20,8 @@ export const trustsOthers = (s: Situation, slot: Slot): boolean => {
   const { pod } = slot;
   if (pod === undefined || pod.deleting || isOutdated(slot) || s.seen.certificates === undefined) return false;
   const wanted = trustOf(s, slot);
+  // The old members of a takeover have left, for whose sake this member checks less.
+  if (pod.trust?.unchecked !== undefined && wanted?.unchecked === undefined) return true;
   const differs = (has: string | undefined, needs: string | undefined): boolean => needs !== undefined && has !== needs;
   return differs(pod.trust?.client, wanted?.client) || differs(pod.trust?.peer, wanted?.peer);
 };

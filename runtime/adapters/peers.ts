@@ -1,0 +1,69 @@
+import { NODATA, NOTFOUND, Resolver } from 'node:dns/promises';
+import { once } from 'node:events';
+import { readFile } from 'node:fs/promises';
+import { isIP } from 'node:net';
+import { checkServerIdentity, connect } from 'node:tls';
+import type { Peers } from '../ports/peers.ts';
+
+const codeOf = (error: unknown): string => (error instanceof Error && 'code' in error ? String(error.code) : '');
+
+/** The names that a Pod in this namespace tries for a host. Undefined if the resolv.conf is not that of a Pod. */
+export const namesTried = (resolvConf: string, host: string, namespace: string): readonly string[] | undefined => {
+  const [own = '', ...others] = /^search\s+(.*\S)/m.exec(resolvConf)?.[1]?.split(/\s+/) ?? [];
+  const [services] = others;
+  if (services?.startsWith('svc.') !== true || !own.endsWith(`.${services}`)) return undefined;
+  const domains = host.endsWith('.') ? [] : [`${namespace}.${services}`, ...others];
+  return [...domains.map((domain) => `${host}.${domain}`), host];
+};
+
+/** Not `dns.lookup`: it cannot be cancelled, so the slow names of one tenant would delay those of all others. */
+const isNameMissing: Peers['isNameMissing'] = async (host, namespace, signal) => {
+  const names = namesTried(await readFile('/etc/resolv.conf', { encoding: 'utf8', signal }), host, namespace);
+  if (names === undefined || isIP(host) !== 0) return false;
+  const resolver = new Resolver();
+  const cancel = (): void => resolver.cancel();
+  signal.addEventListener('abort', cancel);
+  try {
+    await Promise.any(names.flatMap((name) => [resolver.resolve4(name), resolver.resolve6(name)]));
+    return false;
+  } catch (error) {
+    const errors: unknown[] = error instanceof AggregateError ? error.errors : [error];
+    const unanswered = errors.find((one) => codeOf(one) !== NOTFOUND && codeOf(one) !== NODATA);
+    if (unanswered !== undefined) throw unanswered;
+    return true;
+  } finally {
+    signal.removeEventListener('abort', cancel);
+    cancel();
+  }
+};
+
+/** If the runtime closed at once, a peer that closes too would reset the connection, and its refusal could be lost. */
+const LISTEN_MS = 500;
+
+const greet: Peers['greet'] = async (address, { ca, certificate, key, serverName = address.host }, signal) => {
+  const socket = connect({
+    ...address,
+    ca: Buffer.from(ca),
+    cert: certificate && Buffer.from(certificate),
+    key: key && Buffer.from(key),
+    rejectUnauthorized: false,
+    checkServerIdentity: (_, shown) => checkServerIdentity(serverName, shown),
+  });
+  let distrusted: string | undefined;
+  try {
+    await once(socket, 'secureConnect', { signal });
+    distrusted = socket.authorized ? undefined : String(socket.authorizationError);
+    // In TLS 1.3 the refusal of a certificate comes after the handshake. etcd may also close without one, because the names in the
+    // certificate do not lead to the runtime's address. A member will not have that problem.
+    socket.setTimeout(LISTEN_MS, () => socket.end());
+    await once(socket.resume(), 'end', { signal });
+    return { distrusted, refuses: false };
+  } catch (error) {
+    if (codeOf(error).includes('_ALERT_')) return { distrusted, refuses: true };
+    throw error;
+  } finally {
+    socket.destroy();
+  }
+};
+
+export const peers: Peers = { isNameMissing, greet };

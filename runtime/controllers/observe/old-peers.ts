@@ -1,0 +1,56 @@
+/** Finds out before a takeover whether new members could connect to the old ones. */
+import { TLS_FILES } from '../../../api/names.ts';
+import { type Fact, known, knownOr, type Observed, type SeenOldPeer, unknownBy } from '../../core/cluster/observed.ts';
+import { isBeforeTakeover } from '../../core/cluster/old-members.ts';
+import { firstProblem } from '../../core/cluster/trust.ts';
+import { withLimit } from '../../ports/clock.ts';
+import type { EtcdMember, EtcdTls } from '../../ports/etcd.ts';
+import { secretBytes } from '../../ports/secrets.ts';
+import type { World } from '../world.ts';
+
+const DEADLINE_MS = 3_000;
+
+/** The certificate that new members would show. OpenSSL gets no Secret that the runtime has refused, since it may be huge. */
+const peerTls = (
+  { secrets }: World,
+  { quorum, certificates, cluster, namespace, now }: Observed,
+): EtcdTls | undefined => {
+  const name = quorum?.spec.tls?.peer?.secretName;
+  if (name === undefined || firstProblem(certificates, cluster, namespace, now) !== undefined) return undefined;
+  const view = secrets.get(namespace, name);
+  if (view?.is !== 'there') return undefined;
+  const [ca, certificate, key] = [TLS_FILES.ca, TLS_FILES.cert, TLS_FILES.key].map((file) =>
+    secretBytes(view.secret, file),
+  );
+  return ca === undefined ? undefined : { ca, certificate, key };
+};
+
+const tryPeer = async (
+  world: World,
+  seen: Observed,
+  { name, peerURLs: [url = ''], ip }: EtcdMember & { readonly ip: string },
+  signal: AbortSignal,
+): Promise<SeenOldPeer> => {
+  const ask = <T>(question: (limited: AbortSignal) => Promise<T>): Promise<Fact<T>> =>
+    withLimit(world.clock, DEADLINE_MS, signal, question).then(known, unknownBy);
+  const { protocol, hostname = '', port } = URL.parse(url) ?? {};
+  const serverName = hostname.replace(/^\[|\]$/g, '');
+  const tls = protocol === 'https:' ? peerTls(world, seen) : undefined;
+  const [nameIsMissing, greeting] = await Promise.all([
+    ask((limited) => world.peers.isNameMissing(serverName, seen.namespace, limited)),
+    // The address is the one behind the Service. With the host of the URL, a member could send the runtime to any other tenant.
+    tls &&
+      ask((limited) => world.peers.greet({ host: ip, port: Number(port || 443) }, { ...tls, serverName }, limited)),
+  ]);
+  return { name, url, nameIsMissing, greeting };
+};
+
+export const withOldPeers = async (world: World, seen: Observed, signal: AbortSignal): Promise<Observed> => {
+  const { quorum, membership, oldMembers } = seen;
+  if (!isBeforeTakeover(quorum) || !membership.known) return seen;
+  const tries = knownOr(oldMembers, []).flatMap(({ ip, etcd }) => {
+    const entry = membership.value.members.find(({ id }) => etcd.known && etcd.value.memberId === id);
+    return entry === undefined ? [] : [tryPeer(world, seen, { ...entry, ip }, signal)];
+  });
+  return { ...seen, oldPeers: await Promise.all(tries) };
+};

@@ -1,0 +1,35 @@
+/** Stores a snapshot of a cluster that is taken over, before the first new member joins it. */
+import { addressURL, LONGEST_SNAPSHOT_NAME, nameEnding, PORTS } from '../../../api/names.ts';
+import type { SeenQuorum } from '../cluster/observed.ts';
+import { hasOldMembers, healthyOldMember, oldMembersIn } from '../cluster/old-members.ts';
+import { RETRY_MS, wait } from '../cluster/rule.ts';
+import type { Recorded } from '../cluster/situation.ts';
+import type { Step } from '../cluster/steps.ts';
+
+/** With the UID, the snapshot of an earlier EtcdCluster of this name does not count. */
+export const firstSnapshotName = (cluster: string, { uid }: SeenQuorum): string =>
+  nameEnding(cluster, `-takeover-${uid.slice(0, 8)}`, LONGEST_SNAPSHOT_NAME);
+
+export const untilSnapshotIsStored = (s: Recorded): Step | undefined => {
+  if (s.quorum.spec.takeover?.snapshotFirst !== true || !hasOldMembers(s) || s.occupied.length > 0) return undefined;
+  const { cluster, firstSnapshot } = s.seen;
+  const name = firstSnapshotName(cluster, s.quorum);
+  if (firstSnapshot === undefined) {
+    const sources = oldMembersIn(s)
+      .flatMap(({ id }) => healthyOldMember(s, id) ?? [])
+      .map(({ name: member, ip, tlsName }) => ({
+        member,
+        url: addressURL(tlsName === undefined ? 'http' : 'https', tlsName ?? ip, PORTS.client),
+      }));
+    return { do: 'SnapshotOldMembers', name, sources };
+  }
+  const { phase, conditions = [] } = firstSnapshot;
+  if (phase === 'Complete') return undefined;
+  if (phase !== 'Failed') return wait('TakingOver', `new members join once EtcdSnapshot ${name} is stored`, RETRY_MS);
+  const why = conditions.find(({ type }) => type === 'Ready')?.message ?? 'its status has no cause';
+  return {
+    do: 'AskHuman',
+    reason: 'TakeoverBlocked',
+    message: `the snapshot before the takeover has failed: ${why}. To try again, delete EtcdSnapshot ${name}. To go on without one, remove spec.backup`,
+  };
+};

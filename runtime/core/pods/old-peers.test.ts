@@ -1,0 +1,51 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { observed } from '../../../test/scenarios/world.ts';
+import { known, unknown } from '../cluster/observed.ts';
+import { classify, type Situation } from '../cluster/situation.ts';
+import type { Trust } from '../cluster/trust.ts';
+import { uncheckedInPeers } from './old-peers.ts';
+
+type Scene = {
+  readonly old: number | 'unrecorded';
+  readonly peerAutoTLS?: boolean;
+  readonly inPod?: Trust['unchecked'];
+};
+
+const situation = ({ old, peerAutoTLS = false, inPod }: Scene): Situation => {
+  const seen = observed('formed c1\nwant 1\nslot 0 inc=aaaaa id=a1 phase=Voter begun=aaaaa | pod aaaaa running');
+  assert.ok(seen.quorum);
+  const { spec, status } = seen.quorum;
+  const record =
+    old === 'unrecorded'
+      ? {}
+      : {
+          takingOver: {
+            clusterID: 'c1',
+            since: '',
+            size: 1,
+            oldMembers: Array(old).fill({ id: 'b1', name: 'mydb-0' }),
+          },
+        };
+  return classify({
+    ...seen,
+    quorum: { ...seen.quorum, spec: { ...spec, takeover: { peerAutoTLS } }, status: { ...status, ...record } },
+    oldMembers: known([{ name: 'mydb-0', ip: '10.0.0.9', etcd: unknown('no answer') }]),
+    members: seen.members.map((member) => ({
+      ...member,
+      pods: member.pods.map((pod) => ({ ...pod, trust: { unchecked: inPod } })),
+    })),
+  });
+};
+
+describe('what a new member does not check in its peers', () => {
+  const table: readonly (readonly [string, Scene, Trust['unchecked']])[] = [
+    ['is the name beside old members', { old: 1 }, 'name'],
+    ['is everything beside auto-TLS', { old: 1, peerAutoTLS: true }, 'everything'],
+    ['stays when the claim no longer says it', { old: 1, inPod: 'everything' }, 'everything'],
+    ['stays when the record is lost', { old: 'unrecorded', peerAutoTLS: true }, 'everything'],
+    ['is nothing once the old members have left', { old: 0, peerAutoTLS: true, inPod: 'everything' }, undefined],
+  ];
+  for (const [name, scene, expected] of table)
+    it(name, () => assert.equal(uncheckedInPeers(situation(scene)), expected));
+});

@@ -1,0 +1,20 @@
+/** Decides what new members must not check in the certificates of their peers, while the old members of a takeover are among them. */
+import { knownOr } from '../cluster/observed.ts';
+import { hasOldMembers } from '../cluster/old-members.ts';
+import type { Situation } from '../cluster/situation.ts';
+import { strangersIn } from '../cluster/strangers.ts';
+import type { Trust } from '../cluster/trust.ts';
+
+/** The record of the takeover is lost if a person deletes the EtcdQuorum. The quorum may need the old members all the same. */
+const mayHaveUnrecorded = (s: Situation): boolean =>
+  s.quorum?.status.takingOver === undefined &&
+  knownOr(s.seen.oldMembers, []).length > 0 &&
+  (!s.seen.membership.known || strangersIn(s).length > 0);
+
+/** The certificates of old members lack the name of this cluster. With `--peer-auto-tls`, no CA has signed them either. */
+export const uncheckedInPeers = (s: Situation): Trust['unchecked'] => {
+  if (!hasOldMembers(s) && !mayHaveUnrecorded(s)) return undefined;
+  // A person who goes back may remove all of spec.takeover. The new members need the old ones until they have left.
+  const isInUse = s.occupied.some(({ pod }) => pod?.trust?.unchecked === 'everything');
+  return isInUse || s.quorum?.spec.takeover?.peerAutoTLS === true ? 'everything' : 'name';
+};
