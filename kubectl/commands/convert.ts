@@ -26,12 +26,17 @@ export const convert: Command = {
   options: [
     { flags: '-f, --filename <file>', what: 'YAML with one or more manifests; - reads the standard input' },
     { flags: '--ending <text>', what: 'what to add to the names of clusters; absent: -new' },
+    { flags: '--takeover', what: 'let the new clusters take over the running ones, with their data' },
   ],
   more: `
 The manifests are printed, and nothing is applied. A warning names each field that was left out or means something else now.`,
-  run: async (around, { options: { filename, ending = '-new' } }) => {
+  run: async (around, { options: { filename, ending = '-new', takeover } }) => {
     if (filename === undefined) throw new Problem('Name the file with the manifests: kubectl etcd convert -f FILE');
-    const { manifests, warnings } = convertDocuments(await documentsIn(String(filename)), String(ending));
+    const { manifests, warnings } = convertDocuments(
+      await documentsIn(String(filename)),
+      String(ending),
+      takeover === true,
+    );
     for (const warning of warnings) around.complain(warning);
     if (manifests.length === 0) throw new Problem(`${filename} has nothing to convert.`);
     await printManifests(around, manifests);

@@ -18,6 +18,8 @@ export type Subject = {
   readonly to: string;
   readonly namespace: string;
   readonly warn: Warn;
+  /** Whether the new cluster takes over the running one. Otherwise it begins empty. */
+  readonly takesOver: boolean;
 };
 
 const NOWHERE = 'has no place in the new object, so it was left out';
@@ -178,7 +180,29 @@ const optionsOf = ({ fields, warn }: Subject, { storage, limited }: Storage): Et
   return options;
 };
 
-const securityOf = ({ fields, to, namespace, warn }: Subject): Pick<EtcdClusterSpec, 'tls' | 'auth'> => {
+/** The name of the Secret for members, if they need one. */
+const insteadOfAutoTls = ({ to, namespace, warn, takesOver }: Subject): string | undefined => {
+  const secret = `${to}-peer`;
+  const now = takesOver
+    ? `New members need one of any CA: make a Secret ${secret} for *.${to}.${namespace}.svc and ${to}.${namespace}.svc, or use spec.tls.peer.certManager`
+    : 'Now they replicate unencrypted, unless you set spec.tls.peer';
+  warn(
+    'spec.security.tls.peerSecret',
+    `is absent, and members made certificates for each other (peer-auto-tls). ${now}`,
+  );
+  return takesOver ? secret : undefined;
+};
+
+/** That operator made root without a password, and etcd cannot give it one later. */
+const authOf = ({ to, warn, takesOver }: Subject): NonNullable<EtcdClusterSpec['auth']> => {
+  if (takesOver) return { enabled: true, rootWithoutPassword: true };
+  const name = `${to}-root`;
+  warn('spec.security.enableAuth', `needs a password for root now: make a Secret ${name} with the key password`);
+  return { enabled: true, rootCredentialsSecretRef: { name } };
+};
+
+const securityOf = (subject: Subject): Pick<EtcdClusterSpec, 'tls' | 'auth'> => {
+  const { fields, to, namespace, warn } = subject;
   const at = 'spec.security.tls';
   const secret = (field: string): string | undefined => fields.take(`${at}.${field}`, isText);
   const [server, peer, operator] = [secret('serverSecret'), secret('peerSecret'), secret('clientSecret')];
@@ -195,10 +219,7 @@ const securityOf = ({ fields, to, namespace, warn }: Subject): Pick<EtcdClusterS
   };
   if (server !== undefined) checkNames('serverSecret', `${to}-client.${namespace}.svc`);
   if (peer !== undefined) checkNames('peerSecret', `${to}.${namespace}.svc`);
-  else {
-    const why = 'is absent, and members made certificates for each other (peer-auto-tls)';
-    warn(`${at}.peerSecret`, `${why}. Now they replicate unencrypted, unless you set spec.tls.peer`);
-  }
+  const ofPeers = peer ?? insteadOfAutoTls(subject);
   checkCA('serverTrustedCASecret', server);
   checkCA('clientTrustedCASecret', server);
   checkCA('peerTrustedCASecret', peer);
@@ -208,17 +229,15 @@ const securityOf = ({ fields, to, namespace, warn }: Subject): Pick<EtcdClusterS
     serverSecretRef: ref(server),
     ...(operator && { operatorClientSecretRef: ref(operator) }),
   };
-  const tls = { ...(client && { client }), ...(peer && { peer: { secretRef: ref(peer) } }) };
+  const tls = { ...(client && { client }), ...(ofPeers && { peer: { secretRef: ref(ofPeers) } }) };
   const auth = fields.take('spec.security.enableAuth', isBoolean) === true && client !== undefined;
-  const root = `${to}-root`;
-  if (auth) {
-    warn('spec.security.enableAuth', `needs a password for root now: make a Secret ${root} with the key password`);
-  }
-  return {
-    ...(Object.keys(tls).length === 0 ? {} : { tls }),
-    ...(auth ? { auth: { enabled: true, rootCredentialsSecretRef: ref(root) } } : {}),
-  };
+  return { ...(Object.keys(tls).length === 0 ? {} : { tls }), ...(auth ? { auth: authOf(subject) } : {}) };
 };
+
+const takeoverOf = ({ fields, from }: Subject): EtcdClusterSpec['takeover'] => ({
+  service: fields.take('spec.headlessServiceTemplate.metadata.name', isText) ?? `${from}-headless`,
+  ...(fields.has('spec.security.tls.peerSecret') ? {} : { peerAutoTLS: true }),
+});
 
 const MOST_MEMBERS = 9;
 
@@ -229,13 +248,11 @@ export const clusterSpec = (subject: Subject): Readonly<Record<string, unknown>>
   const replicas = Math.min(asked, MOST_MEMBERS);
   if (asked > replicas) warn('spec.replicas', `is ${asked}, and a cluster has at most ${MOST_MEMBERS} members`);
   const restore = 'spec.bootstrap.restore.source';
-  const source = storeOf(fields, restore);
+  const source = subject.takesOver ? {} : storeOf(fields, restore);
   const restores = Object.keys(source).length > 0;
   if (restores) warn(restore, 'makes the new cluster begin with this snapshot, not with the data of today');
   const stored = storageOf(subject, restores || replicas === 0);
   const { version, image, resources } = containerOf(subject);
-  // To take over the members of the old cluster, spec.takeover would be added here. Most of them use --peer-auto-tls, which a
-  // takeover cannot join.
   return {
     replicas,
     version,
@@ -244,6 +261,7 @@ export const clusterSpec = (subject: Subject): Readonly<Record<string, unknown>>
     ...present({ resources, options: optionsOf(subject, stored) }),
     ...podOf(subject),
     ...securityOf(subject),
+    ...(subject.takesOver ? { takeover: takeoverOf(subject) } : {}),
     ...(restores ? { bootstrap: { restore: { source } } } : {}),
   };
 };

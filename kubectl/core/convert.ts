@@ -32,14 +32,20 @@ const metadataOf = (fields: Fields, name: string): Manifest['metadata'] => {
   return { name, ...others, ...(own.length === 0 ? {} : { annotations: Object.fromEntries(own) }) };
 };
 
-type Old = { readonly kind: string; readonly name: string; readonly fields: Fields; readonly warn: Warn };
+type Old = {
+  readonly kind: string;
+  readonly name: string;
+  readonly fields: Fields;
+  readonly warn: Warn;
+  readonly takesOver: boolean;
+};
 type Rename = (cluster: string) => string;
 
-const convertCluster = ({ name, fields, warn }: Old, rename: Rename): Manifest => {
+const convertCluster = ({ name, fields, warn, takesOver }: Old, rename: Rename): Manifest => {
   const to = rename(name);
   const metadata = metadataOf(fields, to);
   const namespace = String(metadata.namespace ?? 'NAMESPACE');
-  const spec = clusterSpec({ fields, from: name, to, namespace, warn });
+  const spec = clusterSpec({ fields, from: name, to, namespace, warn, takesOver });
   return { apiVersion: API_VERSION, kind: 'EtcdCluster', metadata, spec };
 };
 
@@ -99,7 +105,7 @@ const objectsIn = (document: unknown): readonly unknown[] =>
  * `ending` is added to the names of clusters. Beside the old cluster, the new one needs another name: the Service with the old name
  * has another purpose here, and the old Services select every Pod with the old name in its labels.
  */
-export const convert = (documents: readonly unknown[], ending: string): Conversion => {
+export const convert = (documents: readonly unknown[], ending: string, takesOver = false): Conversion => {
   const warnings: string[] = [];
   const others: string[] = [];
   const rename: Rename = (cluster) => nameEnding(cluster, ending, LONGEST_CLUSTER_NAME);
@@ -113,7 +119,7 @@ export const convert = (documents: readonly unknown[], ending: string): Conversi
       return [];
     }
     const warn: Warn = (path, why) => void warnings.push(`${kind} ${name}: ${path} ${why}.`);
-    const manifest = conversion({ kind, name, fields, warn }, rename);
+    const manifest = conversion({ kind, name, fields, warn, takesOver }, rename);
     warnOfRest(fields, warn);
     return [manifest];
   });

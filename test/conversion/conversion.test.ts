@@ -35,6 +35,19 @@ describe('kubectl etcd convert', () => {
     assert.deepEqual([kind, items[0].metadata.name], ['List', 'short']);
   });
 
+  test('prints what a takeover needs: the old Service, auto-TLS, and root by certificate', async () => {
+    const specOf = async (file: string) => {
+      const { said } = await converted(file, { takeover: true }, 'json');
+      return JSON.parse(said.slice(said.indexOf('\n{'))).items[0].spec;
+    };
+    const { takeover, tls, auth } = await specOf('passwords.yaml');
+    assert.deepEqual(takeover, { service: 'secured-headless', peerAutoTLS: true });
+    assert.deepEqual(tls.peer, { secretRef: { name: 'secured-new-peer' } });
+    assert.deepEqual(auth, { enabled: true, rootWithoutPassword: true });
+    assert.deepEqual((await specOf('platform.yaml')).takeover, { service: 'etcd-headless' });
+    assert.equal((await specOf('restore.yaml')).bootstrap, undefined);
+  });
+
   test('cuts long names, so that the operator accepts them', async () => {
     const name = 'a'.repeat(60);
     const { manifests } = convertDocuments(
