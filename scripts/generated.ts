@@ -30,8 +30,8 @@ export const generated = async (root: string): Promise<Map<string, string>> => {
   files.set('deploy/policy/admission.gen.yaml', admissionManifests());
   files.set('deploy/argocd/argocd-cm.yaml', await argocdSettings(root));
   files.set('deploy/monitoring/prometheusrule.yaml', await prometheusRule(root));
-  for (const [path, text] of dashboards()) files.set(path, text);
-  return files.set('docs/api.md', apiReference(all));
+  for (const [path, text] of [...dashboards(), ...apiReference(all)]) files.set(path, text);
+  return files;
 };
 
 /** The paths of those files that are missing in the repository, or have another content there. */

@@ -50,7 +50,11 @@ describe('generated files', async () => {
     ];
     assert.deepEqual(
       [...files.keys()].filter((path) => /\.(ts|md)$/.test(path)),
-      [...kinds.map((kind) => `api/etcd${kind}.gen.ts`), 'docs/api.md'],
+      [
+        ...kinds.map((kind) => `api/etcd${kind}.gen.ts`),
+        ...kinds.map((kind) => `docs/api/etcd${kind}.md`),
+        'docs/api.md',
+      ],
     );
     assert.deepEqual(await outOfStep(root, files), []);
   });
@@ -82,7 +86,7 @@ describe('generated files', async () => {
 
     const checked = await generate('--check', copy);
     assert.equal(checked.code, 1);
-    assert.match(checked.stderr, /api\/etcdcluster\.gen\.ts, docs\/api\.md; run npm run generate/);
+    assert.match(checked.stderr, /api\/etcdcluster\.gen\.ts, docs\/api\/etcdcluster\.md; run npm run generate/);
     assert.doesNotMatch(checked.stderr, /etcdmember/);
     assert.equal(await readFile(types, 'utf8'), before);
 
