@@ -19,6 +19,15 @@ type Dashboard = {
   readonly choices: readonly { readonly label: string; readonly from: string }[];
 };
 
+/** Zero only while the operator runs. Without it the number is not known, and the line has a gap. */
+const clustersWith = (condition: string): string =>
+  `max by (reason) (etcd_operator_cluster_conditions{type="${condition}",status="True"})` +
+  ' or on () label_replace(0 * max(etcd_operator_leads == 1), "reason", "none", "", "")';
+
+const worstClusters = (ofMember: string): Panel['queries'] => ({
+  '{{namespace}}/{{etcd_cluster}}': `topk(5, max by (namespace, etcd_cluster) (${ofMember}))`,
+});
+
 const fleet: Dashboard = {
   uid: 'etcd-operator-fleet',
   title: 'etcd: all clusters',
@@ -35,10 +44,8 @@ const fleet: Dashboard = {
       about: 'kubectl etcd status -A names these clusters.',
       unit: 'short',
       queries: {
-        'degraded: {{reason}}':
-          'max by (reason) (etcd_operator_cluster_conditions{type="Degraded",status="True"}) or vector(0)',
-        'waits for a person: {{reason}}':
-          'max by (reason) (etcd_operator_cluster_conditions{type="Stalled",status="True"}) or vector(0)',
+        'degraded: {{reason}}': clustersWith('Degraded'),
+        'waits for a person: {{reason}}': clustersWith('Stalled'),
       },
     },
     {
@@ -46,6 +53,28 @@ const fleet: Dashboard = {
       about: 'Fewer members serve than are asked for while a change is under way, or while a member has failed.',
       unit: 'short',
       queries: { '{{are}}': 'max by (are) (etcd_operator_members)' },
+    },
+    {
+      title: 'Fullest databases',
+      about: 'At 100 % of its quota, etcd refuses all writes.',
+      unit: 'percentunit',
+      queries: worstClusters('etcd_mvcc_db_total_size_in_bytes{etcd_cluster!=""} / etcd_server_quota_backend_bytes'),
+    },
+    {
+      title: 'Slowest disks (99 %)',
+      about: 'Ten milliseconds for a write are good, a tenth of a second is bad.',
+      unit: 's',
+      queries: worstClusters(
+        'histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket{etcd_cluster!=""}[5m]))',
+      ),
+    },
+    {
+      title: 'Schedules of backups by state',
+      about: 'A schedule that has never had a good snapshot shows only here.',
+      unit: 'short',
+      queries: {
+        '{{reason}}': 'count by (reason) (max by (namespace, schedule, reason) (etcd_operator_backup_healthy))',
+      },
     },
     {
       title: 'Changes that ended, per hour',
@@ -63,7 +92,7 @@ const fleet: Dashboard = {
       title: 'Changes of leaders, per hour',
       about: 'Many changes come from slow disks or a bad network.',
       unit: 'short',
-      queries: { changes: 'sum(increase(etcd_operator_leader_changes_total[1h]))' },
+      queries: worstClusters('increase(etcd_server_leader_changes_seen_total{etcd_cluster!=""}[1h])'),
     },
     {
       title: 'Age of the last good snapshot',
@@ -116,7 +145,7 @@ const cluster: Dashboard = {
   uid: 'etcd-operator-cluster',
   title: 'etcd: one cluster',
   choices: [
-    { label: 'namespace', from: 'etcd_server_has_leader' },
+    { label: 'namespace', from: 'etcd_server_has_leader{etcd_cluster!=""}' },
     { label: 'etcd_cluster', from: 'etcd_server_has_leader{namespace=~"$namespace"}' },
   ],
   panels: [

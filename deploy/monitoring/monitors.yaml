@@ -11,6 +11,8 @@ spec:
       app.kubernetes.io/name: etcd-operator-runtime
   endpoints:
     - port: metrics
+      # Otherwise alerts about backups and certificates would name the namespace of the operator, not that of the cluster.
+      honorLabels: true
 ---
 apiVersion: monitoring.coreos.com/v1
 kind: PodMonitor

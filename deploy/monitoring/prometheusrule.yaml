@@ -15,7 +15,7 @@ spec:
             severity: critical
           annotations:
             summary: "{{ $value }} etcd clusters have lost their quorum and serve no clients"
-            runbook: docs/alerts.md#etcdquorumlost
+            runbook_url: https://github.com/etcd-operator/etcd-operator/blob/main/docs/alerts.md#etcdquorumlost
         - alert: EtcdClusterNeedsDecision
           expr: max by (reason) (etcd_operator_cluster_conditions{type="Stalled",status="True"}) > 0
           for: 5m
@@ -23,7 +23,7 @@ spec:
             severity: warning
           annotations:
             summary: "{{ $value }} etcd clusters wait for a person to decide ({{ $labels.reason }})"
-            runbook: docs/alerts.md#etcdclusterneedsdecision
+            runbook_url: https://github.com/etcd-operator/etcd-operator/blob/main/docs/alerts.md#etcdclusterneedsdecision
         - alert: EtcdClusterDegraded
           expr: max by (reason) (etcd_operator_cluster_conditions{type="Degraded",status="True"}) > 0
           for: 15m
@@ -31,21 +31,21 @@ spec:
             severity: warning
           annotations:
             summary: "{{ $value }} etcd clusters have a member in trouble ({{ $labels.reason }})"
-            runbook: docs/alerts.md#etcdclusterdegraded
+            runbook_url: https://github.com/etcd-operator/etcd-operator/blob/main/docs/alerts.md#etcdclusterdegraded
         - alert: EtcdChangeUnfinished
           expr: max(etcd_operator_oldest_change_seconds) > 1800
           labels:
             severity: warning
           annotations:
             summary: A change of an etcd cluster has not finished for {{ $value | humanizeDuration }}
-            runbook: docs/alerts.md#etcdchangeunfinished
+            runbook_url: https://github.com/etcd-operator/etcd-operator/blob/main/docs/alerts.md#etcdchangeunfinished
         - alert: EtcdLeaderUnstable
           expr: sum(increase(etcd_operator_leader_changes_total[15m])) > 10
           labels:
             severity: warning
           annotations:
             summary: The leaders of etcd clusters changed {{ $value | humanize }} times in 15 minutes
-            runbook: docs/alerts.md#etcdleaderunstable
+            runbook_url: https://github.com/etcd-operator/etcd-operator/blob/main/docs/alerts.md#etcdleaderunstable
         - alert: EtcdBackupUnhealthy
           expr: max by (namespace, schedule, reason) (etcd_operator_backup_healthy) == 0
           for: 15m
@@ -53,7 +53,7 @@ spec:
             severity: warning
           annotations:
             summary: The backups of {{ $labels.namespace }}/{{ $labels.schedule }} are not good ({{ $labels.reason }})
-            runbook: docs/alerts.md#etcdbackupunhealthy
+            runbook_url: https://github.com/etcd-operator/etcd-operator/blob/main/docs/alerts.md#etcdbackupunhealthy
         - alert: EtcdCertificateExpiring
           expr: min by (namespace, cluster, secret) (etcd_operator_certificate_expiry_timestamp_seconds) - time() < 7 * 86400
           for: 1h
@@ -61,25 +61,25 @@ spec:
             severity: warning
           annotations:
             summary: The certificate {{ $labels.secret }} of {{ $labels.namespace }}/{{ $labels.cluster }} expires in {{ $value | humanizeDuration }}
-            runbook: docs/alerts.md#etcdcertificateexpiring
+            runbook_url: https://github.com/etcd-operator/etcd-operator/blob/main/docs/alerts.md#etcdcertificateexpiring
     - name: etcd-operator-members
       rules:
         - alert: EtcdDatabaseFilling
-          expr: max by (namespace, pod) (etcd_mvcc_db_total_size_in_bytes) / max by (namespace, pod) (etcd_server_quota_backend_bytes) > 0.8
+          expr: max by (namespace, etcd_cluster, pod) (etcd_mvcc_db_total_size_in_bytes{etcd_cluster!=""}) / max by (namespace, etcd_cluster, pod) (etcd_server_quota_backend_bytes) > 0.8
           for: 10m
           labels:
             severity: warning
           annotations:
             summary: The database of {{ $labels.namespace }}/{{ $labels.pod }} has {{ $value | humanizePercentage }} of its allowed size
-            runbook: docs/alerts.md#etcddatabasefilling
+            runbook_url: https://github.com/etcd-operator/etcd-operator/blob/main/docs/alerts.md#etcddatabasefilling
         - alert: EtcdDiskSlow
-          expr: histogram_quantile(0.99, sum by (namespace, pod, le) (rate(etcd_disk_wal_fsync_duration_seconds_bucket[5m]))) > 0.1
+          expr: histogram_quantile(0.99, sum by (namespace, etcd_cluster, pod, le) (rate(etcd_disk_wal_fsync_duration_seconds_bucket{etcd_cluster!=""}[5m]))) > 0.1
           for: 15m
           labels:
             severity: warning
           annotations:
             summary: The disk of {{ $labels.namespace }}/{{ $labels.pod }} takes {{ $value | humanizeDuration }} for a write
-            runbook: docs/alerts.md#etcddiskslow
+            runbook_url: https://github.com/etcd-operator/etcd-operator/blob/main/docs/alerts.md#etcddiskslow
     - name: etcd-operator-itself
       rules:
         - alert: EtcdOperatorAbsent
@@ -89,7 +89,7 @@ spec:
             severity: critical
           annotations:
             summary: The etcd operator does not run, so no etcd cluster is repaired
-            runbook: docs/alerts.md#etcdoperatorabsent
+            runbook_url: https://github.com/etcd-operator/etcd-operator/blob/main/docs/alerts.md#etcdoperatorabsent
         - alert: EtcdOperatorFailing
           expr: sum(rate(etcd_operator_passes_total{outcome="failed"}[10m])) > 0
           for: 15m
@@ -97,14 +97,14 @@ spec:
             severity: warning
           annotations:
             summary: The etcd operator cannot finish its work on some clusters
-            runbook: docs/alerts.md#etcdoperatorfailing
+            runbook_url: https://github.com/etcd-operator/etcd-operator/blob/main/docs/alerts.md#etcdoperatorfailing
         - alert: EtcdOperatorVeto
           expr: sum(increase(etcd_operator_vetoed_steps_total[1h])) > 0
           labels:
             severity: warning
           annotations:
             summary: The etcd operator refused a step of its own, because the step could do harm
-            runbook: docs/alerts.md#etcdoperatorveto
+            runbook_url: https://github.com/etcd-operator/etcd-operator/blob/main/docs/alerts.md#etcdoperatorveto
         - alert: EtcdOperatorBusy
           expr: max(etcd_operator_queue_oldest_seconds{behind="others"}) > 30
           for: 10m
@@ -112,4 +112,4 @@ spec:
             severity: warning
           annotations:
             summary: An etcd cluster has waited {{ $value | humanizeDuration }} for the operator
-            runbook: docs/alerts.md#etcdoperatorbusy
+            runbook_url: https://github.com/etcd-operator/etcd-operator/blob/main/docs/alerts.md#etcdoperatorbusy

@@ -7,8 +7,9 @@ import { parse } from 'yaml';
 import { createMetrics } from '../../runtime/controllers/process/metrics.ts';
 import { createBackupMetrics } from '../../runtime/controllers/snapshots/backup-metrics.ts';
 import { root } from '../bundle.ts';
+import { project } from '../names.ts';
 
-type Rule = { readonly alert: string; readonly expr: string; readonly annotations: { readonly runbook: string } };
+type Rule = { readonly alert: string; readonly expr: string; readonly annotations: { readonly runbook_url: string } };
 
 const { groups } = parse(await readFile(join(root, 'deploy/monitoring/rules.yaml'), 'utf8')) as {
   groups: { rules: Rule[] }[];
@@ -23,7 +24,7 @@ test('docs/alerts.md has a section for each alert, and the alert leads there', a
     sections,
   );
   for (const { alert, annotations } of rules) {
-    assert.equal(annotations.runbook, `docs/alerts.md#${alert.toLowerCase()}`);
+    assert.equal(annotations.runbook_url, `${project}/blob/main/docs/alerts.md#${alert.toLowerCase()}`);
   }
 });
 

@@ -17,7 +17,7 @@ type Rule = {
   readonly alert: string;
   readonly expr: string;
   readonly labels: Record<string, string>;
-  readonly annotations: { readonly summary: string; readonly runbook: string };
+  readonly annotations: { readonly summary: string; readonly runbook_url: string };
 };
 
 const rulesFile = join(root, 'deploy/monitoring/rules.yaml');
@@ -114,30 +114,39 @@ const cases: readonly Case[] = [
   {
     alert: 'EtcdDatabaseFilling',
     trouble: {
-      'etcd_mvcc_db_total_size_in_bytes{namespace="shop",pod="orders-0-x"}': '100x9 900x20',
-      'etcd_server_quota_backend_bytes{namespace="shop",pod="orders-0-x"}': '1000x30',
+      'etcd_mvcc_db_total_size_in_bytes{namespace="shop",etcd_cluster="orders",pod="orders-0-x"}': '100x9 900x20',
+      'etcd_server_quota_backend_bytes{namespace="shop",etcd_cluster="orders",pod="orders-0-x"}': '1000x30',
     },
     firesAfter: 10,
-    labels: { namespace: 'shop', pod: 'orders-0-x' },
+    labels: { namespace: 'shop', etcd_cluster: 'orders', pod: 'orders-0-x' },
     says: 'The database of shop/orders-0-x has 90% of its allowed size',
     silent: {
-      'etcd_mvcc_db_total_size_in_bytes{namespace="shop",pod="orders-0-x"}': '700x30',
-      'etcd_server_quota_backend_bytes{namespace="shop",pod="orders-0-x"}': '1000x30',
+      'etcd_mvcc_db_total_size_in_bytes{namespace="shop",etcd_cluster="orders",pod="orders-0-x"}': '700x30',
+      'etcd_mvcc_db_total_size_in_bytes{namespace="kube-system",pod="etcd"}': '900x30',
+      'etcd_server_quota_backend_bytes{namespace="kube-system",pod="etcd"}': '1000x30',
+      'etcd_server_quota_backend_bytes{namespace="shop",etcd_cluster="orders",pod="orders-0-x"}': '1000x30',
     },
   },
   {
     alert: 'EtcdDiskSlow',
     trouble: {
-      'etcd_disk_wal_fsync_duration_seconds_bucket{namespace="shop",pod="orders-0-x",le="0.1"}': '0x30',
-      'etcd_disk_wal_fsync_duration_seconds_bucket{namespace="shop",pod="orders-0-x",le="0.2"}': '0x9 0+60x20',
-      'etcd_disk_wal_fsync_duration_seconds_bucket{namespace="shop",pod="orders-0-x",le="+Inf"}': '0x9 0+60x20',
+      'etcd_disk_wal_fsync_duration_seconds_bucket{namespace="shop",etcd_cluster="orders",pod="orders-0-x",le="0.1"}':
+        '0x30',
+      'etcd_disk_wal_fsync_duration_seconds_bucket{namespace="shop",etcd_cluster="orders",pod="orders-0-x",le="0.2"}':
+        '0x9 0+60x20',
+      'etcd_disk_wal_fsync_duration_seconds_bucket{namespace="shop",etcd_cluster="orders",pod="orders-0-x",le="+Inf"}':
+        '0x9 0+60x20',
     },
     firesAfter: 16,
-    labels: { namespace: 'shop', pod: 'orders-0-x' },
+    labels: { namespace: 'shop', etcd_cluster: 'orders', pod: 'orders-0-x' },
     says: 'The disk of shop/orders-0-x takes 199ms for a write',
     silent: {
-      'etcd_disk_wal_fsync_duration_seconds_bucket{namespace="shop",pod="orders-0-x",le="0.1"}': '0+60x30',
-      'etcd_disk_wal_fsync_duration_seconds_bucket{namespace="shop",pod="orders-0-x",le="+Inf"}': '0+60x30',
+      'etcd_disk_wal_fsync_duration_seconds_bucket{namespace="shop",etcd_cluster="orders",pod="orders-0-x",le="0.1"}':
+        '0+60x30',
+      'etcd_disk_wal_fsync_duration_seconds_bucket{namespace="shop",etcd_cluster="orders",pod="orders-0-x",le="+Inf"}':
+        '0+60x30',
+      'etcd_disk_wal_fsync_duration_seconds_bucket{namespace="kube-system",pod="etcd",le="0.2"}': '0+60x30',
+      'etcd_disk_wal_fsync_duration_seconds_bucket{namespace="kube-system",pod="etcd",le="+Inf"}': '0+60x30',
     },
   },
   {
