@@ -3,6 +3,7 @@ import { glob, readFile, stat } from 'node:fs/promises';
 import { dirname, join, relative } from 'node:path';
 import { test } from 'node:test';
 import { memberEtcdVersions, versions } from '../test/cluster/versions.ts';
+import { anchorOf } from './site.ts';
 
 const root = join(import.meta.dirname, '..');
 const read = (path: string): Promise<string> => readFile(join(root, path), 'utf8');
@@ -17,15 +18,6 @@ const linksOf = (page: string, text: string): Link[] =>
   [...text.replaceAll(/^```[\s\S]*?^```|`[^`\n]*`/gm, '').matchAll(/\]\(([^)\s]+)\)/g)]
     .map(([, target = '']) => ({ page, target }))
     .filter(({ target }) => !/^[a-z]+:/.test(target));
-
-/** The anchor that GitHub makes from a heading. */
-const anchorOf = (heading: string): string =>
-  heading
-    .replaceAll(/\[([^\]]*)\]\([^)]*\)/g, '$1')
-    .toLowerCase()
-    .replaceAll(/[^\p{L}\p{N}\s_-]/gu, '')
-    .trim()
-    .replaceAll(/\s/g, '-');
 
 const links = (await Promise.all(pages.map(async (page) => linksOf(page, await read(page))))).flat();
 
@@ -84,4 +76,15 @@ test('the page about the installation names the versions that the tests run', as
     .map((row) => row.split('|').at(-2)?.trim());
   const { kubernetes, crossplane, certManager, helm } = versions;
   assert.deepEqual(tested, [kubernetes, crossplane, memberEtcdVersions.join(', '), certManager, helm]);
+});
+
+test('every npm script that a page names exists', async () => {
+  const { scripts } = JSON.parse(await read('package.json')) as { scripts: object };
+  const text = (await Promise.all(pages.map(read))).join('\n');
+  const named = [...text.matchAll(/npm run (?:--silent )?([a-z][\w:-]*)/g)].map(([, name = '']) => name);
+  assert.ok(named.length > 20, `${named.length} commands`);
+  assert.deepEqual(
+    named.filter((name) => !(name in scripts)),
+    [],
+  );
 });

@@ -2,27 +2,18 @@
 import assert from 'node:assert/strict';
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
-import { createRequire } from 'node:module';
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
-import type { AxeResults } from 'axe-core';
-import { type Browser, type BrowserContextOptions, chromium, type Page } from 'playwright-core';
+import type { Browser, BrowserContextOptions } from 'playwright-core';
 import { bundlePlugin } from '../../deploy/plugin.ts';
 import { leadingTo } from '../../kubectl/shell/open-browser.ts';
-import { run } from '../cluster/command.ts';
-import { ensureProgram } from '../cluster/debian.ts';
 import { type FakeKube, startFakeKube } from '../fakes/fake-kube.ts';
+import { barriers, isTooWide, type Opened, openIn, startBrowser } from './browser.ts';
 import { HOSTILE, loseMember, putClusters, withMetrics } from './page-clusters.ts';
 import { eventually } from './patience.ts';
-
-/** Without these, the browser itself asks servers of its makers for updates. */
-const QUIET = ['--disable-background-networking', '--disable-component-update', '--disable-sync', '--disable-quic'];
-
-/** Other tests may need all processors meanwhile. */
-const PATIENCE_MS = 120_000;
 
 let folder: string;
 let fake: FakeKube;
@@ -30,10 +21,8 @@ let front: ReturnType<typeof withMetrics>;
 let program: ChildProcess;
 let address: string;
 let browser: Browser;
-let axe: string;
 
 before(async () => {
-  await ensureProgram('chromium', 'chromium', console.log);
   folder = await mkdtemp(join(tmpdir(), 'kubectl-etcd-page-'));
   const path = await bundlePlugin(folder);
   fake = await startFakeKube();
@@ -53,9 +42,7 @@ before(async () => {
   assert.ok(program.stdout);
   const [said] = await once(program.stdout, 'data');
   address = /http:\S+/.exec(String(said))?.[0] ?? assert.fail(`no address in ${said}`);
-  axe = await readFile(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8');
-  const executablePath = (await run(['sh', '-c', 'command -v chromium'])).trim();
-  browser = await chromium.launch({ executablePath, args: QUIET });
+  browser = await startBrowser();
 });
 
 after(async () => {
@@ -67,36 +54,11 @@ after(async () => {
   await rm(folder, { recursive: true, force: true });
 });
 
-/** `wrong` gets requests to other servers, errors, and what the browser complains about. */
-type Opened = { readonly page: Page; readonly wrong: readonly string[] };
-
 const open = async (options: BrowserContextOptions): Promise<Opened> => {
-  const context = await browser.newContext(options);
-  context.setDefaultTimeout(PATIENCE_MS);
-  const page = await context.newPage();
-  const wrong: string[] = [];
-  const { origin } = new URL(address);
-  page.on('request', (request) => {
-    const { protocol, origin: asked } = new URL(request.url());
-    if (asked !== origin && protocol !== 'data:') wrong.push(`asked ${request.url()}`);
-  });
-  page.on('console', (message) => wrong.push(`said ${message.text()}`));
-  page.on('pageerror', (error) => wrong.push(`failed: ${error.message}`));
-  await page.goto(address);
-  await page.getByRole('heading', { name: 'etcd clusters' }).waitFor();
-  return { page, wrong };
+  const opened = await openIn(browser, address, options);
+  await opened.page.getByRole('heading', { name: 'etcd clusters' }).waitFor();
+  return opened;
 };
-
-const barriers = async (page: Page): Promise<string[]> => {
-  await page.evaluate(axe);
-  const { violations } = (await page.evaluate('axe.run()')) as AxeResults;
-  return violations.flatMap(({ id, nodes }) =>
-    nodes.map(({ html, failureSummary }) => `${id}: ${html}: ${failureSummary}`),
-  );
-};
-
-const isTooWide = (page: Page): Promise<boolean> =>
-  page.evaluate('document.documentElement.scrollWidth > document.documentElement.clientWidth');
 
 describe('the page of kubectl etcd ui', () => {
   const screens: readonly (readonly [name: string, options: BrowserContextOptions])[] = [

@@ -1,0 +1,55 @@
+/** `npm run site` builds docs/ into build/site. SITE_BASE is the path below which a server offers it, such as /etcd-operator/. */
+import { globSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { defineConfig } from 'vitepress';
+import { project } from '../../deploy/names.ts';
+import { anchorOf, asIndex, menuOf } from '../../scripts/site.ts';
+import { asOnAForge, wideTablesAsCards } from './markdown.js';
+
+const root = fileURLToPath(new URL('../..', import.meta.url));
+const docs = join(root, 'docs');
+const paths = globSync('*.md', { cwd: docs }).sort();
+const pages = new Map(paths.map((path) => [path, readFileSync(join(docs, path), 'utf8')]));
+
+export default defineConfig({
+  title: 'etcd operator',
+  description: 'etcd clusters on Kubernetes that repair themselves',
+  base: process.env.SITE_BASE ?? '/',
+  srcDir: docs,
+  outDir: join(root, 'build/site'),
+  cacheDir: join(root, 'build/site-cache'),
+  rewrites: asIndex,
+  ignoreDeadLinks: 'localhostLinks',
+  head: [['link', { rel: 'icon', href: 'data:,' }]],
+  markdown: {
+    html: false,
+    attrs: { disable: true },
+    anchor: { slugify: anchorOf },
+    theme: { light: 'github-light-high-contrast', dark: 'github-dark-high-contrast' },
+    config: (md) => md.use(asOnAForge).use(wideTablesAsCards),
+  },
+  vite: {
+    // Each page becomes a module that imports Vue, and docs/ lies outside of this package.
+    resolve: { alias: { vue: join(root, 'site/node_modules/vue') } },
+    // The index of the search is that large. A browser loads it at the first search.
+    build: { chunkSizeWarningLimit: 1_000 },
+  },
+  themeConfig: {
+    sidebar: menuOf(readFileSync(join(root, 'README.md'), 'utf8'), pages),
+    nav: [{ text: 'Source', link: project }],
+    outline: [2, 3],
+    externalLinkIcon: true,
+    editLink: { pattern: `${project}/edit/main/docs/:path` },
+    search: {
+      provider: 'local',
+      options: {
+        detailedView: true,
+        // A person who searches at night needs what to do before why it was decided.
+        miniSearch: {
+          searchOptions: { combineWith: 'AND', boostDocument: (id) => (/\/(decisions|api)\//.test(id) ? 0.3 : 1) },
+        },
+      },
+    },
+  },
+});

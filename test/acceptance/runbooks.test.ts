@@ -1,0 +1,121 @@
+/** Causes the trouble behind an alert where that is possible, and follows its section of docs/alerts.md. Prints what the reader sees. */
+import assert from 'node:assert/strict';
+import { type TestContext, test } from 'node:test';
+import { bucketIn } from '../e2e/bucket.ts';
+import { claim, claimIn, condition, podOf, ready } from '../e2e/claim.ts';
+import { eventually } from '../e2e/eventually.ts';
+import { issuedBy, issuers } from '../e2e/issuers.ts';
+import { connected, inNamespace, type Place } from '../e2e/place.ts';
+import { readerIn, stepsOf } from '../e2e/reader.ts';
+
+const { cluster } = await connected();
+const skip = cluster.local ? false : 'needs the local cluster';
+const patience = { deadlineMs: 300_000 };
+const names = { NAME: 'demo', SCHEDULE: 'demo', MEMBER: 'demo-1' };
+
+const onCall = async (place: Place, t: TestContext) => {
+  const reader = await readerIn(place);
+  t.after(() => reader[Symbol.asyncDispose]());
+  const run = async (script: string, more = {}): Promise<string> => {
+    const printed = await reader.run(script, { names: { ...names, ...more } });
+    t.diagnostic(`${script}${printed.split('\n').slice(-30).join('\n')}`);
+    return printed;
+  };
+  return {
+    reader,
+    run,
+    follow: async (alert: string, more = {}) => run((await stepsOf('alerts.md', alert)).join(''), more),
+    until: (type: string, wanted: Parameters<typeof condition>[2]) =>
+      condition(() => claimIn(place, 'demo'), type, wanted, patience),
+  };
+};
+
+test(
+  'a cluster that cannot start, and then cannot store its snapshots',
+  { skip },
+  inNamespace('unfinished', async (place, t) => {
+    const { run, follow, until } = await onCall(place, t);
+    await place.apply(claim('demo', { replicas: 1, nodeSelector: { disk: 'none' } }));
+    await eventually(
+      'the cause is known',
+      async () => assert.match(JSON.stringify((await claimIn(place, 'demo')).status), /node affinity/),
+      patience,
+    );
+    assert.match(await follow('Find the cluster'), new RegExp(`${place.namespace} +demo`));
+    assert.match(await follow('EtcdChangeUnfinished'), /node affinity/);
+
+    const bucket = await bucketIn(cluster, 'e2e-runbooks');
+    const backup = { schedule: '0 0 1 1 *', destination: { s3: bucket.location } };
+    await place.apply(bucket.secret('s3', 'wrong'), claim('demo', { replicas: 1, backup }));
+    await until('BackupHealthy', { reason: 'BackupFailed' });
+    const [look, take = ''] = await stepsOf('alerts.md', 'EtcdBackupUnhealthy');
+    assert.match(await run(look), /StoreAccessDenied/);
+    await place.apply(bucket.secret('s3'));
+    assert.match(await run(take), /is complete/);
+  }),
+);
+
+test(
+  'a database that is full',
+  inNamespace('filling', async (place, t) => {
+    const { reader, run, follow, until } = await onCall(place, t);
+    await place.apply(claim('demo', { replicas: 1, options: { quotaBackendBytes: 4 * 2 ** 20 } }));
+    await ready(place, 'demo', patience);
+    const put = (keys: number) =>
+      reader.run(
+        `for key in $(seq ${keys}); do printf %1000000s | kubectl etcd ctl demo --write -- put /some/prefix/$key; done`,
+      );
+    await put(1);
+    assert.match(await follow('EtcdDatabaseFilling'), /"DBSizeInUse" : \d{7}/);
+    for (const remedy of ['Writes are refused', 'Raise the quota']) {
+      await assert.rejects(put(8), /database space exceeded/);
+      await until('Stalled', { reason: 'SpaceExhausted' });
+      assert.match(await follow('EtcdClusterNeedsDecision'), /quotaBackendBytes/);
+      await run((await stepsOf('full-database.md', remedy))[0]);
+      await ready(place, 'demo', patience);
+      await put(1);
+    }
+    assert.match(await reader.follow('full-database.md', 'By a schedule'), /created/);
+  }),
+);
+
+test(
+  'a member that has to move, and a quorum that is lost',
+  { skip },
+  inNamespace('members', async (place, t) => {
+    const { reader, follow, until } = await onCall(place, t);
+    await place.apply(claim('demo'));
+    await ready(place, 'demo', patience);
+    await reader.run('kubectl etcd ctl demo --write -- put greeting hello');
+    assert.match(await follow('EtcdLeaderUnstable'), /leader/);
+    const { metadata, spec } = await podOf(place, 'demo-1');
+    const node = spec?.nodeName ?? assert.fail('the Pod has no node');
+    t.after(() => cluster.kubectl(['uncordon', node]));
+    await follow('EtcdDiskSlow', { POD: metadata.name, NODE: node });
+    assert.notEqual((await podOf(place, 'demo-1')).spec?.nodeName, node);
+    await ready(place, 'demo', patience);
+    assert.match(await follow('EtcdClusterDegraded'), /demo-1 was replaced/);
+    await ready(place, 'demo', patience);
+
+    const lost = await Promise.all(['demo-0', 'demo-1'].map((member) => podOf(place, member)));
+    await place.kubectl(['delete', 'pods,pvc', '--wait=false', ...lost.map((pod) => pod.metadata.name)]);
+    await until('Available', { reason: 'QuorumLost' });
+    assert.match(await follow('EtcdQuorumLost'), /demo has its quorum/);
+    assert.match(await reader.run('kubectl etcd ctl demo -- get greeting'), /hello/);
+  }),
+);
+
+test(
+  'certificates and the operator itself, while they are well',
+  { skip },
+  inNamespace('well', async (place, t) => {
+    const { follow } = await onCall(place, t);
+    await place.apply(...issuers('clients'), ...issuers('members'));
+    await place.apply(claim('demo', { replicas: 1, tls: issuedBy('clients', 'members') }));
+    await ready(place, 'demo', patience);
+    assert.match(await follow('EtcdCertificateExpiring'), /Certificate is up to date/);
+    assert.match(await follow('EtcdOperatorAbsent'), /^\[pod\/etcd-operator-runtime/m);
+    await follow('EtcdOperatorFailing');
+    assert.match(await follow('EtcdOperatorVeto'), /demo-report-.*tar\.gz/);
+  }),
+);
