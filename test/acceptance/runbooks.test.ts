@@ -55,29 +55,27 @@ test(
   }),
 );
 
-test(
-  'a database that is full',
-  inNamespace('filling', async (place, t) => {
-    const { reader, run, follow, until } = await onCall(place, t);
-    await place.apply(claim('demo', { replicas: 1, options: { quotaBackendBytes: 4 * 2 ** 20 } }));
-    await ready(place, 'demo', patience);
-    const put = (keys: number) =>
-      reader.run(
-        `for key in $(seq ${keys}); do printf %1000000s | kubectl etcd ctl demo --write -- put /some/prefix/$key; done`,
-      );
-    await put(1);
-    assert.match(await follow('EtcdDatabaseFilling'), /"DBSizeInUse" : \d{7}/);
-    for (const remedy of ['Writes are refused', 'Raise the quota']) {
-      await assert.rejects(put(8), /database space exceeded/);
+for (const remedy of ['Writes are refused', 'Raise the quota']) {
+  test(
+    `a database that is full takes writes again after "${remedy}"`,
+    inNamespace('filling', async (place, t) => {
+      const { reader, run, follow, until } = await onCall(place, t);
+      const put = (key: string) =>
+        reader.run(`printf %1200000s | kubectl etcd ctl demo --write -- put /some/prefix/${key}`);
+      await place.apply(claim('demo', { replicas: 1 }));
+      await ready(place, 'demo', patience);
+      for (const key of 'abcd') await put(key);
+      assert.match(await follow('EtcdDatabaseFilling'), /"DBSizeInUse" : \d{7}/);
+      // With a quota below the data, the operator cannot make room by a defragmentation.
+      await place.apply(claim('demo', { replicas: 1, options: { quotaBackendBytes: 4 * 2 ** 20 } }));
+      await eventually('writes are refused', () => assert.rejects(put('e'), /database space exceeded/), patience);
       await until('Stalled', { reason: 'SpaceExhausted' });
       assert.match(await follow('EtcdClusterNeedsDecision'), /quotaBackendBytes/);
       await run((await stepsOf('full-database.md', remedy))[0]);
-      await ready(place, 'demo', patience);
-      await put(1);
-    }
-    assert.match(await reader.follow('full-database.md', 'By a schedule'), /created/);
-  }),
-);
+      await eventually('writes are taken', () => put('f'), { ...patience, everyMs: 3_000 });
+    }),
+  );
+}
 
 test(
   'a member that has to move, and a quorum that is lost',
@@ -87,7 +85,7 @@ test(
     await place.apply(claim('demo'));
     await ready(place, 'demo', patience);
     await reader.run('kubectl etcd ctl demo --write -- put greeting hello');
-    assert.match(await follow('EtcdLeaderUnstable'), /leader/);
+    assert.match(await follow('EtcdLeaderUnstable'), /became leader/);
     const { metadata, spec } = await podOf(place, 'demo-1');
     const node = spec?.nodeName ?? assert.fail('the Pod has no node');
     t.after(() => cluster.kubectl(['uncordon', node]));

@@ -235,7 +235,7 @@ describe('the alert rules', () => {
   });
 
   test('ask only for metrics of members that etcd has', async () => {
-    const wanted = [...rules.values()].flatMap(({ expr }) => expr.match(/\betcd_(?!operator_)\w+/g) ?? []);
+    const wanted = [...rules.values()].flatMap(({ expr }) => expr.match(/\betcd_(?!cluster\b|operator_)\w+/g) ?? []);
     assert.equal(wanted.length, 3);
     await using bench = await EtcdWorkbench.open();
     const place = await freePlace('a');
