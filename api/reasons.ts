@@ -44,8 +44,7 @@ export const REASONS = {
     'An EtcdCluster of this name was deleted, and this one cannot continue on its volumes. The message says what to change in the claim, or how to delete the old data.',
   VolumesRetained:
     'The EtcdCluster was deleted and its volumes stay for a while. Apply the same EtcdCluster again to get its data back, or delete the volumes.',
-  LeaderMoved:
-    'The runtime moved leadership to another member, because the node of the leader is being drained. Nothing to do.',
+  LeaderMoved: 'The runtime moved leadership to another member, for the cause that the message names. Nothing to do.',
   Downgrading:
     'etcd rewrites its data so that the lower version can read it; then the members change version one at a time. Wait, or set version back to cancel.',
   RollingOut: 'The runtime brings a change of the claim to one member after another. Wait.',
@@ -141,7 +140,8 @@ export const REASONS = {
   EtcdRefused:
     'etcd refuses a change that the runtime asks for, or does not confirm it in time. Read the message. The runtime tries again.',
   OptionsRefused: 'etcd does not take these options. Correct spec.options in the claim.',
-  VersionUnsupported: 'The operator has no configuration for this version of etcd. Choose a supported version.',
+  VersionUnsupported:
+    'This version of etcd is older than the data, or the operator does not support it. Set version as the message says.',
   OutOfMemory: 'etcd was killed for lack of memory. Raise resources.limits.memory in the claim.',
   VolumeEmpty:
     'The member has joined before, and finds no data on its volume. etcd does not start on it. The runtime replaces the member while the others hold quorum.',
@@ -192,7 +192,7 @@ export const REASONS = {
   MemoryLost:
     'The member keeps its data in memory and lost it with its Pod. The runtime replaces the member as soon as the others hold quorum.',
   QuorumLost:
-    'Fewer than a majority of the voters answer. Bring their nodes back; the runtime does not touch the data meanwhile.',
+    'Fewer than a majority of the voters answer. Bring the others back if you can; the runtime does not touch the data meanwhile.',
   Recovering: 'The runtime recovers the cluster from the survivor or the snapshot that the claim names. Wait.',
   RecoveryRefused:
     'The runtime does not follow the consent in spec.recovery. The message says why; correct or remove the consent.',

@@ -8,7 +8,7 @@ import { runProgram } from './program.ts';
 
 const root = join(import.meta.dirname, '..');
 const pages = ['README.md'];
-for await (const page of glob('docs/*.md', { cwd: root })) pages.push(page);
+for await (const page of glob('docs/{.,faults,kubectl-etcd}/*.md', { cwd: root })) pages.push(page);
 
 /** The words after `kubectl etcd`, from examples and from sentences, without what a shell does with them. */
 const commandsIn = (text: string): string[][] =>

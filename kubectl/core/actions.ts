@@ -1,5 +1,7 @@
 /** Commands to copy, made for the member, Pod or node that has the problem. None of them deletes data that is not elsewhere. */
+
 import { LABELS } from '../../api/names.ts';
+import type { State } from './judge.ts';
 
 /** The object that a reason is about. */
 export type Subject = {
@@ -8,6 +10,11 @@ export type Subject = {
   readonly serving: boolean | undefined;
   /** The version that the cluster runs, if the claim asks for another one. */
   readonly formerVersion?: string | undefined;
+  /** What the operator says about the problem. */
+  readonly message?: string | undefined;
+  readonly state?: State | undefined;
+  /** Whether most members have lost their data. Then no node that returns brings the quorum back. */
+  readonly mostLostData?: boolean | undefined;
   readonly member?: string | undefined;
   readonly pod?: string | undefined;
   readonly node?: string | undefined;
@@ -33,9 +40,9 @@ export const RUNTIME_PODS = `-l ${RUNTIME_LABEL} --prefix`;
 export type Offer = (subject: Subject, kubectl: Kubectl) => readonly Action[];
 
 export const edit =
-  (what: string): Offer =>
+  (what: string, verb = 'correct'): Offer =>
   ({ cluster }, kubectl) => [
-    { purpose: `correct ${what} in the claim`, command: kubectl(`edit etcdcluster ${cluster}`) },
+    { purpose: `${verb} ${what} in the claim`, command: kubectl(`edit etcdcluster ${cluster}`) },
   ];
 
 /** A person who is in a hurry returns to the image that is known to work. */
@@ -55,9 +62,9 @@ export const image: Offer = ({ cluster, formerVersion }, kubectl) => {
 /** Of the only action that is no help on a page, since a page watches by itself. */
 export const WATCH = 'watch it: this should pass by itself';
 
-export const watch: Offer = ({ cluster, member, serving }, kubectl) =>
-  // Without a quorum no member is replaced, so the trouble of a member does not pass.
-  member !== undefined && serving === false
+export const watch: Offer = ({ cluster, member, serving, state }, kubectl) =>
+  // Without a quorum no member is replaced, so the trouble of a member does not pass. Nor does what waits for a person.
+  (member !== undefined && serving === false) || state === 'NeedsAction'
     ? []
     : [{ purpose: WATCH, command: kubectl(`etcd status ${cluster} --watch`) }];
 
@@ -81,17 +88,18 @@ export const runtime: Offer = (_, kubectl) => [
   { purpose: 'read what it says', command: kubectl(`logs ${RUNTIME_PODS} --tail=50`, SYSTEM_NAMESPACE) },
 ];
 
-export const nodeAway: Offer = ({ node: name, serving }, kubectl) => [
+export const nodeAway: Offer = ({ node: name, serving, state, message }, kubectl) => [
   {
     purpose: 'find out why the node is unavailable, and bring it back',
     command: kubectl(name === undefined ? 'get nodes' : `describe node ${name}`, null),
   },
   // Without a quorum nothing is replaced. The node may have the only copy of the last writes, so it should rather come back.
-  ...(name === undefined || serving !== true
+  // A machine whose etcd votes is not off.
+  ...(name === undefined || serving !== true || message?.includes('still votes') === true
     ? []
     : [
         {
-          purpose: 'only if that machine is off and stays off: replace the member at once',
+          purpose: `only if that machine is off and stays off: ${state === 'Deleting' ? 'finish the deletion' : 'replace the member'} at once`,
           command: kubectl(`delete node ${name}`, null),
         },
       ]),
@@ -101,9 +109,12 @@ export const nodes =
   (purpose: string): Offer =>
   (_, kubectl) => [{ purpose, command: kubectl('get nodes', null) }];
 /** The message about each lost node tells of its replacement. That needs a quorum. */
-export const nodesBack = nodes(
-  'find the nodes that are not ready, and bring them back. Do not delete them: without a quorum, no member is replaced',
-);
+export const nodesBack: Offer = (subject, kubectl) =>
+  subject.mostLostData === true
+    ? []
+    : nodes(
+        'find the nodes that are not ready, and bring them back. Do not delete them: without a quorum, no member is replaced',
+      )(subject, kubectl);
 
 export const recovery: Offer = ({ cluster }, kubectl) => [
   { purpose: 'be led through the lost quorum, step by step', command: kubectl(`etcd recover ${cluster}`) },
@@ -114,8 +125,8 @@ export const retry =
   ({ member }, kubectl) =>
     member === undefined ? [] : [{ purpose, command: kubectl(`etcd retry ${member}`) }];
 
-export const snapshots: Offer = (_, kubectl) => [
-  { purpose: 'see the snapshots and why one failed', command: kubectl('get etcdsnapshots') },
+export const snapshots: Offer = ({ cluster }, kubectl) => [
+  { purpose: 'see the snapshots, and whether they are good', command: kubectl(`etcd snapshot list ${cluster}`) },
 ];
 
 export const policies: Offer = ({ cluster }, kubectl) => [

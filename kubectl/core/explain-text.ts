@@ -65,10 +65,7 @@ const decisionText = (page: Page, { decision, waitsFor }: ClusterExplanation): s
   const { rule = '?', seen = '?', next = '?' } = decision;
   // "Settled" means that there is no next step.
   const isSaid = next === 'Settled' || (waitsFor !== undefined && next.endsWith(waitsFor.message));
-  return [
-    ...(isSaid ? [] : labelled(page, 'Next step', [next], 'dim')),
-    ...labelled(page, 'Rule', [`${rule}, which saw: ${seen}`], 'dim'),
-  ];
+  return labelled(page, 'Rule', [`${rule}, which saw: ${seen}`, ...(isSaid ? [] : [`and decided: ${next}`])], 'dim');
 };
 
 const eventsText = (page: Page, { events }: ClusterExplanation, now: number): string[] =>

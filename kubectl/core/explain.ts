@@ -1,15 +1,17 @@
 /** Makes what `explain` answers: why the operator acts or does not, and what a person can do now. */
+
 import type { Event } from 'kubernetes-types/core/v1.js';
 import type { ObjectMeta } from 'kubernetes-types/meta/v1.js';
 import { present } from '../../api/present.ts';
-import { REASONS } from '../../api/reasons.ts';
-import type { Action, Kubectl } from './actions.ts';
+import { REASONS, type Reason } from '../../api/reasons.ts';
+import { type Action, type Kubectl, restores } from './actions.ts';
+import { meaningOf, type Remedy, remedyFor } from './advice.ts';
 import type { Cause, State } from './judge.ts';
 import { type Consent, readMessage } from './message.ts';
 import { duration } from './page.ts';
-import { meaningOf, remedyFor } from './remedies.ts';
+import { restoreRemarks } from './restore-remarks.ts';
 import { ifKnown, missingIn, type NotShown, type SeenCauses, type SeenCluster } from './seen.ts';
-import { OUTPUT_VERSION, statusOf } from './status.ts';
+import { type ClusterStatus, OUTPUT_VERSION, statusOf } from './status.ts';
 import { unheardMembers } from './unheard.ts';
 
 export type Trouble = Cause & { readonly member: string; readonly node?: string; readonly pod?: string };
@@ -106,6 +108,31 @@ const unique = <T>(items: readonly T[], key: (item: T) => string): T[] => [
 /** More would hide the first ones, which matter most. */
 const MOST_ACTIONS = 5;
 
+const LOST_DATA = new Set<string>(['VolumeLost', 'VolumeEmpty', 'DataCorrupt', 'MemoryLost'] satisfies Reason[]);
+
+/** The member that the condition of the cluster is about. */
+const culpritOf = (cause: Cause, troubles: readonly Trouble[]): Trouble | undefined =>
+  troubles.find(({ member, reason }) => reason === cause.reason || cause.message.startsWith(`${member} `));
+
+const remediesOf = (status: ClusterStatus, troubles: readonly Trouble[], kubectl: Kubectl): Remedy[] => {
+  const { name, state, serving, version, wantedVersion, waitsFor, members = [] } = status;
+  // In the middle of an upgrade, members run two versions: then the status has both, as in 3.5.35-3.6.16.
+  const formerVersion = version === wantedVersion || version?.includes('-') ? undefined : version;
+  const mostLostData = troubles.filter(({ reason }) => LOST_DATA.has(reason)).length * 2 > members.length;
+  const about = { cluster: name, state, serving, formerVersion, mostLostData };
+  const ofMember = (trouble: Trouble): Remedy => remedyFor(trouble.reason, { ...about, ...trouble }, kubectl);
+  // The condition often only repeats what a member says. Then the commands are about that member.
+  if (
+    waitsFor === undefined ||
+    troubles.some(({ reason, message }) => reason === waitsFor.reason && waitsFor.message.includes(message))
+  )
+    return troubles.map(ofMember);
+  return [
+    remedyFor(waitsFor.reason, { ...about, ...culpritOf(waitsFor, troubles), message: waitsFor.message }, kubectl),
+    ...troubles.filter(({ reason }) => reason !== waitsFor.reason).map(ofMember),
+  ];
+};
+
 export const explanationOf = (seen: SeenCluster, causes: SeenCauses, kubectl: Kubectl): ClusterExplanation => {
   const status = statusOf(seen);
   const { name, namespace, at, state, sentence, waitsFor, members } = status;
@@ -115,16 +142,12 @@ export const explanationOf = (seen: SeenCluster, causes: SeenCauses, kubectl: Ku
   const claim = ifKnown(seen.claim);
   const decision = ifKnown(seen.quorum)?.status?.decision;
   const silent = runtimeProblem(seen.now, ifKnown(causes.runtimeSeenAt));
-  const { version, wantedVersion } = status;
-  // In the middle of an upgrade, members run two versions: then the status has both, as in 3.5.35-3.6.16.
-  const formerVersion = version === wantedVersion || version?.includes('-') ? undefined : version;
-  const about = { cluster: name, serving: status.serving, formerVersion };
-  // The reason of a condition is often that of a member. Then the commands are about that member.
-  const isMembers = waitsFor !== undefined && troubles.some(({ reason }) => reason === waitsFor.reason);
-  const remedies = [
+  const about = { cluster: name, serving: status.serving };
+  const restoring = restoreRemarks(ifKnown(causes.restores) ?? [], seen.now);
+  const remedies: Remedy[] = [
     ...(silent === undefined ? [] : [remedyFor('NotReported', about, kubectl)]),
-    ...(waitsFor === undefined || isMembers ? [] : [remedyFor(waitsFor.reason, about, kubectl)]),
-    ...troubles.map((trouble) => remedyFor(trouble.reason, { ...about, ...trouble }, kubectl)),
+    ...remediesOf(status, troubles, kubectl),
+    ...restoring.map(() => ({ actions: restores(about, kubectl) })),
   ];
   const { consents } = readMessage(waitsFor?.message ?? '');
   return {
@@ -139,13 +162,10 @@ export const explanationOf = (seen: SeenCluster, causes: SeenCauses, kubectl: Ku
       sentence,
       waitsFor,
       runtimeProblem: silent,
-      meaning:
-        waitsFor === undefined
-          ? undefined
-          : meaningOf(waitsFor.reason, troubles.find(({ reason }) => reason === waitsFor.reason)?.member),
+      meaning: waitsFor === undefined ? undefined : meaningOf(waitsFor.reason, culpritOf(waitsFor, troubles)?.member),
     }),
     troubles,
-    remarks: status.remarks,
+    remarks: [...restoring, ...status.remarks],
     actions: unique(
       remedies.flatMap(({ actions }) => actions),
       ({ command }) => command,
@@ -161,7 +181,7 @@ export const explanationOf = (seen: SeenCluster, causes: SeenCauses, kubectl: Ku
     events: happened(ifKnown(causes.events) ?? [], waitsFor?.message ?? ''),
     notShown: [
       ...status.notShown,
-      ...missingIn([causes.events]),
+      ...missingIn([causes.events, causes.restores]),
       // Few people may read the operator's namespace. Only a cluster that waits makes them ask whether the runtime works.
       ...(state === 'Healthy' || state === 'Paused' ? [] : missingIn([causes.runtimeSeenAt])),
     ],

@@ -164,9 +164,13 @@ const notServing = ({ quorum, claim }: Facts): string => {
 const serves = (facts: Facts): string => {
   const { quorum, claim, unreported } = facts;
   const [serving, wanted] = (quorum?.status?.members ?? claim?.status?.members ?? '').split('/');
+  const isFull = (quorum?.status ?? claim?.status)?.conditions?.some(
+    ({ reason }) => reason === ('SpaceExhausted' satisfies Reason),
+  );
+  const does = isFull === true ? 'refuses writes, and serves reads' : 'serves clients';
   return wanted === undefined
-    ? 'serves clients'
-    : `serves clients: ${Number(serving) - unreported.length} of ${wanted} members${spare(facts)}`;
+    ? does
+    : `${does}: ${Number(serving) - unreported.length} of ${wanted} members${spare(facts)}`;
 };
 
 type Verdict = { readonly state: State; readonly says: string; readonly cause?: Cause | undefined };

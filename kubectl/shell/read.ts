@@ -153,7 +153,14 @@ export const readCauses = async (
       (await kube.list(resources.events, { namespace, fieldSelector: `involvedObject.name=${one}`, ...options })).items,
   );
   const lease = { resource: resources.leases, namespace: SYSTEM_NAMESPACE, name: RUNTIME };
-  const [events, runtimeSeenAt] = await Promise.all([
+  const [restores, events, runtimeSeenAt] = await Promise.all([
+    attempt(
+      'whether a restore is under way',
+      `list etcdrestores ${inNamespace(namespace)}`,
+      kube
+        .list(resources.etcdrestores, { namespace, ...options })
+        .then(({ items }) => items.filter(({ spec }) => spec.clusterRef.name === name)),
+    ),
     attempt(
       'what happened lately',
       `list events ${inNamespace(namespace)}`,
@@ -165,7 +172,7 @@ export const readCauses = async (
       kube.get(lease, options).then((found) => found?.spec?.renewTime),
     ),
   ]);
-  return { events, runtimeSeenAt };
+  return { restores, events, runtimeSeenAt };
 };
 
 /** Adds the events of all members that Kubernetes stopped, also of Pods that are gone. One request brings those of a namespace. */

@@ -14,7 +14,7 @@ const URI = 'pvc://backups/etcd/nightly.db';
 const anyClient = { ca: new Uint8Array(), certificate: new Uint8Array(), key: new Uint8Array() };
 
 /** Stores a snapshot of member 0, with the EtcdSnapshot that describes it. Returns its revision. */
-const storeSnapshot = async (stage: Stage): Promise<bigint> => {
+export const storeSnapshot = async (stage: Stage): Promise<bigint> => {
   const pod = stage.podOf(0);
   const url = stage.kubelet.clientURL(pod.metadata.name);
   const password = stage.etcd.rootPassword(url);
@@ -44,7 +44,7 @@ const storeSnapshot = async (stage: Stage): Promise<bigint> => {
   return revision;
 };
 
-const loseEverything = (stage: Stage): void => {
+export const loseEverything = (stage: Stage): void => {
   for (const { metadata } of stage.pods) stage.remove(resources.pods, metadata.name);
   for (const { metadata } of stage.volumes) stage.remove(resources.persistentvolumeclaims, metadata.name);
 };

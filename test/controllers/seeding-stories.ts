@@ -8,10 +8,10 @@ import { CLUSTER, type Stage } from './stage.ts';
 import type { Story } from './stories.ts';
 
 export const KEY = 'backups/last.db';
-const URI = `pvc://backups/${KEY}`;
+export const URI = `pvc://backups/${KEY}`;
 const MINUTE = 60_000;
 const SEEDS = /-seed$/;
-const MEMBERS = /^demo-\d-[a-z0-9]{5}$/;
+export const MEMBERS = /^demo-\d-[a-z0-9]{5}$/;
 
 const said = ({ quorum }: Stage): string =>
   (quorum?.status?.conditions ?? []).map(({ reason, message }) => `${reason}: ${message}`).join('\n');
@@ -20,11 +20,11 @@ const restoreSays = (stage: Stage): string =>
 
 const seedsOf = ({ pods }: Stage): readonly Stored<Pod>[] => pods.filter(({ metadata }) => isSeedPod(metadata));
 /** The seeding Pod that is not being deleted. */
-const seed = (stage: Stage): Stored<Pod> | undefined =>
+export const seed = (stage: Stage): Stored<Pod> | undefined =>
   seedsOf(stage).find(({ metadata, spec }) => metadata.deletionTimestamp === undefined && spec?.nodeName !== undefined);
-const begun = (stage: Stage): Promise<void> =>
+export const begun = (stage: Stage): Promise<void> =>
   stage.until((now) => seed(now) !== undefined, 'a volume is being filled');
-const loseSeed = (stage: Stage): string => {
+export const loseSeed = (stage: Stage): string => {
   const away = seed(stage)?.spec?.nodeName ?? '';
   stage.kubelet.loseNode(away);
   return away;
@@ -64,7 +64,7 @@ export const hasBegun =
     clean(stage, replicas);
   };
 
-const inPlace =
+export const inPlace =
   (replicas: number) =>
   async (stage: Stage): Promise<void> => {
     await stored(stage, { replicas });

@@ -950,13 +950,13 @@ const quota = (): KubeFault =>
   });
 
 /** Adds a learner, as `etcdctl member add --learner` does, and returns its ID. */
-const addByHand = async (stage: Stage, url: string): Promise<string> => {
+export const addByHand = async (stage: Stage, url: string): Promise<string> => {
   const client = stage.etcd.clients.dial({ url: stage.kubelet.clientURL(stage.podOf(0).metadata.name) });
   return (await client.memberAddLearner([url])).memberId;
 };
 
 /** Puts the data of another cluster onto the volume of this Pod, in the directory that the Pod uses. */
-const foreignData = async (stage: Stage, pod: string): Promise<void> => {
+export const foreignData = async (stage: Stage, pod: string): Promise<void> => {
   const volume = stage.get(resources.persistentvolumeclaims, pod);
   assert.ok(volume);
   const process = stage.etcd.start({

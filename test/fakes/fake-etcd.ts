@@ -726,7 +726,7 @@ export const createFakeEtcd = (options: FakeEtcdOptions = {}): FakeEtcd => {
   };
 
   const hash = (data: Data, upTo: bigint): number => {
-    const digest = createHash('sha1').update(data.corrupt ? 'corrupt' : '');
+    const digest = createHash('sha1').update(data.corrupt ? `corrupt ${data.memberId}` : '');
     for (const { revision, key, value } of data.applied.history) {
       if (revision > upTo) break;
       digest.update(`${revision};${key};`).update(value ?? 'deleted');

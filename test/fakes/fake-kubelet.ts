@@ -4,7 +4,14 @@
  * Nothing runs by itself. `work` does all that is due at the time of the clock, so a test decides what happens between two steps.
  */
 import { isDeepStrictEqual } from 'node:util';
-import type { ContainerStatus, Node, PersistentVolume, Pod, PodCondition } from 'kubernetes-types/core/v1.js';
+import type {
+  ContainerStateWaiting,
+  ContainerStatus,
+  Node,
+  PersistentVolume,
+  Pod,
+  PodCondition,
+} from 'kubernetes-types/core/v1.js';
 import {
   ANNOTATIONS,
   CLIENT_TLS_VOLUME,
@@ -25,6 +32,11 @@ import type { FakeEtcd, FakeExit, FakeProcess } from './fake-etcd.ts';
 import type { JsonObject } from './fake-kube-schema.ts';
 import type { Obj, Store } from './fake-kube-store.ts';
 
+type ContainerExit = FakeExit & { readonly reason?: string };
+
+/** Either etcd ends at once, or the kubelet cannot even make its container. */
+export type StartFailure = { readonly exit?: ContainerExit; readonly waiting?: ContainerStateWaiting };
+
 export type FakeKubelet = {
   /** Does all that is due. Returns whether anything has changed. */
   work(): Promise<boolean>;
@@ -41,6 +53,8 @@ export type FakeKubelet = {
    * stay until the node returns or is declared off.
    */
   loseNode(node: string): void;
+  /** The same for Kubernetes, but the processes of the node go on. */
+  loseKubelet(node: string): void;
   /** The node returns after a restart. */
   restoreNode(node: string): void;
   /** Deletes the Node object of a lost node. Kubernetes removes its Pods after a while. */
@@ -53,6 +67,8 @@ export type FakeKubelet = {
   refuse(pattern: RegExp | undefined): void;
   /** The volumes of Pods whose name matches are not bound. */
   starve(pattern: RegExp | undefined): void;
+  /** Each further start of etcd in Pods whose name matches fails in this way. */
+  failStarts(pattern: RegExp, failure: StartFailure): void;
   /** Seeding Pods whose name matches do not end. */
   hold(pattern: RegExp | undefined): void;
   /** Pods that fetch the snapshot at this URI fail with this message. */
@@ -78,7 +94,8 @@ type PodRecord = {
   starts: number;
   startedAt: string;
   restartAt: number | undefined;
-  lastExit: FakeExit | undefined;
+  lastExit: ContainerExit | undefined;
+  failure?: StartFailure | undefined;
   /** Whether the kubelet has noticed that the process ended. */
   ended: boolean;
   evicted: boolean;
@@ -116,6 +133,7 @@ export const createFakeKubelet = (options: FakeKubeletOptions): FakeKubelet => {
   const records = new Map<string, PodRecord>();
   const spoiled = new Map<string, string>();
   const starts: { pod: string; state: string; ran: boolean }[] = [];
+  const failures: (readonly [RegExp, StartFailure])[] = [];
   let placed = 0;
   let refused: RegExp | undefined;
   let starved: RegExp | undefined;
@@ -255,6 +273,8 @@ export const createFakeKubelet = (options: FakeKubeletOptions): FakeKubelet => {
     const config = pod.metadata.annotations?.[ANNOTATIONS.config] ?? '';
     const image = pod.spec?.containers.find(({ name }) => name === CONTAINER)?.image ?? '';
     own.restartAt = undefined;
+    own.failure = failures.find(([pattern]) => pattern.test(own.name))?.[1];
+    if (own.failure?.waiting !== undefined) return;
     own.starts += 1;
     own.startedAt = stamp();
     own.ended = false;
@@ -265,6 +285,7 @@ export const createFakeKubelet = (options: FakeKubeletOptions): FakeKubelet => {
       clientURL: `${/^listen-client-urls: "https:/m.test(config) ? 'https' : 'http'}://${own.ip}:${PORTS.client}`,
       metricsURL: `http://${own.ip}:${PORTS.metrics}`,
     });
+    if (own.failure !== undefined) stopProcess(own, 'kill');
     const state = /^initial-cluster-state: "(.*)"$/m.exec(config)?.[1] ?? '';
     starts.push({ pod: pod.metadata.name, state, ran: own.process.running });
   };
@@ -283,7 +304,7 @@ export const createFakeKubelet = (options: FakeKubeletOptions): FakeKubelet => {
             lastState: {
               terminated: {
                 exitCode: ended.exitCode,
-                reason: ended.exitCode === 0 ? 'Completed' : 'Error',
+                reason: ended.reason ?? (ended.exitCode === 0 ? 'Completed' : 'Error'),
                 message: ended.terminationMessage.slice(-2048),
                 containerID: `containerd://${pod.metadata.uid}-${running ? own.starts - 1 : own.starts}`,
               },
@@ -301,7 +322,7 @@ export const createFakeKubelet = (options: FakeKubeletOptions): FakeKubelet => {
         : {
             waiting:
               own.starts === 0
-                ? { reason: 'ContainerCreating' }
+                ? (own.failure?.waiting ?? { reason: 'ContainerCreating' })
                 : {
                     reason: 'CrashLoopBackOff',
                     message: `back-off ${backOffMs(own) / 1_000}s restarting failed container=${CONTAINER} pod=${own.name}_${own.namespace}(${pod.metadata.uid})`,
@@ -443,7 +464,7 @@ export const createFakeKubelet = (options: FakeKubeletOptions): FakeKubelet => {
     const mounted = mount(pod, own);
     const etcd = options.etcdOf(pod);
     if (own.process !== undefined && !own.process.running && !own.ended) {
-      own.lastExit = await own.process.ended;
+      own.lastExit = own.failure?.exit ?? (await own.process.ended);
       own.ended = true;
       own.restartAt = clock.elapsed() + backOffMs(own);
     } else if (mounted && own.restartAt !== undefined && own.restartAt <= clock.elapsed()) {
@@ -499,6 +520,18 @@ export const createFakeKubelet = (options: FakeKubeletOptions): FakeKubelet => {
     }
     return changes !== before;
   };
+
+  const loseKubelet = (away: string): void => {
+    lost.add(away);
+    evictions.set(away, { at: clock.elapsed() + EVICTION_MS, force: false });
+    putNode(away, 'Unknown');
+    for (const pod of pods()) {
+      if (pod.spec?.nodeName !== away) continue;
+      setStatus(pod, {
+        conditions: conditions(pod, { PodScheduled: { status: 'True' }, Ready: { status: 'False' } }),
+      });
+    }
+  };
   for (const name of nodes) if (node(name) === undefined) putNode(name, 'True');
 
   return {
@@ -544,17 +577,10 @@ export const createFakeKubelet = (options: FakeKubeletOptions): FakeKubelet => {
       });
     },
     cordon: (name, back) => putNode(name, 'True', back === undefined ? { unschedulable: true } : {}),
+    loseKubelet,
     loseNode: (away) => {
-      lost.add(away);
-      evictions.set(away, { at: clock.elapsed() + EVICTION_MS, force: false });
-      putNode(away, 'Unknown');
       for (const own of records.values()) if (own.node === away) stopProcess(own, 'kill');
-      for (const pod of pods()) {
-        if (pod.spec?.nodeName !== away) continue;
-        setStatus(pod, {
-          conditions: conditions(pod, { PodScheduled: { status: 'True' }, Ready: { status: 'False' } }),
-        });
-      }
+      loseKubelet(away);
     },
     restoreNode: (back) => {
       lost.delete(back);
@@ -575,6 +601,7 @@ export const createFakeKubelet = (options: FakeKubeletOptions): FakeKubelet => {
     starve: (pattern) => {
       starved = pattern;
     },
+    failStarts: (pattern, failure) => void failures.push([pattern, failure]),
     hold: (pattern) => {
       heldSeeds = pattern;
     },
