@@ -1,4 +1,7 @@
 /** A real Chromium, and what tests ask of every page in it. */
+import assert from 'node:assert/strict';
+import type { ChildProcess } from 'node:child_process';
+import { once } from 'node:events';
 import { readFile } from 'node:fs/promises';
 import { createRequire } from 'node:module';
 import type { AxeResults } from 'axe-core';
@@ -47,3 +50,10 @@ export const barriers = async (page: Page): Promise<string[]> => {
 
 export const isTooWide = (page: Page): Promise<boolean> =>
   page.evaluate('document.documentElement.scrollWidth > document.documentElement.clientWidth');
+
+/** The address that `kubectl etcd ui` prints when it has started. */
+export const addressFrom = async ({ stdout }: ChildProcess): Promise<string> => {
+  assert.ok(stdout);
+  const [said] = await once(stdout, 'data');
+  return /http:\S+/.exec(String(said))?.[0] ?? assert.fail(`no address in ${said}`);
+};

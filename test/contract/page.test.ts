@@ -11,7 +11,7 @@ import type { Browser, BrowserContextOptions } from 'playwright-core';
 import { bundlePlugin } from '../../deploy/plugin.ts';
 import { leadingTo } from '../../kubectl/shell/open-browser.ts';
 import { type FakeKube, startFakeKube } from '../fakes/fake-kube.ts';
-import { barriers, isTooWide, type Opened, openIn, startBrowser } from './browser.ts';
+import { addressFrom, barriers, isTooWide, type Opened, openIn, startBrowser } from './browser.ts';
 import { HOSTILE, loseMember, putClusters, withMetrics } from './page-clusters.ts';
 import { eventually } from './patience.ts';
 
@@ -39,9 +39,7 @@ before(async () => {
   await writeFile(join(folder, 'config'), JSON.stringify(config));
   const env = { HOME: folder, KUBECONFIG: join(folder, 'config') };
   program = spawn(process.execPath, [path, 'ui'], { env, stdio: ['ignore', 'pipe', 'inherit'] });
-  assert.ok(program.stdout);
-  const [said] = await once(program.stdout, 'data');
-  address = /http:\S+/.exec(String(said))?.[0] ?? assert.fail(`no address in ${said}`);
+  address = await addressFrom(program);
   browser = await startBrowser();
 });
 

@@ -1,0 +1,74 @@
+/** Three browser windows show the page of `kubectl etcd ui`, while a real member is killed on an emptied volume and replaced. */
+import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdtemp } from 'node:fs/promises';
+import { get } from 'node:http';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import type { Browser, BrowserContextOptions } from 'playwright-core';
+import { addressFrom, barriers, isTooWide, openIn, startBrowser } from '../contract/browser.ts';
+import { claim, podOf, ready } from '../e2e/claim.ts';
+import { inNamespace } from '../e2e/place.ts';
+import { killAfter, takeAway, volumeOf } from '../e2e/volume.ts';
+import { openTerminal } from './plugin/terminal.ts';
+
+const SCREENS: Readonly<Record<string, BrowserContextOptions>> = {
+  light: { colorScheme: 'light' },
+  dark: { colorScheme: 'dark' },
+  telephone: { viewport: { width: 360, height: 740 } },
+};
+
+const assertRefusals = async (address: string): Promise<void> => {
+  const { origin, hash } = new URL(address);
+  const token = { authorization: `Bearer ${hash.slice(1)}` };
+  const codes = [token, {}, { ...token, host: 'evil.example' }, { ...token, origin: 'https://evil.example' }].map(
+    async (headers) => {
+      const [response] = await once(get(`${origin}/clusters`, { headers }), 'response');
+      return response.resume().statusCode;
+    },
+  );
+  assert.deepEqual(await Promise.all(codes), [200, 401, 421, 403]);
+};
+
+/** Opens the only cluster by the keyboard. The result waits for a state, takes a picture of it, and checks the page. */
+const openWindow = async (browser: Browser, address: string, options: BrowserContextOptions, picture: string) => {
+  const { page, wrong } = await openIn(browser, address, options);
+  await page.getByRole('link', { name: 'demo', exact: true }).waitFor();
+  await page.keyboard.press('Tab');
+  await page.keyboard.press('Enter');
+  return async (moment: string, state: string, words: RegExp): Promise<void> => {
+    await page.getByText(words).first().waitFor();
+    await page.getByRole('status').getByText(state).waitFor();
+    await page.screenshot({ path: `${picture}-${moment}.png`, fullPage: true, caret: 'initial' });
+    assert.deepEqual([await barriers(page), await isTooWide(page), wrong], [[], false, []]);
+  };
+};
+
+test(
+  'the page follows a member that is killed and replaced',
+  inNamespace('page', async (place, t) => {
+    await place.apply(claim('demo'));
+    await ready(place, 'demo', { deadlineMs: 240_000 });
+    const { env } = await openTerminal(place, t, 'edit');
+    const program = spawn('kubectl', ['etcd', 'ui'], { env, stdio: ['ignore', 'pipe', 'inherit'] });
+    t.after(() => program.kill());
+    const address = await addressFrom(program);
+    await assertRefusals(address);
+    await using browser = await startBrowser();
+    const pictures = await mkdtemp(join(tmpdir(), 'kubectl-etcd-pictures-'));
+    t.diagnostic(`the pictures are in ${pictures}`);
+    const windows = await Promise.all(
+      Object.entries(SCREENS).map(([name, options]) => openWindow(browser, address, options, join(pictures, name))),
+    );
+    await Promise.all(windows.map((shows) => shows('before', 'healthy', /3 of 3 members/)));
+
+    const { metadata } = await podOf(place, 'demo-1');
+    const volume = await volumeOf(place, 'demo-1');
+    await killAfter(metadata, async () => void (await takeAway(volume)));
+    await Promise.all(windows.map((shows) => shows('killed', 'degraded', /VolumeEmpty/)));
+    await Promise.all(windows.map((shows) => shows('replaced', 'healthy', /AddMember demo-1/)));
+    assert.notEqual((await podOf(place, 'demo-1')).metadata.name, metadata.name);
+  }),
+);

@@ -1,0 +1,75 @@
+/** Three people with different rights use `kubectl etcd` on a cluster with mutual TLS and passwords. The docs show what they see. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { run } from '../cluster/command.ts';
+import { ready } from '../e2e/claim.ts';
+import { inNamespace, type Place } from '../e2e/place.ts';
+import { securedCluster } from './plugin/secured.ts';
+import { assertInPage, openTerminal, type Terminal } from './plugin/terminal.ts';
+
+const asEditor = async ({ type }: Terminal): Promise<void> => {
+  await type('kubectl etcd status demo', /3 of 3 members, one may fail/);
+  await type('kubectl etcd ctl demo --write -- put /app/greeting hello', /^OK/);
+  await type('kubectl etcd ctl demo -- get /app --prefix', /hello/);
+  await type('kubectl etcd snapshot take demo first', /is complete/);
+  await type('kubectl etcd snapshot prove first', /first/);
+  await type('kubectl etcd snapshot download first', /Its checksum is right/);
+  await type('kubectl etcd plan demo replicas=5', /demo-4 joins/);
+  await type('kubectl etcd defrag demo now --all', /demo-2/);
+  await type('kubectl etcd replace demo-1', /add --yes/, 4);
+  await type('kubectl etcd replace demo-1 --yes', /demo-1 was replaced/);
+  await type('kubectl etcd lead demo-1', /demo-1 leads, until/);
+};
+
+const asViewer = async ({ type }: Terminal): Promise<void> => {
+  await type('kubectl etcd status demo', /3 of 3 members, one may fail/);
+  await type('kubectl etcd explain demo', /nothing that you have to do/);
+  await type('kubectl etcd timeline demo', /ReplaceMember demo-1/);
+  await type('kubectl etcd snapshot list demo', /first +complete.*passed/);
+  await type('kubectl etcd space demo', /\/app\//);
+  await type('kubectl etcd certs demo', /ends in/);
+  await type('kubectl etcd plan demo replicas=5', /demo-4 joins/);
+  await type('kubectl etcd report demo', /Not shown/);
+  await type('kubectl etcd version', /you lack the right to list pods/);
+  await type('kubectl etcd ctl demo -- get /app --prefix', /You lack the right to create pods/, 1);
+  await type('kubectl etcd snapshot take demo second', /You lack the right to create etcdsnapshots/, 1);
+  await type('kubectl etcd snapshot download first', /You lack the right to create pods/, 1);
+  await type('kubectl etcd replace demo-1 --yes', /You lack the right to delete etcdmembers/, 1);
+  await type('kubectl etcd restore demo first --yes', /You lack the right to create etcdrestores/, 1);
+};
+
+const asAdministrator = async ({ type }: Terminal, place: Place): Promise<void> => {
+  await type('kubectl etcd version', /runtime +v/);
+  await type('kubectl etcd check', /installed well/);
+  await type('kubectl etcd policy demo', /FIELD/);
+  await type('kubectl etcd certs demo', /cert-manager/);
+  await type('kubectl etcd ctl demo --write -- del /app/greeting', /^1/);
+  await type('kubectl etcd restore demo first --yes', /serves the restored data/);
+  await ready(place, 'demo', { deadlineMs: 240_000 });
+  await type('kubectl etcd ctl demo -- get /app --prefix', /hello/);
+  await type('kubectl etcd recover demo', /has its quorum/);
+  await type('kubectl etcd report demo', /has \d+ files/);
+};
+
+test(
+  'each person gets what their rights allow, the names of the missing rights, and no secret',
+  inNamespace('users', async (place, t) => {
+    const secrets = await securedCluster(place);
+    for (const [role, work] of [
+      ['edit', asEditor],
+      ['view', asViewer],
+      [undefined, asAdministrator],
+    ] as const) {
+      await ready(place, 'demo');
+      const terminal = await openTerminal(place, t, role);
+      await work(terminal, place);
+      const archives = await run(['find', terminal.folder, '-name', '*.tar.gz', '-exec', 'tar', '-xzOf', '{}', ';']);
+      const shown = terminal.transcript() + archives;
+      assert.deepEqual(
+        secrets.filter((secret) => shown.includes(secret)),
+        [],
+      );
+      await assertInPage(`with-${role ?? 'all-rights'}.md`, terminal);
+    }
+  }),
+);

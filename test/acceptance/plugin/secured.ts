@@ -1,0 +1,39 @@
+/** A cluster with mutual TLS, passwords, and encrypted snapshots in a bucket. */
+import { randomBytes } from 'node:crypto';
+import type { Secret } from 'kubernetes-types/core/v1.js';
+import { bucketIn } from '../../e2e/bucket.ts';
+import { claim, ready } from '../../e2e/claim.ts';
+import { issuedBy, issuers } from '../../e2e/issuers.ts';
+import type { Place } from '../../e2e/place.ts';
+
+const secret = (name: string, type: string, stringData: Record<string, string>): Secret => ({
+  apiVersion: 'v1',
+  kind: 'Secret',
+  metadata: { name },
+  type,
+  stringData,
+});
+
+/** Makes the cluster `demo`. Returns its secrets, which no command may print. */
+export const securedCluster = async (place: Place): Promise<readonly string[]> => {
+  const bucket = await bucketIn(place.cluster, 'backups');
+  const password = randomBytes(8).toString('hex');
+  const key = randomBytes(32).toString('base64');
+  await place.apply(
+    ...issuers('clients'),
+    ...issuers('peers'),
+    bucket.secret('s3'),
+    secret('root', 'kubernetes.io/basic-auth', { username: 'root', password }),
+    secret('backup-keys', 'Opaque', { key }),
+    claim('demo', {
+      tls: issuedBy('clients', 'peers'),
+      auth: { enabled: true, rootCredentialsSecretRef: { name: 'root' } },
+      backup: {
+        schedule: '0 0 1 1 *',
+        destination: { s3: bucket.location, encryption: { keySecretRef: { name: 'backup-keys' } } },
+      },
+    }),
+  );
+  await ready(place, 'demo', { deadlineMs: 240_000 });
+  return [password, key, 'PRIVATE KEY-----'];
+};
