@@ -1,5 +1,5 @@
 const REFUSED_DATA =
-  'The runtime has stopped the Pod and keeps the volume. Put the right volume back, then let the runtime try again: kubectl annotate etcdmember NAME etcd-operator.cozystack.io/retry= ; or delete the EtcdMember to replace the member, which deletes that volume.';
+  'The runtime has stopped the Pod and keeps the volume, until you replace the member or put the right volume back.';
 
 /**
  * Every reason that a condition, an event, a log line or a metric of this project can have. One reason means the same
@@ -133,7 +133,7 @@ export const REASONS = {
     'The API server refuses the Pod or volume, because of a quota, an admission webhook or a policy. Read the message.',
   WriteRefused: 'The API server refuses a write of the runtime. Read the message; the runtime may lack a right.',
   NodeLost:
-    'The node of this member, or of the volume that is being filled for it, is unavailable. If the node will not come back, delete its Node object: the runtime then starts again on another node at once.',
+    'The node of this member, or of the volume that is being filled for it, is unavailable. Bring it back. Delete its Node object only if the machine is off for good.',
   ContainerNotCreated: 'The kubelet cannot create the container. Read the message.',
 
   // Problems in etcd
@@ -166,7 +166,7 @@ export const REASONS = {
   DefragFailed:
     'The runtime has ended the defragmentation early, and no data is lost. Remove the cause that the message names, then make another EtcdDefrag.',
   CorruptAlarm:
-    'etcd has found that members have different data, and refuses every write. Where a majority agrees, the runtime replaces the member that differs and disarms the alarm. Otherwise find out which data is right, from the hashes in the message, and delete the EtcdMembers with wrong data.',
+    'etcd has found that members have different data, and refuses every write. Where a majority agrees, the runtime replaces the member that differs and disarms the alarm. Otherwise restore a snapshot. Delete an EtcdMember only if you know that its data is wrong.',
   CrashLooping: 'etcd ends again and again. The message quotes its last output.',
 
   // Certificates

@@ -21,7 +21,7 @@ const say = (page: ClusterPage, latest: DatabaseSize): string => {
 const free = ({ measures }: ClusterPage): string => {
   const unused = measures.map(({ databaseBytes = 0, usedBytes = databaseBytes }) => databaseBytes - usedBytes);
   const most = Math.max(0, ...unused);
-  return most === 0 ? '' : ` ${bytes(most)} of it are free for new data.`;
+  return most === 0 ? '' : ` A defragmentation would make the file ${bytes(most)} smaller.`;
 };
 
 const picture = ({ points, quotaY }: Chart): TemplateResult => html`

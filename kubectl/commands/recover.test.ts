@@ -96,7 +96,7 @@ describe('kubectl etcd recover', () => {
     const order = [
       /1\. Bring the other members back/,
       /demo-1: VolumeLost/,
-      /2\. See what is left.*\n.*\n +demo-2 +member +\d+ +- +nothing that is known/,
+      /2\. See what is left.*\n.*\n +demo-2 +member +\d+ +- +only writes after revision/,
       /3\. Only if their data is lost for good/,
       /The consent is in the claim: recovery: \{survivor: demo-2/,
       /The operator copies the survivor's data/,

@@ -120,6 +120,7 @@ export const recover: Command = {
     { flags: '--from <name>', what: 'continue with this member or snapshot, if the operator offers it' },
   ],
   more: `
+It changes nothing until you type the cluster ID, or add --yes.
 You can leave at any point and run this again. The operator goes on without it.
 ${EXIT_CODES_TEXT}`,
   run: (around, given) =>

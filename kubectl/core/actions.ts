@@ -12,6 +12,8 @@ export type Subject = {
   readonly formerVersion?: string | undefined;
   /** What the operator says about the problem. */
   readonly message?: string | undefined;
+  /** The size of each volume, as the claim has it. */
+  readonly volumeSize?: string | number | undefined;
   readonly state?: State | undefined;
   /** Whether most members have lost their data. Then no node that returns brings the quorum back. */
   readonly mostLostData?: boolean | undefined;
@@ -88,14 +90,17 @@ export const runtime: Offer = (_, kubectl) => [
   { purpose: 'read what it says', command: kubectl(`logs ${RUNTIME_PODS} --tail=50`, SYSTEM_NAMESPACE) },
 ];
 
+const stillVotes = (message = ''): boolean => message.includes('still votes');
+
 export const nodeAway: Offer = ({ node: name, serving, state, message }, kubectl) => [
   {
-    purpose: 'find out why the node is unavailable, and bring it back',
+    purpose: stillVotes(message)
+      ? 'the machine is on, so do not delete its Node. Find out why its kubelet is silent, and start it again'
+      : `${state === 'Deleting' ? 'the deletion waits for this node, usually for ten minutes, and then ends by itself. Or ' : ''}find out why the node is unavailable, and bring it back`,
     command: kubectl(name === undefined ? 'get nodes' : `describe node ${name}`, null),
   },
   // Without a quorum nothing is replaced. The node may have the only copy of the last writes, so it should rather come back.
-  // A machine whose etcd votes is not off.
-  ...(name === undefined || serving !== true || message?.includes('still votes') === true
+  ...(name === undefined || serving !== true || stillVotes(message)
     ? []
     : [
         {

@@ -1,25 +1,69 @@
 /** Commands to copy for a problem with the data or the members of etcd. Those that give data up ask first, or lack a word. */
-import { LABELS } from '../../api/names.ts';
-import { edit, type Offer, snapshots, watch } from './actions.ts';
+import { LABELS, SEED_ROLE } from '../../api/names.ts';
+import { edit, type Offer, type Subject, snapshots, watch } from './actions.ts';
 import { unknownMemberIn } from './message.ts';
 
-export const replaceRefused: Offer = ({ member }, kubectl) =>
-  member === undefined
+/** A Pod and its volume have the same name. */
+export const volume: Offer = ({ pod }, kubectl) =>
+  pod === undefined
+    ? []
+    : [
+        {
+          purpose: 'see which disk, node and StorageClass are behind its volume',
+          command: kubectl(`describe pvc ${pod}`),
+        },
+      ];
+
+export const replaceRefused: Offer = ({ member, serving }, kubectl) =>
+  member === undefined || serving !== true
     ? []
     : [
         {
           purpose:
-            'or, if no other cluster needs this volume: delete it, and let a new member copy the data of the others',
+            'the usual way, since the other members have all data of this cluster: replace the member. This deletes the refused volume, so copy it first if another cluster needs it',
           command: kubectl(`etcd replace ${member}`),
         },
       ];
+
+export const beingRepaired: Offer = (subject, kubectl) =>
+  watch(subject, kubectl).map(({ command }) => ({
+    purpose:
+      'delete nothing: this should pass by itself. The operator checks the other members, and replaces this one. If it has not begun in five minutes, ask explain again',
+    command,
+  }));
+
+export const runningVersion: Offer = ({ cluster }, kubectl) => [
+  { purpose: 'see which version the members run that serve', command: kubectl(`etcd status ${cluster}`) },
+];
+
+export const seeding: Offer = ({ cluster }, kubectl) => [
+  {
+    purpose: 'only if it fails again: see why the Pod ends that fills the volume',
+    command: kubectl(`describe pod -l ${LABELS.cluster}=${cluster},${LABELS.role}=${SEED_ROLE}`),
+  },
+];
+
+const sizeNow = ({ volumeSize }: Subject): string => (volumeSize === undefined ? '' : ` (now ${volumeSize})`);
+
+export const growVolume: Offer = (subject, kubectl) =>
+  edit(`storage.size${sizeNow(subject)}`, 'raise')(subject, kubectl);
+
+export const stillWrites: Offer = ({ cluster }, kubectl) => [
+  {
+    purpose: `writes still work. See how full ${cluster} is and how fast it grows: if slowly, the rest can wait until morning`,
+    command: kubectl('etcd ui'),
+  },
+];
 
 /** The flags of kubectl have to stand before the two hyphens. */
 export const makeRoom: Offer = (subject, kubectl) => {
   const { cluster } = subject;
   const [read, write] = ['', ' --write'].map((flag) => `${kubectl(`etcd ctl ${cluster}${flag}`)} --`);
   return [
-    ...edit('options.quotaBackendBytes', 'to lose nothing, if the volumes have room: raise')(subject, kubectl),
+    {
+      purpose: `the way that loses nothing: raise options.quotaBackendBytes in the claim, for example by half. Keep storage.size${sizeNow(subject)} above twice the quota`,
+      command: kubectl(`edit etcdcluster ${cluster}`),
+    },
     { purpose: 'or make room. First see which keys take it', command: kubectl(`etcd space ${cluster}`) },
     { purpose: 'delete keys that no application needs, if there are any', command: `${write} del PREFIX --prefix` },
     {
@@ -48,7 +92,8 @@ export const unknownMember: Offer = ({ cluster, message }, kubectl) => {
   const id = unknownMemberIn(message);
   return [
     {
-      purpose: 'see whether that member has started',
+      purpose:
+        'see whether that member has started. If it is no learner, it counts for the quorum, and this cannot wait',
       command: `${kubectl(`etcd ctl ${cluster}`)} -- member list -w table`,
     },
     ...(id === undefined
@@ -64,7 +109,8 @@ export const unknownMember: Offer = ({ cluster, message }, kubectl) => {
 
 export const foreignObjects: Offer = ({ cluster }, kubectl) => [
   {
-    purpose: 'see who made them. Do not delete them',
+    purpose:
+      'see who made them, and ask their owner. Do not delete them. Once they lose the label, a new and empty cluster starts',
     command: kubectl(`describe pod,pvc -l ${LABELS.cluster}=${cluster}`),
   },
 ];

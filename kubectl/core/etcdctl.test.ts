@@ -73,3 +73,12 @@ describe('a command of etcdctl', () => {
     assert.ok('args' in without && !without.readsInput);
   });
 });
+
+it('only the member that the operator leaves to a person can be removed, and only with --write', () => {
+  const isAllowed = (line: string, mayWrite: boolean): boolean =>
+    !('refused' in callOf(line.split(' '), mayWrite, 'demo', 'f1'));
+  assert.ok(isAllowed('member remove f1', true));
+  assert.ok(!isAllowed('member remove f1', false));
+  for (const line of ['member remove a1', 'member remove f1 a1', 'member promote f1'])
+    assert.ok(!isAllowed(line, true), line);
+});

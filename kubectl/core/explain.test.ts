@@ -74,6 +74,7 @@ describe('explain', () => {
     const text = explanationText(page, found);
     assert.equal(text.split('acceptDataLoss').length, 2, 'the line of the consent is printed once');
     assert.match(text, /The last resort, which gives data up\. Read docs\/quorum-loss\.md first\n/);
+    assert.doesNotMatch(text, /if you delete the Node/);
     const slow = explanationText(page, { ...found, unheard: ['demo-2'] });
     assert.match(slow, /Wait first: demo-2 may have more data than the snapshot/);
     stage.close();

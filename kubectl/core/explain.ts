@@ -7,7 +7,7 @@ import { REASONS, type Reason } from '../../api/reasons.ts';
 import { type Action, type Kubectl, restores } from './actions.ts';
 import { meaningOf, type Remedy, remedyFor } from './advice.ts';
 import type { Cause, State } from './judge.ts';
-import { type Consent, readMessage } from './message.ts';
+import { type Consent, readMessage, withoutReplacement } from './message.ts';
 import { duration } from './page.ts';
 import { restoreRemarks } from './restore-remarks.ts';
 import { ifKnown, missingIn, type NotShown, type SeenCauses, type SeenCluster } from './seen.ts';
@@ -108,18 +108,40 @@ const unique = <T>(items: readonly T[], key: (item: T) => string): T[] => [
 /** More would hide the first ones, which matter most. */
 const MOST_ACTIONS = 5;
 
+const troublesOf = ({ members = [], state, waitsFor }: ClusterStatus): Trouble[] => {
+  const noneIsReplaced =
+    state === 'Deleting' || waitsFor?.reason === 'QuorumLost' || waitsFor?.reason === 'RepairExhausted';
+  return members.flatMap(({ name: member, node, pod, problem }) => {
+    if (problem === undefined) return [];
+    const message = noneIsReplaced ? withoutReplacement(problem.message) : problem.message;
+    return [{ member, ...present({ node, pod }), ...problem, message }];
+  });
+};
+
 const LOST_DATA = new Set<string>(['VolumeLost', 'VolumeEmpty', 'DataCorrupt', 'MemoryLost'] satisfies Reason[]);
 
 /** The member that the condition of the cluster is about. */
 const culpritOf = (cause: Cause, troubles: readonly Trouble[]): Trouble | undefined =>
   troubles.find(({ member, reason }) => reason === cause.reason || cause.message.startsWith(`${member} `));
 
-const remediesOf = (status: ClusterStatus, troubles: readonly Trouble[], kubectl: Kubectl): Remedy[] => {
+const remediesOf = (
+  seen: SeenCluster,
+  status: ClusterStatus,
+  troubles: readonly Trouble[],
+  kubectl: Kubectl,
+): Remedy[] => {
   const { name, state, serving, version, wantedVersion, waitsFor, members = [] } = status;
   // In the middle of an upgrade, members run two versions: then the status has both, as in 3.5.35-3.6.16.
   const formerVersion = version === wantedVersion || version?.includes('-') ? undefined : version;
   const mostLostData = troubles.filter(({ reason }) => LOST_DATA.has(reason)).length * 2 > members.length;
-  const about = { cluster: name, state, serving, formerVersion, mostLostData };
+  const about = {
+    cluster: name,
+    state,
+    serving,
+    formerVersion,
+    mostLostData,
+    volumeSize: ifKnown(seen.claim)?.spec.storage?.size,
+  };
   const ofMember = (trouble: Trouble): Remedy => remedyFor(trouble.reason, { ...about, ...trouble }, kubectl);
   // The condition often only repeats what a member says. Then the commands are about that member.
   if (
@@ -135,10 +157,8 @@ const remediesOf = (status: ClusterStatus, troubles: readonly Trouble[], kubectl
 
 export const explanationOf = (seen: SeenCluster, causes: SeenCauses, kubectl: Kubectl): ClusterExplanation => {
   const status = statusOf(seen);
-  const { name, namespace, at, state, sentence, waitsFor, members } = status;
-  const troubles: Trouble[] = (members ?? []).flatMap(({ name: member, node, pod, problem }) =>
-    problem === undefined ? [] : [{ member, ...present({ node, pod }), ...problem }],
-  );
+  const { name, namespace, at, state, sentence, waitsFor } = status;
+  const troubles = troublesOf(status);
   const claim = ifKnown(seen.claim);
   const decision = ifKnown(seen.quorum)?.status?.decision;
   const silent = runtimeProblem(seen.now, ifKnown(causes.runtimeSeenAt));
@@ -146,7 +166,7 @@ export const explanationOf = (seen: SeenCluster, causes: SeenCauses, kubectl: Ku
   const restoring = restoreRemarks(ifKnown(causes.restores) ?? [], seen.now);
   const remedies: Remedy[] = [
     ...(silent === undefined ? [] : [remedyFor('NotReported', about, kubectl)]),
-    ...remediesOf(status, troubles, kubectl),
+    ...remediesOf(seen, status, troubles, kubectl),
     ...restoring.map(() => ({ actions: restores(about, kubectl) })),
   ];
   const { consents } = readMessage(waitsFor?.message ?? '');

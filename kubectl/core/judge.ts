@@ -168,6 +168,11 @@ const serves = (facts: Facts): string => {
     ({ reason }) => reason === ('SpaceExhausted' satisfies Reason),
   );
   const does = isFull === true ? 'refuses writes, and serves reads' : 'serves clients';
+  const count = countOf(facts);
+  // "2 of 4 members" would look like a lost quorum.
+  if (count !== undefined && count.serving < count.voters && count.voters < Number(wanted)) {
+    return `${does}: ${count.serving} of ${count.voters} voters${spare(facts)}. The claim asks for ${wanted}`;
+  }
   return wanted === undefined
     ? does
     : `${does}: ${Number(serving) - unreported.length} of ${wanted} members${spare(facts)}`;

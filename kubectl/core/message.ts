@@ -64,3 +64,9 @@ export const readMessage = (message: string): Message => {
 /** The ID of the unknown member about which this message asks. Undefined if it may belong to a cluster that is taken over. */
 export const unknownMemberIn = (message = ''): string | undefined =>
   /run "etcdctl member remove ([0-9a-f]{1,16})" once the other members are healthy$/.exec(message)?.[1];
+
+/** The message of a member tells under which condition it is replaced. A tired reader misses the condition. */
+export const withoutReplacement = (message: string): string =>
+  message
+    .replace(/(?:: the member continues when the node returns|; this member is replaced if).*$/, '')
+    .replace('if the other voters are healthy, this member is replaced. Otherwise ', '');

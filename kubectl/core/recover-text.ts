@@ -32,6 +32,9 @@ const dataText = (page: Page, { data }: ClusterRecovery, now: number): string[] 
       ).map((line) => `    ${line}`)),
 ];
 
+const WHAT_FOLLOWS =
+  'The operator makes a new cluster from a copy of this data, and keeps the old volumes until all members serve. Cluster ID and revisions change, so clients have to begin their watches anew. The line can stay afterwards: it counts only once. More: docs/quorum-loss.md';
+
 const consentText = (page: Page, { consents, keptBy, unheard }: ClusterRecovery): string[] => {
   if (consents.length === 0) return [];
   if (unheard.length > 0) {
@@ -48,7 +51,8 @@ const consentText = (page: Page, { consents, keptBy, unheard }: ClusterRecovery)
       ? 'Add this line to spec of the EtcdCluster. At a terminal, or with --yes, this program does it for you:'
       : `${keptBy} manages this claim, so add this line to spec of the EtcdCluster in Git:`;
   return [
-    paint(page, 'bad', '3. Only if their data is lost for good: consent to that. Read docs/quorum-loss.md first'),
+    paint(page, 'bad', '3. Only if their data is lost for good: consent to that'),
+    ...indented(page, WHAT_FOLLOWS),
     ...indented(page, where),
     ...consents.map(
       ({ line }, at) => `      ${line}${at === 0 ? '' : '   # only if the data in the first line cannot be used'}`,
@@ -57,9 +61,9 @@ const consentText = (page: Page, { consents, keptBy, unheard }: ClusterRecovery)
 };
 
 /** One line for each step of the operator. Undefined while it waits for a person. */
-export const progressText = ({ progress, stage, name, lost }: ClusterRecovery): string | undefined =>
+export const progressText = ({ progress, stage, name, lost, state }: ClusterRecovery): string | undefined =>
   stage === 'NotLost'
-    ? `${name} has its quorum. ${lost === undefined ? 'There is nothing to recover.' : `The last recovery, ${lost}`}`
+    ? `${name} has its quorum. ${lost === undefined ? 'There is nothing to recover.' : `${state === 'Healthy' ? 'All members serve. ' : ''}The last recovery, ${lost}`}`
     : progress === undefined
       ? undefined
       : `${progress}.`;

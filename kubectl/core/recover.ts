@@ -80,7 +80,7 @@ const lossAfter = (revision: string, last: string | undefined): string => {
   if (last === undefined) return `all after revision ${revision}; it is not known how much that is`;
   return BigInt(last) > BigInt(revision)
     ? `revisions ${BigInt(revision) + 1n} to ${last}, and any later ones`
-    : `nothing that is known; any writes after revision ${revision}`;
+    : `only writes after revision ${revision}, and the operator knows of none`;
 };
 
 const dataIn = (

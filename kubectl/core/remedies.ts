@@ -23,7 +23,20 @@ import {
   storage,
   watch,
 } from './actions.ts';
-import { chooseData, foreignObjects, makeRoom, replaceRefused, store, unknownMember } from './data-actions.ts';
+import {
+  beingRepaired,
+  chooseData,
+  foreignObjects,
+  growVolume,
+  makeRoom,
+  replaceRefused,
+  runningVersion,
+  seeding,
+  stillWrites,
+  store,
+  unknownMember,
+  volume,
+} from './data-actions.ts';
 
 const CHANGES = 'docs/changes.md';
 const DELETION = 'docs/deletion.md';
@@ -74,7 +87,7 @@ export const GROUPS: readonly Group[] = [
   { reasons: ['CaChanging'], offer: watch, page: SECRETS },
   {
     reasons: ['VolumeLost', 'VolumeEmpty', 'DataCorrupt', 'DataDiffers', 'MemoryLost'],
-    offer: watch,
+    offer: beingRepaired,
     page: DATA,
   },
   { reasons: ['CorruptAlarm'], offer: chooseData, page: DATA },
@@ -102,7 +115,8 @@ export const GROUPS: readonly Group[] = [
   // The claim asks for something that cannot be done.
   { reasons: ['RolloutHeld', 'ClusterPaused'], offer: edit('replicas') },
   { reasons: ['UpgradeRefused'], offer: edit('version'), page: CHANGES },
-  { reasons: ['VersionUnsupported', 'SnapshotTooNew'], offer: edit('version') },
+  { reasons: ['VersionUnsupported'], offer: all(runningVersion, edit('that version', 'set')) },
+  { reasons: ['SnapshotTooNew'], offer: edit('version') },
   { reasons: ['StorageKept'], offer: edit('spec.storage'), page: CHANGES },
   { reasons: ['OptionsRefused'], offer: edit('spec.options') },
   { reasons: ['Unrenderable', 'TooLarge'], offer: edit(FIELD) },
@@ -158,23 +172,20 @@ export const GROUPS: readonly Group[] = [
 
   // etcd
   { reasons: ['OutOfMemory'], offer: edit('resources.limits.memory', 'raise') },
-  { reasons: ['VolumeFull'], offer: edit('storage.size', 'raise') },
+  { reasons: ['VolumeFull'], offer: growVolume },
   { reasons: ['NotAnswering'], offer: all(watch, logs('')), page: PODS },
   { reasons: ['CrashLooping'], offer: logs(' --previous'), page: PODS },
-  {
-    reasons: ['SpaceLow', 'SpaceExhausted'],
-    offer: makeRoom,
-    page: `${SPACE}#writes-are-refused`,
-  },
+  { reasons: ['SpaceLow'], offer: all(stillWrites, makeRoom), page: `${SPACE}#keep-it-small` },
+  { reasons: ['SpaceExhausted'], offer: makeRoom, page: `${SPACE}#writes-are-refused` },
   {
     reasons: ['ForeignData', 'ForeignIdentity', 'RevisionTooLow'],
-    offer: all(retry('after you have put the right volume back: let the operator try again'), replaceRefused),
+    offer: all(volume, replaceRefused, retry('only if disks were mixed up, and you have undone that: try it again')),
     page: DATA,
   },
   {
     reasons: ['RepairExhausted'],
     offer: all(
-      describe,
+      volume,
       retry('after you have mended the disk, node or StorageClass that causes it: allow another repair'),
     ),
     page: `${DATA}#a-repair-does-not-help`,
@@ -183,7 +194,8 @@ export const GROUPS: readonly Group[] = [
   // The quorum is lost. The message says how to consent to a loss of data, and the page what it means.
   { reasons: ['QuorumLost', 'RecoveryBlocked'], offer: all(nodesBack, recovery), page: QUORUM_LOSS },
   { reasons: ['AllDataLost'], offer: all(snapshots, recovery), page: QUORUM_LOSS },
-  { reasons: ['Recovering', 'SeedingFailed'], offer: watch, page: QUORUM_LOSS },
+  { reasons: ['SeedingFailed'], offer: all(watch, seeding), page: 'docs/faults/restores.md' },
+  { reasons: ['Recovering'], offer: watch, page: QUORUM_LOSS },
   { reasons: ['RecoveryRefused'], offer: edit('or remove spec.recovery'), page: QUORUM_LOSS },
 
   // Restores and snapshots

@@ -7,7 +7,7 @@ import { test } from 'node:test';
 import { explain } from '../../kubectl/commands/explain.ts';
 import { runAs } from '../../kubectl/commands/person.fixture.ts';
 import { restore } from '../../kubectl/commands/restore.ts';
-import { canaryLives, formed } from '../controllers/canary.ts';
+import { canaryLives, formed, formedWith } from '../controllers/canary.ts';
 import { storeSnapshot } from '../controllers/recovery-stories.ts';
 import { CLUSTER, openStage } from '../controllers/stage.ts';
 import { FAULTS } from './plugin/faults.ts';
@@ -21,7 +21,7 @@ test('each fault in the pages is caused here', async () => {
   assert.deepEqual(Object.keys(FAULTS).toSorted(), described.toSorted());
 });
 
-for (const [name, { before = formed, acts, says }] of Object.entries(FAULTS)) {
+for (const [name, { before = formedWith({ storage: { size: '8Gi' } }), acts, says }] of Object.entries(FAULTS)) {
   test(name, async (t) => {
     const stage = openStage();
     t.after(() => stage.close());

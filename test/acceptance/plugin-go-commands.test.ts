@@ -43,7 +43,7 @@ const alarmsAndSpace = async ({ type }: Terminal, place: Place): Promise<void> =
   await eventually('clients can write again', () => put(place, 'small'), PATIENCE);
   await ready(place, 'demo', PATIENCE);
   await type('kubectl etcd ctl demo -- alarm list', /^$/);
-  await type('kubectl etcd defrag demo now --all', /demo-2/);
+  await type('kubectl etcd defrag demo now --all', /3 members defragmented/);
 };
 
 const members = async ({ type }: Terminal, place: Place): Promise<void> => {

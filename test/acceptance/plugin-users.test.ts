@@ -12,10 +12,10 @@ const asEditor = async ({ type }: Terminal): Promise<void> => {
   await type('kubectl etcd ctl demo --write -- put /app/greeting hello', /^OK/);
   await type('kubectl etcd ctl demo -- get /app --prefix', /hello/);
   await type('kubectl etcd snapshot take demo first', /is complete/);
-  await type('kubectl etcd snapshot prove first', /first/);
+  await type('kubectl etcd snapshot prove first', /can be restored/);
   await type('kubectl etcd snapshot download first', /Its checksum is right/);
   await type('kubectl etcd plan demo replicas=5', /demo-4 joins/);
-  await type('kubectl etcd defrag demo now --all', /demo-2/);
+  await type('kubectl etcd defrag demo now --all', /3 members defragmented/);
   await type('kubectl etcd replace demo-1', /add --yes/, 4);
   await type('kubectl etcd replace demo-1 --yes', /demo-1 was replaced/);
   await type('kubectl etcd lead demo-1', /demo-1 leads, until/);

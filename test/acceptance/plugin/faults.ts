@@ -130,7 +130,7 @@ const loseFilledVolume: Act = async (stage) => {
 const NOTHING = /There is nothing that you have to do/;
 const PASSES = /this should pass by itself/;
 const RECOVER = /kubectl etcd recover demo/;
-const WRONG_DATA = /kubectl etcd retry demo-1.*kubectl etcd replace demo-1/s;
+const WRONG_DATA = /kubectl etcd replace demo-1.*kubectl etcd retry demo-1/s;
 
 export const FAULTS: Readonly<Record<string, Fault>> = {
   'A node is silent': fault(/describe node node-1.*delete node node-1/s, lose(1), seconds(120)),
@@ -245,7 +245,7 @@ export const FAULTS: Readonly<Record<string, Fault>> = {
   'A volume is an older copy': fault(WRONG_DATA, olderCopy, kill(), seconds(120)),
 
   'The volume is full': fault(
-    /raise storage.size in the claim:/,
+    /raise storage.size.* in the claim:/,
     ends('write /var/lib/etcd/member/wal/0.tmp: no space left on device'),
     kill(),
     seconds(120),

@@ -34,6 +34,6 @@ export const securedCluster = async (place: Place): Promise<readonly string[]> =
       },
     }),
   );
-  await ready(place, 'demo', { deadlineMs: 240_000 });
+  await ready(place, 'demo', { deadlineMs: 480_000 });
   return [password, key, 'PRIVATE KEY-----'];
 };

@@ -12,7 +12,7 @@ export type Terminal = {
   readonly folder: string;
   readonly env: NodeJS.ProcessEnv;
   /** Runs a line, and fails unless it prints this and ends with this code. */
-  type(line: string, says: RegExp, code?: number): Promise<string>;
+  type(line: string, says: RegExp, code?: number): Promise<void>;
   transcript(): string;
 };
 
@@ -52,10 +52,12 @@ export const openTerminal = async (place: Place, t: TestContext, role?: 'view' |
       });
       const said = all.replace(/exit \d+\n$/, '');
       console.log(`$ ${line}\n${all}`);
-      assert.match(said, says, `${line} has printed:\n${all}`);
-      assert.ok(all.endsWith(`exit ${code}\n`), `${line} has printed:\n${all}`);
+      // A test of its own, so that one run shows all commands that fail.
+      await t.test(line, () => {
+        assert.match(said, says, `${line} has printed:\n${all}`);
+        assert.ok(all.endsWith(`exit ${code}\n`), `${line} has printed:\n${all}`);
+      });
       blocks.push(`\`\`\`console\n$ ${line}${code === 0 ? '' : `   # exit code ${code}`}\n${said}\`\`\`\n`);
-      return said;
     },
     transcript: () => blocks.join('\n').replaceAll(place.namespace, 'team-a').replaceAll(folder, '/home/me'),
   };
