@@ -1,6 +1,5 @@
 /** Each fault of docs/faults under its heading, caused in a cluster of fakes that the real runtime manages. */
-import { LABELS } from '../../../api/names.ts';
-import type { EtcdAlarmKind, EtcdMemberStatus } from '../../../runtime/ports/etcd.ts';
+
 import { resources } from '../../../runtime/ports/kube.ts';
 import { loseEverything, storeSnapshot } from '../../controllers/recovery-stories.ts';
 import {
@@ -13,11 +12,31 @@ import {
   seed,
   URI,
 } from '../../controllers/seeding-stories.ts';
-import { CLUSTER, NAMESPACE, type Stage } from '../../controllers/stage.ts';
-import { addByHand, foreignData } from '../../controllers/stories.ts';
-import type { StartFailure } from '../../fakes/fake-kubelet.ts';
-
-type Act = (stage: Stage) => unknown;
+import { CLUSTER, NAMESPACE } from '../../controllers/stage.ts';
+import { addByHand } from '../../controllers/stories.ts';
+import {
+  type Act,
+  alarm,
+  corrupt,
+  deletePod,
+  disk,
+  edit,
+  ends,
+  evict,
+  exchangeVolume,
+  filled,
+  foreignVolume,
+  hang,
+  kill,
+  lose,
+  olderCopy,
+  pod,
+  seconds,
+  slowStarts,
+  starts,
+  waits,
+  wipeAgainAndAgain,
+} from './harms.ts';
 
 export type Fault = {
   /** Absent: three members serve. */
@@ -28,83 +47,6 @@ export type Fault = {
 };
 
 const fault = (says: RegExp, ...acts: readonly Act[]): Fault => ({ says, acts });
-
-const pod = (stage: Stage, ordinal = 1): string => stage.podOf(ordinal).metadata.name;
-const disk = (stage: Stage, ordinal = 1): string => stage.kubelet.diskOf(pod(stage, ordinal));
-
-const seconds =
-  (count: number): Act =>
-  (stage) =>
-    stage.pass(count * 1_000);
-const lose =
-  (ordinal: number): Act =>
-  ({ kubelet }) =>
-    kubelet.loseNode(`node-${ordinal}`);
-const edit =
-  (spec: Record<string, unknown>): Act =>
-  (stage) =>
-    stage.edit(spec);
-const kill =
-  (ordinal = 1): Act =>
-  (stage) =>
-    stage.kubelet.kill(pod(stage, ordinal));
-const corrupt =
-  (ordinal = 1): Act =>
-  (stage) =>
-    stage.etcd.corrupt(disk(stage, ordinal));
-const alarm =
-  (kind: EtcdAlarmKind): Act =>
-  (stage) =>
-    stage.etcd.arm(stage.member(1).status?.memberID ?? '', kind);
-const deletePod: Act = (stage) => stage.remove(resources.pods, pod(stage));
-const evict: Act = (stage) => stage.kubelet.evict(pod(stage));
-const hang: Act = (stage) => stage.etcd.hang(stage.kubelet.clientURL(pod(stage)));
-
-const starts =
-  (failure: StartFailure, pods = /^demo-/): Act =>
-  ({ kubelet }) =>
-    kubelet.failStarts(pods, failure);
-const waits = (reason: string, message: string): Act => starts({ waiting: { reason, message } });
-const ends = (error: string): Act =>
-  starts({ exit: { exitCode: 1, terminationMessage: JSON.stringify({ level: 'fatal', error }) } });
-/** Fakes start in no time, so a person could never look while a repair is under way. */
-const slowStarts = waits('ContainerCreating', '');
-
-/** Changes what members answer to this call of the runtime. */
-const answers =
-  <T>(call: string, change: (answer: T, stage: Stage) => Partial<T>): Act =>
-  (stage) =>
-    stage.between(async ({ what }, happen) => {
-      const answer = await happen();
-      return what === call ? { ...answer, ...change(answer as unknown as T, stage) } : answer;
-    });
-const filled = (mebibytes: bigint): Act =>
-  answers<EtcdMemberStatus>('status', () => ({ dbSize: mebibytes << 20n, dbSizeInUse: mebibytes << 20n }));
-const olderCopy = answers<EtcdMemberStatus>('status', ({ memberId }, stage) =>
-  memberId === stage.member(1).status?.memberID ? { revision: 0n } : {},
-);
-
-const exchangeVolume: Act = async (stage) => {
-  const name = pod(stage);
-  deletePod(stage);
-  stage.away(2_000);
-  await stage.pass(1_000);
-  await foreignData(stage, name);
-};
-
-const wipeAgainAndAgain: Act = async (stage) => {
-  for (let times = 0; times < 4; times += 1) {
-    await stage.settled();
-    stage.etcd.wipe(disk(stage));
-    kill()(stage);
-    await stage.pass(60_000);
-  }
-};
-
-const foreignVolume: Act = ({ store }) =>
-  store.put(resources.persistentvolumeclaims, {
-    metadata: { name: 'data-demo-x7k2p', namespace: NAMESPACE, labels: { [LABELS.cluster]: CLUSTER } },
-  });
 
 const fill: Act = ({ kubelet }) => kubelet.hold(undefined);
 const intoNewCluster = (says: RegExp, ...acts: readonly Act[]): Fault => ({
