@@ -58,7 +58,10 @@ describe('etcdctl asks', () => {
 describe('the Pod for a login', () => {
   const quorum = {
     metadata: { name: 'demo', namespace: 'team-a', uid: 'u1' },
-    spec: { tls: { client: { serverSecretName: 's', mutual: true, operatorClientSecretName: 'o' } } },
+    spec: {
+      auth: { enabled: true, rootCredentialsSecretName: 'r' },
+      tls: { client: { serverSecretName: 's', mutual: true, operatorClientSecretName: 'o' } },
+    },
     status: { authEnabled: true },
   } as unknown as EtcdQuorum;
   const pod = podFor(quorum, found(member('demo-0-a', { tls: true })), 'demo-etcdctl-1');
@@ -68,6 +71,14 @@ describe('the Pod for a login', () => {
     assert.deepEqual(container?.env?.find(({ name }) => name === 'ETCDCTL_PASSWORD')?.valueFrom, {
       secretKeyRef: { name: 'demo-root-in-use', key: 'password' },
     });
+  });
+
+  it('needs no such Secret for a root without a password', () => {
+    const byCertificate = { ...quorum, spec: { ...quorum.spec, auth: { enabled: true } } };
+    assert.doesNotMatch(
+      JSON.stringify(podFor(byCertificate, found(member('demo-0-a', { tls: true })), 'x')),
+      /root-in-use/,
+    );
   });
 
   it('gives a slow login time, which a person can change', () => {

@@ -101,6 +101,10 @@ const certificates = (cluster: string, hasCertificate: boolean): Volume => ({
   },
 });
 
+/** If the claim names no Secret, root has no password and logs in by the operator's certificate. */
+const hasRootPassword = ({ spec, status }: EtcdQuorum): boolean =>
+  status?.authEnabled === true && spec.auth?.rootCredentialsSecretName !== undefined;
+
 const environment = (
   cluster: string,
   { endpoints, tls }: Members,
@@ -154,7 +158,7 @@ export const podFor = (quorum: EtcdQuorum, of: Members, name: string): Pod => {
     containers = [],
   }: Partial<PodSpec> = of.pod.spec ?? {};
   const image = containers.find((one) => one.name === CONTAINER)?.image ?? '';
-  const env = environment(cluster, of, hasCertificate, quorum.status?.authEnabled === true);
+  const env = environment(cluster, of, hasCertificate, hasRootPassword(quorum));
   return {
     apiVersion: 'v1',
     kind: 'Pod',

@@ -141,6 +141,12 @@ export const tlsRefusals: [string, Spec, string, string][] = [
     'add tls.client, or leave auth off',
   ],
   [
+    'a root with and without a password',
+    { auth: { ...auth, rootWithoutPassword: true }, tls: { client: mutual } },
+    'spec.auth.rootWithoutPassword',
+    'remove one of them',
+  ],
+  [
     'auth without a password',
     { auth: { enabled: true }, tls: { client: own } },
     'spec.auth.rootCredentialsSecretRef',
