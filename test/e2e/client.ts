@@ -191,9 +191,7 @@ export const membersBehind = async (place: Place, name: string): Promise<Members
     ({ type, object }) => {
       const ready = (object.endpoints ?? []).flatMap(({ conditions, targetRef, addresses }) => {
         const [ip] = addresses;
-        return conditions?.ready === true && targetRef?.name !== undefined && ip !== undefined
-          ? [{ name: targetRef.name, ip }]
-          : [];
+        return conditions?.ready === true && ip !== undefined ? [{ name: targetRef?.name ?? ip, ip }] : [];
       });
       if (type === 'DELETED') endpoints.delete(object.metadata.name);
       else endpoints.set(object.metadata.name, ready);

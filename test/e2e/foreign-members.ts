@@ -101,6 +101,7 @@ export const foreignMembers = async (place: Place, cluster: string, owner: Owner
               name: 'etcd',
               image: `quay.io/coreos/etcd:v${VERSION}`,
               command: etcdOf(cluster, place.namespace, name),
+              resources: { requests: { cpu: '100m' } },
               readinessProbe: { httpGet: { path: '/health', port: PORTS.metrics }, periodSeconds: 1 },
               securityContext: restrictedContainer,
               volumeMounts: [{ name: 'data', mountPath: '/var/lib/etcd' }],

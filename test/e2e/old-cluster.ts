@@ -1,16 +1,67 @@
 /** Makes an etcd cluster as people write one by hand: a StatefulSet with a headless Service for the members and one for the clients. */
 import type { StatefulSet } from 'kubernetes-types/apps/v1.js';
-import type { Service } from 'kubernetes-types/core/v1.js';
-import { PORTS } from '../../api/names.ts';
+import type { PodSpec, Service } from 'kubernetes-types/core/v1.js';
+import { PORTS, type Scheme } from '../../api/names.ts';
 import { type Place, restrictedContainer, restrictedPod } from './place.ts';
 
-export const oldCluster = async (place: Place, name: string, version: string): Promise<void> => {
+/** How charts and other operators differ from that. */
+export type Shape = {
+  readonly replicas?: number;
+  readonly headless?: string;
+  /** What follows the name of the Pod in URLs. The default is the name of the headless Service. */
+  readonly domain?: string;
+  readonly clients?: Scheme;
+  readonly peers?: Scheme;
+  readonly flags?: readonly string[];
+  /** Each is mounted at `/NAME`. */
+  readonly secrets?: readonly string[];
+  /** Labels of the Services. */
+  readonly labels?: Readonly<Record<string, string>>;
+};
+
+const commandOf = (
+  name: string,
+  { replicas = 3, headless = name, domain = headless, clients = 'http', peers = 'http', flags = [] }: Shape,
+): string[] => [
+  'etcd',
+  '--name=$(NAME)',
+  '--data-dir=/data/etcd',
+  `--listen-client-urls=${clients}://0.0.0.0:${PORTS.client}`,
+  `--listen-peer-urls=${peers}://0.0.0.0:${PORTS.peer}`,
+  `--listen-metrics-urls=http://0.0.0.0:${PORTS.metrics}`,
+  `--advertise-client-urls=${clients}://$(NAME).${domain}:${PORTS.client}`,
+  `--initial-advertise-peer-urls=${peers}://$(NAME).${domain}:${PORTS.peer}`,
+  `--initial-cluster=${Array.from({ length: replicas }, (_, i) => `${name}-${i}=${peers}://${name}-${i}.${domain}:${PORTS.peer}`)}`,
+  `--initial-cluster-token=${name}`,
+  ...flags,
+];
+
+const podOf = (name: string, version: string, { secrets = [], ...shape }: Shape): PodSpec => ({
+  automountServiceAccountToken: false,
+  securityContext: restrictedPod,
+  containers: [
+    {
+      name: 'etcd',
+      image: `quay.io/coreos/etcd:v${version}`,
+      command: commandOf(name, shape),
+      env: [{ name: 'NAME', valueFrom: { fieldRef: { fieldPath: 'metadata.name' } } }],
+      // As much as new members have. Without it, a busy machine gives old members almost no time.
+      resources: { requests: { cpu: '100m' } },
+      readinessProbe: { httpGet: { path: '/health', port: PORTS.metrics }, periodSeconds: 1 },
+      securityContext: restrictedContainer,
+      volumeMounts: ['data', ...secrets].map((volume) => ({ name: volume, mountPath: `/${volume}` })),
+    },
+  ],
+  volumes: secrets.map((secretName) => ({ name: secretName, secret: { secretName } })),
+});
+
+export const oldCluster = async (place: Place, name: string, version: string, shape: Shape = {}): Promise<void> => {
+  const { replicas = 3, headless = name, labels = {} } = shape;
   const app = { app: name };
-  const members = [0, 1, 2].map((i) => `${name}-${i}=http://${name}-${i}.${name}:${PORTS.peer}`).join();
   const service = (serviceName: string, spec: Service['spec']): Service => ({
     apiVersion: 'v1',
     kind: 'Service',
-    metadata: { name: serviceName },
+    metadata: { name: serviceName, labels },
     spec: { selector: app, ports: [{ port: PORTS.client }], ...spec },
   });
   const etcd: StatefulSet = {
@@ -18,39 +69,11 @@ export const oldCluster = async (place: Place, name: string, version: string): P
     kind: 'StatefulSet',
     metadata: { name },
     spec: {
-      replicas: 3,
-      serviceName: name,
+      replicas,
+      serviceName: headless,
       podManagementPolicy: 'Parallel',
       selector: { matchLabels: app },
-      template: {
-        metadata: { labels: app },
-        spec: {
-          automountServiceAccountToken: false,
-          securityContext: restrictedPod,
-          containers: [
-            {
-              name: 'etcd',
-              image: `quay.io/coreos/etcd:v${version}`,
-              command: [
-                'etcd',
-                '--name=$(NAME)',
-                '--data-dir=/data/etcd',
-                `--listen-client-urls=http://0.0.0.0:${PORTS.client}`,
-                `--listen-peer-urls=http://0.0.0.0:${PORTS.peer}`,
-                `--listen-metrics-urls=http://0.0.0.0:${PORTS.metrics}`,
-                `--advertise-client-urls=http://$(NAME).${name}:${PORTS.client}`,
-                `--initial-advertise-peer-urls=http://$(NAME).${name}:${PORTS.peer}`,
-                `--initial-cluster=${members}`,
-                `--initial-cluster-token=${name}`,
-              ],
-              env: [{ name: 'NAME', valueFrom: { fieldRef: { fieldPath: 'metadata.name' } } }],
-              readinessProbe: { httpGet: { path: '/health', port: PORTS.metrics }, periodSeconds: 1 },
-              securityContext: restrictedContainer,
-              volumeMounts: [{ name: 'data', mountPath: '/data' }],
-            },
-          ],
-        },
-      },
+      template: { metadata: { labels: app }, spec: podOf(name, version, shape) },
       volumeClaimTemplates: [
         {
           metadata: { name: 'data' },
@@ -60,7 +83,7 @@ export const oldCluster = async (place: Place, name: string, version: string): P
     },
   };
   await place.apply(
-    service(name, { clusterIP: 'None', publishNotReadyAddresses: true }),
+    service(headless, { clusterIP: 'None', publishNotReadyAddresses: true }),
     service(`${name}-client`, {}),
     etcd,
   );

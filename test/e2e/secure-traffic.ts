@@ -40,9 +40,10 @@ export type SecureOptions = {
   readonly prefix: string;
   /** The longest time for a request with all its tries. After that it counts as failed. */
   readonly patienceMs?: number;
+  /** The longest time for one try. */
+  readonly tryMs?: number;
 };
 
-const TRY_MS = 2_000;
 const READ_BACK_MS = 20_000;
 /** How many keys are read back at the same time. */
 const AT_ONCE = 32;
@@ -57,7 +58,7 @@ const calledAs = (place: Place, cluster: string): string => `${clientServiceName
 export const secureTraffic = async (
   place: Place,
   cluster: string,
-  { ways, everyMs, fresh, prefix, patienceMs = 5_000 }: SecureOptions,
+  { ways, everyMs, fresh, prefix, patienceMs = 5_000, tryMs = 2_000 }: SecureOptions,
 ): Promise<SecureTraffic> => {
   const open = await membersBehind(place, cluster);
   const kept = new Map<string, EtcdMemberClient>();
@@ -84,8 +85,8 @@ export const secureTraffic = async (
     const client = (fresh ? undefined : kept.get(name)) ?? dial(ip, way);
     if (!fresh) kept.set(name, client);
     try {
-      await client.put(key, key, { deadlineMs: TRY_MS });
-      const back = await client.get(key, { deadlineMs: TRY_MS });
+      await client.put(key, key, { deadlineMs: tryMs });
+      const back = await client.get(key, { deadlineMs: tryMs });
       if (back === undefined || Buffer.from(back.value).toString() !== key) throw new Error(`${key} was not read back`);
       good.set(ip, schemeOf(way));
     } catch (error) {

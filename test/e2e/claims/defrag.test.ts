@@ -2,33 +2,18 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { describe, test } from 'node:test';
-import type { EtcdDefrag, EtcdDefragMember } from '../../../api/etcddefrag.gen.ts';
+import type { EtcdDefrag } from '../../../api/etcddefrag.gen.ts';
 import { API_VERSION } from '../../../api/names.ts';
 import { root } from '../../../deploy/bundle.ts';
-import { claim, conditionOf, podsOf, ready } from '../claim.ts';
-import { put, writer } from '../client.ts';
+import { claim, conditionOf, ready } from '../claim.ts';
+import { writer } from '../client.ts';
 import { eventually, notYet } from '../eventually.ts';
+import { filesOf, isAtWork, MIB, wasteSpace } from '../free-space.ts';
 import { follow } from '../history.ts';
-import { askMember, oneCluster, reachable, selfOf } from '../identity.ts';
-import { inNamespace, onSameCluster, type Place, seenKinds } from '../place.ts';
+import { oneCluster } from '../identity.ts';
+import { inNamespace, onSameCluster, seenKinds } from '../place.ts';
 
-const MIB = 1 << 20;
-const KEYS = 40;
 const EVERY_MINUTE = JSON.stringify({ spec: { schedule: '* * * * *' } });
-
-const filesOf = async (place: Place): Promise<Map<string, number>> => {
-  const pods = reachable(await podsOf(place, 'demo'));
-  return new Map(
-    await Promise.all(
-      pods.map(async (pod): Promise<[string, number]> => {
-        const { dbSize } = await askMember<{ dbSize: string }>(place, pod, '/v3/maintenance/status', {});
-        return [pod.name.slice(0, pod.name.lastIndexOf('-')), Number(dbSize)];
-      }),
-    ),
-  );
-};
-
-const isAtWork = ({ outcome, reason }: EtcdDefragMember): boolean => outcome === 'Pending' && reason === 'InProgress';
 
 describe('an EtcdDefrag', () => {
   test(
@@ -37,15 +22,7 @@ describe('an EtcdDefrag', () => {
       await place.apply(claim('demo'));
       await ready(place, 'demo');
       const before = await oneCluster(place, 'demo', 3);
-      const [pod] = reachable(await podsOf(place, 'demo'));
-      assert.ok(pod);
-      for (let n = 0; n < KEYS; n++) await put(place, pod, `big/${n}`, String(n).padEnd(MIB, '.'));
-      const [from, to] = ['big/', 'big0'].map((key) => Buffer.from(key).toString('base64'));
-      await askMember(place, pod, '/v3/kv/deleterange', { key: from, range_end: to });
-      const { revision } = await selfOf(place, pod);
-      await askMember(place, pod, '/v3/kv/compaction', { revision: String(revision), physical: true }, 15_000);
-      const full = await filesOf(place);
-      for (const [member, size] of full) assert.ok(size > KEYS * MIB, `${member} has a file of ${size} bytes`);
+      await wasteSpace(place);
 
       await using history = await follow<EtcdDefrag>(place.kube, seenKinds.etcddefrags, place);
       await using writes = await writer(place, 'demo');

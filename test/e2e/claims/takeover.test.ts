@@ -1,53 +1,26 @@
 /** Clusters that ran before this operator was there are taken over while clients write: no write is lost, and the way back is open. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { ANNOTATIONS, LABELS, ROLE_VOTER } from '../../../api/names.ts';
-import type { KubeObject } from '../../../runtime/ports/kube.ts';
+import { ANNOTATIONS } from '../../../api/names.ts';
 import { CommandFailed } from '../../cluster/cluster.ts';
 import { claim, claimIn, condition, OLDER_VERSION, podsOf, ready } from '../claim.ts';
 import { countKeys, etcdctl, fill, servedThroughout, writer } from '../client.ts';
-import { eventually, notYet } from '../eventually.ts';
-import { foreignMembers, letGo } from '../foreign-members.ts';
+import { letGo } from '../foreign-members.ts';
 import { oneCluster, reachable } from '../identity.ts';
 import { oldCluster } from '../old-cluster.ts';
-import { inNamespace, type Place, seenKinds } from '../place.ts';
+import { inNamespace, seenKinds } from '../place.ts';
+import {
+  claimOfGoOperator,
+  edit,
+  foundID,
+  leadToNewMembers,
+  oldMembersLeft,
+  PATIENCE,
+  startPredecessor,
+  untilAsked,
+} from '../takeover.ts';
 
 const KEYS = 20_000;
-
-/** On a busy machine, each member that joins or leaves takes half a minute. */
-const PATIENCE = { deadlineMs: 300_000 };
-
-const edit = (place: Place, name: string, takeover: object | null): Promise<string> =>
-  place.kubectl(['patch', 'etcdcluster', name, '--type=merge', '-p', JSON.stringify({ spec: { takeover } })]);
-
-const untilAsked = (place: Place, name: string): ReturnType<typeof condition> =>
-  condition(() => claimIn(place, name), 'Stalled', { status: 'True', reason: 'TakeoverConsent' }, PATIENCE);
-
-/** The ID that the runtime found, as it asks for the consent. */
-const foundID = async (place: Place, name: string): Promise<string> => {
-  const asked = await untilAsked(place, name);
-  return /clusterID to "([0-9a-f]+)"/.exec(asked.message ?? '')?.[1] ?? '';
-};
-
-/** Renews the Lease of the Go operator's predecessor, as if that still ran. It acts only on clusters whose Services have its label. */
-const startPredecessor = (place: Place): Promise<void> =>
-  place.apply({
-    apiVersion: 'coordination.k8s.io/v1',
-    kind: 'Lease',
-    metadata: { name: '1b04a718.etcd.aenix.io' },
-    spec: { holderIdentity: 'manager-0', renewTime: new Date().toISOString().replace('Z', '000Z') },
-  } as KubeObject);
-
-const oldMembersLeft = async (place: Place, name: string, count: number): Promise<void> => {
-  await eventually(
-    `${count} old members are left`,
-    async () => {
-      const { status } = await claimIn(place, name);
-      if (status?.oldMembers !== count) notYet(`${status?.oldMembers}`);
-    },
-    PATIENCE,
-  );
-};
 
 describe('a cluster that ran before', () => {
   test(
@@ -85,8 +58,7 @@ describe('a cluster that ran before', () => {
 
       await joined();
       // The clients keep the name of their Service, and it leads them to the new members.
-      const selector = { app: null, [LABELS.cluster]: 'prod', [LABELS.role]: ROLE_VOTER };
-      await place.kubectl(['patch', 'service', 'mydb-client', '-p', JSON.stringify({ spec: { selector } })]);
+      await leadToNewMembers(place, 'mydb-client');
       began = performance.now();
       await edit(place, 'prod', { keepOldMembers: null });
       await oldMembersLeft(place, 'prod', 0);
@@ -104,14 +76,8 @@ describe('a cluster that ran before', () => {
   test(
     'with the Go operator of this API is taken over under the same names',
     inNamespace('takeover-go', async (place, t) => {
-      const prod = claim('prod');
-      await place.apply({ ...prod, metadata: { ...prod.metadata, annotations: { 'crossplane.io/paused': 'true' } } });
-      const { metadata } = await claimIn(place, 'prod');
-      const names = await foreignMembers(place, 'prod', { kind: 'EtcdCluster', name: 'prod', uid: metadata.uid });
+      const names = await claimOfGoOperator(place, claim('prod'));
       try {
-        await place.kubectl(['wait', 'pods', '--all', '--for=condition=Ready', '--timeout=300s'], {
-          timeoutMs: 310_000,
-        });
         await etcdctl(place, 'prod', 'put', 'order', 'from before');
         await using writes = await writer(place, 'prod', 10);
         await place.kubectl(['annotate', 'etcdcluster', 'prod', 'crossplane.io/paused-']);

@@ -1,0 +1,148 @@
+/** An application that has data in etcd, and writes and watches through its Service all the time. */
+import assert from 'node:assert/strict';
+import { randomBytes, randomInt } from 'node:crypto';
+import { loadavg } from 'node:os';
+import type { TestContext } from 'node:test';
+import { setTimeout as pause } from 'node:timers/promises';
+import { addressURL, PORTS } from '../../../api/names.ts';
+import { createMemberClient } from '../../../runtime/adapters/etcd/member-client.ts';
+import { Wire } from '../../../runtime/adapters/etcd/wire.ts';
+import type { EtcdEndpoint, EtcdMemberClient } from '../../../runtime/ports/etcd.ts';
+import { membersBehind } from '../../e2e/client.ts';
+import { eventually, notYet } from '../../e2e/eventually.ts';
+import type { Place } from '../../e2e/place.ts';
+import { type SecurelyWritten, secureTraffic, type Way } from '../../e2e/secure-traffic.ts';
+
+const MEGABYTES = Number(process.env.ETCD_OPERATOR_TAKEOVER_MB ?? 10);
+const KEYS = Math.max(450, MEGABYTES * 4);
+const AT_ONCE = 16;
+/** A leader that hands over drops the writes that others pass on to it, without an answer. The writer then waits for so long. */
+const TRY_MS = 600;
+const SLOW = { deadlineMs: 60_000 };
+
+export const endpointAt = (ip: string, tls: Way): EtcdEndpoint => ({
+  url: addressURL(tls === undefined ? 'http' : 'https', ip, PORTS.client),
+  tls,
+});
+
+export const asking = async <T>(
+  endpoint: EtcdEndpoint,
+  question: (client: EtcdMemberClient) => Promise<T>,
+): Promise<T> => {
+  const client = createMemberClient(endpoint);
+  return question(client).finally(() => client.close());
+};
+
+const fill = async (client: EtcdMemberClient): Promise<void> => {
+  const value = randomBytes(Math.ceil((MEGABYTES * 1e6) / KEYS));
+  let next = 0;
+  const write = async (): Promise<void> => {
+    for (let n = next++; n < KEYS; n = next++)
+      await eventually(`key ${n} is written`, () => client.put(`fill/${n}`, value, SLOW));
+  };
+  await Promise.all(Array.from({ length: AT_ONCE }, write));
+};
+
+/** Notes the revision of each event. If its member ends, it goes on at another one, as the libraries of etcd do. */
+const watcher = (
+  anyMember: () => EtcdEndpoint,
+  from: number,
+): AsyncDisposable & { readonly revisions: readonly number[] } => {
+  const revisions: number[] = [];
+  let stopped = false;
+  let leave = (): void => undefined;
+  const atOneMember = async (): Promise<void> => {
+    const wire = new Wire(anyMember());
+    const stream = await wire.watchClient.watch();
+    const note = ({ events }: { events: { kv: { mod_revision: string } }[] }) =>
+      revisions.push(...events.map(({ kv }) => Number(kv.mod_revision)));
+    await new Promise<void>((resolve) => {
+      leave = () => resolve();
+      stream.on('data', note).on('error', leave).on('end', leave);
+      const start_revision = (revisions.at(-1) ?? from) + 1;
+      stream.write({ create_request: { key: Buffer.from([0]), range_end: Buffer.from([0]), start_revision } });
+    });
+    stream.cancel();
+    wire.close();
+  };
+  const run = async (): Promise<void> => {
+    for (; !stopped; await pause(100)) await eventually('the watch has a member', atOneMember).catch(() => undefined);
+  };
+  const running = run();
+  const stop = (): Promise<void> => {
+    stopped = true;
+    leave();
+    return running;
+  };
+  return { revisions, [Symbol.asyncDispose]: stop };
+};
+
+export type Application = AsyncDisposable & {
+  sofar(): SecurelyWritten;
+  /** Ends the writes. Fails unless the cluster has these members and every key, and the watcher has seen each write once. */
+  verify(t: TestContext, cluster: { readonly clusterID: string; readonly members: RegExp }): Promise<SecurelyWritten>;
+};
+
+/** Returns the revision. */
+const sameEverywhere = async (
+  endpoints: readonly EtcdEndpoint[],
+  { clusterID, members }: Parameters<Application['verify']>[1],
+  keys: number,
+): Promise<number> => {
+  const ask = async (client: EtcdMemberClient) => {
+    const list = await client.memberList({ linearizable: true }, SLOW);
+    assert.equal(list.clusterId, clusterID);
+    assert.equal(list.members.length, endpoints.length);
+    for (const { name } of list.members) assert.match(name, members);
+    const { revision } = await client.status(SLOW);
+    assert.ok((await client.countKeys(revision, SLOW)) >= keys);
+    return { revision, hash: (await client.hashKv(revision, SLOW)).hash };
+  };
+  assert.equal(endpoints.length, 3);
+  const answers = await Promise.all(endpoints.map((endpoint) => asking(endpoint, ask)));
+  for (const answer of answers) assert.deepEqual(answer, answers[0]);
+  return Number(answers[0]?.revision);
+};
+
+/** It uses the Service `<cluster>-client`. */
+export const application = async (place: Place, cluster: string, way: Way): Promise<Application> => {
+  await using made = new AsyncDisposableStack();
+  const open = made.use(await membersBehind(place, cluster));
+  const all = (): EtcdEndpoint[] => open.members().map(({ ip }) => endpointAt(ip, way));
+  const any = (): EtcdEndpoint => all()[randomInt(all().length || 1)] ?? notYet('the Service leads nowhere');
+  await asking(await eventually('a member serves', any), fill);
+  const { revision, dbSize } = await eventually('a member has all keys', () =>
+    asking(any(), (client) => client.get('fill/0').then(() => client.status())),
+  );
+  const from = Number(revision);
+  const { revisions } = made.use(watcher(any, from));
+  const writes = made.use(
+    await secureTraffic(place, cluster, {
+      ways: async () => [way],
+      everyMs: 50,
+      tryMs: TRY_MS,
+      fresh: false,
+      prefix: 'written',
+    }),
+  );
+  const running = made.move();
+  return {
+    sofar: writes.sofar,
+    [Symbol.asyncDispose]: () => running.disposeAsync(),
+    verify: async (t, expected) => {
+      const written = await writes.stop();
+      t.diagnostic(`${dbSize / 1_000_000n} MB, load ${loadavg()[1]?.toFixed(1)}, writes: ${JSON.stringify(written)}`);
+      assert.deepEqual(written.lost, []);
+      const last = await eventually('all members have the same data', () =>
+        sameEverywhere(all(), expected, KEYS + written.acknowledged),
+      );
+      await eventually('the watcher has seen the last write', () => assert.equal(revisions.at(-1), last));
+      assert.deepEqual(
+        revisions,
+        Array.from({ length: last - from }, (_, i) => from + 1 + i),
+      );
+      t.diagnostic(`the watcher saw all ${revisions.length} events once and in order`);
+      return written;
+    },
+  };
+};

@@ -1,0 +1,80 @@
+/** etcd outside of Kubernetes: processes of this machine, each with an address of its own in the network of the nodes. */
+import { spawn } from 'node:child_process';
+import { randomInt } from 'node:crypto';
+import { once } from 'node:events';
+import { PORTS } from '../../../api/names.ts';
+import type { KubeObject } from '../../../runtime/ports/kube.ts';
+import { run } from '../../cluster/command.ts';
+import { bridge, hostAddress } from '../../cluster/places.ts';
+import { EtcdWorkbench, etcdBinary } from '../../contract/etcd-process.ts';
+import { serverIdentity } from '../../e2e/own-secrets.ts';
+import { type Place, seenKinds } from '../../e2e/place.ts';
+import { ca } from './shapes.ts';
+
+/** A Service without a selector, and the addresses to which it leads. */
+const serviceTo = (name: string, ips: readonly string[]): KubeObject[] =>
+  [
+    { apiVersion: 'v1', kind: 'Service', metadata: { name }, spec: { ports: [{ port: PORTS.client }] } },
+    {
+      apiVersion: 'discovery.k8s.io/v1',
+      kind: 'EndpointSlice',
+      metadata: { name, labels: { 'kubernetes.io/service-name': name } },
+      addressType: 'IPv4',
+      ports: [{ port: PORTS.client }],
+      endpoints: ips.map((ip) => ({ addresses: [ip], conditions: { ready: true } })),
+    },
+  ] as unknown as KubeObject[];
+
+/** Old members have to resolve the names of new ones, which end in `.svc`. */
+const resolvConf = async ({ kube }: Place): Promise<string> => {
+  const { items } = await kube.list(seenKinds.pods, { namespace: 'kube-system', labelSelector: 'k8s-app=kube-dns' });
+  return `${items.map(({ status }) => `nameserver ${status?.podIP}\n`).join('')}search cluster.local\noptions ndots:5\n`;
+};
+
+const flagsOf = (ip: string, all: readonly string[]): string[] => [
+  `--name=${ip}`,
+  ...['listen', 'advertise'].map((what) => `--${what}-client-urls=https://${ip}:${PORTS.client}`),
+  ...['listen', 'initial-advertise'].map((what) => `--${what}-peer-urls=http://${ip}:${PORTS.peer}`),
+  `--initial-cluster=${all.map((one) => `${one}=http://${one}:${PORTS.peer}`)}`,
+  '--cert-file=tls.crt',
+  '--key-file=tls.key',
+];
+
+/** Starts the members, with TLS for clients. The Services `mydb` and `mydb-client` lead to them. */
+export const machines = async (
+  place: Place,
+  version: string,
+  count: number,
+  flags: readonly string[] = [],
+): Promise<AsyncDisposable> => {
+  const binary = await etcdBinary(version);
+  await using made = new AsyncDisposableStack();
+  const bench = made.use(await EtcdWorkbench.open());
+  const first = randomInt(100, 250);
+  const ips = Array.from({ length: count }, (_, i) => hostAddress.replace(/\d+$/, String(first + i)));
+  const { certificate, key } = serverIdentity(
+    ca,
+    { cluster: 'mydb', namespace: place.namespace },
+    { dnsNames: [...ips, 'mydb-client'] },
+  );
+  await bench.write(certificate, 'tls.crt');
+  await bench.write(key, 'tls.key');
+  await bench.write(await resolvConf(place), 'resolv.conf');
+  for (const ip of ips) {
+    await run(['ip', 'addr', 'add', `${ip}/32`, 'dev', bridge]);
+    made.defer(async () => void (await run(['ip', 'addr', 'del', `${ip}/32`, 'dev', bridge])));
+    // Only this process sees the other file.
+    const inOwnMounts = ['--mount', 'sh', '-c', 'mount --bind resolv.conf /etc/resolv.conf && exec "$@"', 'sh'];
+    const etcd = spawn('unshare', [...inOwnMounts, binary, ...flagsOf(ip, ips), ...flags], {
+      cwd: bench.directory,
+      stdio: 'ignore',
+    });
+    const ended = once(etcd, 'exit');
+    made.defer(async () => {
+      etcd.kill('SIGKILL');
+      await ended;
+    });
+  }
+  await place.apply(...serviceTo('mydb', ips), ...serviceTo('mydb-client', ips));
+  return made.move();
+};

@@ -1,0 +1,118 @@
+/** Old clusters with TLS and users, as the operator of etcd.aenix.io and Bitnami's chart configure them. All run etcd's own image. */
+import type { Secret } from 'kubernetes-types/core/v1.js';
+import type { EtcdClusterSpec } from '../../../api/etcdcluster.gen.ts';
+import type { EtcdTls } from '../../../runtime/ports/etcd.ts';
+import { OLDER_VERSION } from '../../e2e/claim.ts';
+import { eventually } from '../../e2e/eventually.ts';
+import { oldCluster, type Shape } from '../../e2e/old-cluster.ts';
+import {
+  authority,
+  clientIdentity,
+  peerIdentity,
+  serverIdentity,
+  serverNames,
+  tlsSecret,
+} from '../../e2e/own-secrets.ts';
+import type { Place } from '../../e2e/place.ts';
+
+export const HEADLESS = 'mydb-headless';
+/** With a short log, new members need a snapshot. For that, the old leader has to connect to them. */
+export const SHORT_LOG = ['--snapshot-count=200', '--experimental-snapshot-catchup-entries=200'];
+export const ca = authority('old');
+const root = clientIdentity(ca, { commonName: 'root' });
+
+/** How the application connects, before and after the takeover. */
+export const AS_ROOT: EtcdTls = {
+  ca: Buffer.from(ca.certificate),
+  certificate: Buffer.from(root.certificate),
+  key: Buffer.from(root.key),
+  serverName: 'mydb-client',
+};
+
+export const passwordSecret = (password: string): Secret => ({
+  apiVersion: 'v1',
+  kind: 'Secret',
+  metadata: { name: 'password' },
+  stringData: { password },
+});
+
+/** The certificate of the old members has no name of the new ones. */
+export const applySecrets = ({ apply, namespace }: Place): Promise<void> => {
+  const of = { cluster: 'prod', namespace };
+  const old = `*.${HEADLESS}.${namespace}.svc`;
+  const identities = {
+    old: serverIdentity(ca, of, { dnsNames: [old, `${old}.cluster.local`, old.slice(2), 'mydb-client', 'localhost'] }),
+    server: serverIdentity(ca, of, { dnsNames: [...serverNames(of), 'mydb-client', `${old}.cluster.local`] }),
+    peer: peerIdentity(ca, of),
+    operator: clientIdentity(ca, { commonName: 'operator' }),
+    'as-root': root,
+  };
+  return apply(
+    ...Object.entries(identities).map(([name, one]) => tlsSecret(name, one, ca.certificate)),
+    passwordSecret('secret'),
+  );
+};
+
+const tlsFlags = (prefix: string): string[] =>
+  ['cert-file=/old/tls.crt', 'key-file=/old/tls.key', 'trusted-ca-file=/old/ca.crt', 'client-cert-auth'].map(
+    (flag) => `--${prefix}${flag}`,
+  );
+
+const secured = async (place: Place, { flags = [], ...shape }: Shape, user: readonly string[]): Promise<void> => {
+  await applySecrets(place);
+  await oldCluster(place, 'mydb', OLDER_VERSION, {
+    ...shape,
+    headless: HEADLESS,
+    clients: 'https',
+    peers: 'https',
+    secrets: ['old', 'as-root'],
+    flags: [...flags, ...tlsFlags(''), ...SHORT_LOG],
+  });
+  const access = [
+    '--endpoints=https://localhost:2379',
+    '--cacert=/old/ca.crt',
+    '--cert=/as-root/tls.crt',
+    '--key=/as-root/tls.key',
+  ];
+  for (const command of [
+    ['user', 'add', ...user],
+    ['auth', 'enable'],
+  ]) {
+    await eventually(command.join(' '), () =>
+      place.kubectl(['exec', 'mydb-0', '--', 'etcdctl', '--command-timeout=30s', ...access, ...command]),
+    );
+  }
+};
+
+const tlsWith = (client: string) => ({
+  client: { serverSecretRef: { name: 'server' }, operatorClientSecretRef: { name: client } },
+  peer: { secretRef: { name: 'peer' } },
+});
+
+/** Auto-TLS between members, and a root without a password. Returns what the claim needs. */
+export const aenixCluster = async (place: Place, replicas = 3): Promise<Partial<EtcdClusterSpec>> => {
+  const labels = { 'app.kubernetes.io/managed-by': 'etcd-operator' };
+  const domain = `${HEADLESS}.${place.namespace}.svc`;
+  await secured(place, { replicas, domain, labels, flags: ['--peer-auto-tls'] }, ['root', '--no-password']);
+  return {
+    tls: tlsWith('as-root'),
+    auth: { enabled: true, rootWithoutPassword: true },
+    takeover: { service: HEADLESS, peerAutoTLS: true },
+  };
+};
+
+/** Full names, a CA between members, and a password. Returns what the claim needs. */
+export const bitnamiCluster = async (
+  place: Place,
+  replicas = 3,
+  tokens = 'simple',
+): Promise<Partial<EtcdClusterSpec>> => {
+  const domain = `${HEADLESS}.${place.namespace}.svc.cluster.local`;
+  const flags = [...tlsFlags('peer-'), `--auth-token=${tokens}`];
+  await secured(place, { replicas, domain, flags }, ['root:secret']);
+  return {
+    tls: tlsWith('operator'),
+    auth: { enabled: true, rootCredentialsSecretRef: { name: 'password' } },
+    takeover: { service: HEADLESS },
+  };
+};

@@ -1,0 +1,57 @@
+/** The steps of docs/takeover.md. */
+import type { EtcdCluster } from '../../api/etcdcluster.gen.ts';
+import { LABELS, ROLE_VOTER } from '../../api/names.ts';
+import type { KubeObject } from '../../runtime/ports/kube.ts';
+import { claimIn, condition } from './claim.ts';
+import { eventually, notYet } from './eventually.ts';
+import { foreignMembers } from './foreign-members.ts';
+import type { Place } from './place.ts';
+
+/** On a busy machine, each member that joins or leaves takes half a minute. */
+export const PATIENCE = { deadlineMs: 600_000 };
+
+export const edit = (place: Place, name: string, takeover: object | null): Promise<string> =>
+  place.kubectl(['patch', 'etcdcluster', name, '--type=merge', '-p', JSON.stringify({ spec: { takeover } })]);
+
+export const untilAsked = (place: Place, name: string): ReturnType<typeof condition> =>
+  condition(() => claimIn(place, name), 'Stalled', { status: 'True', reason: 'TakeoverConsent' }, PATIENCE);
+
+/** The ID that the runtime found, as it asks for the consent. */
+export const foundID = async (place: Place, name: string): Promise<string> => {
+  const asked = await untilAsked(place, name);
+  return /clusterID to "([0-9a-f]+)"/.exec(asked.message ?? '')?.[1] ?? '';
+};
+
+/** Renews the Lease of the Go operator's predecessor, as if that still ran. It acts only on clusters whose Services have its label. */
+export const startPredecessor = (place: Place): Promise<void> =>
+  place.apply({
+    apiVersion: 'coordination.k8s.io/v1',
+    kind: 'Lease',
+    metadata: { name: '1b04a718.etcd.aenix.io' },
+    spec: { holderIdentity: 'manager-0', renewTime: new Date().toISOString().replace('Z', '000Z') },
+  } as KubeObject);
+
+export const oldMembersLeft = async (place: Place, name: string, count: number): Promise<void> => {
+  await eventually(
+    `${count} old members are left`,
+    async () => {
+      const { status } = await claimIn(place, name);
+      if (status?.oldMembers !== count) notYet(`${status?.oldMembers}`);
+    },
+    PATIENCE,
+  );
+};
+
+export const leadToNewMembers = (place: Place, service: string): Promise<string> => {
+  const selector = { app: null, [LABELS.cluster]: 'prod', [LABELS.role]: ROLE_VOTER };
+  return place.kubectl(['patch', 'service', service, '-p', JSON.stringify({ spec: { selector } })]);
+};
+
+/** Applies the claim `prod`, paused for Crossplane, with ready members of the Go operator. Returns their names. */
+export const claimOfGoOperator = async (place: Place, prod: EtcdCluster): Promise<readonly string[]> => {
+  await place.apply({ ...prod, metadata: { ...prod.metadata, annotations: { 'crossplane.io/paused': 'true' } } });
+  const { metadata } = await claimIn(place, 'prod');
+  const names = await foreignMembers(place, 'prod', { kind: 'EtcdCluster', name: 'prod', uid: metadata.uid });
+  await place.kubectl(['wait', 'pods', '--all', '--for=condition=Ready', '--timeout=300s'], { timeoutMs: 310_000 });
+  return names;
+};
