@@ -3,7 +3,6 @@
  * The limit for the application's longest wait needs a machine that does nothing else.
  */
 import assert from 'node:assert/strict';
-import { availableParallelism, loadavg } from 'node:os';
 import { describe, type TestContext, test } from 'node:test';
 import { ANNOTATIONS } from '../../api/names.ts';
 import type { KubeObject } from '../../runtime/ports/kube.ts';
@@ -14,7 +13,7 @@ import { eventually } from '../e2e/eventually.ts';
 import { letGo } from '../e2e/foreign-members.ts';
 import { inNamespace, type Place, seenKinds } from '../e2e/place.ts';
 import { claimOfGoOperator, edit, foundID, leadToNewMembers, oldMembersLeft, PATIENCE } from '../e2e/takeover.ts';
-import { type Application, application } from './takeover/application.ts';
+import { type Application, application, isBusy } from './takeover/application.ts';
 import { machines } from './takeover/machines.ts';
 import { AS_ROOT, aenixCluster, applySecrets, bitnamiCluster, HEADLESS, SHORT_LOG } from './takeover/shapes.ts';
 
@@ -50,7 +49,7 @@ const takeOver = async (
   await ready(place, 'prod', PATIENCE);
   tell('the cluster is ready');
   const { failed, longestGapMs } = await app.verify(t, { clusterID, members: /^prod-\d-/ });
-  const skip = Math.max(...loadavg()) > 3 * availableParallelism() && 'the machine is too busy to judge times';
+  const skip = isBusy() && 'the machine is too busy to judge times';
   await t.test('at most one write fails, and none waits for a second', { skip }, () => {
     assert.ok(failed <= 1 && longestGapMs < 1_000, `${failed} failed, and the longest gap was ${longestGapMs} ms`);
   });
@@ -75,8 +74,8 @@ const keepNamesOfPods = async (place: Place): Promise<void> => {
   ];
   for (const i of [0, 1, 2]) {
     const url = `https://mydb-${i}.${HEADLESS}.${place.namespace}.svc.cluster.local:2379`;
-    const get = ['etcdctl', `--endpoints=${url}`, ...files, '--user=root:secret', 'get', 'written/0'];
-    assert.match(await eventually(`${url} answers`, () => place.kubectl(['exec', pod, '--', ...get])), /written/);
+    const get = ['etcdctl', `--endpoints=${url}`, ...files, '--user=root:secret', 'get', 'fill/0', '--keys-only'];
+    assert.match(await eventually(`${url} answers`, () => place.kubectl(['exec', pod, '--', ...get])), /fill/);
   }
 };
 

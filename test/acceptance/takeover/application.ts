@@ -1,7 +1,7 @@
 /** An application that has data in etcd, and writes and watches through its Service all the time. */
 import assert from 'node:assert/strict';
 import { randomBytes, randomInt } from 'node:crypto';
-import { loadavg } from 'node:os';
+import { availableParallelism, loadavg } from 'node:os';
 import type { TestContext } from 'node:test';
 import { setTimeout as pause } from 'node:timers/promises';
 import { addressURL, PORTS } from '../../../api/names.ts';
@@ -16,9 +16,15 @@ import { type SecurelyWritten, secureTraffic, type Way } from '../../e2e/secure-
 const MEGABYTES = Number(process.env.ETCD_OPERATOR_TAKEOVER_MB ?? 10);
 const KEYS = Math.max(450, MEGABYTES * 4);
 const AT_ONCE = 16;
-/** A leader that hands over drops the writes that others pass on to it, without an answer. The writer then waits for so long. */
-const TRY_MS = 600;
 const SLOW = { deadlineMs: 60_000 };
+
+export const isBusy = (): boolean => Math.max(...loadavg()) > 3 * availableParallelism();
+
+/**
+ * A leader that hands over drops the writes that others pass on to it, without an answer. The writer then waits for so long. On a busy
+ * machine, the short time would not suffice to connect.
+ */
+const tryMs = (): number => (isBusy() ? 2_000 : 600);
 
 export const endpointAt = (ip: string, tls: Way): EtcdEndpoint => ({
   url: addressURL(tls === undefined ? 'http' : 'https', ip, PORTS.client),
@@ -120,7 +126,7 @@ export const application = async (place: Place, cluster: string, way: Way): Prom
     await secureTraffic(place, cluster, {
       ways: async () => [way],
       everyMs: 50,
-      tryMs: TRY_MS,
+      tryMs: tryMs(),
       fresh: false,
       prefix: 'written',
     }),

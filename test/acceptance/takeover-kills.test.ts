@@ -1,0 +1,119 @@
+/** The runtime is killed at random moments of a takeover, and a person goes back from each of its phases. */
+import assert from 'node:assert/strict';
+import { mkdtempDisposable } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { type TestContext, test } from 'node:test';
+import { setTimeout as pause } from 'node:timers/promises';
+import { claim, claimIn, OLDER_VERSION, podsOf, quorumIn, ready, said } from '../e2e/claim.ts';
+import { eventually, notYet } from '../e2e/eventually.ts';
+import { listOf, reachable } from '../e2e/identity.ts';
+import { random } from '../e2e/kill-chance.ts';
+import { oldCluster } from '../e2e/old-cluster.ts';
+import { inNamespace, type Place, seenKinds } from '../e2e/place.ts';
+import {
+  agentImage,
+  type HostRuntime,
+  hostRuntime,
+  runtimeKubeconfig,
+  wholeRuntimeLog,
+  withoutRuntime,
+} from '../e2e/runtime.ts';
+import { edit, foundID, leadToNewMembers, oldMembersLeft, PATIENCE, untilAsked } from '../e2e/takeover.ts';
+import { application } from './takeover/application.ts';
+
+const LONGEST_LIFE_MS = 20_000;
+
+const underKills =
+  (runtime: HostRuntime, { cluster }: Place, t: TestContext) =>
+  async (phase: string, body: () => Promise<unknown>): Promise<void> => {
+    // On a busy machine, a life that included the start could always end before the runtime acts.
+    const hasStarted = async () =>
+      assert.equal((await wholeRuntimeLog(cluster)).match(/caches filled/g)?.length, runtime.starts());
+    const life = (longestMs: number) =>
+      eventually('the runtime has started', hasStarted, PATIENCE).then(() => pause(random() * longestMs, false));
+    const before = runtime.starts();
+    const done = body().then(() => true);
+    // The first life is short, so that short phases have a kill, too.
+    for (let ms = 2_000; !(await Promise.race([done, life(ms)])); ms = LONGEST_LIFE_MS) await runtime.kill();
+    await life(0);
+    t.diagnostic(`${phase}: ${runtime.starts() - before} kills`);
+  };
+
+const listed = async (place: Place) =>
+  listOf(place, reachable(await place.list(seenKinds.pods, 'app=mydb'))[0] ?? notYet('no old Pod'));
+
+const goBack = async (place: Place): Promise<void> => {
+  await edit(place, 'prod', { clusterID: null });
+  await eventually(
+    'only the old members are left',
+    async () => {
+      assert.deepEqual((await listed(place)).map(({ name }) => name).toSorted(), ['mydb-0', 'mydb-1', 'mydb-2']);
+      assert.deepEqual(await podsOf(place, 'prod'), []);
+    },
+    PATIENCE,
+  );
+  await untilAsked(place, 'prod');
+};
+
+const play = async (place: Place, clusterID: string, phase: ReturnType<typeof underKills>): Promise<void> => {
+  const consent = () => edit(place, 'prod', { clusterID, keepOldMembers: true });
+  const joinAll = () => consent().then(() => ready(place, 'prod', PATIENCE));
+  await phase('a learner joins', async () => {
+    await consent();
+    await eventually(
+      'etcd lists it',
+      async () => assert.ok((await listed(place)).some(({ isLearner }) => isLearner)),
+      PATIENCE,
+    );
+  });
+  await phase('back from the learner', () => goBack(place));
+  await phase('all join', joinAll);
+  await phase('back from six voters', () => goBack(place));
+  await phase('all join again', joinAll);
+  await leadToNewMembers(place, 'mydb-client');
+  await phase('old members leave', async () => {
+    await edit(place, 'prod', { keepOldMembers: null });
+    await eventually(
+      'one has left',
+      async () => assert.notEqual((await quorumIn(place, 'prod')).status?.takingOver?.oldMembers.length, 3),
+      PATIENCE,
+    );
+  });
+  await phase('too late to go back', async () => {
+    await edit(place, 'prod', { clusterID: null });
+    await eventually(
+      'the claim says so, unless all have left',
+      async () => {
+        const now = await claimIn(place, 'prod');
+        if (now.status?.oldMembers !== 0) assert.match(said(now, 'Stalled'), /can only be finished/);
+      },
+      PATIENCE,
+    );
+    await edit(place, 'prod', { clusterID });
+    await oldMembersLeft(place, 'prod', 0);
+    await ready(place, 'prod', PATIENCE);
+  });
+};
+
+test(
+  'a takeover with kills and ways back ends with one cluster that has every key',
+  inNamespace('takeover-kills', async (place, t) => {
+    const { cluster } = place;
+    await oldCluster(place, 'mydb', OLDER_VERSION);
+    await using app = await application(place, 'mydb', undefined);
+    await place.apply(claim('prod', { takeover: { service: 'mydb' } }));
+    const clusterID = await foundID(place, 'prod');
+    await using folder = await mkdtempDisposable(join(tmpdir(), 'etcd-operator-e2e-'));
+    const options = {
+      logFile: join(folder.path, 'runtime.log'),
+      kubeconfig: await runtimeKubeconfig(cluster, folder.path),
+      agentImage: await agentImage(cluster),
+    };
+    await withoutRuntime(cluster, async () => {
+      const runtime = await hostRuntime(cluster, options);
+      await play(place, clusterID, underKills(runtime, place, t)).finally(() => runtime.stop());
+    });
+    await app.verify(t, { clusterID, members: /^prod-\d-/ });
+  }),
+);
