@@ -5,6 +5,9 @@ registry: ""
 # Names of Secrets with a login for this registry. They must exist both in the operator's namespace and in Crossplane's.
 imagePullSecrets: []
 
+# The namespaces whose claims the runtime carries out, such as [shop, team-*]. When empty, all. In others it makes and repairs no Pods.
+namespaces: []
+
 # The runtime, which acts on the members.
 runtime:
   # A whole image, for example by digest. When empty, the one of this release from the registry above.

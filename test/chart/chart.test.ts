@@ -184,6 +184,7 @@ describe('a value', async () => {
         [`${runtime}.containers.0.env.1`]: { name: 'OTEL_EXPORTER_OTLP_ENDPOINT', value: 'http://otel:4318' },
       },
     ],
+    [['namespaces={shop,team-*}'], { [`${runtime}.containers.0.args`]: ['--clusters=@(shop|team-*)/*'] }],
     [['baseline=Enforce'], { [`${baseline}.mode`]: 'Enforce' }],
     [['baseline=None'], { 'EtcdPolicy/baseline': undefined }],
   ] as const) {

@@ -31,6 +31,7 @@
 {{- $container := first $pod.containers }}
 {{- $args := $values.runtime.args }}
 {{- with $values.etcdRepository }}{{ $args = append $args (printf "--etcd-repository=%s" .) }}{{ end }}
+{{- with $values.namespaces }}{{ $args = append $args (printf "--clusters=@(%s)/*" (join "|" .)) }}{{ end }}
 {{- if $values.nodeIdentity }}{{ $args = append $args "--node-identity" }}{{ end }}
 {{- with $args }}{{ $_ := set $container "args" . }}{{ end }}
 {{- $env := concat $container.env $values.runtime.env }}
