@@ -1,11 +1,10 @@
 /** `npm run build` writes the images and the package as files, and pushes them to a registry with `--push`. */
 import { join } from 'node:path';
 import { Command } from 'commander';
-import { builds, ensureBuilds, programPath } from '../test/cluster/builds.ts';
-import { run } from '../test/cluster/command.ts';
 import { buildFunctionPackage, buildRuntime } from './build.ts';
 import { root } from './bundle.ts';
 import { imagePrefix, release } from './names.ts';
+import { crossplane } from './operator-files.ts';
 
 const options = new Command('build')
   .description('Builds the image of the runtime and the package of the functions. No Docker daemon is needed.')
@@ -15,9 +14,6 @@ const options = new Command('build')
   .parse()
   .opts<{ prefix: string; tag: string; push?: true }>();
 
-await ensureBuilds([builds.crossplaneCli]);
-const crossplane = (args: readonly string[]): Promise<string> =>
-  run([programPath(builds.crossplaneCli, 'crossplane'), ...args], { timeoutMs: 600_000 });
 // In a folder of its own, since each folder keeps only its newest archive, and the test cluster uses another one.
 const out = join(root, 'build/release');
 const how = { prefix: options.prefix, tag: options.tag, out, progress: console.error };

@@ -56,7 +56,9 @@ export async function imageIndex(archives: readonly string[], tag: string): Prom
       config: add(media('config.v1+json'), file(image.Config)),
       layers,
     };
-    return { ...add(manifest.mediaType, JSON.stringify(manifest)), platform: { architecture, os } };
+    const added = add(manifest.mediaType, JSON.stringify(manifest));
+    // A Configuration has no program, so it fits every processor.
+    return architecture === '' ? added : { ...added, platform: { architecture, os } };
   };
   const manifests = [];
   for (const archive of archives) manifests.push(await addImage(archive));

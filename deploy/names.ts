@@ -12,6 +12,7 @@ export const release = `v${manifest.version}`;
 
 export const runtimeName = 'etcd-operator-runtime';
 export const functionName = 'function-etcd';
+export const configurationName = 'configuration-etcd';
 
 /** Name of the image, without a tag. */
 export const runtimeImage = `${imagePrefix}/${runtimeName}`;

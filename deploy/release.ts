@@ -5,16 +5,12 @@
 import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Command } from 'commander';
-import { builds, ensureBuilds, programPath } from '../test/cluster/builds.ts';
-import { run } from '../test/cluster/command.ts';
 import { checksumLine } from './archive.ts';
 import { billOfMaterials } from './bill-of-materials.ts';
-import { type BuildOptions, type BuiltImage, buildFunctionPackage, buildRuntime } from './build.ts';
 import { root } from './bundle.ts';
-import { imageIndex } from './image-index.ts';
-import { manifestFiles } from './manifest-files.ts';
-import { functionName, imagePrefix, project, release, runtimeName } from './names.ts';
+import { imagePrefix, project, release } from './names.ts';
 import type { System } from './node-binaries.ts';
+import { operatorFiles, pushImages } from './operator-files.ts';
 import { architectures, pinnedNodeSystem } from './pinned-node-files.ts';
 import { archiveFor, archiveName, krewManifest, npmPackage, systems } from './plugin-files.ts';
 import { releaseNotes } from './release-notes.ts';
@@ -29,24 +25,6 @@ async function write(name: string, content: Buffer | string): Promise<void> {
   await writeFile(join(folder, name), bytes);
   sums.push(checksumLine(name, bytes));
   console.log(`dist/${name}  ${(bytes.length / 1024).toFixed(0)} KB`);
-}
-
-const imageFile = (name: string): string => `${name}-${release}.oci.tar`;
-
-/**
- * Writes an image for all kinds of processors.
- * @returns its digest
- */
-async function writeImage(name: string, build: (options: BuildOptions) => Promise<BuiltImage>): Promise<string> {
-  const archives: string[] = [];
-  for (const architecture of architectures) {
-    // In a folder of its own, since each folder keeps only its newest image.
-    const out = join(scratch, architecture);
-    archives.push((await build({ system: await pinnedNodeSystem(architecture), out, tag: release })).archive);
-  }
-  const { archive, digest } = await imageIndex(archives, release);
-  await write(imageFile(name), archive);
-  return digest;
 }
 
 async function writePlugin(downloads: string): Promise<void> {
@@ -75,22 +53,17 @@ if (tag !== undefined && tag !== release) {
 // Images of an earlier run would hide that this one makes others.
 for (const path of [folder, scratch]) await rm(path, { recursive: true, force: true });
 await mkdir(folder);
-await ensureBuilds([builds.crossplaneCli]);
-const crossplane = (args: readonly string[]): Promise<string> =>
-  run([programPath(builds.crossplaneCli, 'crossplane'), ...args], { timeoutMs: 600_000 });
-const digests = {
-  [runtimeName]: await writeImage(runtimeName, buildRuntime),
-  [functionName]: await writeImage(functionName, (options) => buildFunctionPackage(crossplane, options)),
-};
+const nodes = [];
+for (const architecture of architectures) nodes.push(await pinnedNodeSystem(architecture));
+console.log(`making the images for ${architectures.join(' and ')}`);
+for (const [name, content] of await operatorFiles(prefix, nodes, scratch)) await write(name, content);
 await rm(scratch, { recursive: true });
-for (const [name, content] of await manifestFiles(prefix, digests)) await write(name, content);
 await writePlugin(downloads);
 await write(`etcd-operator-${version}.cdx.json`, await billOfMaterials());
 await write('RELEASE_NOTES.md', releaseNotes(await readFile(join(root, 'CHANGELOG.md'), 'utf8')));
 await writeFile(join(folder, 'SHA256SUMS'), sums.join(''));
 
-for (const name of push ? [runtimeName, functionName] : []) {
-  const [from, to] = [`oci-archive:${join(folder, imageFile(name))}`, `docker://${prefix}/${name}:${release}`];
-  await run(['skopeo', 'copy', '--all', '--preserve-digests', from, to], { timeoutMs: 1_200_000 });
-  console.log(`pushed ${prefix}/${name}:${release}`);
+if (push) {
+  await pushImages(folder, prefix);
+  console.log(`pushed the images to ${prefix}`);
 }

@@ -11,4 +11,4 @@ spec:
   unhealthyPodEvictionPolicy: AlwaysAllow
   selector:
     matchLabels:
-      pkg.crossplane.io/function: function-etcd
+      app.kubernetes.io/component: function-etcd

@@ -21,6 +21,10 @@ spec:
           maxUnavailable: 0
       selector: {}
       template:
+        metadata:
+          labels:
+            # Crossplane's own label has the name of the Function, which is another one beside the Configuration package.
+            app.kubernetes.io/component: function-etcd
         spec:
           automountServiceAccountToken: false
           terminationGracePeriodSeconds: 40
@@ -36,7 +40,7 @@ spec:
               whenUnsatisfiable: ScheduleAnyway
               labelSelector:
                 matchLabels:
-                  pkg.crossplane.io/function: function-etcd
+                  app.kubernetes.io/component: function-etcd
           containers:
             # Crossplane looks for a container with this name, and adds image, certificates and the other ports.
             - name: package-runtime

@@ -22,7 +22,7 @@ metadata:
 spec:
   selector:
     matchLabels:
-      pkg.crossplane.io/function: function-etcd
+      app.kubernetes.io/component: function-etcd
   podMetricsEndpoints:
     - port: metrics
 ---

@@ -6,7 +6,7 @@ scrape_configs:
       - role: pod
     relabel_configs:
       - source_labels: [__meta_kubernetes_pod_label_app_kubernetes_io_name, __meta_kubernetes_pod_label_pkg_crossplane_io_function]
-        regex: etcd-operator-runtime;|;function-etcd
+        regex: etcd-operator-runtime;|;.*function-etcd
         action: keep
       - {source_labels: [__meta_kubernetes_pod_container_port_name], regex: metrics, action: keep}
       - {source_labels: [__meta_kubernetes_pod_name], target_label: pod}

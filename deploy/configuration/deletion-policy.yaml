@@ -1,0 +1,34 @@
+# The Configuration owns the XRD, and Crossplane deletes all EtcdClusters with the XRD. Without this policy, one pruned object would end
+# every etcd cluster.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: etcd-operator-configuration
+  labels:
+    app.kubernetes.io/part-of: etcd-operator
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    resourceRules:
+      - apiGroups: [pkg.crossplane.io]
+        apiVersions: ['*']
+        operations: [DELETE]
+        resources: [configurations]
+  matchConditions:
+    - name: is-ours
+      expression: oldObject.spec['package'].matches('/configuration-etcd[:@]')
+  validations:
+    - expression: has(request.options.propagationPolicy) && request.options.propagationPolicy == 'Orphan'
+      message: >-
+        every EtcdCluster would be deleted with this Configuration. To keep them, delete it with --cascade=orphan:
+        docs/install.md#uninstalling
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: etcd-operator-configuration
+  labels:
+    app.kubernetes.io/part-of: etcd-operator
+spec:
+  policyName: etcd-operator-configuration
+  validationActions: [Deny]
