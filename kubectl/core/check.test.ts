@@ -27,6 +27,7 @@ const ground: SeenGround = {
   storageClasses: known([standard]),
   zones: 3,
   domain: known('cluster.local'),
+  isAdmin: known(true),
 };
 const operator: SeenOperator = {
   missingKinds: known([]),
@@ -111,6 +112,12 @@ describe('kubectl etcd check', () => {
       assert.deepEqual([without('Warning', ...given), checksOf(...given).result], [[name], 'Warning']);
     }
     assert.deepEqual(without('Warning', { ...ground, storageClasses: known([early]), zones: 1 }, operator), []);
+  });
+
+  it('asks for the rights of an admin only before the installation', () => {
+    const tenant = { ...ground, isAdmin: known(false) };
+    assert.deepEqual(without('Warning', tenant, undefined), ['your rights']);
+    assert.deepEqual(without('Warning', tenant, operator), []);
   });
 
   it('does not call unknown what a missing right hides good, and still shows the rest', () => {

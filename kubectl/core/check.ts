@@ -152,6 +152,17 @@ const certManagerCheck = ({ served }: SeenGround, operator: SeenOperator | undef
   );
 };
 
+/** Only a warning: fewer rights may be enough, and a tool such as Argo CD installs with its own. */
+const ownRightsCheck = ({ isAdmin }: SeenGround): Check =>
+  check('your rights', isAdmin, (hasAll) =>
+    hasAll
+      ? good('you may install the operator')
+      : warning(
+          'you are no admin of this cluster, and the installation makes CRDs, ClusterRoles and admission policies',
+          'install with an account that has the ClusterRole cluster-admin',
+        ),
+  );
+
 /** The plugin reads what the operator writes, so both should have the same version. */
 const fitting = (client: string, image: string, says: string): Verdict =>
   minorOf(tagOf(image)) === minorOf(client)
@@ -163,11 +174,13 @@ const functionVerdict = (client: string, found: SeenFunction | undefined): Verdi
   const ill = ['Installed', 'Healthy']
     .map((type) => found.conditions.find((one) => one.type === type) ?? { type, status: 'Unknown', reason: '' })
     .find(({ status }) => status !== 'True');
+  // Beside the Configuration package, the function has no tag that would tell its version.
+  if (ill === undefined && /\/[^/:]+@/.test(found.package)) return good('healthy, named by its digest');
   if (ill === undefined) return fitting(client, found.package, `healthy, ${tagOf(found.package)}`);
   const why = [ill.reason, ill.message ?? ''].filter((part) => part !== '').join(': ');
   return bad(
     `not ${ill.type.toLowerCase()}, so no claim is carried out${why === '' ? '' : `. ${why}`}`,
-    'see what Crossplane says: kubectl describe function.pkg function-etcd',
+    'see what Crossplane says: kubectl describe function.pkg -l app.kubernetes.io/part-of=etcd-operator',
   );
 };
 
@@ -241,6 +254,7 @@ export const checksOf = (ground: SeenGround, operator: SeenOperator | undefined)
         check('version', ground.kubernetes, (found) => version('Kubernetes', found, NEEDED.kubernetes)),
         domainCheck(ground, installed),
         certManagerCheck(ground, installed),
+        ...(installed === undefined ? [ownRightsCheck(ground)] : []),
       ],
     },
     { name: 'Crossplane', checks: crossplaneChecks(ground, installed) },

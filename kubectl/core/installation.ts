@@ -27,6 +27,8 @@ export type SeenGround = {
   readonly zones: number | undefined;
   /** The DNS domain by the settings of CoreDNS. Undefined inside a known value: there is no CoreDNS where it usually is. */
   readonly domain: Read<string | undefined>;
+  /** Whether the person has all rights in the whole cluster. */
+  readonly isAdmin: Read<boolean>;
 };
 
 /** The package with the composition functions. */

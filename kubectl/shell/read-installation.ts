@@ -83,6 +83,14 @@ type Groups = { readonly groups: readonly { readonly versions: readonly { readon
 const domainIn = (corefile: string): string | undefined =>
   /^\s*kubernetes\s+([^\s{]+)/m.exec(corefile)?.[1]?.replace(/\.$/, '');
 
+const readIsAdmin = async ({ ask }: Connection): Promise<Read<boolean>> => {
+  const { said } = await ask(['auth', 'can-i', '*', '*', '--all-namespaces'], '');
+  const [answer] = /^(yes|no)\b/.exec(said) ?? [];
+  return answer === undefined
+    ? { known: false, missing: { what: '', why: 'kubectl auth can-i has failed' } }
+    : known(answer === 'yes');
+};
+
 export const readGround = async (
   connection: Connection,
   reader: Reader,
@@ -91,7 +99,7 @@ export const readGround = async (
 ): Promise<SeenGround> => {
   const { one, all } = readsOf(reader);
   const coreDNS = { resource: resources.configmaps, namespace: 'kube-system', name: 'coredns' };
-  const [kubernetes, served, crossplane, storageClasses, zones, domain] = await Promise.all([
+  const [kubernetes, served, crossplane, storageClasses, zones, domain, isAdmin] = await Promise.all([
     raw(connection, '/version', ({ gitVersion }: { gitVersion: string }) => gitVersion),
     raw(connection, '/apis', ({ groups }: Groups) => {
       const versions = groups.flatMap((group) => group.versions.map(({ groupVersion }) => groupVersion));
@@ -104,8 +112,9 @@ export const readGround = async (
       (found) => new Set(found.map(({ metadata }) => metadata.labels?.['topology.kubernetes.io/zone'])).size,
     ),
     one(coreDNS, (found) => domainIn(found?.data?.Corefile ?? '')),
+    readIsAdmin(connection),
   ]);
-  return { now, client, kubernetes, served, crossplane, storageClasses, zones: ifKnown(zones), domain };
+  return { now, client, kubernetes, served, crossplane, storageClasses, zones: ifKnown(zones), domain, isAdmin };
 };
 
 /** Asks the API server what an account may do. This writes nothing. */
@@ -149,8 +158,13 @@ const clusterComposition = (found: readonly Composition[]): { readonly clusterDo
   return own === undefined ? undefined : { clusterDomain: String(tls?.clusterDomain ?? 'cluster.local') };
 };
 
-const seenFunction = (found: Package | undefined): SeenFunction | undefined =>
-  found === undefined ? undefined : { package: found.spec?.package ?? '', conditions: found.status?.conditions ?? [] };
+/** As a dependency of the Configuration package, the Function has its path in the registry before its name. */
+const seenFunction = (all: readonly Stored<Package>[]): SeenFunction | undefined => {
+  const found = all.find(({ metadata }) => metadata.name.endsWith('function-etcd'));
+  return found === undefined
+    ? undefined
+    : { package: found.spec?.package ?? '', conditions: found.status?.conditions ?? [] };
+};
 
 const accountsIn = (found: AdmissionPolicy | undefined): string[] | undefined =>
   found?.spec?.matchConditions?.flatMap(
@@ -167,7 +181,7 @@ export const readOperator = async (
   const [kinds, composition, found, runtime, runtimeSeenAt, guardFor, rights, policies, sets] = await Promise.all([
     raw(connection, `/apis/${API_VERSION}`, missingKinds),
     all(compositions, clusterComposition),
-    one({ resource: functions, name: 'function-etcd' }, seenFunction),
+    all(functions, seenFunction),
     one({ resource: deployments, ...inSystem }, (object) =>
       object === undefined ? undefined : seenDeployment(object),
     ),
