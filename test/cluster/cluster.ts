@@ -104,13 +104,14 @@ export async function localCluster(): Promise<Cluster> {
 }
 
 async function foreignCluster(kubeconfigPath: string, options: ConnectOptions, progress: Progress): Promise<Cluster> {
-  const env: NodeJS.ProcessEnv = { ...process.env, KUBECONFIG: kubeconfigPath };
   const programs = {
     kubectl: await ownOrBuilt('kubectl', builds.kubernetes, progress),
     helm: await ownOrBuilt('helm', builds.helm, progress),
     crossplane: await ownOrBuilt('crossplane', builds.crossplaneCli, progress),
   };
-  const commands = tools({ ...env, PATH: [dirname(programs.kubectl), env.PATH ?? ''].join(delimiter) }, programs);
+  const path = [dirname(programs.kubectl), process.env.PATH ?? ''].join(delimiter);
+  const env = { ...process.env, KUBECONFIG: kubeconfigPath, PATH: path };
+  const commands = tools(env, programs);
   try {
     await commands.kubectl(['get', '--raw', '/readyz'], { timeoutMs: 15_000 });
   } catch (error) {

@@ -29,7 +29,7 @@ const options = new Command('demo')
   .description('Brings up a cluster, installs the operator, applies examples/minimal.yaml and shows the result.')
   .option(
     '--registry <host/path>',
-    'with KUBECONFIG: a registry that this machine may push to and that cluster pulls from; also ETCD_OPERATOR_REGISTRY',
+    'with KUBECONFIG: a registry that this machine may push to and that cluster pulls from; also ETCD_OPERATOR_REGISTRY. When absent, the demo starts one in the cluster',
   )
   .option('--all', 'apply every manifest of examples/, one after the other')
   .parse()
@@ -252,6 +252,6 @@ async function demo(): Promise<void> {
 try {
   await demo();
 } catch (error) {
-  say(`\n${error instanceof Error ? error.message : String(error)}`);
+  console.error(`\n${error instanceof Error ? error.message : String(error)}`);
   process.exitCode = 1;
 }

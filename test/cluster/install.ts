@@ -3,8 +3,9 @@ import { mkdir, writeFile } from 'node:fs/promises';
 import { join, relative } from 'node:path';
 import { type BuiltImage, buildFunctionPackage, buildRuntime } from '../../deploy/build.ts';
 import { root } from '../../deploy/bundle.ts';
-import { functionName, imagePrefix, runtimeImage, runtimeName, systemNamespace } from '../../deploy/names.ts';
+import { functionName, runtimeName, systemNamespace } from '../../deploy/names.ts';
 import { type Cluster, CommandFailed } from './cluster.ts';
+import { type Registry, registryNamespace, startDemoRegistry } from './demo-registry.ts';
 import { withLock } from './lock.ts';
 import { PATIENCE_MS } from './processes.ts';
 import { type Progress, secondsSince, toStderr } from './progress.ts';
@@ -15,7 +16,12 @@ export type InstallOptions = {
   readonly timeoutMs?: number;
 };
 
-export type Installed = { readonly runtimeImage: string; readonly functionPackage: string };
+export type Installed = {
+  readonly runtimeImage: string;
+  readonly functionPackage: string;
+  /** The same package, under the name by which the nodes pull it. */
+  readonly functionImage: string;
+};
 
 const definition = 'etcdclusters.etcd-operator.cozystack.io';
 const certificates = 'etcdcertificatesets.etcd-operator.cozystack.io';
@@ -32,7 +38,7 @@ const ownKinds = [
 /**
  * Builds what has changed, installs it, and waits until the cluster accepts claims. Without changes this takes a few seconds and
  * changes nothing.
- * @throws if the cluster has no registry, or if an object is not ready in time. The message then has the state of the objects.
+ * @throws if an object is not ready in time. The message then has the state of the objects.
  */
 export function installOperator(cluster: Cluster, options: InstallOptions = {}): Promise<Installed> {
   const progress = options.progress ?? toStderr;
@@ -43,25 +49,14 @@ export function installOperator(cluster: Cluster, options: InstallOptions = {}):
 }
 
 async function install(cluster: Cluster, progress: Progress, timeoutMs: number): Promise<Installed> {
-  const registry = registryOf(cluster);
-  const started = performance.now();
-  // The local nodes load the runtime's image from its archive. That saves one push and three pulls.
-  const runtimePrefix = cluster.local ? imagePrefix : `${registry}/etcd-operator`;
-  const runtime = await buildRuntime({ prefix: runtimePrefix, progress });
-  const pack = await buildFunctionPackage(cluster.crossplane, { prefix: `${registry}/etcd-operator`, progress });
-  progress(`built in ${secondsSince(started)}`);
-
-  const bringing = performance.now();
-  await Promise.all([bringImage(cluster, runtime, progress), push(cluster, registry, pack, progress)]);
-  progress(`images are where the cluster finds them, after ${secondsSince(bringing)}`);
+  const wanted = await bringOperator(cluster, progress);
 
   const applying = performance.now();
-  const overlay = await writeOverlay(runtime, pack);
+  const overlay = await writeOverlay(wanted);
   await cluster.kubectl(['apply', '--server-side', '--force-conflicts', '-k', overlay]);
   progress(`applied deploy/ in ${secondsSince(applying)}`);
 
   const waiting = performance.now();
-  const wanted = { runtimeImage: reference(runtime), functionPackage: reference(pack) };
   await waitUntilReady(cluster, wanted, timeoutMs);
   // A part of the installation by itself, since the API server has to know the kind first.
   await cluster.kubectl([
@@ -75,10 +70,50 @@ async function install(cluster: Cluster, progress: Progress, timeoutMs: number):
   return wanted;
 }
 
+/** Builds the images, and puts them where nodes and Crossplane find them. */
+async function bringOperator(cluster: Cluster, progress: Progress): Promise<Installed> {
+  const started = performance.now();
+  const runtime = await buildRuntime({ progress });
+  const pack = await buildFunctionPackage(cluster.crossplane, { progress });
+  progress(`built in ${secondsSince(started)}`);
+
+  const bringing = performance.now();
+  using registry = await openRegistry(cluster, progress);
+  const { forPush, forNodes, forCrossplane } = registry;
+  await Promise.all([
+    // The local nodes load the runtime's image from its archive. That saves one push and three pulls.
+    cluster.local ? bringImage(cluster, runtime, progress) : push(cluster, forPush, at(forPush, runtime), progress),
+    push(cluster, forPush, at(forPush, pack), progress),
+  ]);
+  progress(`images are where the cluster finds them, after ${secondsSince(bringing)}`);
+  return {
+    runtimeImage: reference(cluster.local ? runtime : at(forNodes, runtime)),
+    functionPackage: reference(at(forCrossplane, pack)),
+    functionImage: reference(at(forNodes, pack)),
+  };
+}
+
+/** The same image in another registry. */
+const at = (registry: string, image: BuiltImage): BuiltImage => ({
+  ...image,
+  name: image.name.replace(/^[^/]+/, registry),
+});
+
+async function openRegistry(cluster: Cluster, progress: Progress): Promise<Registry> {
+  if (cluster.registry === undefined || cluster.registry === '') {
+    progress(
+      `no registry is named, so one runs in the namespace ${registryNamespace}; if nodes cannot pull from it, name another by --registry`,
+    );
+    return startDemoRegistry(cluster);
+  }
+  const address = registryOf(cluster);
+  return { forPush: address, forNodes: address, forCrossplane: address, [Symbol.dispose]: () => undefined };
+}
+
 function registryOf(cluster: Cluster): string {
   if (cluster.registry !== undefined && cluster.registry !== '') return cluster.registry.replace(/\/+$/, '');
   throw new Error(
-    'Crossplane pulls function packages from a registry, and none is known for this cluster: set ETCD_OPERATOR_REGISTRY ' +
+    'No registry is known for this cluster: set ETCD_OPERATOR_REGISTRY ' +
       '(or --registry) to one that this machine may push to and the cluster pulls from, such as ghcr.io/you or ' +
       '192.168.1.5:5000. Its host needs a dot; plain HTTP works for private addresses.',
   );
@@ -123,19 +158,24 @@ async function isInRegistry(registry: string, { name, tag }: BuiltImage): Promis
 }
 
 /** Writes the kustomization that a user needs to install other images than the released ones. */
-async function writeOverlay(runtime: BuiltImage, pack: BuiltImage): Promise<string> {
+async function writeOverlay({ runtimeImage, functionPackage, functionImage }: Installed): Promise<string> {
   const folder = join(root, 'build/install');
   await mkdir(folder, { recursive: true });
+  const set = (kind: string, name: string, path: string, value: string): object => ({
+    target: { kind, name },
+    patch: JSON.stringify([{ op: 'add', path, value }]),
+  });
+  const image = '/spec/template/spec/containers/0/image';
   const overlay = {
     apiVersion: 'kustomize.config.k8s.io/v1beta1',
     kind: 'Kustomization',
     resources: [relative(folder, join(root, 'deploy'))],
-    images: [{ name: runtimeImage, newName: runtime.name, newTag: runtime.tag }],
     patches: [
-      {
-        target: { group: 'pkg.crossplane.io', kind: 'Function', name: functionName },
-        patch: JSON.stringify([{ op: 'replace', path: '/spec/package', value: reference(pack) }]),
-      },
+      set('Deployment', runtimeName, image, runtimeImage),
+      set('Function', functionName, '/spec/package', functionPackage),
+      ...(functionImage === functionPackage
+        ? []
+        : [set('DeploymentRuntimeConfig', functionName, `/spec/deploymentTemplate${image}`, functionImage)]),
     ],
   };
   await writeFile(join(folder, 'kustomization.yaml'), JSON.stringify(overlay, undefined, 2));

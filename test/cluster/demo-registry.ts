@@ -1,0 +1,53 @@
+/** A registry inside a cluster that has none at hand. Crossplane reads packages only from a registry (decision 0061). */
+import { spawn } from 'node:child_process';
+import { createInterface } from 'node:readline';
+import type { Service } from 'kubernetes-types/core/v1.js';
+import type { Cluster } from './cluster.ts';
+import { ownManifests, PATIENCE } from './manifests.ts';
+import { PATIENCE_MS } from './processes.ts';
+
+export const registryNamespace = 'etcd-demo-registry';
+export const registryImage = 'docker.io/library/registry:2.8.3';
+
+/** The addresses of one registry. */
+export type Registry = Disposable & {
+  readonly forPush: string;
+  readonly forCrossplane: string;
+  readonly forNodes: string;
+};
+
+/**
+ * Starts the registry unless it runs. It stays when the result is disposed of, but this machine can no longer push to it.
+ * It has no certificate: Crossplane accepts plain HTTP from private addresses, and containerd from its own node.
+ */
+export async function startDemoRegistry(cluster: Cluster): Promise<Registry> {
+  const items = await ownManifests('demo-registry', { namespace: registryNamespace, image: registryImage });
+  await cluster.kubectl(['apply', '-f', '-'], { input: JSON.stringify({ apiVersion: 'v1', kind: 'List', items }) });
+  const kubectl = (...args: string[]): Promise<string> =>
+    cluster.kubectl(['-n', registryNamespace, ...args], { timeoutMs: PATIENCE_MS + 10_000 });
+  const { spec } = JSON.parse(await kubectl('get', 'service/registry', '-o', 'json')) as Service;
+  if (!/^(10|192\.168|172\.(1[6-9]|2\d|3[01]))\./.test(spec?.clusterIP ?? '')) {
+    throw new Error(
+      `Crossplane would not pull from the registry in namespace ${registryNamespace}, since ${spec?.clusterIP} is no private IPv4 address. Delete that namespace, and name a registry by --registry.`,
+    );
+  }
+  await kubectl('rollout', 'status', 'deployment/registry', PATIENCE);
+  return {
+    forCrossplane: `${spec?.clusterIP}:5000`,
+    forNodes: `127.0.0.1:${spec?.ports?.[0]?.nodePort}`,
+    ...(await forwardPort(cluster)),
+  };
+}
+
+function forwardPort({ env }: Cluster): Promise<Disposable & { forPush: string }> {
+  const args = ['-n', registryNamespace, 'port-forward', '--address=127.0.0.1', 'deployment/registry', ':5001'];
+  const child = spawn('kubectl', args, { env, stdio: ['ignore', 'pipe', 'inherit'] });
+  return new Promise((resolve, reject) => {
+    child.on('error', reject);
+    child.on('close', (code) => reject(new Error(`kubectl ${args.join(' ')} ended with ${code}`)));
+    createInterface({ input: child.stdout }).on('line', (line) => {
+      const forPush = /^Forwarding from (\S+)/.exec(line)?.[1];
+      if (forPush !== undefined) resolve({ forPush, [Symbol.dispose]: () => void child.kill() });
+    });
+  });
+}
