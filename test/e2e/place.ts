@@ -47,11 +47,12 @@ let connection: Promise<Connection> | undefined;
 
 /** Returns the same connection for all tests of a file. */
 export const connected = (): Promise<Connection> => {
-  connection ??= open();
+  connection ??= connectAnew();
   return connection;
 };
 
-const open = async (): Promise<Connection> => {
+/** For a test that has replaced the cluster. */
+export const connectAnew = async (): Promise<Connection> => {
   const cluster = await connect({ progress: () => undefined });
   const access = await kubeconfigAccess({ file: cluster.kubeconfigPath });
   const kube = createKube({ access, userAgent: 'etcd-operator-e2e' });

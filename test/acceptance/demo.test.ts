@@ -1,0 +1,50 @@
+/** The demo on a cluster of which it knows only a kubeconfig, as with kind. */
+import assert from 'node:assert/strict';
+import { copyFile, mkdtempDisposable } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { root } from '../../deploy/bundle.ts';
+import { sharedLibraries, writeImageArchive } from '../../deploy/image-archive.ts';
+import { run } from '../cluster/command.ts';
+import { registryImage, registryNamespace } from '../cluster/demo-registry.ts';
+import { down } from '../cluster/lifecycle.ts';
+import { placeIn, seenKinds } from '../e2e/place.ts';
+import { freshCluster, onlyLocal } from './releases.ts';
+
+/** The local nodes cannot reach Docker Hub. So they get Debian's build of the registry, with the port and the folder of the image. */
+async function writeRegistryImage(archive: string): Promise<void> {
+  const program = '/usr/bin/docker-registry';
+  const files = [program, ...sharedLibraries(await run(['ldd', program]))].map((path) => ({ path, from: path }));
+  const config = {
+    version: '0.1',
+    storage: { filesystem: { rootdirectory: '/var/lib/registry' } },
+    http: { addr: ':5000' },
+  };
+  await writeImageArchive(archive, {
+    names: [registryImage],
+    files: [...files, { path: '/config.yml', content: JSON.stringify(config) }],
+    entrypoint: [program, 'serve', '/config.yml'],
+  });
+}
+
+test('without a registry, the demo starts one to which no Pod can push', onlyLocal, async (t) => {
+  t.after(() => down());
+  const place = await freshCluster();
+  await using folder = await mkdtempDisposable(join(tmpdir(), 'demo-'));
+  const [archive, kubeconfig] = [join(folder.path, 'registry.tar'), join(folder.path, 'kubeconfig')];
+  await writeRegistryImage(archive);
+  await place.cluster.loadImage(archive);
+  await copyFile(place.cluster.kubeconfigPath, kubeconfig);
+
+  const env = { ...process.env, KUBECONFIG: kubeconfig, ETCD_OPERATOR_REGISTRY: '' };
+  const printed = await run([process.execPath, join(root, 'test/cluster/demo.ts')], { env, timeoutMs: 1_200_000 });
+  t.diagnostic(printed.slice(printed.indexOf('== times'), printed.indexOf('== go on')));
+  assert.match(printed, /^greeting\nhello from a claim$/m);
+
+  const [pod] = await placeIn(place, registryNamespace).list(seenKinds.pods);
+  const upload = (port: number): Promise<Response> =>
+    fetch(`http://${pod?.status?.podIP}:${port}/v2/other/blobs/uploads/`, { method: 'POST' });
+  assert.equal((await upload(5000)).ok, false);
+  await assert.rejects(upload(5001));
+});

@@ -1,0 +1,44 @@
+/** The demo with empty caches, those of Go too. Its times depend on the machine, so they are printed and not judged. */
+import assert from 'node:assert/strict';
+import { mkdtempDisposable, rm } from 'node:fs/promises';
+import { availableParallelism, loadavg, tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { type TestContext, test } from 'node:test';
+import { root } from '../../deploy/bundle.ts';
+import { run } from '../cluster/command.ts';
+import { down, neededBuilds } from '../cluster/lifecycle.ts';
+import { startMirror } from './mirror.ts';
+import { onlyLocal } from './releases.ts';
+
+async function firstRun(t: TestContext, downloads: string): Promise<string> {
+  await down();
+  for (const made of ['images', 'packages']) await rm(join(root, 'build', made), { recursive: true, force: true });
+  await using cache = await mkdtempDisposable(join(tmpdir(), 'first-run-'));
+  const env = {
+    ...process.env,
+    ETCD_OPERATOR_DOWNLOADS: downloads,
+    ETCD_OPERATOR_CACHE: cache.path,
+    GOCACHE: join(cache.path, 'go-build'),
+    GOMODCACHE: join(cache.path, 'go-modules'),
+  };
+  t.diagnostic(`${availableParallelism()} processors, load before: ${loadavg()[0]?.toFixed(1)}`);
+  try {
+    const printed = await run([process.execPath, join(root, 'test/cluster/demo.ts')], { env, timeoutMs: 3_600_000 });
+    for (const line of printed.match(/^ +(built .*|.*\S {2,}[\d.]+ s)$/gm) ?? []) t.diagnostic(line);
+    assert.match(printed, /^greeting\nhello from a claim$/m);
+    return printed;
+  } finally {
+    await down();
+  }
+}
+
+test('with a mirror, the first run downloads all programs that are published', onlyLocal, async (t) => {
+  await using mirror = await startMirror(neededBuilds([], []));
+  const printed = await firstRun(t, mirror.url);
+  assert.match(printed, /downloading \S+kube-apiserver/);
+  assert.doesNotMatch(printed, /building from source instead/);
+});
+
+test('from source, the first run says how far it is', onlyLocal, async (t) => {
+  assert.match(await firstRun(t, 'off'), /\d+ of \d+ packages compiled/);
+});

@@ -1,0 +1,95 @@
+/** Each way of docs/install.md on a cluster that has never seen the operator: install, uninstall with the data kept, install again. */
+import assert from 'node:assert/strict';
+import { readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { after, describe, test } from 'node:test';
+import { root } from '../../deploy/bundle.ts';
+import { systemNamespace } from '../../deploy/names.ts';
+import { run } from '../cluster/command.ts';
+import { down } from '../cluster/lifecycle.ts';
+import { secondsSince } from '../cluster/progress.ts';
+import { claim, podsOf, ready, uidsOf } from '../e2e/claim.ts';
+import { etcdctl } from '../e2e/client.ts';
+import { eventually } from '../e2e/eventually.ts';
+import { explained, type Place, refusal } from '../e2e/place.ts';
+import { freshCluster, onlyLocal, patience, publishThisCommit, releaseFolder } from './releases.ts';
+
+const page = await readFile(join(root, 'docs/install.md'), 'utf8');
+
+/** Runs the first commands that the page shows after these words. */
+async function follow({ cluster }: Place, words: string): Promise<void> {
+  const [, commands] = /```console\n(.*?)```/s.exec(page.split(words)[1] ?? '') ?? [];
+  assert.ok(commands, `docs/install.md has commands after "${words}"`);
+  await run(['sh', '-ec', commands], { cwd: releaseFolder, env: cluster.env, ...patience });
+}
+
+const check = ({ cluster }: Place, ...args: string[]): Promise<string> =>
+  run([process.execPath, join(root, 'kubectl/main.ts'), 'check', ...args], { env: cluster.env });
+
+/** What claims depend on, apart from the name of the Function. */
+async function definitions(place: Place): Promise<unknown> {
+  const text = await place.kubectl(['get', 'xrd,compositions', '-o', 'jsonpath-as-json={.items[*].spec}']);
+  return JSON.parse(text.replaceAll('etcd-operator-function-etcd', 'function-etcd'));
+}
+
+const FUNCTION_PODS = ['-n', 'crossplane-system', 'get', 'pods', '-l', 'app.kubernetes.io/component=function-etcd'];
+
+async function stopsAndGoesOn(place: Place, install: string, uninstall: string): Promise<void> {
+  await etcdctl(place, 'demo', 'put', 'greeting', 'hello');
+  const before = uidsOf(await podsOf(place, 'demo'));
+  const operatorPods = async (): Promise<string> =>
+    (await place.cluster.kubectl(FUNCTION_PODS)) +
+    (await place.cluster.kubectl(['-n', systemNamespace, 'get', 'pods']));
+  assert.match(await operatorPods(), /function-etcd.*etcd-operator-runtime/s);
+  await follow(place, uninstall);
+  await eventually('the operator has ended', async () => assert.equal(await operatorPods(), ''), patience);
+  assert.equal(await etcdctl(place, 'demo', 'get', 'greeting'), 'greeting\nhello\n');
+
+  await follow(place, install);
+  // Only a function and a runtime that work can add a member.
+  await place.apply(claim('demo', { replicas: 4 }));
+  await ready(place, 'demo', patience);
+  assert.partialDeepStrictEqual(uidsOf(await podsOf(place, 'demo')), before);
+  assert.equal(await etcdctl(place, 'demo', 'get', 'greeting'), 'greeting\nhello\n');
+}
+
+describe('on a new cluster', onlyLocal, () => {
+  after(() => down());
+  let ofFirstWay: unknown;
+
+  for (const way of ['With Helm', 'With kubectl', 'As a Crossplane Configuration']) {
+    test(`${way}: a claim becomes healthy, and keeps its Pods and data without the operator`, async (t) => {
+      const place = await freshCluster();
+      await publishThisCommit();
+      assert.match(await check(place, '--before-install'), /you may install the operator/);
+      const started = performance.now();
+      await follow(place, `## ${way}`);
+      await follow(place, '## Is it ready?');
+      t.diagnostic(`installed after ${secondsSince(started)}`);
+      await place.apply(claim('demo'));
+      await ready(place, 'demo', patience);
+      t.diagnostic(`three members serve after ${secondsSince(started)}`);
+      assert.match(await check(place), /^The operator is installed well.* ok +function /s);
+      ofFirstWay ??= await definitions(place);
+      assert.deepEqual(await definitions(place), ofFirstWay);
+
+      const hasPackage = way.includes('Configuration');
+      if (hasPackage) {
+        const refused = await refusal(place.kubectl(['delete', 'configurations', '--all']));
+        assert.match(refused, /every EtcdCluster would be deleted/);
+      }
+      await explained(place, stopsAndGoesOn(place, `## ${way}`, `**${way}:**`));
+      if (hasPackage) await bringsItsFunction(place);
+    });
+  }
+});
+
+/** The manifests have the Function, too. Without it, Crossplane has to install it under the same name. */
+async function bringsItsFunction(place: Place): Promise<void> {
+  const wait = (...args: string[]): Promise<string> => place.kubectl(['wait', ...args, '--timeout=5m'], patience);
+  await wait('configurations', '--all', '--for=condition=Healthy');
+  const name = (await place.kubectl(['get', 'function.pkg', '-o', 'name'])).trim();
+  await place.kubectl(['delete', name]);
+  await wait(name, '--for=create');
+  await wait(name, '--for=condition=Healthy');
+}

@@ -1,0 +1,80 @@
+/** Ten clusters that together use each step of the Composition and each kind of member. */
+import type { EtcdCluster } from '../../api/etcdcluster.gen.ts';
+import type { EtcdSnapshot } from '../../api/etcdsnapshot.gen.ts';
+import { API_VERSION } from '../../api/names.ts';
+import { type Bucket, bucketIn } from '../e2e/bucket.ts';
+import { claim, claimIn, inMemory, OLDER_VERSION, ready } from '../e2e/claim.ts';
+import { eventually, notYet } from '../e2e/eventually.ts';
+import { issuedBy, issuers } from '../e2e/issuers.ts';
+import { authority, serverIdentity, tlsSecret } from '../e2e/own-secrets.ts';
+import { type Place, seenKinds } from '../e2e/place.ts';
+import { patience } from './releases.ts';
+
+const issuer = { name: 'clients' };
+// etcd takes the name in a certificate for the user, so the writer needs no password.
+const asRoot = { serverIssuerRef: issuer, operatorClientIssuerRef: issuer, consumer: { commonName: 'root' } };
+const password = {
+  apiVersion: 'v1',
+  kind: 'Secret',
+  metadata: { name: 'root' },
+  type: 'kubernetes.io/basic-auth',
+  stringData: { password: 'sesame' },
+};
+
+/** Most have one member, since all share one machine. */
+const claims = ({ location }: Bucket): EtcdCluster[] => [
+  claim('plain'),
+  claim('in-memory', { storage: inMemory }),
+  claim('mutual-tls', { tls: issuedBy('clients', 'peers') }),
+  claim('older', { replicas: 1, version: OLDER_VERSION }),
+  claim('own-secrets', { replicas: 1, tls: { client: { serverSecretRef: { name: 'own' } } } }),
+  claim('passwords', {
+    replicas: 1,
+    tls: { client: { certManager: asRoot } },
+    auth: { enabled: true, rootCredentialsSecretRef: { name: 'root' } },
+  }),
+  claim('backed-up', { replicas: 1, backup: { schedule: '0 3 * * *', destination: { s3: location } } }),
+  claim('guarded', { replicas: 1, networkPolicy: { clients: [{ podSelector: { matchLabels: { app: 'shop' } } }] } }),
+  claim('tuned', {
+    replicas: 1,
+    options: { autoCompactionMode: 'periodic', autoCompactionRetention: '1h', snapshotCount: 5_000 },
+    additionalMetadata: { labels: { team: 'platform' } },
+    nodeSelector: { 'kubernetes.io/os': 'linux' },
+  }),
+];
+
+async function restoredClaim(place: Place, { location, keyOf }: Bucket): Promise<EtcdCluster> {
+  const snapshot: EtcdSnapshot = {
+    apiVersion: API_VERSION,
+    kind: 'EtcdSnapshot',
+    metadata: { name: 'source' },
+    spec: { clusterRef: { name: 'plain' }, destination: { s3: location } },
+  };
+  await place.apply(snapshot);
+  const stored = async (): Promise<string> => {
+    const status = (await place.get(seenKinds.etcdsnapshots, 'source'))?.status;
+    return status?.phase === 'Complete' ? keyOf(status.artifact?.uri) : notYet(JSON.stringify(status));
+  };
+  const key = await eventually('the snapshot is complete', stored, patience);
+  return claim('restored', { replicas: 1, bootstrap: { restore: { source: { s3: { ...location, key } } } } });
+}
+
+/** Makes the clusters, and returns their names when all serve. */
+export async function tenClusters(place: Place): Promise<string[]> {
+  const bucket = await bucketIn(place.cluster, 'upgrade');
+  const ca = authority('own');
+  const own = tlsSecret(
+    'own',
+    serverIdentity(ca, { cluster: 'own-secrets', namespace: place.namespace }),
+    ca.certificate,
+  );
+  await place.apply(bucket.secret('s3'), own, password, ...issuers('clients'), ...issuers('peers'), ...claims(bucket));
+  await ready(place, 'plain', patience);
+  await place.apply(await restoredClaim(place, bucket));
+  const names = (await place.list(seenKinds.etcdclusters)).map(({ metadata }) => metadata.name);
+  for (const name of names) await ready(place, name, patience);
+  const asks = async (): Promise<boolean> =>
+    (await claimIn(place, 'passwords')).status?.authEnabled || notYet('it does not');
+  await eventually('etcd asks for passwords', asks, patience);
+  return names;
+}
