@@ -46,7 +46,7 @@ test('a wrong verb, flag, kind or field is found', async () => {
 
 test('kubectl understands each of its commands in the pages', async (t) => {
   const commands = new Map<string, { page: string; words: string[] }>();
-  for await (const page of glob(['README.md', 'docs/*.md', 'docs/api/*.md'], { cwd: root })) {
+  for await (const page of glob(['README.md', 'docs/**/*.md'], { cwd: root, exclude: ['docs/decisions/**'] })) {
     for (const words of commandsIn(await readFile(join(root, page), 'utf8')))
       commands.set(words.join(' '), { page, words });
   }

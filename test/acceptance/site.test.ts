@@ -57,7 +57,7 @@ for (const [screen, options] of Object.entries(screens)) {
       'index.html',
       'alerts.html#etcdleaderunstable',
       'quickstart-argocd.html',
-      'faults.html#nodes-pods-and-scheduling',
+      'faults/nodes.html',
       'api/etcddefrag.html#spec',
     ]) {
       await page.goto(address + path, { waitUntil: 'networkidle' });
