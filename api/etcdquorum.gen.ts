@@ -1194,6 +1194,10 @@ export interface EtcdQuorumRepair {
  */
 export interface EtcdQuorumDecision {
   /**
+   * When it was made. A decision is written only along with other news, so it can be old.
+   */
+  at?: string;
+  /**
    * The rule that decided.
    */
   rule?: string;

@@ -49,6 +49,7 @@ describe('explain', () => {
     await stage.pass(90_000);
     const found = await explained(stage);
     assert.equal(found.state, 'Degraded');
+    assert.match(explanationText(page, found), /^Rule +waitForMembers, \d+ s ago, which saw/m);
     assert.deepEqual(
       found.troubles.map(({ member, reason, node }) => [member, reason, node]),
       [['demo-1', 'NodeLost', 'node-1']],

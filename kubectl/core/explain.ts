@@ -50,7 +50,7 @@ export type ClusterExplanation = {
   readonly keptBy?: string;
   readonly pages: readonly string[];
   /** The last decision of the runtime, as it recorded it. */
-  readonly decision?: { readonly rule?: string; readonly seen?: string; readonly next?: string };
+  readonly decision?: { readonly at?: string; readonly rule?: string; readonly seen?: string; readonly next?: string };
   /** The newest first. */
   readonly events: readonly Happened[];
   readonly notShown: readonly NotShown[];

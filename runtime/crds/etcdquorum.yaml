@@ -583,6 +583,7 @@ spec:
                   type: object
                   description: The last decision that had consequences.
                   properties:
+                    at: {type: string, format: date-time, description: 'When it was made. A decision is written only along with other news, so it can be old.'}
                     rule: {type: string, description: The rule that decided.}
                     seen: {type: string, description: 'What was seen, in one line.'}
                     next: {type: string, description: What the runtime does or waits for.}

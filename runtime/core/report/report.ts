@@ -77,6 +77,7 @@ const statusOf = (picture: Picture, quorum: SeenQuorum): EtcdQuorumStatus => {
     ...lossOf(s, about === 'QuorumLost' && phase !== 'QuorumLost' ? undefined : about),
     ...present({ recovered: before.recovered, repairs: before.repairs }),
     decision: {
+      at: new Date(s.seen.now).toISOString(),
       rule,
       seen: sketch,
       next: shortMessage('message' in step ? `${step.do}: ${step.message}` : step.do),
