@@ -20,7 +20,7 @@ export const replaceRefused: Offer = ({ member, serving }, kubectl) =>
     : [
         {
           purpose:
-            'the usual way, since the other members have all data of this cluster: replace the member. This deletes the refused volume, so copy it first if another cluster needs it',
+            'replace the member: the others have all data of this cluster. It asks, then deletes the refused volume. If another cluster may need that, first set the reclaim policy of its PersistentVolume to Retain',
           command: kubectl(`etcd replace ${member}`),
         },
       ];
@@ -46,7 +46,7 @@ export const seeding: Offer = ({ cluster }, kubectl) => [
 const sizeNow = ({ volumeSize }: Subject): string => (volumeSize === undefined ? '' : ` (now ${volumeSize})`);
 
 export const growVolume: Offer = (subject, kubectl) =>
-  edit(`storage.size${sizeNow(subject)}`, 'raise')(subject, kubectl);
+  edit(`storage.size${sizeNow(subject)}`, 'a lower quota frees nothing now, so raise')(subject, kubectl);
 
 export const stillWrites: Offer = ({ cluster }, kubectl) => [
   {
@@ -81,7 +81,7 @@ export const chooseData: Offer = (subject, kubectl) => {
         ...snapshots(subject, kubectl),
         {
           purpose:
-            'unless you know whose data is wrong, return to a snapshot. The present volumes are kept. This shows what you would lose',
+            'hashes do not tell whose data is right, so delete no EtcdMember, and return to a snapshot. This command changes nothing: it lists what each one would lose',
           command: kubectl(`etcd restore ${cluster}`),
         },
       ]
@@ -93,14 +93,14 @@ export const unknownMember: Offer = ({ cluster, message }, kubectl) => {
   return [
     {
       purpose:
-        'see whether that member has started. If it is no learner, it counts for the quorum, and this cannot wait',
+        'see whether that member is a learner. Then this can wait until morning. Otherwise it counts for the quorum, and fewer members may fail',
       command: `${kubectl(`etcd ctl ${cluster}`)} -- member list -w table`,
     },
     ...(id === undefined
       ? []
       : [
           {
-            purpose: 'only if no person is adding it on purpose: remove it',
+            purpose: 'if it has not started, or is not needed: remove it. No data is lost, and it can be added again',
             command: `${kubectl(`etcd ctl ${cluster} --write`)} -- member remove ${id}`,
           },
         ]),
@@ -110,7 +110,7 @@ export const unknownMember: Offer = ({ cluster, message }, kubectl) => {
 export const foreignObjects: Offer = ({ cluster }, kubectl) => [
   {
     purpose:
-      'see who made them, and ask their owner. Do not delete them. Once they lose the label, a new and empty cluster starts',
+      'see who made them, and ask their owner. Until you know, change nothing. If they have the data of this cluster, take them over. If you remove their label, an empty cluster starts',
     command: kubectl(`describe pod,pvc -l ${LABELS.cluster}=${cluster}`),
   },
 ];

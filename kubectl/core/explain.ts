@@ -4,7 +4,7 @@ import type { Event } from 'kubernetes-types/core/v1.js';
 import type { ObjectMeta } from 'kubernetes-types/meta/v1.js';
 import { present } from '../../api/present.ts';
 import { REASONS, type Reason } from '../../api/reasons.ts';
-import { type Action, type Kubectl, restores } from './actions.ts';
+import type { Action, Kubectl } from './actions.ts';
 import { meaningOf, type Remedy, remedyFor } from './advice.ts';
 import type { Cause, State } from './judge.ts';
 import { type Consent, readMessage, withoutReplacement } from './message.ts';
@@ -163,11 +163,11 @@ export const explanationOf = (seen: SeenCluster, causes: SeenCauses, kubectl: Ku
   const decision = ifKnown(seen.quorum)?.status?.decision;
   const silent = runtimeProblem(seen.now, ifKnown(causes.runtimeSeenAt));
   const about = { cluster: name, serving: status.serving };
-  const restoring = restoreRemarks(ifKnown(causes.restores) ?? [], seen.now);
+  const restoring = restoreRemarks(ifKnown(causes.restores) ?? [], seen.now, kubectl);
   const remedies: Remedy[] = [
     ...(silent === undefined ? [] : [remedyFor('NotReported', about, kubectl)]),
+    ...restoring,
     ...remediesOf(seen, status, troubles, kubectl),
-    ...restoring.map(() => ({ actions: restores(about, kubectl) })),
   ];
   const { consents } = readMessage(waitsFor?.message ?? '');
   return {
@@ -185,7 +185,7 @@ export const explanationOf = (seen: SeenCluster, causes: SeenCauses, kubectl: Ku
       meaning: waitsFor === undefined ? undefined : meaningOf(waitsFor.reason, culpritOf(waitsFor, troubles)?.member),
     }),
     troubles,
-    remarks: [...restoring, ...status.remarks],
+    remarks: [...restoring.map(({ remark }) => remark), ...status.remarks],
     actions: unique(
       remedies.flatMap(({ actions }) => actions),
       ({ command }) => command,

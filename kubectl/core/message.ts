@@ -69,4 +69,4 @@ export const unknownMemberIn = (message = ''): string | undefined =>
 export const withoutReplacement = (message: string): string =>
   message
     .replace(/(?:: the member continues when the node returns|; this member is replaced if).*$/, '')
-    .replace('if the other voters are healthy, this member is replaced. Otherwise ', '');
+    .replace('if the other voters are healthy, this member is replaced. Otherwise ', 'if the others have no quorum, ');

@@ -172,7 +172,7 @@ export const GROUPS: readonly Group[] = [
 
   // etcd
   { reasons: ['OutOfMemory'], offer: edit('resources.limits.memory', 'raise') },
-  { reasons: ['VolumeFull'], offer: growVolume },
+  { reasons: ['VolumeFull'], offer: all(growVolume, storage) },
   { reasons: ['NotAnswering'], offer: all(watch, logs('')), page: PODS },
   { reasons: ['CrashLooping'], offer: logs(' --previous'), page: PODS },
   { reasons: ['SpaceLow'], offer: all(stillWrites, makeRoom), page: `${SPACE}#keep-it-small` },
@@ -186,7 +186,9 @@ export const GROUPS: readonly Group[] = [
     reasons: ['RepairExhausted'],
     offer: all(
       volume,
-      retry('after you have mended the disk, node or StorageClass that causes it: allow another repair'),
+      retry(
+        'after you have mended the disk, node or StorageClass that causes it: allow another repair, which gives this volume up',
+      ),
     ),
     page: `${DATA}#a-repair-does-not-help`,
   },

@@ -1,18 +1,34 @@
 /** Tells of restores in place. The conditions of a cluster do not, while it serves its own data. */
+
 import type { EtcdRestore } from '../../api/etcdrestore.gen.ts';
 import type { Reason } from '../../api/reasons.ts';
+import type { Action, Kubectl } from './actions.ts';
 import type { Cause } from './judge.ts';
 
 /** For this long, a person may believe that a restore which has failed took place. */
 const FAILURE_IS_NEWS_MS = 3_600_000;
 
-export const restoreRemarks = (restores: readonly EtcdRestore[], now: number): Cause[] =>
-  restores.flatMap(({ metadata, status: { phase = 'Pending', completionTime, conditions = [] } = {} }) => {
-    const remark = (reason: Reason, what: string): Cause[] => [
-      { reason, message: `EtcdRestore ${metadata.name} ${what}: ${conditions[0]?.message ?? 'it has not begun'}` },
-    ];
-    if (phase === 'Pending' || phase === 'Verifying')
-      return remark('Restoring', 'will replace all data, unless you delete it. So far');
-    const endedAt = Date.parse(completionTime ?? conditions[0]?.lastTransitionTime ?? '');
-    return phase === 'Failed' && now - endedAt < FAILURE_IS_NEWS_MS ? remark('RestoreFailed', 'has failed') : [];
-  });
+export type RestoreRemark = { readonly remark: Cause; readonly actions: readonly Action[] };
+
+export const restoreRemarks = (restores: readonly EtcdRestore[], now: number, kubectl: Kubectl): RestoreRemark[] =>
+  restores.flatMap(
+    ({ metadata: { name }, spec, status: { phase = 'Pending', completionTime, conditions = [] } = {} }) => {
+      const told = (reason: Reason, what: string, purpose: string, command: string): RestoreRemark[] => [
+        {
+          remark: { reason, message: `EtcdRestore "${name}" ${what}: ${conditions[0]?.message ?? 'it has not begun'}` },
+          actions: [{ purpose, command: kubectl(command) }],
+        },
+      ];
+      if (phase === 'Pending' || phase === 'Verifying') {
+        const purpose =
+          'first of all: a person has asked for this restore, and it goes on as soon as it can. If you doubt that it is wanted, stop it. That keeps the present data';
+        return told('Restoring', 'will replace all data. So far', purpose, `delete etcdrestore ${name}`);
+      }
+      const endedAt = Date.parse(completionTime ?? conditions[0]?.lastTransitionTime ?? '');
+      const purpose =
+        'the restore is over, and does not go on. If it is still wanted, choose its snapshot again when all members serve';
+      return phase === 'Failed' && now - endedAt < FAILURE_IS_NEWS_MS
+        ? told('RestoreFailed', 'has failed', purpose, `etcd restore ${spec.clusterRef.name}`)
+        : [];
+    },
+  );

@@ -223,12 +223,12 @@ export const FAULTS: Readonly<Record<string, Fault>> = {
 
   'The node is lost while the volume is filled': intoNewCluster(/begins again on another node/, loseSeed, seconds(30)),
   'The node is lost after the volume was filled': whileInPlace(
-    /EtcdRestore back has failed/,
+    /EtcdRestore "back" has failed/,
     loseFilledVolume,
     seconds(180),
   ),
   'The node of a member is lost during a restore': whileInPlace(
-    /back will replace all data.*describe node node-1/s,
+    /"back" will replace all data.*describe node node-1/s,
     lose(1),
     fill,
     seconds(120),
@@ -245,7 +245,7 @@ export const FAULTS: Readonly<Record<string, Fault>> = {
     seconds(75),
   ),
   'The runtime is killed during a restore': whileInPlace(
-    /back will replace all data/,
+    /"back" will replace all data/,
     (stage) => stage.away(20_000),
     seconds(40),
   ),
