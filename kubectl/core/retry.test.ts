@@ -29,7 +29,7 @@ describe('one more try for a member', () => {
     assert.equal(stage, 'Ready');
     assert.match(says, /Put the right volume back first\. ForeignData: as found/);
     const exhausted = condition('Stalled', 'True', 'RepairExhausted', 'demo-1 was repaired 3 times');
-    assert.match(retried(memberWith('DataDamaged'), false, exhausted).says, /replaces it once more/);
+    assert.match(retried(memberWith('DataDamaged'), false, exhausted).says, /repairs it once more/);
   });
 
   it('is refused while the operator still tries by itself', () => {

@@ -22,7 +22,7 @@ const TRIED: Readonly<Partial<Record<Reason, string>>> = {
   ForeignData: 'starts it once more, and checks its data again. Put the right volume back first',
   ForeignIdentity: 'starts it once more, and checks its data again. Put the right volume back first',
   RevisionTooLow: 'starts it once more, and checks its data again. Put the right volume back first',
-  RepairExhausted: 'replaces it once more. Remove the cause first, or this will not help either',
+  RepairExhausted: 'repairs it once more. Remove the cause first, or this will not help either',
 };
 
 export const isMarked = ({ metadata }: EtcdMember): boolean => metadata.annotations?.[ANNOTATIONS.retry] !== undefined;
