@@ -258,9 +258,12 @@ export const createFakeCrossplane = (
 
     const live = store.get(key);
     if (live === undefined) return;
-    // The API server refuses a status that was computed for another version of the claim. That version causes the next reconcile.
+    // The API server refuses a status that was computed for another version of the claim. Crossplane then begins again.
     const computedFor = (desired.composite?.resource as Partial<Obj> | undefined)?.metadata?.resourceVersion;
-    if (computedFor !== undefined && computedFor !== live.metadata.resourceVersion) return;
+    if (computedFor !== undefined && computedFor !== live.metadata.resourceVersion) {
+      reconcileClaim();
+      return;
+    }
     const before = (((composite.status as JsonObject | undefined)?.conditions ?? []) as unknown as Condition[]).map(
       (one) => one as Condition & { lastTransitionTime: string },
     );
