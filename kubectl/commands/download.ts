@@ -22,7 +22,12 @@ export type SnapshotDownload = Saved & {
   readonly name: string;
 };
 
-const podFor = async (around: Surroundings, name: string, given: string | undefined): Promise<Pod> => {
+const podFor = async (
+  around: Surroundings,
+  name: string,
+  given: string | undefined,
+  nodeIdentity: boolean,
+): Promise<Pod> => {
   const connection = await around.connect();
   const { namespace, kubectl } = connection;
   const snapshot = await snapshotNamed(around, name);
@@ -31,7 +36,7 @@ const podFor = async (around: Surroundings, name: string, given: string | undefi
   const image = given ?? snapshot.status?.agentImage ?? '';
   const { downloadPod } = await import('../rules.ts');
   const own = nameEnding(name, `-download-${randomBytes(3).toString('hex')}`);
-  const pod = downloadPod(snapshot, own, image, member?.spec.template.spec);
+  const pod = downloadPod(snapshot, own, { image, nodeIdentity }, member?.spec.template.spec);
   if (pod === undefined) {
     throw new Problem(
       `Snapshot ${name} is not complete, or is being deleted. To see the others: ${kubectl('etcd snapshot list')}`,
@@ -63,12 +68,14 @@ export const snapshotDownload: Command = {
   second: { name: '[file]', what: 'the new file; absent: the name of the snapshot with .db', names: 'new' },
   options: [
     { flags: '--image <image>', what: 'image of the operator, if status.agentImage cannot be pulled any more' },
+    // A tenant chooses the store, and would see the token of the node in each request.
+    { flags: '--node-identity', what: 'log in with the cloud identity of the node; only for a store that you trust' },
   ],
   more: `
 No cluster is touched. The exit code is 0 once the whole file is written and checked, and otherwise 1.`,
   run: reporting<SnapshotDownload>({
     report: async (around, { name = '', rest, options }) => {
-      const pod = await podFor(around, name, options.image as string | undefined);
+      const pod = await podFor(around, name, options.image as string | undefined, options.nodeIdentity === true);
       const why = 'A download needs a Pod that reads the store.';
       const saved = await runInOwnPod(around, pod, why, (own) => saveFrom(around, own, rest[0] ?? `${name}.db`));
       return { apiVersion: OUTPUT_VERSION, kind: 'SnapshotDownload', name, ...saved };

@@ -35,13 +35,12 @@ const container = (image: string, { location, sha256 }: SendOrder, store: StoreA
 export const downloadPod = (
   snapshot: EtcdSnapshot,
   name: string,
-  image: string,
+  { image, nodeIdentity }: { readonly image: string; readonly nodeIdentity: boolean },
   member: Partial<PodSpec> = {},
 ): Pod | undefined => {
   const stored = knownSnapshot(snapshot);
   if (stored === undefined) return undefined;
-  // The person makes this Pod with their own rights, and could use the identity of a node in any other Pod as well.
-  const store = storeAccess(stored.location, true, { nodeIdentity: true });
+  const store = storeAccess(stored.location, true, { nodeIdentity });
   const { nodeSelector, tolerations, imagePullSecrets } = member;
   const { namespace = '', uid = '' } = snapshot.metadata;
   return {
