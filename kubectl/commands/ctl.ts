@@ -38,9 +38,10 @@ const placeOf = async (around: Surroundings, connection: Connection, name: strin
 /** The unknown member about which the operator asks. While one of the others is away, its vote may be needed. */
 const removableIn = async (around: Surroundings, name: string): Promise<string | undefined> => {
   const connection = await around.connect();
-  const { waitsFor, members } = statusOf(
-    await readCluster(readerOf(connection, around), connection.namespace, name, around.now),
-  );
+  const seen = await readCluster(readerOf(connection, around), connection.namespace, name, around.now);
+  // The old members of a takeover have no EtcdMember that would tell whether they are away.
+  if ((ifKnown(seen.quorum)?.status?.takingOver?.oldMembers.length ?? 0) > 0) return undefined;
+  const { waitsFor, members } = statusOf(seen);
   const isSafe = members?.every(({ role, serving }) => serving || role === 'None') === true;
   return isSafe && waitsFor?.reason === 'MemberListUnknownMember' ? unknownMemberIn(waitsFor.message) : undefined;
 };

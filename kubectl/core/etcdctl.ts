@@ -127,11 +127,12 @@ const problem = (command: string, args: readonly string[], mayWrite: boolean, cl
   const connection = args.find((arg) => CONNECTION.test(arg))?.split('=')[0];
   if (connection !== undefined) return `Leave out ${connection}: this command connects and logs in by itself.`;
   if (args.includes('--write')) return 'Put --write before the two hyphens: it is no flag of etcdctl.';
-  if (use === 'writes' && !mayWrite) {
-    return `etcdctl ${command} changes the cluster. If you want that, add --write: kubectl etcd ctl ${cluster} --write -- …`;
-  }
+  if (use === 'writes' && !mayWrite) return addWrite(command, cluster);
   return userProblem(command, args);
 };
+
+const addWrite = (command: string, cluster: string): string =>
+  `etcdctl ${command} changes the cluster. If you want that, add --write: kubectl etcd ctl ${cluster} --write -- …`;
 
 /** `words`: what a person wants etcdctl to do. `removable`: the ID of a member that the operator leaves to a person. */
 export const callOf = (words: readonly string[], mayWrite: boolean, cluster: string, removable?: string): Call => {
@@ -142,7 +143,8 @@ export const callOf = (words: readonly string[], mayWrite: boolean, cluster: str
   const end = words.indexOf('--');
   const rest = words.slice(start, end < 0 ? undefined : end);
   const isLeftToPerson = command === 'member remove' && words.length === 3 && words[2] === removable;
-  const refused = isLeftToPerson && mayWrite ? undefined : problem(command.trim(), rest, mayWrite, cluster);
+  if (isLeftToPerson && !mayWrite) return { refused: addWrite(command, cluster) };
+  const refused = isLeftToPerson ? undefined : problem(command.trim(), rest, mayWrite, cluster);
   if (refused !== undefined) return { refused };
   const asksPassword = /^user (add|passwd)$/.test(command) && !rest.includes('--no-password');
   return {
