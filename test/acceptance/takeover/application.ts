@@ -18,7 +18,7 @@ const KEYS = Math.max(450, MEGABYTES * 4);
 const AT_ONCE = 16;
 const SLOW = { deadlineMs: 60_000 };
 
-export const isBusy = (): boolean => Math.max(...loadavg()) > 3 * availableParallelism();
+export const isBusy = (): boolean => (loadavg()[0] ?? 0) > 3 * availableParallelism();
 
 /**
  * A leader that hands over drops the writes that others pass on to it, without an answer. The writer then waits for so long. On a busy
