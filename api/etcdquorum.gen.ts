@@ -574,6 +574,10 @@ export interface EtcdQuorumTakingOver {
    */
   size: number;
   /**
+   * The value of spec.takeover.peerAutoTLS that was checked before the takeover began.
+   */
+  peerAutoTLS?: boolean;
+  /**
    * The old members from which snapshots are taken until a new member serves.
    */
   snapshotFrom?: EtcdQuorumTakingOverSnapshotFrom[];

@@ -288,6 +288,7 @@ spec:
                     clusterID: {type: string, description: ID of the cluster.}
                     since: {type: string, format: date-time, description: When the takeover began.}
                     size: {type: integer, format: int32, description: How many members the cluster had then.}
+                    peerAutoTLS: {type: boolean, description: The value of spec.takeover.peerAutoTLS that was checked before the takeover began.}
                     snapshotFrom:
                       type: array
                       maxItems: 32

@@ -9,10 +9,12 @@ import { uncheckedInPeers } from './old-peers.ts';
 type Scene = {
   readonly old: number | 'unrecorded';
   readonly peerAutoTLS?: boolean;
+  /** What the claim said when the takeover began. */
+  readonly checked?: boolean;
   readonly inPod?: Trust['unchecked'];
 };
 
-const situation = ({ old, peerAutoTLS = false, inPod }: Scene): Situation => {
+const situation = ({ old, peerAutoTLS = false, checked = peerAutoTLS, inPod }: Scene): Situation => {
   const seen = observed('formed c1\nwant 1\nslot 0 inc=aaaaa id=a1 phase=Voter begun=aaaaa | pod aaaaa running');
   assert.ok(seen.quorum);
   const { spec, status } = seen.quorum;
@@ -24,6 +26,7 @@ const situation = ({ old, peerAutoTLS = false, inPod }: Scene): Situation => {
             clusterID: 'c1',
             since: '',
             size: 1,
+            peerAutoTLS: checked,
             oldMembers: Array(old).fill({ id: 'b1', name: 'mydb-0' }),
           },
         };
@@ -42,6 +45,7 @@ describe('what a new member does not check in its peers', () => {
   const table: readonly (readonly [string, Scene, Trust['unchecked']])[] = [
     ['is the name beside old members', { old: 1 }, 'name'],
     ['is everything beside auto-TLS', { old: 1, peerAutoTLS: true }, 'everything'],
+    ['is not more after a later edit', { old: 1, peerAutoTLS: true, checked: false }, 'name'],
     ['stays when the claim no longer says it', { old: 1, inPod: 'everything' }, 'everything'],
     ['stays when the record is lost', { old: 'unrecorded', peerAutoTLS: true }, 'everything'],
     ['is nothing once the old members have left', { old: 0, peerAutoTLS: true, inPod: 'everything' }, undefined],

@@ -16,5 +16,7 @@ export const uncheckedInPeers = (s: Situation): Trust['unchecked'] => {
   if (!hasOldMembers(s) && !mayHaveUnrecorded(s)) return undefined;
   // A person who goes back may remove all of spec.takeover. The new members need the old ones until they have left.
   const isInUse = s.occupied.some(({ pod }) => pod?.trust?.unchecked === 'everything');
-  return isInUse || s.quorum?.spec.takeover?.peerAutoTLS === true ? 'everything' : 'name';
+  // The runtime checks the claim's value only before the takeover begins, so a later edit must not count.
+  const { peerAutoTLS } = s.quorum?.status.takingOver ?? s.quorum?.spec.takeover ?? {};
+  return isInUse || peerAutoTLS === true ? 'everything' : 'name';
 };
