@@ -5,8 +5,8 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import type { Node, Pod } from 'kubernetes-types/core/v1.js';
-import { type Cluster, CommandFailed, connect, type Faults, type NodeName } from '../../cluster/cluster.ts';
-import { eventually } from '../eventually.ts';
+import { type Cluster, CommandFailed, connect, type Faults, type NodeName } from '../cluster/cluster.ts';
+import { eventually } from '../e2e/eventually.ts';
 
 const namespace = `faults-${crypto.randomUUID().slice(0, 8)}`;
 let cluster: Cluster;
