@@ -37,7 +37,7 @@ const pods = async (): Promise<string[]> =>
   (await fake.kube.list(resources.pods, { namespace })).items.map(({ metadata }) => metadata.name);
 
 /** `run` stands for kubectl. */
-const call = (line: string, run: (args: readonly string[]) => Promise<number>): Promise<number> => {
+const call = (line: string, run: (args: readonly string[]) => Promise<number>, options = {}): Promise<number> => {
   const [name, ...rest] = line.split(' ');
   const around: Partial<Surroundings> = {
     canAsk: false,
@@ -57,7 +57,7 @@ const call = (line: string, run: (args: readonly string[]) => Promise<number>): 
       ask: () => assert.fail('nothing is read by kubectl'),
     }),
   };
-  return ctl.run(around as Surroundings, { name, rest, options: {} });
+  return ctl.run(around as Surroundings, { name, rest, options });
 };
 
 /** The Pod for a login starts as soon as it exists. */
@@ -97,6 +97,17 @@ describe('kubectl etcd ctl', () => {
     await assert.rejects(call('plain get a', never), /you lack the right to list pods in namespace team-a/);
     noPods.remove();
     await assert.rejects(call('foreign get a', never), /its claim has no spec\.auth/);
+  });
+
+  it('removes an unknown member, but not while old members of a takeover vote', async () => {
+    const message = 'run "etcdctl member remove f1" once the other members are healthy';
+    const conditions = [{ type: 'Stalled', status: 'True', reason: 'MemberListUnknownMember', message }];
+    const remove = (oldMembers: readonly object[]): Promise<number> => {
+      put('plain', { conditions, takingOver: { oldMembers } });
+      return call('plain member remove f1', async () => 0, { write: true });
+    };
+    assert.equal(await remove([]), 0);
+    await assert.rejects(remove([{ id: 'b1', name: 'old-0' }]), /kubectl etcd replace/);
   });
 
   it('sends no request if it refuses the command', async () => {

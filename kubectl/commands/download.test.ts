@@ -13,19 +13,24 @@ const digest = (data: Buffer): Buffer => createHash('sha256').update(data).diges
 const databaseOf = (letter: string): Buffer[] => [Buffer.alloc(4096, letter), digest(Buffer.alloc(4096, letter))];
 const TAKEN = Buffer.concat(databaseOf('a'));
 
+const placeWith = (destination: Record<string, Record<string, string>>, uri: string) => {
+  const place = openPlace();
+  const artifact = { uri, checksum: `sha256:${digest(TAKEN).toString('hex')}` };
+  place.store.put(resources.etcdsnapshots, {
+    metadata: { name: 'last', namespace: NAMESPACE },
+    spec: { clusterRef: { name: 'demo' }, destination },
+    status: { phase: 'Complete', revision: '7', agentImage: 'runtime:1', artifact },
+  });
+  return place;
+};
+
 /** `arriving`: how many chunks the connection passes on before it ends without an error. */
 const download = async (
   stored: readonly Buffer[],
   arriving = Number.POSITIVE_INFINITY,
 ): Promise<Uint8Array | undefined> => {
-  const place = openPlace();
+  const place = placeWith({ pvc: { claimName: 'backups' } }, 'pvc://backups/last.db');
   const pods = () => place.store.list(resources.pods);
-  const artifact = { uri: 'pvc://backups/last.db', checksum: `sha256:${digest(TAKEN).toString('hex')}` };
-  place.store.put(resources.etcdsnapshots, {
-    metadata: { name: 'last', namespace: NAMESPACE },
-    spec: { clusterRef: { name: 'demo' }, destination: { pvc: { claimName: 'backups' } } },
-    status: { phase: 'Complete', revision: '7', agentImage: 'runtime:1', artifact },
-  });
   const start = async (): Promise<void> => {
     for (const pod of pods()) place.store.put(resources.pods, { ...pod, status: { phase: 'Running' } });
   };
@@ -52,6 +57,25 @@ describe('kubectl etcd snapshot download', () => {
 
   it('refuses another database in the place of the snapshot', () =>
     assert.rejects(download(databaseOf('b')), /No file was written.*it was altered/));
+
+  it('uses the identity of the node only on request', async () => {
+    for (const nodeIdentity of [undefined, true]) {
+      const place = placeWith(
+        { s3: { endpoint: 'https://s3.example.org', bucket: 'backups' } },
+        's3://backups/last.db',
+      );
+      let made = '';
+      const meanwhile = (): Promise<void> => {
+        made = JSON.stringify(place.store.list(resources.pods));
+        return Promise.reject(new Error('the Pod is made'));
+      };
+      await assert.rejects(
+        runAs(place, snapshotDownload, { name: 'last', options: { nodeIdentity } }, { meanwhile }),
+        /the Pod is made/,
+      );
+      assert.equal(made.includes('AWS_EC2_METADATA_DISABLED'), nodeIdentity === undefined);
+    }
+  });
 
   it('notices a connection that ends early without an error', () =>
     assert.rejects(download(databaseOf('a'), 1), /No file was written.*did not arrive whole/));

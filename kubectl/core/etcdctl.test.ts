@@ -78,7 +78,7 @@ it('only the member that the operator leaves to a person can be removed, and onl
   const isAllowed = (line: string, mayWrite: boolean): boolean =>
     !('refused' in callOf(line.split(' '), mayWrite, 'demo', 'f1'));
   assert.ok(isAllowed('member remove f1', true));
-  assert.ok(!isAllowed('member remove f1', false));
+  assert.match(JSON.stringify(callOf(['member', 'remove', 'f1'], false, 'demo', 'f1')), /refused.*add --write/);
   for (const line of ['member remove a1', 'member remove f1 a1', 'member promote f1'])
     assert.ok(!isAllowed(line, true), line);
 });
