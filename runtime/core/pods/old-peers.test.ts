@@ -36,7 +36,7 @@ const situation = ({ old, peerAutoTLS = false, checked = peerAutoTLS, inPod }: S
     oldMembers: known([{ name: 'mydb-0', ip: '10.0.0.9', etcd: unknown('no answer') }]),
     members: seen.members.map((member) => ({
       ...member,
-      pods: member.pods.map((pod) => ({ ...pod, trust: { unchecked: inPod } })),
+      pods: member.pods.map((pod) => ({ ...pod, trust: { peer: 'ca', unchecked: inPod } })),
     })),
   });
 };
@@ -47,7 +47,8 @@ describe('what a new member does not check in its peers', () => {
     ['is everything beside auto-TLS', { old: 1, peerAutoTLS: true }, 'everything'],
     ['is not more after a later edit', { old: 1, peerAutoTLS: true, checked: false }, 'name'],
     ['stays when the claim no longer says it', { old: 1, inPod: 'everything' }, 'everything'],
-    ['stays when the record is lost', { old: 'unrecorded', peerAutoTLS: true }, 'everything'],
+    ['stays when the record is lost', { old: 'unrecorded', peerAutoTLS: true, inPod: 'everything' }, 'everything'],
+    ['is nothing when the record is lost after the end', { old: 'unrecorded', peerAutoTLS: true }, undefined],
     ['is nothing once the old members have left', { old: 0, peerAutoTLS: true, inPod: 'everything' }, undefined],
   ];
   for (const [name, scene, expected] of table)

@@ -5,9 +5,14 @@ import type { Situation } from '../cluster/situation.ts';
 import { strangersIn } from '../cluster/strangers.ts';
 import type { Trust } from '../cluster/trust.ts';
 
+/** A member checks its peers fully only after the old members have left. Their Pods may stay behind their Service for much longer. */
+const hasEnded = (s: Situation): boolean =>
+  s.occupied.some(({ pod }) => pod?.trust?.peer !== undefined && pod.trust.unchecked === undefined);
+
 /** The record of the takeover is lost if a person deletes the EtcdQuorum. The quorum may need the old members all the same. */
 const mayHaveUnrecorded = (s: Situation): boolean =>
   s.quorum?.status.takingOver === undefined &&
+  !hasEnded(s) &&
   knownOr(s.seen.oldMembers, []).length > 0 &&
   (!s.seen.membership.known || strangersIn(s).length > 0);
 
