@@ -78,12 +78,14 @@ const record = async (
   status: EtcdSnapshotScheduleStatus,
   signal: AbortSignal,
 ): Promise<void> => {
-  const { name, uid, namespace = '' } = schedule.metadata;
+  const { name, uid, namespace = '', ownerReferences = [] } = schedule.metadata;
   await patchStatus(world.kube, scheduleKind, world.caches.schedules, schedule, status, signal);
   for (const now of status.conditions ?? []) {
     const before = schedule.status?.conditions?.find(({ type }) => type === now.type);
     // Ready repeats one of the other conditions, which has its own Event.
     if (now.type === 'Ready' || before?.reason === now.reason) continue;
+    // Crossplane may make the schedule of a new claim a moment before its EtcdQuorum.
+    if (now.reason === 'ClusterNotFound' && ownerReferences.some(({ kind }) => kind === 'EtcdCluster')) continue;
     world.announce(
       { kind: 'EtcdSnapshotSchedule', name, namespace, uid },
       {
