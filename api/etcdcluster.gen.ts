@@ -905,6 +905,23 @@ export interface EtcdClusterAuth {
   rootCredentialsSecretRef?: EtcdClusterAuthRootCredentialsSecretRef;
 }
 /**
+ * Defragments members whose database files have much free space, one at a time. The operator makes the EtcdDefragPolicy <name>-of-claim from these fields. When absent, it defragments only a full database, and on request.
+ */
+export interface EtcdClusterDefragmentation {
+  /**
+   * Defragments a member with more free space than this in its database file. 200Mi when absent.
+   */
+  freeSpaceAbove?: number | string;
+  /**
+   * When the operator looks at the free space: a cron expression with five fields, in UTC. With "CRON_TZ=Europe/Berlin " before it, in that time zone. Every hour when absent.
+   */
+  schedule?: string;
+  /**
+   * While true, no run begins. Set it to turn off the default of a policy.
+   */
+  suspend?: boolean;
+}
+/**
  * One requirement on a label.
  */
 export interface EtcdClusterNetworkPolicyClientPodSelectorMatchExpression {
@@ -1272,6 +1289,10 @@ export interface EtcdClusterSpec {
    * Users and permissions in etcd. When enabled, the user root has the password of the Secret, and an edit of the Secret changes it. You can turn it on and off at any time.
    */
   auth?: EtcdClusterAuth;
+  /**
+   * Defragments members whose database files have much free space, one at a time. The operator makes the EtcdDefragPolicy <name>-of-claim from these fields. When absent, it defragments only a full database, and on request.
+   */
+  defragmentation?: EtcdClusterDefragmentation;
   /**
    * Makes a NetworkPolicy that lets only some Pods connect to the members: other members, the operator, the Pods that take snapshots, and those named here. When absent, every Pod can connect. It needs a network plug-in that enforces NetworkPolicies. You can add, change and remove it at any time; no member restarts.
    */

@@ -21,7 +21,7 @@ spec:
         kind: Policy
         renderVersion: 1
 
-    # Makes the EtcdQuorum and one EtcdMember per slot.
+    # Makes the EtcdQuorum and one EtcdMember per slot. Makes an EtcdDefragPolicy, if the claim has spec.defragmentation.
     - step: members
       functionRef:
         name: function-etcd

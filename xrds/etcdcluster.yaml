@@ -1814,6 +1814,29 @@ spec:
                         Secret of type kubernetes.io/basic-auth with root's password under the key password.
                       properties:
                         name: {type: string, minLength: 1, maxLength: 253, description: Name of the Secret.}
+                defragmentation:
+                  type: object
+                  description: >-
+                    Defragments members whose database files have much free space, one at a time. The operator makes the
+                    EtcdDefragPolicy <name>-of-claim from these fields. When absent, it defragments only a full database,
+                    and on request.
+                  properties:
+                    freeSpaceAbove:
+                      x-kubernetes-int-or-string: true
+                      maxLength: 32
+                      pattern: ^\+?(\d+(\.\d*)?|\.\d+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?\d{1,2})?$
+                      description: Defragments a member with more free space than this in its database file. 200Mi when absent.
+                      x-kubernetes-validations:
+                        - rule: quantity(string(self)).compareTo(quantity('0')) > 0
+                          message: 'spec.defragmentation.freeSpaceAbove must be > 0; remove it for 200Mi'
+                    schedule:
+                      type: string
+                      minLength: 1
+                      maxLength: 164
+                      description: >-
+                        When the operator looks at the free space: a cron expression with five fields, in UTC. With
+                        "CRON_TZ=Europe/Berlin " before it, in that time zone. Every hour when absent.
+                    suspend: {type: boolean, description: 'While true, no run begins. Set it to turn off the default of a policy.'}
                 networkPolicy:
                   type: object
                   description: >-

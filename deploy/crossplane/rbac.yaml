@@ -9,7 +9,7 @@ metadata:
     rbac.crossplane.io/aggregate-to-crossplane: "true"
 rules:
   - apiGroups: [etcd-operator.cozystack.io]
-    resources: [etcdmembers, etcdquorums, etcdsnapshotschedules]
+    resources: [etcdmembers, etcdquorums, etcdsnapshotschedules, etcddefragpolicies]
     verbs: [get, list, watch, create, update, patch, delete]
   # The step Policy reads the policies, and the labels of the claim's namespace.
   - apiGroups: [etcd-operator.cozystack.io]

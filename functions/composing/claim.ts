@@ -188,6 +188,8 @@ const SHAPES: { readonly [path: string]: Shape } = {
   auth: 'an object',
   'auth.rootCredentialsSecretRef': 'an object',
   'auth.rootCredentialsSecretRef.name': 'text',
+  defragmentation: 'an object',
+  'defragmentation.schedule': 'text',
   networkPolicy: 'an object',
   'networkPolicy.clients': 'a list of objects',
   'networkPolicy.metrics': 'a list of objects',

@@ -1,4 +1,4 @@
-/** The step `Members` makes the EtcdQuorum and one EtcdMember per slot. */
+/** The step `Members` makes the EtcdQuorum, one EtcdMember per slot, and the schedule by which members are defragmented. */
 
 import type { EtcdMember, EtcdMemberSpec } from '../../api/etcdmember.gen.ts';
 import type { EtcdQuorum, EtcdQuorumSpec } from '../../api/etcdquorum.gen.ts';
@@ -24,6 +24,7 @@ import {
 } from '../composing/slots.ts';
 import { inputOf, renderVersionOf } from '../composing/step-input.ts';
 import { authOf, tlsOf } from '../composing/transport-security.ts';
+import { defragmentation } from './defragmentation.ts';
 import { isMemory, memberTemplate, volumeClaimTemplate } from './member-pod.ts';
 
 export const composeMembers: Compose = renderable((request) => {
@@ -43,8 +44,10 @@ export const composeMembers: Compose = renderable((request) => {
       ),
     };
   }
+  const defrag = defragmentation(request, claim);
   return respond(request, {
-    resources,
+    ...defrag,
+    resources: { ...resources, ...defrag.resources },
     requirements: { resources: { [MEMBERS_REQUIRED]: membersRequirement(claim) } },
     ttlSeconds: ttlSeconds(request, claim),
   });

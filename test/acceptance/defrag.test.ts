@@ -65,8 +65,8 @@ test(
     await onSameCluster({ place, t }, 'by a schedule', (own) =>
       givesSpaceBack(place, own, () => ask(place, 'EtcdDefragPolicy', { schedule, rule })),
     );
-    await onSameCluster({ place, t }, 'above a threshold, and not below it', async (own) => {
-      await ask(place, 'EtcdDefragPolicy', { schedule, rule: { freeSpaceAbove: '20Mi' } });
+    await onSameCluster({ place, t }, 'above the threshold of the claim, and not below it', async (own) => {
+      await place.apply(claim('demo', { defragmentation: { schedule, freeSpaceAbove: '20Mi' } }));
       await untilRun(place, 0);
       await givesSpaceBack(place, own);
     });

@@ -55,16 +55,20 @@ describe('an EtcdDefrag', () => {
       assert.deepEqual(await oneCluster(place, 'demo', 3), before, 'every member is the same as before');
 
       // The examples are for a cluster of this name.
-      await onSameCluster({ place, t }, 'is made at each time of an EtcdDefragPolicy', async () => {
+      await onSameCluster({ place, t }, 'is made at each time of an EtcdDefragPolicy, and of the claim', async () => {
         for (const file of ['defrag.yaml', 'defrag-schedule.yaml']) {
           await place.kubectl(['apply', '-f', join(root, 'examples', file)]);
         }
         await place.kubectl(['patch', 'etcddefragpolicy', 'weekly', '--type=merge', '-p', EVERY_MINUTE]);
+        await place.apply(claim('demo', { defragmentation: { schedule: '* * * * *' } }));
         await eventually(
-          'a run of the schedule has ended',
+          'a run of each schedule has ended',
           async () => {
-            const { status } = (await place.get(seenKinds.etcddefragpolicies, 'weekly')) ?? notYet('it is not there');
-            if (status?.lastSuccessfulTime === undefined) notYet(JSON.stringify(status));
+            for (const name of ['weekly', 'demo-of-claim']) {
+              const { status } =
+                (await place.get(seenKinds.etcddefragpolicies, name)) ?? notYet(`${name} is not there`);
+              if (status?.lastSuccessfulTime === undefined) notYet(JSON.stringify(status));
+            }
           },
           { deadlineMs: 120_000, everyMs: 2_000 },
         );

@@ -1,0 +1,44 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import type { EtcdClusterSpec } from '../../api/etcdcluster.gen.ts';
+import type { EtcdDefragPolicy } from '../../api/etcddefragpolicy.gen.ts';
+import { observedClaim } from '../composing/observed-claim.fixture.ts';
+import { INPUT_API_VERSION } from '../composing/step-input.ts';
+import { composeMembers } from './compose.ts';
+import { DEFRAG_KEY } from './defragmentation.ts';
+
+const composed = (spec: Partial<EtcdClusterSpec>, observed: object = {}) => {
+  const { desired, results = [] } = composeMembers({
+    input: { apiVersion: INPUT_API_VERSION, kind: 'Members' },
+    observed: { composite: observedClaim(spec), resources: { [DEFRAG_KEY]: { resource: observed } } },
+  });
+  const { [DEFRAG_KEY]: policy, ...others } = desired?.resources ?? {};
+  return { policy: (policy?.resource as EtcdDefragPolicy | undefined)?.spec, others, results };
+};
+
+describe('spec.defragmentation', () => {
+  it('becomes an EtcdDefragPolicy, and changes no member', () => {
+    const [without, asked] = [composed({}), composed({ defragmentation: { freeSpaceAbove: '1Gi' } })];
+    assert.equal(without.policy, undefined);
+    assert.partialDeepStrictEqual(asked.policy, {
+      clusterRef: { name: 'demo' },
+      schedule: '0 * * * *',
+      suspend: false,
+      rule: { freeSpaceAbove: '1Gi' },
+    });
+    assert.deepEqual(asked.others, without.others);
+    assert.deepEqual(asked.results, []);
+  });
+
+  it('is suspended on request, and while the cluster is paused', () => {
+    assert.equal(composed({ defragmentation: { suspend: true } }).policy?.suspend, true);
+    assert.equal(composed({ defragmentation: {}, replicas: 0 }).policy?.suspend, true);
+  });
+
+  it('warns on the claim if the runtime cannot read the schedule', () => {
+    const conditions = [{ type: 'Active', status: 'False', reason: 'ScheduleInvalid', message: 'no hour 25' }];
+    const [warning] = composed({ defragmentation: { schedule: '0 25 * * *' } }, { status: { conditions } }).results;
+    assert.equal(warning?.severity, 'Warning');
+    assert.match(warning.message, /correct spec\.defragmentation\.schedule: no hour 25$/);
+  });
+});
