@@ -44,12 +44,12 @@ export type Offer = (subject: Subject, kubectl: Kubectl) => readonly Action[];
 export const edit =
   (what: string, verb = 'correct'): Offer =>
   ({ cluster }, kubectl) => [
-    { purpose: `${verb} ${what} in the claim`, command: kubectl(`edit etcdcluster ${cluster}`) },
+    { purpose: `${verb} ${what} in the EtcdCluster`, command: kubectl(`edit etcdcluster ${cluster}`) },
   ];
 
 /** A person who is in a hurry returns to the image that is known to work. */
 export const image: Offer = ({ cluster, formerVersion }, kubectl) => {
-  const correct = 'correct version, image.repository or imagePullSecrets in the claim';
+  const correct = 'correct version, image.repository or imagePullSecrets in the EtcdCluster';
   return [
     {
       purpose:
@@ -104,7 +104,7 @@ export const nodeAway: Offer = ({ node: name, serving, state, message }, kubectl
     ? []
     : [
         {
-          purpose: `only if that machine is off and stays off: ${state === 'Deleting' ? 'finish the deletion' : 'replace the member'} at once`,
+          purpose: `only if your provider or its console shows that the machine is off, and it stays off: ${state === 'Deleting' ? 'finish the deletion' : 'replace the member'} at once`,
           command: kubectl(`delete node ${name}`, null),
         },
       ]),
@@ -139,7 +139,7 @@ export const policies: Offer = ({ cluster }, kubectl) => [
 ];
 
 export const secrets: Offer = ({ cluster }, kubectl) => [
-  { purpose: 'see which Secrets the claim names', command: kubectl(`get etcdcluster ${cluster} -o yaml`) },
+  { purpose: 'see which Secrets the EtcdCluster names', command: kubectl(`get etcdcluster ${cluster} -o yaml`) },
 ];
 
 export const issuance: Offer = (_, kubectl) => [

@@ -14,6 +14,14 @@ export const volume: Offer = ({ pod }, kubectl) =>
         },
       ];
 
+export const pastRepairs: Offer = ({ cluster }, kubectl) => [
+  {
+    purpose:
+      'see when it failed. For these times, look for disk errors in the log of its node, and for jobs that clean disks',
+    command: kubectl(`etcd timeline ${cluster}`),
+  },
+];
+
 export const replaceRefused: Offer = ({ member, serving }, kubectl) =>
   member === undefined || serving !== true
     ? []
@@ -46,7 +54,7 @@ export const seeding: Offer = ({ cluster }, kubectl) => [
 const sizeNow = ({ volumeSize }: Subject): string => (volumeSize === undefined ? '' : ` (now ${volumeSize})`);
 
 export const growVolume: Offer = (subject, kubectl) =>
-  edit(`storage.size${sizeNow(subject)}`, 'a lower quota frees nothing now, so raise')(subject, kubectl);
+  edit(`storage.size${sizeNow(subject)}`, 'raise')(subject, kubectl);
 
 export const stillWrites: Offer = ({ cluster }, kubectl) => [
   {
@@ -61,13 +69,17 @@ export const makeRoom: Offer = (subject, kubectl) => {
   const [read, write] = ['', ' --write'].map((flag) => `${kubectl(`etcd ctl ${cluster}${flag}`)} --`);
   return [
     {
-      purpose: `the way that loses nothing: raise options.quotaBackendBytes in the claim, for example by half. Keep storage.size${sizeNow(subject)} above twice the quota`,
+      purpose: `the way that loses nothing: raise options.quotaBackendBytes in the EtcdCluster, for example by half. Keep storage.size${sizeNow(subject)} above twice the quota`,
       command: kubectl(`edit etcdcluster ${cluster}`),
     },
     { purpose: 'or make room. First see which keys take it', command: kubectl(`etcd space ${cluster}`) },
-    { purpose: 'delete keys that no application needs, if there are any', command: `${write} del PREFIX --prefix` },
     {
-      purpose: 'then drop deleted keys and old versions. Present values stay, and watches that lag behind begin anew',
+      purpose: 'only if their application no longer needs them: delete keys. Only a snapshot can bring them back',
+      command: `${write} del PREFIX --prefix`,
+    },
+    {
+      purpose:
+        'then drop deleted keys and old versions for good. Present values stay, and watches that lag behind begin anew',
       command: `${write} compact --physical "$(${read} get / -w fields | sed -n 's/^"Revision" : //p')"`,
     },
   ];
@@ -81,7 +93,7 @@ export const chooseData: Offer = (subject, kubectl) => {
         ...snapshots(subject, kubectl),
         {
           purpose:
-            'hashes do not tell whose data is right, so delete no EtcdMember, and return to a snapshot. This command changes nothing: it lists what each one would lose',
+            'hashes do not tell whose data is right, so the safe way is a snapshot. This command changes nothing: it lists what each one would lose',
           command: kubectl(`etcd restore ${cluster}`),
         },
       ]
@@ -100,7 +112,7 @@ export const unknownMember: Offer = ({ cluster, message }, kubectl) => {
       ? []
       : [
           {
-            purpose: 'if it has not started, or is not needed: remove it. No data is lost, and it can be added again',
+            purpose: 'if no colleague is adding it on purpose: remove it. No data is lost, and it can be added again',
             command: `${kubectl(`etcd ctl ${cluster} --write`)} -- member remove ${id}`,
           },
         ]),
@@ -110,7 +122,7 @@ export const unknownMember: Offer = ({ cluster, message }, kubectl) => {
 export const foreignObjects: Offer = ({ cluster }, kubectl) => [
   {
     purpose:
-      'see who made them, and ask their owner. Until you know, change nothing. If they have the data of this cluster, take them over. If you remove their label, an empty cluster starts',
+      'they may be left from an earlier etcd of this name. Their age and labels show who made them: ask that team, and change nothing until you know. If you remove their label, an empty cluster starts',
     command: kubectl(`describe pod,pvc -l ${LABELS.cluster}=${cluster}`),
   },
 ];

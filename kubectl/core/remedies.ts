@@ -29,6 +29,7 @@ import {
   foreignObjects,
   growVolume,
   makeRoom,
+  pastRepairs,
   replaceRefused,
   runningVersion,
   seeding,
@@ -185,6 +186,7 @@ export const GROUPS: readonly Group[] = [
   {
     reasons: ['RepairExhausted'],
     offer: all(
+      pastRepairs,
       volume,
       retry(
         'after you have mended the disk, node or StorageClass that causes it: allow another repair, which gives this volume up',

@@ -4,6 +4,7 @@ import type { EtcdRestore } from '../../api/etcdrestore.gen.ts';
 import type { Reason } from '../../api/reasons.ts';
 import type { Action, Kubectl } from './actions.ts';
 import type { Cause } from './judge.ts';
+import { ago } from './page.ts';
 
 /** For this long, a person may believe that a restore which has failed took place. */
 const FAILURE_IS_NEWS_MS = 3_600_000;
@@ -12,7 +13,11 @@ export type RestoreRemark = { readonly remark: Cause; readonly actions: readonly
 
 export const restoreRemarks = (restores: readonly EtcdRestore[], now: number, kubectl: Kubectl): RestoreRemark[] =>
   restores.flatMap(
-    ({ metadata: { name }, spec, status: { phase = 'Pending', completionTime, conditions = [] } = {} }) => {
+    ({
+      metadata: { name, creationTimestamp },
+      spec,
+      status: { phase = 'Pending', completionTime, conditions = [] } = {},
+    }) => {
       const told = (reason: Reason, what: string, purpose: string, command: string): RestoreRemark[] => [
         {
           remark: { reason, message: `EtcdRestore "${name}" ${what}: ${conditions[0]?.message ?? 'it has not begun'}` },
@@ -20,8 +25,7 @@ export const restoreRemarks = (restores: readonly EtcdRestore[], now: number, ku
         },
       ];
       if (phase === 'Pending' || phase === 'Verifying') {
-        const purpose =
-          'first of all: a person has asked for this restore, and it goes on as soon as it can. If you doubt that it is wanted, stop it. That keeps the present data';
+        const purpose = `first of all: this restore was asked for ${ago(now, creationTimestamp) ?? 'by a person'}, and drops all writes since its snapshot. It goes on as soon as nothing hinders it, so also after any repair. If it is wanted, let it run. If you do not know, stop it now: that keeps the present data, and it can be asked for again`;
         return told('Restoring', 'will replace all data. So far', purpose, `delete etcdrestore ${name}`);
       }
       const endedAt = Date.parse(completionTime ?? conditions[0]?.lastTransitionTime ?? '');

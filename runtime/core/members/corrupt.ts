@@ -56,7 +56,7 @@ export const clearCorruptAlarm: Rule<Listed> = {
       return {
         do: 'AskHuman',
         reason: 'CorruptAlarm',
-        message: `the members' data differs and no majority of the ${agreement.voters} voters agrees: ${said}. Find out which data is right, and delete the EtcdMembers with other data`,
+        message: `the members' data differs and no majority of the ${agreement.voters} voters agrees: ${said}. Restore a snapshot. Only if you know whose data is wrong, delete these EtcdMembers instead`,
       };
     }
     const blamed = s.occupied.find(({ memberID }) => alarms.some(({ memberId }) => memberId === memberID)) ?? first;

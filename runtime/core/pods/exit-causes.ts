@@ -111,7 +111,7 @@ const explanations: Record<ExitCause, Explanation> = {
   },
   DiskFull: {
     what: 'the volume is full',
-    todo: 'enlarge spec.storage.size, or lower spec.options.quotaBackendBytes',
+    todo: 'enlarge spec.storage.size',
   },
   DataDirUnusable: {
     what: 'etcd cannot use its data directory',

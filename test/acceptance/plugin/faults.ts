@@ -149,7 +149,7 @@ export const FAULTS: Readonly<Record<string, Fault>> = {
     seconds(120),
   ),
   'etcd runs out of memory': fault(
-    /raise resources.limits.memory in the claim:/,
+    /raise resources.limits.memory in the EtcdCluster:/,
     starts({ exit: { exitCode: 137, reason: 'OOMKilled', terminationMessage: '' } }),
     edit({ resources: { limits: { memory: '64Mi' } } }),
     seconds(120),
@@ -187,7 +187,7 @@ export const FAULTS: Readonly<Record<string, Fault>> = {
   'A volume is an older copy': fault(WRONG_DATA, olderCopy, kill(), seconds(120)),
 
   'The volume is full': fault(
-    /raise storage.size.* in the claim:/,
+    /raise storage.size.* in the EtcdCluster:/,
     ends('write /var/lib/etcd/member/wal/0.tmp: no space left on device'),
     kill(),
     seconds(120),
