@@ -49,7 +49,7 @@ const takeOver = async (
   await ready(place, 'prod', PATIENCE);
   tell('the cluster is ready');
   const { failed, longestGapMs } = await app.verify(t, { clusterID, members: /^prod-\d-/ });
-  const skip = isBusy() && 'the machine is too busy to judge times';
+  const skip = isBusy && 'the machine is too busy to judge times';
   await t.test('at most one write fails, and none waits for a second', { skip }, () => {
     assert.ok(failed <= 1 && longestGapMs < 1_000, `${failed} failed, and the longest gap was ${longestGapMs} ms`);
   });

@@ -18,13 +18,14 @@ const KEYS = Math.max(450, MEGABYTES * 4);
 const AT_ONCE = 16;
 const SLOW = { deadlineMs: 60_000 };
 
-export const isBusy = (): boolean => (loadavg()[0] ?? 0) > 3 * availableParallelism();
+/** Whether other programs use the machine. It is decided before the tests begin, since they cause such a load themselves. */
+export const isBusy = (loadavg()[0] ?? 0) > 3 * availableParallelism();
 
 /**
  * A leader that hands over drops the writes that others pass on to it, without an answer. The writer then waits for so long. On a busy
  * machine, the short time would not suffice to connect.
  */
-const tryMs = (): number => (isBusy() ? 2_000 : 600);
+const tryMs = isBusy ? 2_000 : 600;
 
 export const endpointAt = (ip: string, tls: Way): EtcdEndpoint => ({
   url: addressURL(tls === undefined ? 'http' : 'https', ip, PORTS.client),
@@ -126,7 +127,7 @@ export const application = async (place: Place, cluster: string, way: Way): Prom
     await secureTraffic(place, cluster, {
       ways: async () => [way],
       everyMs: 50,
-      tryMs: tryMs(),
+      tryMs,
       fresh: false,
       prefix: 'written',
     }),
