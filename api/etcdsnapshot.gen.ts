@@ -335,6 +335,10 @@ export interface EtcdSnapshotProgress {
    * Average speed since it began.
    */
   bytesPerSecond?: number;
+  /**
+   * When these numbers were read.
+   */
+  time?: string;
 }
 export interface EtcdSnapshotCondition {
   /**

@@ -203,6 +203,7 @@ spec:
                     bytes: {type: integer, format: int64, description: Bytes read from etcd.}
                     expectedBytes: {type: integer, format: int64, description: Size of the database when it began.}
                     bytesPerSecond: {type: integer, format: int64, description: Average speed since it began.}
+                    time: {type: string, format: date-time, description: When these numbers were read.}
                 startTime: {type: string, format: date-time, description: When its Job was made.}
                 completionTime: {type: string, format: date-time, description: 'When it ended, complete or failed.'}
                 duration: {type: string, description: 'Time from the start of the Job until the manifest was written, such as 12s.'}

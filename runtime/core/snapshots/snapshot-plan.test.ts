@@ -158,7 +158,7 @@ describe('an EtcdSnapshot', () => {
 
   test('shows its progress, the last failure, and why its Pod does not start', () => {
     const { status } = planSnapshot(seen({ job: job(), progress: { bytes: 3_000n, expected: 9_000n } }));
-    assert.deepEqual(status?.progress, { bytes: 3000, expectedBytes: 9000, bytesPerSecond: 100 });
+    assert.partialDeepStrictEqual(status?.progress, { bytes: 3000, expectedBytes: 9000, bytesPerSecond: 100 });
     const told = planSnapshot(
       seen({ job: job(), progress: { bytes: 3_000n, expected: 9_000n, bytesPerSecond: 700n } }),
     );
@@ -169,6 +169,15 @@ describe('an EtcdSnapshot', () => {
       /the previous try failed: no route/,
     );
     assert.equal(reasonOf(seen({ job: job({ waiting: 'ImagePullBackOff: x' }) })), 'SnapshotJobWaiting');
+  });
+
+  test('writes its progress only every three seconds, however many passes there are', () => {
+    const first = seen({ job: job(), progress: { bytes: 1n, expected: 9n } });
+    const status = planSnapshot(first).status ?? {};
+    const after = (ms: number) =>
+      planSnapshot({ ...first, status, now: first.now + ms, progress: { bytes: 2n, expected: 9n } }).status;
+    assert.equal(after(200), undefined);
+    assert.equal(after(3_000)?.progress?.bytes, 2);
   });
 
   test('is taken again on another node if its node does not answer, since Kubernetes would wait for that node', () => {

@@ -154,6 +154,19 @@ const pending = (seen: SnapshotObserved, reason: Reason, message: string): Snaps
   status: withCondition(seen, { status: 'False', reason, message }, { phase: 'Pending' }),
 });
 
+/** Each write starts another pass, in which the agent tells a higher number. So recent progress stays as it is. */
+const newProgress = (
+  { progress, status, now }: SnapshotObserved,
+  began: Instant,
+): Pick<EtcdSnapshotStatus, 'progress'> => {
+  if (progress === undefined || now - Date.parse(status.progress?.time ?? '') < PROGRESS_MS) return {};
+  const bytes = Number(progress.bytes);
+  const bytesPerSecond = Number(progress.bytesPerSecond ?? Math.round(bytes / Math.max(1, (now - began) / 1_000)));
+  return {
+    progress: { bytes, expectedBytes: Number(progress.expected), bytesPerSecond, time: new Date(now).toISOString() },
+  };
+};
+
 const failed = (seen: SnapshotObserved, reason: Reason, message: string): SnapshotDecision => {
   const { progress: _, ...rest } = seen.status;
   return {
@@ -218,7 +231,6 @@ const running = (seen: SnapshotObserved, job: SeenJob): SnapshotDecision => {
       status: withCondition(seen, { status: 'False', reason: 'SnapshotJobWaiting', message: job.waiting }, base),
     };
   }
-  const { progress } = seen;
   const retried =
     job.report.known && !job.report.value.done ? `; the previous try failed: ${job.report.value.message}` : '';
   return {
@@ -228,18 +240,7 @@ const running = (seen: SnapshotObserved, job: SeenJob): SnapshotDecision => {
       { status: 'False', reason: 'SnapshotRunning', message: `the snapshot is being taken${retried}` },
       {
         ...base,
-        ...(progress === undefined
-          ? {}
-          : {
-              progress: {
-                bytes: Number(progress.bytes),
-                expectedBytes: Number(progress.expected),
-                bytesPerSecond: Number(
-                  progress.bytesPerSecond ??
-                    Math.round(Number(progress.bytes) / Math.max(1, (seen.now - began) / 1_000)),
-                ),
-              },
-            }),
+        ...newProgress(seen, began),
       },
     ),
   };
