@@ -1,16 +1,16 @@
 /**
  * How many seconds each part of `npm test` may take on two processors, if all programs are built: a little more than it needed last.
- * `unit` takes less than a minute alone, but here the cluster starts beside it. `contract`, `schema` and `golden` run one after the
+ * `check` and `unit` are quicker alone, but here the cluster starts beside them. `contract`, `schema` and `golden` run one after the
  * other while `faults` runs, so they add nothing.
  */
 export const budgets = {
-  check: 15,
+  check: 25,
   unit: 75,
-  schema: 130,
-  golden: 15,
+  schema: 200,
+  golden: 35,
   e2e: 1_090,
   contract: 460,
-  faults: 880,
+  faults: 830,
 } as const;
 
 /** The seconds for all parts together. What the parts leave is room for new tests. */
