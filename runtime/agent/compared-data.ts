@@ -56,7 +56,12 @@ export const compareData = async (
     return { ...found, difference: { what: 'keys', found: keys, promised: promised.keys }, equal: ['revision'] };
   }
   const equal = ['revision', ...(keys === undefined || promised.keys === undefined ? [] : ['keys' as const])] as const;
-  if (hashKv === undefined) return { ...found, equal, remark: 'the hash was not compared: the manifest has none' };
+  if (hashKv === undefined)
+    return {
+      ...found,
+      equal,
+      remark: 'the hash was not compared: the manifest has none, as is usual for a large database',
+    };
   // Minor versions of etcd hash deleted keys differently. The checksum of the file was compared before.
   if (promised.etcdVersion === undefined || minorOf(promised.etcdVersion) !== minorOf(version)) {
     return { ...found, equal, remark: `the hash was not compared: etcd ${version} computes it differently` };

@@ -45,6 +45,8 @@ const STATUS_DEADLINE_MS = 3_000;
 /** For the hash and the number of keys, for which etcd reads all keys. A snapshot is good without them, too. */
 const SCAN_DEADLINE_MS = 60_000;
 const SILENCE_MS = 60_000;
+/** A member answers no client while it computes a hash. That took 20 s for 1.1 GB that were not in memory. */
+const LARGEST_HASHED_BYTES = 32n << 20n;
 
 export const takeSnapshot = async (
   order: SnapshotOrder,
@@ -97,7 +99,7 @@ export const takeSnapshot = async (
   // began, which the snapshot certainly contains.
   const scan = { ...call, deadlineMs: SCAN_DEADLINE_MS };
   const scanned = Promise.all([
-    client.hashKv(status.revision, scan).catch(unlessRefused),
+    status.dbSizeInUse > LARGEST_HASHED_BYTES ? undefined : client.hashKv(status.revision, scan).catch(unlessRefused),
     client.countKeys(status.revision, scan).catch(unlessRefused),
   ]);
   // If the snapshot fails first, nothing awaits `scanned`. Without this, its failure would end the process.

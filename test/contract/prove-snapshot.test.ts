@@ -162,6 +162,12 @@ for (const version of memberEtcdVersions) {
       assert.ok(flipped.message.includes(store.uri(key)), flipped.message);
       await rm(join(folder, manifestKey(key)));
       assert.equal(((await proven(key, manifest)) as { reason?: string }).reason, 'NotFound');
+
+      // The member would answer no client while it computes the hash of a large database.
+      while ((await client.status()).dbSizeInUse <= 32n << 20n) await client.put('large', 'x'.repeat(1 << 20));
+      const unhashed = await taken('33333333');
+      assert.equal(unhashed.manifest.hashKv, undefined);
+      assert.partialDeepStrictEqual(await proven(unhashed.key, unhashed.manifest), { done: true, keys: '30' });
     });
 
     test('needs no password, because the password of the cluster may have changed since', async () => {

@@ -30,7 +30,7 @@ export type SnapshotManifest = {
   readonly encryption?: { readonly keyID: string };
   /**
    * etcd's own hash of all keys at {@link revision}. A proof compares it with the hash of the restored data. Absent if etcd did
-   * not give it.
+   * not give it, or if the database is large.
    */
   readonly hashKv?: { readonly hash: number; readonly compactRevision: string };
   /** Number of keys at {@link revision}, decimal. Absent from older manifests, or if etcd did not give it. */
