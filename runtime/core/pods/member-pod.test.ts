@@ -32,7 +32,6 @@ describe('the Pod of an incarnation', () => {
   it('carries the name of the incarnation as its own and as its host name', () => {
     assert.equal(pod.metadata?.name, 'demo-1-k3x9p');
     assert.equal(pod.spec?.hostname, 'demo-1-k3x9p');
-    assert.deepEqual(pod.spec?.hostAliases, [{ ip: '127.0.0.1', hostnames: ['demo-1-k3x9p.demo.team-a.svc'] }]);
   });
 
   it('has its configuration, the hashes of its template, and its labels', () => {

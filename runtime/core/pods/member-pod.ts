@@ -14,7 +14,6 @@ import {
   LABELS,
   PEER_CA_FILE,
   PEER_TLS_VOLUME,
-  peerHost,
 } from '../../../api/names.ts';
 import { present } from '../../../api/present.ts';
 import { oneSpelling } from '../../../api/quantity.ts';
@@ -81,11 +80,6 @@ export const memberPod = (of: Incarnation): Pod => {
     spec: {
       ...pod,
       hostname: name,
-      // etcd resolves its own name before it joins. DNS learns that name a second later, and may cache the failure.
-      hostAliases: [
-        ...(pod.hostAliases ?? []),
-        { ip: '127.0.0.1', hostnames: [peerHost(spec.clusterName, namespace, name)] },
-      ],
       ...(of.fill === undefined ? {} : { initContainers: [...(pod.initContainers ?? []), ...of.fill.steps] }),
       volumes: [
         ...(pod.volumes ?? []).map(mountingTrust(of.trust)).map(mountingInUse(spec.clusterName)),
