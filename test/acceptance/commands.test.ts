@@ -29,8 +29,10 @@ const complaintAbout = async (words: readonly string[]): Promise<string | undefi
   const onlyFlags = isFragment || NEEDS_MORE.test(words.join(' '));
   // The last `--as` counts, so a page must not name another user.
   const args = words.filter((word) => !word.startsWith('--as'));
+  // A sentence may end a command at `-f`, which would take `--help` for its file.
+  const help = args.at(-1) === '-f' ? ['FILE', '--help'] : ['--help'];
   try {
-    await cluster.kubectl(['--as=reader-without-rights', ...args, ...(onlyFlags ? ['--help'] : [])]);
+    await cluster.kubectl(['--as=reader-without-rights', ...args, ...(onlyFlags ? help : [])]);
     return undefined;
   } catch (error) {
     if (!(error instanceof CommandFailed)) throw error;
