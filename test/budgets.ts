@@ -6,6 +6,7 @@
 export const budgets = {
   check: 25,
   unit: 75,
+  bundles: 35,
   schema: 200,
   golden: 35,
   e2e: 1_090,

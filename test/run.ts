@@ -89,12 +89,12 @@ const HANGS_AFTER_MS = 1_800_000;
 async function tests(
   files: readonly string[],
   concurrency: number,
-  argv: readonly string[] = [],
+  args: { readonly argv?: string[]; readonly execArgv?: string[] } = {},
 ): Promise<Counts & { readonly failedFiles: ReadonlyMap<string, Counts> }> {
   const counts = { passed: 0, failed: 0 };
   const failedFiles = new Map<string, Counts>();
   if (files.length === 0) throw new Error('no test file was found for this part');
-  const stream = run({ files: [...files], concurrency, timeout: HANGS_AFTER_MS, cwd: root, argv: [...argv] });
+  const stream = run({ files: [...files], concurrency, timeout: HANGS_AFTER_MS, cwd: root, ...args });
   const complaints = new Map<string, string>();
   stream.on('test:stderr', ({ file, message }) => {
     complaints.set(file, ((complaints.get(file) ?? '') + message).slice(-4_000));
@@ -181,6 +181,13 @@ const needPrograms = [
   'test/gitops/**',
 ];
 
+/** These tests bundle or start whole programs of the project. */
+const wholePrograms = [
+  'deploy/{bill-of-materials,build,image-archive,plugin-files,argocd/health}.test.ts',
+  'kubectl/main.test.ts',
+  'scripts/policy.test.ts',
+];
+
 /** Unit tests that take long, so each file runs in a process of its own. All others share two processes. */
 const longest = ['test/controllers/stories-*.test.ts'];
 const long = ['test/controllers/{bad-days,many}.test.ts', 'test/{model,scenarios}/*.test.ts'];
@@ -198,12 +205,20 @@ const parts: readonly Part[] = [
     what: 'units, properties, scenarios',
     needs: 'nothing',
     run: async () => {
-      const short = await testFiles(['**/*.test.ts'], [...needPrograms, ...longest, ...long]);
+      const short = await testFiles(['**/*.test.ts'], [...needPrograms, ...wholePrograms, ...longest, ...long]);
       if (short.length === 0) throw new Error('no short test file was found');
       // Processes that take longest come first. Otherwise one processor would have nothing to do at the end.
       const shared = await testFiles(['test/together-*.ts']);
-      return tests([...shared, ...(await testFiles(longest)), ...(await testFiles(long))], 2, short);
+      // These tests make many short-lived objects. With more room for them, Node.js collects garbage less often.
+      const args = { argv: short, execArgv: ['--min-semi-space-size=64'] };
+      return tests([...shared, ...(await testFiles(longest)), ...(await testFiles(long))], 2, args);
     },
+  },
+  {
+    name: 'bundles',
+    what: 'the programs of the project, bundled and started',
+    needs: 'nothing',
+    run: async () => tests(await testFiles(wholePrograms), 2),
   },
   {
     name: 'e2e',
