@@ -1030,7 +1030,7 @@ export interface EtcdQuorumRecovered {
    */
   verifiedAt?: string;
   /**
-   * etcd's hash of the data (HashKV) that all members had, and its revision.
+   * etcd's hash of the data (HashKV) that all members had, and its revision. Above 32 MiB it is the number of keys.
    */
   verifiedHash?: string;
 }

@@ -13,7 +13,7 @@ import {
   parseManifest,
   type SnapshotManifest,
 } from '../core/store/manifest.ts';
-import { type EtcdClients, type EtcdEndpoint, EtcdFault } from '../ports/etcd.ts';
+import { type EtcdClients, type EtcdEndpoint, EtcdFault, LARGEST_HASHED_BYTES } from '../ports/etcd.ts';
 import { type SnapshotStore, type StoreCall, StoreFault } from '../ports/snapshot-store.ts';
 import { digested } from './digested.ts';
 import { blobs } from './saved-snapshot.ts';
@@ -45,8 +45,6 @@ const STATUS_DEADLINE_MS = 3_000;
 /** For the hash and the number of keys, for which etcd reads all keys. A snapshot is good without them, too. */
 const SCAN_DEADLINE_MS = 60_000;
 const SILENCE_MS = 60_000;
-/** A member answers no client while it computes a hash. That took 20 s for 1.1 GB that were not in memory. */
-const LARGEST_HASHED_BYTES = 32n << 20n;
 
 export const takeSnapshot = async (
   order: SnapshotOrder,

@@ -502,7 +502,7 @@ spec:
                           since: {type: string, format: date-time, description: When the snapshot was taken. What was written after it is lost.}
                           until: {type: string, format: date-time, description: When quorum was found to be lost.}
                       verifiedAt: {type: string, format: date-time, description: When all members had equal data.}
-                      verifiedHash: {type: string, description: 'etcd''s hash of the data (HashKV) that all members had, and its revision.'}
+                      verifiedHash: {type: string, description: 'etcd''s hash of the data (HashKV) that all members had, and its revision. Above 32 MiB it is the number of keys.'}
                 caChange:
                   type: object
                   description: The change of a certificate authority that is under way.

@@ -369,3 +369,6 @@ export class EtcdFault extends Error {
     this.mayHaveHappened = fault.mayHaveHappened;
   }
 }
+
+/** A member answers no client while it computes a hash. That took 20 s for 1.1 GB that were not in memory. */
+export const LARGEST_HASHED_BYTES = 32n << 20n;

@@ -20,6 +20,7 @@ import {
   retain,
   type Scene,
 } from '../writes.ts';
+import { type Compared, comparedData } from './compared-data.ts';
 
 export const beginRecovery = async (scene: Scene, step: StepOf<'BeginRecovery'>): Promise<Outcome> => {
   await changeQuorum(scene, {
@@ -106,32 +107,6 @@ export const abandonRecovery = async (scene: Scene, step: StepOf<'AbandonRecover
   return ASKED_TO_GO;
 };
 
-/** Compares the hashes of all members at one revision. Returns undefined if they cannot be compared now. */
-const comparedData = async ({ world, seen, decision, signal }: Scene) => {
-  const cluster = { namespace: seen.namespace, name: seen.cluster };
-  const members = decision.situation.occupied.flatMap(({ member, pod }) =>
-    pod?.ip !== undefined && pod.etcd.known
-      ? [
-          {
-            name: member.name,
-            client: world.dialler.client(cluster, { name: pod.name, ip: pod.ip, config: pod.config }),
-            revision: pod.etcd.value.revision,
-          },
-        ]
-      : [],
-  );
-  if (members.length < decision.situation.occupied.length) return undefined;
-  const [revision = 0n] = members.map((one) => one.revision).toSorted((a, b) => (a < b ? -1 : 1));
-  const hashes = await Promise.all(
-    members.map(async ({ name, client }) => ({ name, ...(await client.hashKv(revision, { signal })) })),
-  );
-  const [first] = hashes;
-  // A member was compacted between the calls. Its hash covers another part of the history and cannot be compared.
-  if (first === undefined || hashes.some(({ compactRevision }) => compactRevision !== first.compactRevision))
-    return undefined;
-  return { revision, hash: first.hash, differing: hashes.filter(({ hash }) => hash !== first.hash) };
-};
-
 /** The name of an EtcdRestore that still refers to one of these volumes. It is read from the API server and from no cache. */
 const referring = async (
   { world, seen, signal }: Scene,
@@ -150,7 +125,7 @@ export const retireLost = async (scene: Scene, step: StepOf<'RetireLost'>): Prom
   if (restore !== undefined) {
     return { was: 'early', recheckMs: EARLY_MS, why: `EtcdRestore ${restore} still refers to the replaced volumes` };
   }
-  let compared: Awaited<ReturnType<typeof comparedData>>;
+  let compared: Compared | undefined;
   try {
     compared = await comparedData(scene);
   } catch (error) {
@@ -164,7 +139,7 @@ export const retireLost = async (scene: Scene, step: StepOf<'RetireLost'>): Prom
       was: 'refused',
       fault: {
         reason: 'DataCorrupt',
-        message: `the data of ${compared.differing.map(({ name }) => name).join(', ')} differs from that of the other members at revision ${compared.revision}; the volumes of the lost cluster are kept`,
+        message: `the data of ${compared.differing.join(', ')} differs from that of the other members at revision ${compared.revision}; the volumes of the lost cluster are kept`,
       },
     };
   }
@@ -177,7 +152,7 @@ export const retireLost = async (scene: Scene, step: StepOf<'RetireLost'>): Prom
         {
           ...last,
           verifiedAt: new Date(scene.seen.now).toISOString(),
-          verifiedHash: `${compared.hash} at revision ${compared.revision}`,
+          verifiedHash: `${compared.found} at revision ${compared.revision}`,
         },
       ],
     });

@@ -1,0 +1,41 @@
+/** Compares the data of a new cluster's members, before the runtime deletes the volumes of the former cluster. */
+import { LARGEST_HASHED_BYTES } from '../../ports/etcd.ts';
+import type { Scene } from '../writes.ts';
+
+export type Compared = {
+  readonly revision: bigint;
+  /** What the first member has at this revision: a hash, or `120 keys`. */
+  readonly found: string;
+  /** The members that have something else. */
+  readonly differing: readonly string[];
+};
+
+/**
+ * Compares hashes, or for a large database the numbers of keys, which etcd has in memory. Returns undefined if the members cannot
+ * be compared now.
+ */
+export const comparedData = async ({ world, seen, decision, signal }: Scene): Promise<Compared | undefined> => {
+  const cluster = { namespace: seen.namespace, name: seen.cluster };
+  const { occupied } = decision.situation;
+  const members = occupied.flatMap(({ member, pod }) => {
+    if (pod?.ip === undefined || !pod.etcd.known) return [];
+    const client = world.dialler.client(cluster, { name: pod.name, ip: pod.ip, config: pod.config });
+    return [{ name: member.name, client, status: pod.etcd.value }];
+  });
+  if (members.length < occupied.length) return undefined;
+  const [revision = 0n] = members.map(({ status }) => status.revision).toSorted((a, b) => (a < b ? -1 : 1));
+  const isLarge = members.some(({ status }) => status.dbSizeInUse > LARGEST_HASHED_BYTES);
+  const answers = await Promise.all(
+    members.map(async ({ name, client }) => {
+      if (isLarge) return { name, found: `${await client.countKeys(revision, { signal })} keys` };
+      const { hash, compactRevision } = await client.hashKv(revision, { signal });
+      return { name, found: String(hash), compactRevision };
+    }),
+  );
+  const [first] = answers;
+  // A member was compacted between the calls. Its hash covers another part of the history and cannot be compared.
+  if (first === undefined || answers.some(({ compactRevision }) => compactRevision !== first.compactRevision))
+    return undefined;
+  const differing = answers.filter(({ found }) => found !== first.found).map(({ name }) => name);
+  return { revision, found: first.found, differing };
+};
