@@ -189,17 +189,17 @@ describe('every step', () => {
       }
     });
 
-    test(`${step} asks for a call every 15 minutes once the circuit breaker cannot have dropped the last change`, () => {
+    test(`${step} asks for a call every hour once the circuit breaker cannot have dropped the last change`, () => {
       const lastTransitionTime = '2030-01-01T00:00:00Z';
       const conditions = Object.entries(SETTLED).map(([type, status]) => ({ type, status, lastTransitionTime }));
       const old = { ...settled, observed: { ...settled.observed, quorum: quorumWith({}, { status: { conditions } }) } };
       const after = (minutes: number, world: World): number | undefined =>
         compose({ ...request(step, world), calledAt: Date.parse(lastTransitionTime) + minutes * 60_000 }).ttlSeconds;
       assert.equal(after(5, old), 60);
-      assert.equal(after(6, old), 900);
+      assert.equal(after(6, old), 3600);
       const responsive = { type: 'Responsive', status: 'True', lastTransitionTime: '2030-01-01T00:02:00Z' };
       assert.equal(after(6, { ...old, status: { conditions: [responsive] } }), 60, 'the breaker closed a moment ago');
-      assert.equal(after(8, { ...old, status: { conditions: [responsive] } }), 900);
+      assert.equal(after(8, { ...old, status: { conditions: [responsive] } }), 3600);
       assert.equal(after(6, { ...old, spec: { replicas: 5 } }), 5);
     });
   }

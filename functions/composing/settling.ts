@@ -55,7 +55,8 @@ export const isText = (value: unknown): value is string => typeof value === 'str
 
 export const UNSETTLED_SECONDS = 5;
 export const SETTLED_SECONDS = 60;
-export const CALM_SECONDS = 900;
+/** Crossplane's own default for looking at all its objects again. */
+export const CALM_SECONDS = 3600;
 
 /** Crossplane's circuit breaker drops events for this long after it has opened. */
 export const BREAKER_OPEN_MS = 5 * 60_000;

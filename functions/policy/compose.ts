@@ -51,7 +51,7 @@ export const composePolicy: Compose = renderable((request) => {
       },
       conditions: [{ type, status, reason, ...present({ message }) }],
       requirements: { resources: requirements(request, claim) },
-      // Crossplane 2.3 does not notice a changed EtcdPolicy. A person who waits for other limits should not wait for 15 minutes.
+      // Crossplane 2.3 does not notice a changed EtcdPolicy. A person who waits for other limits should not wait for an hour.
       ...present({ ttlSeconds: verdict.refusal === undefined ? undefined : 60 }),
     }),
     context: {

@@ -67,7 +67,7 @@ async function runningImages(place: Place): Promise<string[]> {
   return eventually('only the wanted operator runs', probe, { ...patience, everyMs: 3_000 });
 }
 
-/** Crossplane might not call the new function for 15 minutes. After a pause it has to, and `Synced` shows when it has. */
+/** Crossplane might not call the new function for an hour. After a pause it has to, and `Synced` shows when it has. */
 async function renderAgain(place: Place, names: readonly string[]): Promise<void> {
   for (const [mark, status] of [
     ['=true', 'False'],

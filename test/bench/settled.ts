@@ -49,7 +49,8 @@ export const benchSettled = (): Promise<Measurement[]> =>
   inPlace(async (place) => {
     await bringUp(place);
     // Crossplane asks for a new claim each minute at first. In the time that is measured after that, it asks for each claim once.
-    const calmMs = BREAKER_OPEN_MS + SETTLED_SECONDS * 1_000;
+    // It may ask a tenth later than the function wishes, so that time begins later by as much.
+    const calmMs = BREAKER_OPEN_MS + (SETTLED_SECONDS + CALM_SECONDS / 10) * 1_000;
     console.log(`${CLAIMS} clusters are ready; the result comes in ${calmMs / 60_000 + CALM_SECONDS / 60} minutes`);
     await pause(calmMs);
     const [versions, before] = await Promise.all([versionsIn(place), processorSeconds(place)]);
