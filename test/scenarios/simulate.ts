@@ -44,7 +44,6 @@ import { withRepair } from '../../runtime/core/members/repair-budget.ts';
 import { isStanding } from '../../runtime/core/members/standing.ts';
 import { type Decision, plan } from '../../runtime/core/plan.ts';
 import { isLocked } from '../../runtime/core/pods/member-config.ts';
-import { volumeRecord } from '../../runtime/core/pods/member-pod.ts';
 import { recoveryBegun, recoveryRecord } from '../../runtime/core/quorum-loss/recovery-record.ts';
 import { memberStatus } from '../../runtime/core/report/member-report.ts';
 import type { Cause } from '../../runtime/core/report/picture.ts';
@@ -190,8 +189,6 @@ export type World = {
   members: SimMember[];
   pods: SimPod[];
   volumes: SimVolume[];
-  /** Volumes that were made before their members. They are bound without a placeholder here. */
-  early: (SimVolume & { memberUID: string; madeWith: string | undefined })[];
   /** Volumes that outlived their cluster. They belong to no member any more. */
   retained: (SimVolume & { until: number | undefined; of: RetainedMember | undefined })[];
   budget:
@@ -248,7 +245,6 @@ export const emptyWorld = (): World => ({
   members: [],
   pods: [],
   volumes: [],
-  early: [],
   retained: [],
   budget: undefined,
   etcd: [],
@@ -601,7 +597,6 @@ const removeMemberObject = (w: World, member: SimMember): void => {
 
 /** Simulates garbage collection, the namespace controller, and the finalizer of a claim that was deleted in the foreground. */
 export const turnCollector = (w: World): void => {
-  w.early = w.early.filter(({ memberUID }) => w.members.some(({ uid }) => uid === memberUID));
   if (w.namespaceTerminating) {
     const podsLeft = w.pods.some(({ deleting }) => !deleting);
     for (const pod of w.pods) pod.deleting = true;
@@ -776,10 +771,6 @@ const seenSeedOf = (w: World, pod: SimPod): SeenSeed => ({
   trouble: pod.phase === 'Failed' ? (w.seedTrouble ?? 'copy ended with 1: no database of etcd') : undefined,
 });
 
-const findsNode = (w: World, pod: SimPod): boolean =>
-  (w.unschedulable ?? w.unprovisioned) === undefined &&
-  w.volumes.some(({ name, deleting }) => name === pod.name && !deleting);
-
 const seenPod = (w: World, pod: SimPod): SeenPod => {
   const disk = diskOf(w, pod);
   const etcd = w.etcd.find(({ id }) => id === disk?.clusterID);
@@ -791,7 +782,7 @@ const seenPod = (w: World, pod: SimPod): SeenPod => {
     incarnation: pod.incarnation,
     deleting: pod.deleting,
     phase: pod.phase,
-    node: pod.phase === 'Pending' && !findsNode(w, pod) ? undefined : 'node-1',
+    node: pod.phase === 'Pending' ? undefined : 'node-1',
     ip: pod.phase === 'Pending' ? undefined : '10.0.0.1',
     ready: pod.ready,
     unschedulable: container.id === undefined ? w.unschedulable : undefined,
@@ -958,7 +949,6 @@ const seenWorld = (w: World): Observed => {
       pods: pods.filter((pod) => pod.member === member.name).map(({ seen }) => seen),
       volumes: w.volumes.filter((volume) => volume.member === member.name).map((volume) => seenVolume(w, volume)),
     })),
-    earlyVolumes: w.early.map((volume) => ({ ...volume, isPlaced: true })),
     foreign: foreignOf(w),
     ...(w.retained.length === 0 ? {} : { retained: known(w.retained.map(seenRetained)) }),
     budget: w.budget === undefined ? undefined : { ...w.budget, deleting: false, metadata: undefined },
@@ -1041,7 +1031,7 @@ const begun = (w: World, s: Situation, step: BeginOperation): Partial<EtcdQuorum
     since: new Date(w.now).toISOString(),
     why: step.why,
     ...present({ memberID: step.memberID, cause: step.cause }),
-    ...(step.kind === 'AddMember' ? { incarnation: step.incarnation ?? drawToken(w) } : {}),
+    ...(step.kind === 'AddMember' ? { incarnation: drawToken(w) } : {}),
   },
   ...(step.cause === undefined ? {} : { repairs: withRepair(s, step.target, step.cause) }),
 });
@@ -1065,7 +1055,6 @@ const deletePod = (w: World, { uid }: ObjectName): void => {
 };
 
 const deleteVolume = (w: World, { uid }: ObjectName): void => {
-  w.early = w.early.filter((one) => one.uid !== uid);
   const volume = w.volumes.find((one) => one.uid === uid);
   if (volume === undefined) return;
   guardData(w, volume, `volume ${volume.name}`);
@@ -1166,8 +1155,7 @@ function* bringUp(w: World, decision: Decision, place: Placement): Generator<voi
     return { reason: 'PodRefused', message: w.refusing ?? 'the namespace is being terminated' };
   }
   if (place.makeVolume && !w.volumes.some((volume) => volume.name === name)) {
-    w.volumes.push(w.early.find((one) => one.name === name) ?? newVolume(w, decision, member, place.incarnation));
-    w.early = w.early.filter((one) => one.name !== name);
+    w.volumes.push(newVolume(w, decision, member, place.incarnation));
     yield;
   }
   if (!w.pods.some((pod) => pod.name === name)) {
@@ -1393,13 +1381,6 @@ function* act(w: World, decision: Decision): Generator<void, Cause | undefined> 
     case 'BeginOperation':
       changeQuorum(w, decision, begun(w, situation, step));
       return undefined;
-    case 'MakeVolumeEarly': {
-      const member = w.members.find(({ uid }) => uid === step.member.uid);
-      if (member === undefined) return undefined;
-      const madeWith = volumeRecord(memberSpec(member.shape));
-      w.early.push({ ...newVolume(w, decision, member, drawToken(w)), memberUID: member.uid, madeWith });
-      return undefined;
-    }
     case 'AddLearner': {
       const etcd = reachedCluster(w, decision);
       if (etcd === undefined || etcd.leader === undefined)

@@ -3,7 +3,6 @@ import type { EtcdMember } from '../../../api/etcdmember.gen.ts';
 import { LABELS, MEMBER_FINALIZER } from '../../../api/names.ts';
 import type { ObjectName, StepOf } from '../../core/cluster/steps.ts';
 import { isFault, type KubeObject, resources, type Stored } from '../../ports/kube.ts';
-import { isEarlyVolume, isPlaceholder } from '../observe/early-volumes.ts';
 import { FIELD_MANAGER, kinds } from '../world.ts';
 import { ASKED_TO_GO, DONE, deleteAll, deleteObject, keep, type Outcome, retain, type Scene } from '../writes.ts';
 
@@ -38,18 +37,13 @@ export const letGo = async (scene: Scene, step: StepOf<'LetGo'>): Promise<Outcom
 const releaseMember = async (scene: Scene, member: StepOf<'Teardown'>['release'][number]): Promise<void> => {
   const { world, seen, signal } = scene;
   const labelSelector = `${LABELS.cluster}=${seen.cluster},${LABELS.member}=${member.name}`;
-  const [pods, volumes] = await Promise.all([
+  const left = await Promise.all([
     world.kube.list(resources.pods, { namespace: seen.namespace, labelSelector, signal }),
     world.kube.list(resources.persistentvolumeclaims, { namespace: seen.namespace, labelSelector, signal }),
   ]);
   const isLeftOnLostNode = ({ metadata: { uid, deletionTimestamp } }: Stored<KubeObject>): boolean =>
     deletionTimestamp !== undefined && member.behind.includes(uid);
-  // The garbage collector deletes an early volume and its placeholder, but only after the finalizer is gone.
-  const left = [
-    ...pods.items.filter((pod) => !isPlaceholder(pod)),
-    ...volumes.items.filter((one) => !isEarlyVolume(one)),
-  ];
-  if (!left.every(isLeftOnLostNode)) return;
+  if (!left.every(({ items }) => items.every(isLeftOnLostNode))) return;
   await dropFinalizer(scene, member);
 };
 

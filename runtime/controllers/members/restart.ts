@@ -20,7 +20,6 @@ import {
   raiseFloor,
   type Scene,
 } from '../writes.ts';
-import { takeEarlyVolume } from './early-volume.ts';
 import { countRepair, forgetRequest } from './repair-budget.ts';
 
 const startMember = async (scene: Scene, place: Placement): Promise<Cause | undefined> => {
@@ -55,8 +54,7 @@ const startMember = async (scene: Scene, place: Placement): Promise<Cause | unde
   try {
     const volume = memberVolume(of);
     if (place.makeVolume && volume !== undefined) {
-      if (!(await takeEarlyVolume(scene, name)))
-        await createOnce(scene, resources.persistentvolumeclaims, world.caches.volumes, volume);
+      await createOnce(scene, resources.persistentvolumeclaims, world.caches.volumes, volume);
       volumeMade = true;
     }
     await createOnce(scene, resources.pods, world.caches.pods, memberPod(of));

@@ -5,7 +5,6 @@ import type { SeenForeign } from '../../core/cluster/observed.ts';
 import { readLocation, storeOf } from '../../core/store/stores.ts';
 import type { Stored } from '../../ports/kube.ts';
 import { type ClusterName, clusterKey, type World } from '../world.ts';
-import { isEarlyVolume, isPlaceholder } from './early-volumes.ts';
 import { isServing } from './pods.ts';
 
 /** A Pod that has ended has no data of its own. Its volume is found separately. */
@@ -44,12 +43,12 @@ export const foreignOf = (world: World, cluster: ClusterName, slots: ReadonlySet
     labels?.[LABELS.member] !== undefined &&
     (slots.has(labels[LABELS.member] ?? '') || deletionTimestamp !== undefined);
   const pods = [...caches.pods.byIndex(key), ...caches.foreignPods.byIndex(key)].filter(
-    (pod) => !isOwn(pod) && !hasEnded(pod) && !isPlaceholder(pod),
+    (pod) => !isOwn(pod) && !hasEnded(pod),
   );
   const foreign = caches.foreignVolumes.byIndex(key);
   const stores = foreign.length === 0 ? new Set() : storesOf(world, cluster);
   const volumes = [
-    ...caches.volumes.byIndex(key).filter((volume) => !isOwn(volume) && !isEarlyVolume(volume)),
+    ...caches.volumes.byIndex(key).filter((volume) => !isOwn(volume)),
     ...foreign.filter(({ metadata }) => !stores.has(metadata.name)),
   ];
   return [

@@ -14,7 +14,6 @@ import { type ClusterName, clusterKey, type Dialled, type World } from '../world
 import { claimAndNamespace, mustReadClaim } from './claim.ts';
 import { seenBudget, seenMembers, seenQuorum, seenRestores } from './cluster-objects.ts';
 import { seenDefrags } from './defrags.ts';
-import { isEarlyVolume, isPlaceholder, seenEarly } from './early-volumes.ts';
 import { lookDeeper, memberList, withMetrics } from './etcd-answers.ts';
 import { seenFirstSnapshot } from './first-snapshot.ts';
 import { foreignOf } from './foreign.ts';
@@ -54,10 +53,10 @@ const podsAndMembers = async (
 ): Promise<{ readonly pods: readonly SeenPod[]; readonly members: readonly SeenMember[] }> => {
   const { caches, dialler } = world;
   const key = clusterKey(cluster);
-  const storedPods = caches.pods.byIndex(key).filter((pod) => !isPlaceholder(pod));
+  const storedPods = caches.pods.byIndex(key);
   dialler.setVoters(cluster, [...servingVoters(storedPods), ...others]);
   const answered = await Promise.all(storedPods.map((pod) => seenPod(world, cluster, pod, signal)));
-  const storedVolumes = caches.volumes.byIndex(key).filter((volume) => !isEarlyVolume(volume));
+  const storedVolumes = caches.volumes.byIndex(key);
   const volumes = await Promise.all(
     storedVolumes.map((volume) => seenVolume(world, volume, answered, quorum?.status.restoring, signal)),
   );
@@ -117,7 +116,6 @@ const look = async (world: World, cluster: ClusterName, signal: AbortSignal): Pr
     patience: world.patience,
     agentImage: world.agentImage,
     ...(restores.length === 0 ? {} : { restores }),
-    ...seenEarly(world, cluster),
     ...seenDefrags(world, cluster),
     ...seenFirstSnapshot(world, cluster, quorum),
   };

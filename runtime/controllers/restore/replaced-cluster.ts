@@ -3,7 +3,6 @@ import { LABELS } from '../../../api/names.ts';
 import { isLeftBehind } from '../../core/members/lost-nodes.ts';
 import { isSeedPod } from '../../core/restore/seeding.ts';
 import { resources } from '../../ports/kube.ts';
-import { isPlaceholder } from '../observe/early-volumes.ts';
 import type { Scene } from '../writes.ts';
 
 /** Time until the next try of a step that came too early, for example because old Pods still exist. */
@@ -24,7 +23,6 @@ export const otherPods = async ({ world, seen, signal }: Scene, own: readonly st
   const labelSelector = `${LABELS.cluster}=${seen.cluster},${LABELS.member}`;
   const { items } = await world.kube.list(resources.pods, { namespace: seen.namespace, labelSelector, signal });
   return items
-    .filter((pod) => !isPlaceholder(pod))
     .filter(({ metadata }) => !own.includes(metadata.name) && !idle.includes(metadata.uid))
     .map(({ metadata }) => metadata.name);
 };

@@ -6,6 +6,7 @@ import { restoreRecord, seedPod, seedPodName } from '../../core/restore/seeding.
 import { agentImageUnknown } from '../../core/store/agent-image.ts';
 import { isFault, resources } from '../../ports/kube.ts';
 import { rootSecretOf } from '../certificates/in-use-secrets.ts';
+import { templateHash } from '../template-hash.ts';
 import { claimSlot, createOnce, DONE, type Outcome, REFUSALS, type Scene } from '../writes.ts';
 
 export type SeedOf = {
@@ -40,7 +41,16 @@ export const seed = async (scene: Scene, step: SeedOf): Promise<Outcome> => {
     { apiVersion: 'v1', kind: 'Pod', name: seedPodName(name, step.incarnation) },
   ]);
   try {
-    const volume = memberVolume({ namespace: seen.namespace, member: name, spec, token: step.incarnation, clusterUID });
+    const volume = memberVolume({
+      namespace: seen.namespace,
+      member: name,
+      spec,
+      templateHash: templateHash(spec),
+      restartHash: member.restartHash,
+      token: step.incarnation,
+      config: '',
+      clusterUID,
+    });
     if (volume !== undefined) {
       await createOnce(scene, resources.persistentvolumeclaims, world.caches.volumes, volume);
     }

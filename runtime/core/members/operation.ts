@@ -10,7 +10,6 @@ import { isOutdated } from '../pods/outdated.ts';
 import { awaitsEntry } from './commit-entry.ts';
 import { differing } from './corrupt.ts';
 import { damagedData, damageOf, isRuinedLearner, isWorthKeeping } from './damaged-data.ts';
-import { cannotReachEarlyVolume, deleteUnusedEarly, makeVolumeEarly } from './early-volume.ts';
 import { endOf } from './ending.ts';
 import { lockConfig, locked, openToClients } from './identity.ts';
 import { isLostWithNode, lostWithNodes } from './lost-nodes.ts';
@@ -104,7 +103,7 @@ const adding = (
   // The runtime has refused this learner's data and asks a person about it. If a voter must be replaced first, it removes the
   // learner without an answer and keeps the volume.
   if (isRefused(slot)) return urgent ? drop : undefined;
-  if (begun && (isLostWithNode(s, slot) || isRuinedLearner(slot) || cannotReachEarlyVolume(s, slot))) return drop;
+  if (begun && (isLostWithNode(s, slot) || isRuinedLearner(slot))) return drop;
   if (urgent && pod?.container.state !== 'running') return drop;
   // The rules recreatePods and remakeOutdatedPods make a Pod again if it has ended, or if it cannot start with outdated settings.
   const stuck = isOutdated(slot) && pod?.container.state !== 'running';
@@ -219,9 +218,8 @@ export const continueChange: Rule<Formed> = {
     const { target, kind } = inFlight;
     const slot = s.slots.find(({ member }) => member.name === target);
     if (target !== undefined && kind === 'AddMember') {
-      // A placeholder goes first, because it could take the place of its own member on the node.
-      const step = deleteUnusedEarly(s) ?? adding(s, slot, { ...inFlight, target });
-      return (step?.do === 'Wait' ? (meanwhile(s, target) ?? makeVolumeEarly(s, slot)) : undefined) ?? step;
+      const step = adding(s, slot, { ...inFlight, target });
+      return (step?.do === 'Wait' ? meanwhile(s, target) : undefined) ?? step;
     }
     if (target !== undefined && (kind === 'RemoveMember' || kind === 'ReplaceMember')) {
       return removing(s, slot, { ...inFlight, kind, target });

@@ -8,11 +8,9 @@ import { isCordoned, isHealthyVoter, isLeader, type Listed, type Situation, type
 import type { Step } from '../cluster/steps.ts';
 import { differing } from './corrupt.ts';
 import { damagedData } from './damaged-data.ts';
-import { deleteUnusedEarly, nextVolume } from './early-volume.ts';
 import { untilSnapshotIsStored } from './first-snapshot.ts';
 import { lostWithNodes } from './lost-nodes.ts';
 import {
-  freeSlot,
   isDataless,
   isUnwanted,
   leftovers,
@@ -34,7 +32,7 @@ export const deleteLeftovers: Rule<Listed> = {
       if (pods.length + volumes.length === 0) continue;
       return { do: 'Retire', target: member.name, pods: pods.map(named), volumes: volumes.map(named) };
     }
-    return deleteUnusedEarly(s);
+    return undefined;
   },
 };
 
@@ -160,7 +158,12 @@ export const scale: Rule<Listed> = {
     if (occupied.length < want) {
       const unhealthy = occupied.filter((slot) => !isHealthyVoter(slot));
       if (unhealthy.length > 0) return untilTheyVote('a member is added', unhealthy);
-      const free = freeSlot(s);
+      const free = s.slots.find(
+        ({ member, incarnation }) =>
+          incarnation === undefined &&
+          !member.deleting &&
+          [...member.pods, ...member.volumes].every(({ deleting }) => deleting),
+      );
       if (free === undefined) return wait('Creating', 'waiting for Crossplane to make the next EtcdMember', RETRY_MS);
       return (
         refusedSpec([free]) ??
@@ -171,7 +174,6 @@ export const scale: Rule<Listed> = {
           kind: 'AddMember',
           target: free.member.name,
           why: `${want} members are wanted, ${occupied.length} are there`,
-          ...present({ incarnation: nextVolume(s)?.incarnation }),
         }
       );
     }
