@@ -1,5 +1,6 @@
 /** Compares the data of a new cluster's members, before the runtime deletes the volumes of the former cluster. */
 import { LARGEST_HASHED_BYTES } from '../../ports/etcd.ts';
+import { clientsOf } from '../member-calls.ts';
 import type { Scene } from '../writes.ts';
 
 export type Compared = {
@@ -14,12 +15,12 @@ export type Compared = {
  * Compares hashes, or for a large database the numbers of keys, which etcd has in memory. Returns undefined if the members cannot
  * be compared now.
  */
-export const comparedData = async ({ world, seen, decision, signal }: Scene): Promise<Compared | undefined> => {
-  const cluster = { namespace: seen.namespace, name: seen.cluster };
+export const comparedData = async (scene: Scene): Promise<Compared | undefined> => {
+  const { decision, signal } = scene;
   const { occupied } = decision.situation;
   const members = occupied.flatMap(({ member, pod }) => {
-    if (pod?.ip === undefined || !pod.etcd.known) return [];
-    const client = world.dialler.client(cluster, { name: pod.name, ip: pod.ip, config: pod.config });
+    const [client] = clientsOf(scene, pod);
+    if (client === undefined || pod?.etcd.known !== true) return [];
     return [{ name: member.name, client, status: pod.etcd.value }];
   });
   if (members.length < occupied.length) return undefined;
