@@ -17,11 +17,7 @@ const page = { width: 100, colours: false };
 const explained = async (stage: Stage, causes: Partial<SeenCauses> = {}): Promise<ClusterExplanation> => {
   const reader = { kube: stage.server.kube, signal: new AbortController().signal, deadlineMs: undefined };
   const seen = await readCluster(reader, 'team-a', 'demo', stage.clock.now);
-  return explanationOf(
-    seen,
-    { restores: known([]), events: known([]), runtimeSeenAt: known(undefined), ...causes },
-    kubectl,
-  );
+  return explanationOf(seen, { events: known([]), runtimeSeenAt: known(undefined), ...causes }, kubectl);
 };
 
 const formed = async (): Promise<Stage> => {
@@ -109,7 +105,7 @@ describe('explain', () => {
     const reader = { kube: stage.server.kube, signal: new AbortController().signal, deadlineMs: undefined };
     const seen = await readCluster(reader, 'team-a', 'demo', stage.clock.now);
     const kept = known({ ...claim, metadata: { ...claim.metadata, annotations: tracked } });
-    const causes = { restores: known([]), events: known([]), runtimeSeenAt: known(undefined) };
+    const causes = { events: known([]), runtimeSeenAt: known(undefined) };
     const found = explanationOf({ ...seen, claim: kept }, causes, kubectl);
     assert.equal(found.state, 'NeedsAction');
     assert.equal(found.serving, true);

@@ -163,10 +163,9 @@ export const explanationOf = (seen: SeenCluster, causes: SeenCauses, kubectl: Ku
   const decision = ifKnown(seen.quorum)?.status?.decision;
   const silent = runtimeProblem(seen.now, ifKnown(causes.runtimeSeenAt));
   const about = { cluster: name, serving: status.serving };
-  const restoring = restoreRemarks(ifKnown(causes.restores) ?? [], seen.now, kubectl);
   const remedies: Remedy[] = [
     ...(silent === undefined ? [] : [remedyFor('NotReported', about, kubectl)]),
-    ...restoring,
+    ...restoreRemarks(seen).map(({ purpose, command }) => ({ actions: [{ purpose, command: kubectl(command) }] })),
     ...remediesOf(seen, status, troubles, kubectl),
   ];
   const { consents } = readMessage(waitsFor?.message ?? '');
@@ -185,7 +184,7 @@ export const explanationOf = (seen: SeenCluster, causes: SeenCauses, kubectl: Ku
       meaning: waitsFor === undefined ? undefined : meaningOf(waitsFor.reason, culpritOf(waitsFor, troubles)?.member),
     }),
     troubles,
-    remarks: [...restoring.map(({ remark }) => remark), ...status.remarks],
+    remarks: status.remarks,
     actions: unique(
       remedies.flatMap(({ actions }) => actions),
       ({ command }) => command,
@@ -201,7 +200,7 @@ export const explanationOf = (seen: SeenCluster, causes: SeenCauses, kubectl: Ku
     events: happened(ifKnown(causes.events) ?? [], waitsFor?.message ?? ''),
     notShown: [
       ...status.notShown,
-      ...missingIn([causes.events, causes.restores]),
+      ...missingIn([causes.events]),
       // Few people may read the operator's namespace. Only a cluster that waits makes them ask whether the runtime works.
       ...(state === 'Healthy' || state === 'Paused' ? [] : missingIn([causes.runtimeSeenAt])),
     ],

@@ -1,18 +1,22 @@
 /** Tells of restores in place. The conditions of a cluster do not, while it serves its own data. */
 
-import type { EtcdRestore } from '../../api/etcdrestore.gen.ts';
 import type { Reason } from '../../api/reasons.ts';
-import type { Action, Kubectl } from './actions.ts';
 import type { Cause } from './judge.ts';
 import { ago } from './page.ts';
+import { ifKnown, type SeenCluster } from './seen.ts';
 
 /** For this long, a person may believe that a restore which has failed took place. */
 const FAILURE_IS_NEWS_MS = 3_600_000;
 
-export type RestoreRemark = { readonly remark: Cause; readonly actions: readonly Action[] };
+export type RestoreRemark = {
+  readonly remark: Cause;
+  readonly purpose: string;
+  /** The arguments for kubectl. */
+  readonly command: string;
+};
 
-export const restoreRemarks = (restores: readonly EtcdRestore[], now: number, kubectl: Kubectl): RestoreRemark[] =>
-  restores.flatMap(
+export const restoreRemarks = ({ restores, now }: SeenCluster): RestoreRemark[] =>
+  (ifKnown(restores) ?? []).flatMap(
     ({
       metadata: { name, creationTimestamp },
       spec,
@@ -21,7 +25,8 @@ export const restoreRemarks = (restores: readonly EtcdRestore[], now: number, ku
       const told = (reason: Reason, what: string, purpose: string, command: string): RestoreRemark[] => [
         {
           remark: { reason, message: `EtcdRestore "${name}" ${what}: ${conditions[0]?.message ?? 'it has not begun'}` },
-          actions: [{ purpose, command: kubectl(command) }],
+          purpose,
+          command,
         },
       ];
       if (phase === 'Pending' || phase === 'Verifying') {

@@ -18,6 +18,7 @@ const retried = (member: EtcdMember, isAsked = false, stalled = condition('Stall
   const quorum = { spec: {}, status: { conditions: [condition('Available', 'True', 'Serving'), stalled] } };
   const seen = {
     ...{ name: 'demo', namespace: 'a', now: 0, claim: known(undefined), pods: known([]), snapshots: known([]) },
+    restores: known([]),
     ...{ quorum: known(quorum as unknown as EtcdQuorum), members: known([member]) },
   } as SeenCluster;
   return retryOf(seen, member, isAsked);

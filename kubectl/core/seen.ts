@@ -32,12 +32,12 @@ export type SeenCluster = {
   readonly members: Read<readonly EtcdMember[]>;
   readonly pods: Read<readonly Pod[]>;
   readonly snapshots: Read<readonly EtcdSnapshot[]>;
+  readonly restores: Read<readonly EtcdRestore[]>;
 };
 
 /** What `explain` reads in addition. */
 export type SeenCauses = {
   readonly events: Read<readonly Event[]>;
-  readonly restores: Read<readonly EtcdRestore[]>;
   /** When the runtime last renewed its lease. Undefined if there is none where the operator is usually installed. */
   readonly runtimeSeenAt: Read<string | undefined>;
 };

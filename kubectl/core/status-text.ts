@@ -1,5 +1,6 @@
 /** Writes the answers of `status` for people: first one sentence, then what it waits for, then the details. */
 
+import type { Reason } from '../../api/reasons.ts';
 import { untilWords } from './deleted.ts';
 import type { Cause, State } from './judge.ts';
 import { readMessage } from './message.ts';
@@ -155,7 +156,8 @@ const versionText = ({ version, wantedVersion, clusterID }: ClusterStatus): stri
 /** `explain` is the whole command `kubectl etcd explain`, for a person to copy. */
 export const statusText = (page: Page, status: ClusterStatus, explain: string): string => {
   const now = Date.parse(status.at);
-  const isFine = status.state === 'Healthy' || status.state === 'Paused';
+  const losesData = status.remarks.some(({ reason }) => reason === ('Restoring' satisfies Reason));
+  const isFine = (status.state === 'Healthy' || status.state === 'Paused') && !losesData;
   return sections(
     headText(page, status),
     becauseText(page, status),

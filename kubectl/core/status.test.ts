@@ -6,6 +6,7 @@ import { parseAllDocuments } from 'yaml';
 import type { EtcdCluster } from '../../api/etcdcluster.gen.ts';
 import type { EtcdMember } from '../../api/etcdmember.gen.ts';
 import type { EtcdQuorum } from '../../api/etcdquorum.gen.ts';
+import type { EtcdRestore } from '../../api/etcdrestore.gen.ts';
 import type { EtcdSnapshot } from '../../api/etcdsnapshot.gen.ts';
 import { PHASES } from '../../runtime/core/plan.ts';
 import type { EXIT_CODES } from './judge.ts';
@@ -37,6 +38,7 @@ const seenIn = async (folder: string): Promise<SeenCluster> => {
     members: known(observed.filter(({ kind }) => kind === 'EtcdMember') as unknown as EtcdMember[]),
     pods: hidden('the nodes of the members'),
     snapshots: known([]),
+    restores: known([]),
   };
 };
 
@@ -226,5 +228,16 @@ describe('the list', () => {
   it('names the namespace that it has searched if there is no cluster', () => {
     assert.match(overviewText(page, overviewOf([], NOW, 'team-a')), /^Namespace team-a has no EtcdCluster\./);
     assert.equal(overviewText(page, overviewOf([], NOW, undefined)), 'No namespace has an EtcdCluster.');
+  });
+});
+
+describe('a restore that has not begun', () => {
+  it('is named beside a healthy cluster, since it will replace the data', async () => {
+    const restore = { metadata: { name: 'back' }, spec: { clusterRef: { name: 'demo' } } } as EtcdRestore;
+    const status = statusOf({ ...(await seenIn('settled')), restores: known([restore]) });
+    assert.match(
+      statusText(page, status, 'kubectl etcd explain demo'),
+      /EtcdRestore "back" will replace all data.*What you can do: kubectl etcd explain demo/s,
+    );
   });
 });

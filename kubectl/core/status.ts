@@ -10,6 +10,7 @@ import { LABELS, ordinalOf } from '../../api/names.ts';
 import { present } from '../../api/present.ts';
 import type { Reason } from '../../api/reasons.ts';
 import { type Cause, type Conditions, causeOf, conditionsOf, judge, mayFail, type State } from './judge.ts';
+import { restoreRemarks } from './restore-remarks.ts';
 import { ifKnown, missingIn, type NotShown, type SeenCluster } from './seen.ts';
 
 export const OUTPUT_VERSION = 'kubectl.etcd-operator.cozystack.io/v1';
@@ -227,6 +228,7 @@ export const statusOf = (seen: SeenCluster): ClusterStatus => {
   const policyProblem = problemIn(conditions, 'PolicyCompliant', 'False');
   const matched = claim?.status?.policy?.matched;
   const remarks = [
+    ...restoreRemarks(seen).map(({ remark }) => remark),
     seen.claim.known && claim === undefined ? ORPHANED : undefined,
     sharedNode(members ?? [], mayFail(facts)),
     problemIn(conditions, 'Exposed', 'True'),
@@ -261,6 +263,6 @@ export const statusOf = (seen: SeenCluster): ClusterStatus => {
           : { matched: matched ?? [], ...present({ problem: policyProblem }) },
     }),
     remarks,
-    notShown: missingIn([seen.claim, seen.quorum, seen.members, seen.pods, seen.snapshots]),
+    notShown: missingIn([seen.claim, seen.quorum, seen.members, seen.pods, seen.snapshots, seen.restores]),
   };
 };

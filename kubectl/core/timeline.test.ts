@@ -16,7 +16,7 @@ const event = (reason: string, message: string, last: string, first = last, type
 
 const bare = {
   ...{ name: 'demo', namespace: 'a', now: NOW, claim: known(undefined), quorum: known(undefined) },
-  ...{ snapshots: known([]), members: known([]), pods: known([]) },
+  ...{ snapshots: known([]), restores: known([]), members: known([]), pods: known([]) },
 };
 
 const lines = (

@@ -99,6 +99,11 @@ const absent = async (reader: Reader, namespace: string, name: string): Promise<
   );
 };
 
+const ofCluster = <T extends { readonly spec: { readonly clusterRef: { readonly name: string } } }>(
+  name: string,
+  all: Read<readonly T[]>,
+): Read<readonly T[]> => (all.known ? known(all.value.filter(({ spec }) => spec.clusterRef.name === name)) : all);
+
 export const readCluster = async (
   reader: Reader,
   namespace: string,
@@ -117,12 +122,13 @@ export const readCluster = async (
       kube.list(resource, { namespace, labelSelector, ...options }).then(({ items }) => items),
     );
   const labelled = `${LABELS.cluster}=${name}`;
-  const [claim, quorum, members, pods, snapshots] = await Promise.all([
+  const [claim, quorum, members, pods, snapshots, restores] = await Promise.all([
     get(resources.etcdclusters, 'what the claim asks for'),
     get(resources.etcdquorums, 'what the operator does'),
     list(resources.etcdmembers, 'the members', labelled),
     list(resources.pods, 'the nodes of the members', labelled),
     list(resources.etcdsnapshots, 'snapshots'),
+    list(resources.etcdrestores, 'whether a restore is under way'),
   ]);
   if (!claim.known && !quorum.known) {
     throw new Problem(`Cluster ${name} cannot be read: ${claim.missing.why}, and ${quorum.missing.why}.`);
@@ -136,7 +142,8 @@ export const readCluster = async (
     quorum,
     members,
     pods,
-    snapshots: snapshots.known ? known(snapshots.value.filter(({ spec }) => spec.clusterRef.name === name)) : snapshots,
+    snapshots: ofCluster(name, snapshots),
+    restores: ofCluster(name, restores),
   };
 };
 
@@ -153,14 +160,7 @@ export const readCauses = async (
       (await kube.list(resources.events, { namespace, fieldSelector: `involvedObject.name=${one}`, ...options })).items,
   );
   const lease = { resource: resources.leases, namespace: SYSTEM_NAMESPACE, name: RUNTIME };
-  const [restores, events, runtimeSeenAt] = await Promise.all([
-    attempt(
-      'whether a restore is under way',
-      `list etcdrestores ${inNamespace(namespace)}`,
-      kube
-        .list(resources.etcdrestores, { namespace, ...options })
-        .then(({ items }) => items.filter(({ spec }) => spec.clusterRef.name === name)),
-    ),
+  const [events, runtimeSeenAt] = await Promise.all([
     attempt(
       'what happened lately',
       `list events ${inNamespace(namespace)}`,
@@ -172,7 +172,7 @@ export const readCauses = async (
       kube.get(lease, options).then((found) => found?.spec?.renewTime),
     ),
   ]);
-  return { restores, events, runtimeSeenAt };
+  return { events, runtimeSeenAt };
 };
 
 /** Adds the events of all members that Kubernetes stopped, also of Pods that are gone. One request brings those of a namespace. */
