@@ -193,6 +193,8 @@ const replacement = (deleted: 'memory Pod' | 'EtcdMember'): Promise<number> =>
   inPlace(async (place) => {
     await place.apply(claim('bench', deleted === 'memory Pod' ? { storage: inMemory } : {}));
     await ready(place, 'bench');
+    // etcd also refuses changes of members until all have been connected for five seconds.
+    await pause(BETWEEN_CHANGES_MS);
     const { follower } = await leaderAndFollower(place, 'bench');
     const { name } = (await podOf(place, follower)).metadata;
     const gone = (names: readonly string[]): boolean => !names.includes(name) && !names.includes('');
