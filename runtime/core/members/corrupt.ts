@@ -16,9 +16,11 @@ import { safeWithout } from './standing.ts';
 const refusesToStart = ({ pod }: Slot): boolean =>
   pod !== undefined && isCrashLooping(pod) && lastExitOf(pod)?.reason === 'DataDiffers';
 
+export const hasCorruptAlarm = (s: Situation): boolean => alarmsIn(s).some(({ alarm }) => alarm === 'CORRUPT');
+
 /** Voters whose data differs from the majority's: their hash differs, or their etcd refuses to start for that reason. */
 export const differing = (s: Situation): readonly Replacement[] => {
-  const alarmed = alarmsIn(s).some(({ alarm }) => alarm === 'CORRUPT');
+  const alarmed = hasCorruptAlarm(s);
   const refusing = s.occupied.filter(refusesToStart);
   if (!alarmed && refusing.length === 0) return [];
   const agreement = agreementOf(s);

@@ -8,7 +8,7 @@ import type { Step } from '../cluster/steps.ts';
 import { joiningConfig, peerScheme } from '../pods/member-config.ts';
 import { isOutdated } from '../pods/outdated.ts';
 import { awaitsEntry } from './commit-entry.ts';
-import { differing } from './corrupt.ts';
+import { differing, hasCorruptAlarm } from './corrupt.ts';
 import { damagedData, damageOf, isRuinedLearner, isWorthKeeping } from './damaged-data.ts';
 import { endOf } from './ending.ts';
 import { lockConfig, locked, openToClients } from './identity.ts';
@@ -152,6 +152,9 @@ const adding = (
   return wait('Adding', `${target} is starting as a learner${why}`, STARTING_RECHECK_MS);
 };
 
+/** A Pod stays ready for some seconds after the alarm CORRUPT, until its probe has failed often enough. That proves nothing. */
+const hasHealed = (s: Situation, slot: Slot | undefined): boolean => slot?.serving === true && !hasCorruptAlarm(s);
+
 const removing = (
   s: Situation,
   slot: Slot | undefined,
@@ -167,7 +170,7 @@ const removing = (
     const isUnneeded =
       kind === 'RemoveMember'
         ? s.occupied.length <= wantedSize(s)
-        : operation.cause !== undefined && slot?.serving === true;
+        : operation.cause !== undefined && hasHealed(s, slot);
     if (isUnneeded || (!entry.isLearner && !safeWithout(s, entry.id))) {
       return endOf(kind, target, 'abandoned');
     }
