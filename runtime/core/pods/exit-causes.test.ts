@@ -20,6 +20,16 @@ const cases: readonly (readonly [name: string, exit: Exit, cause: ExitCause, say
     /raise spec\.resources\.limits\.memory/,
   ],
   ['a kill from outside', { exitCode: 137, reason: 'Error', message: closed }, 'Killed', /events of the Pod/],
+  [
+    'a kill after a warning that the name of a peer does not resolve',
+    {
+      exitCode: 137,
+      reason: 'Error',
+      message: '{"level":"warn","error":"dial tcp: lookup demo-2-a.demo.a.svc on 10.96.0.10:53: no such host"}\n',
+    },
+    'Killed',
+    /events of the Pod/,
+  ],
   ['a stop', { exitCode: 0, reason: 'Completed' }, 'Stopped', /asked to stop, or its member was removed/],
   ['a stop by signal', { exitCode: 143, reason: 'Error', signal: 15 }, 'Stopped', /asked to stop/],
   [

@@ -169,7 +169,8 @@ const words: readonly (readonly [RegExp, ExitCause])[] = [
   [/failed to verify flags|unexpected error setting up|error parsing CompactionRetention/, 'WrongConfig'],
   [/unrecognized level|unrecognized feature gate|unknown auto-compaction-mode|error unmarshaling JSON/, 'WrongConfig'],
   [/couldn't find local name|must be provided for (?:client|peer) url/, 'WrongConfig'],
-  [/failed to resolve|no such host|couldn't resolve/, 'DnsNotResolving'],
+  // A running etcd warns with "dial tcp: lookup" of each peer whose Pod is away. That does not end it.
+  [/failed to resolve|couldn't resolve|^(?!.*dial tcp: lookup).*no such host/m, 'DnsNotResolving'],
   [/member count is unequal/, 'MemberCountUnequal'],
   [
     /PeerURLs: no match found|missing from --initial-advertise-peer-urls|unmatched member while checking/,
