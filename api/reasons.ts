@@ -134,7 +134,9 @@ export const REASONS = {
   WriteRefused: 'The API server refuses a write of the runtime. Read the message; the runtime may lack a right.',
   NodeLost:
     'The node of this member, or of the volume that is being filled for it, is unavailable. Bring it back. Delete its Node object only if the machine is off for good.',
-  ContainerNotCreated: 'The kubelet cannot create the container. Read the message.',
+  ContainerNotCreated: 'The kubelet cannot create the container. The message and the events of the Pod say why.',
+  OtherContainerFails:
+    'A container other than etcd does not work, so this member gets no clients. An EtcdPolicy or a webhook has added it: correct it there.',
 
   // Problems in etcd
   EtcdRefused:
@@ -151,7 +153,7 @@ export const REASONS = {
   DataDiffers:
     "The member's data differs from that of the others at the same revision. etcd does not start on it; the others keep serving. Where a majority agrees, the runtime replaces the member.",
   NotAnswering:
-    'etcd runs and does not answer. Its liveness probe fails, and the kubelet restarts it within two minutes. If that repeats, look at the disk and the CPU limit.',
+    'etcd runs and does not answer. If its process hangs, the kubelet restarts it within two minutes. If the disk is too slow, it does not: a restart would not help.',
   SpaceLow:
     'The database is close to its quota, at which etcd refuses every write. Delete keys, let etcd compact (options.autoCompactionRetention), or raise options.quotaBackendBytes.',
   SpaceFragmented:

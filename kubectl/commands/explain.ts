@@ -23,8 +23,8 @@ export const explained = async (around: Surroundings, name: string, where?: stri
   const kubectl: Kubectl = (rest, other = namespace) => connection.kubectl(rest, other);
   const reader = readerOf(connection, around);
   const seen = await readCluster(reader, namespace, name, around.now);
-  const inTrouble = (statusOf(seen).members ?? []).flatMap(({ pod, problem }) =>
-    pod === undefined || problem === undefined ? [] : [pod],
+  const inTrouble = (statusOf(seen).members ?? []).flatMap(({ pod, serving, problem }) =>
+    pod === undefined || (serving && problem === undefined) ? [] : [pod],
   );
   const causes = await readCauses(reader, seen, inTrouble);
   return { seen, causes, explanation: explanationOf(seen, causes, kubectl) };

@@ -85,6 +85,16 @@ export const logs =
       ? []
       : [{ purpose: 'read what etcd said last', command: kubectl(`logs ${pod} --tail=50${options}`) }];
 
+/** A hanging process and a stalled disk look the same from outside. */
+export const silent: Offer = (subject, kubectl) => [
+  ...watch(subject, kubectl).map(({ command }) => ({ purpose: 'wait two minutes, and delete nothing', command })),
+  ...logs('')(subject, kubectl).map(({ command }) => ({
+    purpose:
+      'if it lasts or repeats, read what etcd says. "slow fdatasync" or "took too long" means: take other load off the disk of its node, or raise the CPU limit',
+    command,
+  })),
+];
+
 export const runtime: Offer = (_, kubectl) => [
   { purpose: 'see whether the runtime runs', command: kubectl(`get deployment/${RUNTIME}`, SYSTEM_NAMESPACE) },
   { purpose: 'read what it says', command: kubectl(`logs ${RUNTIME_PODS} --tail=50`, SYSTEM_NAMESPACE) },
@@ -120,6 +130,17 @@ export const nodesBack: Offer = (subject, kubectl) =>
     : nodes(
         'find the nodes that are not ready, and bring them back. Do not delete them: without a quorum, no member is replaced',
       )(subject, kubectl);
+
+/** Members that restart together look like a lost quorum for some seconds. */
+export const mayReturn: Offer = ({ cluster, message = '' }, kubectl) =>
+  message.includes('may serve again by itself')
+    ? [
+        {
+          purpose: 'first wait a minute: the members may only be starting',
+          command: kubectl(`etcd status ${cluster} --watch`),
+        },
+      ]
+    : [];
 
 export const recovery: Offer = ({ cluster }, kubectl) => [
   { purpose: 'be led through the lost quorum, step by step', command: kubectl(`etcd recover ${cluster}`) },

@@ -59,7 +59,9 @@ describe('explain', () => {
     stage.kubelet.loseNode('node-1');
     stage.kubelet.loseNode('node-2');
     await stage.pass(30_000);
-    assert.deepEqual((await explained(stage)).consents, []);
+    const early = await explained(stage);
+    assert.deepEqual(early.consents, []);
+    assert.match(early.actions[0]?.purpose ?? '', /first wait a minute/);
     await stage.pass(60_000);
     const found = await explained(stage);
     assert.equal(found.state, 'NotServing');
@@ -140,11 +142,14 @@ describe('explain', () => {
       event(1, 'EtcdCluster', 'demo', 'daily work of Crossplane', 'ComposeResources'),
       event(3, 'EtcdMember', 'demo-1', 'node n2 is gone'),
       event(2, 'EtcdCluster', 'demo', 'demo-1: node n2 is gone'),
+      event(4, 'Pod', 'demo-1-a', 'daily work of the scheduler', 'Scheduled'),
+      { ...event(5, 'Pod', 'demo-1-a', 'Readiness probe failed: EOF', 'Unhealthy'), type: 'Warning' },
+      { ...event(6, 'Pod', 'demo-1-a', 'Liveness probe failed: timeout', 'Unhealthy'), type: 'Warning' },
     ];
     const found = await explained(stage, { events: known(events) });
     assert.deepEqual(
       found.events.map(({ message }) => message),
-      ['demo-1: node n2 is gone', 'long ago'],
+      ['demo-1: node n2 is gone', 'Readiness probe failed: EOF', 'long ago'],
     );
     assert.match(explanationText(page, found), /^2 min ago +NodeLost: demo-1: node n2 is gone \[EtcdCluster\/demo\]$/m);
     stage.close();

@@ -81,7 +81,12 @@ const timeOf = ({ lastTimestamp, eventTime, firstTimestamp, metadata }: Event): 
 const MOST_EVENTS = 8;
 
 /** What the operator did, and what went wrong elsewhere. The rest is the daily work of Kubernetes and Crossplane. */
-const isTelling = ({ type, reason = '' }: Event): boolean => type === 'Warning' || Object.hasOwn(REASONS, reason);
+const isTelling = ({ type, reason = '', involvedObject }: Event): boolean =>
+  // Kubernetes uses some of our reasons for Pods, such as Scheduled.
+  type === 'Warning' || (Object.hasOwn(REASONS, reason) && involvedObject.kind !== 'Pod');
+
+/** The reason of the kubelet's events about probes. One fault causes many of them, which would push out all others. */
+const PROBE_FAILED = 'Unhealthy';
 
 /** Numbers differ between tries, such as the port of a connection. */
 const gist = (text: string): string => text.replaceAll(/\d+/g, '#');
@@ -93,9 +98,10 @@ const happened = (events: readonly Event[], said: string): Happened[] => {
   for (const event of sorted) {
     const { involvedObject, type = '', reason = '', message = '', count = 1 } = event;
     if (shown.length === MOST_EVENTS) break;
-    const isKnown = shown.some((one) => one.reason === reason && gist(one.message).endsWith(gist(message)));
-    if (isKnown || gist(said).endsWith(gist(message))) continue;
     const about = `${involvedObject.kind ?? '?'}/${involvedObject.name ?? '?'}`;
+    const isSame = (one: Happened): boolean =>
+      reason === PROBE_FAILED ? one.about === about : gist(one.message).endsWith(gist(message));
+    if (shown.some((one) => one.reason === reason && isSame(one)) || gist(said).endsWith(gist(message))) continue;
     shown.push({ at: timeOf(event), about, type, reason, message, count });
   }
   return shown;
@@ -112,13 +118,22 @@ const troublesOf = ({ members = [], state, waitsFor }: ClusterStatus): Trouble[]
   const noneIsReplaced =
     state === 'Deleting' || waitsFor?.reason === 'QuorumLost' || waitsFor?.reason === 'RepairExhausted';
   return members.flatMap(({ name: member, node, pod, problem }) => {
-    if (problem === undefined) return [];
+    // The runtime does not report that the Pods of a deleted cluster end.
+    if (problem === undefined || (state === 'Deleting' && problem.reason === 'NotReported')) return [];
     const message = noneIsReplaced ? withoutReplacement(problem.message) : problem.message;
     return [{ member, ...present({ node, pod }), ...problem, message }];
   });
 };
 
-const LOST_DATA = new Set<string>(['VolumeLost', 'VolumeEmpty', 'DataCorrupt', 'MemoryLost'] satisfies Reason[]);
+const LOST_DATA = new Set<string>([
+  'VolumeLost',
+  'VolumeEmpty',
+  'DataCorrupt',
+  'MemoryLost',
+  'ForeignData',
+  'ForeignIdentity',
+  'RevisionTooLow',
+] satisfies Reason[]);
 
 /** The member that the condition of the cluster is about. */
 const culpritOf = (cause: Cause, troubles: readonly Trouble[]): Trouble | undefined =>

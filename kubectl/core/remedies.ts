@@ -9,6 +9,7 @@ import {
   image,
   issuance,
   logs,
+  mayReturn,
   nodeAway,
   nodes,
   nodesBack,
@@ -19,6 +20,7 @@ import {
   retry,
   runtime,
   secrets,
+  silent,
   snapshots,
   storage,
   watch,
@@ -157,8 +159,17 @@ export const GROUPS: readonly Group[] = [
   { reasons: ['NodeLost'], offer: nodeAway, page: 'docs/faults/nodes.md' },
   {
     reasons: ['ContainerNotCreated'],
-    offer: all(describe, edit('its name', 'create what is missing, or correct')),
+    offer: all(
+      describe,
+      edit('its name', 'if the events name something that does not exist: create it, or correct'),
+      policies,
+    ),
     page: PODS,
+  },
+  {
+    reasons: ['OtherContainerFails'],
+    offer: all(describe, policies),
+    page: `${PODS}#another-container-of-the-pod-fails`,
   },
   { reasons: ['MemberListUnknownMember'], offer: unknownMember, page: 'docs/faults/members.md' },
   { reasons: ['RepairDelayed'], offer: describe, page: DATA },
@@ -174,7 +185,7 @@ export const GROUPS: readonly Group[] = [
   // etcd
   { reasons: ['OutOfMemory'], offer: edit('resources.limits.memory', 'raise') },
   { reasons: ['VolumeFull'], offer: all(growVolume, storage) },
-  { reasons: ['NotAnswering'], offer: all(watch, logs('')), page: PODS },
+  { reasons: ['NotAnswering'], offer: silent, page: PODS },
   { reasons: ['CrashLooping'], offer: logs(' --previous'), page: PODS },
   { reasons: ['SpaceLow'], offer: all(stillWrites, makeRoom), page: `${SPACE}#keep-it-small` },
   { reasons: ['SpaceExhausted'], offer: makeRoom, page: `${SPACE}#writes-are-refused` },
@@ -196,7 +207,7 @@ export const GROUPS: readonly Group[] = [
   },
 
   // The quorum is lost. The message says how to consent to a loss of data, and the page what it means.
-  { reasons: ['QuorumLost', 'RecoveryBlocked'], offer: all(nodesBack, recovery), page: QUORUM_LOSS },
+  { reasons: ['QuorumLost', 'RecoveryBlocked'], offer: all(mayReturn, nodesBack, recovery), page: QUORUM_LOSS },
   { reasons: ['AllDataLost'], offer: all(snapshots, recovery), page: QUORUM_LOSS },
   { reasons: ['SeedingFailed'], offer: all(watch, seeding), page: 'docs/faults/restores.md' },
   { reasons: ['Recovering'], offer: watch, page: QUORUM_LOSS },

@@ -9,6 +9,7 @@
  *
  * `space 15/3/16` after an answer is a file of 15 MiB with 3 in use and a quota of 16, `hash 7/9/1` hash 7 at revision 9, compacted at 1.
  * `defrag nightly all left=demo-1 work=demo-2/16` is an EtcdDefrag that has begun, with a member at work whose file had 16 MiB.
+ * `other=ErrImagePull` or `other=30` on a Pod is a container beside etcd that waits for this reason, or has run so long, and is not ready.
  * The line of a slot begins with the facts of its EtcdMember. Then come its Pods and volumes. `answers` belongs to the Pod before it.
  */
 
@@ -174,6 +175,23 @@ const nodeState = (word: string): SeenNode =>
         ? { is: 'outOfService' }
         : { is: 'notReady', since: START - Number(word) * 1_000 };
 
+/** `state` is a reason for which the kubelet lets it wait, or the seconds for which it has run. */
+const otherContainer = (state: string): SeenPod['unreadyOther'] => {
+  const runs = /^\d+$/.test(state);
+  const crashes = state === 'CrashLoopBackOff';
+  return {
+    name: 'agent',
+    id: undefined,
+    state: runs ? 'running' : 'waiting',
+    ready: false,
+    restarts: crashes ? 3 : 0,
+    waitingReason: runs ? undefined : state,
+    waitingMessage: undefined,
+    startedAt: runs ? START - Number(state) * 1_000 : undefined,
+    lastExit: crashes ? { code: 1, reason: 'Error', message: '', signal: undefined } : undefined,
+  };
+};
+
 const seenPod = (member: string, text: string, shape: Shape): SeenPod => {
   const words = wordsOf(text);
   const [, token = ''] = [...words.keys()];
@@ -192,6 +210,7 @@ const seenPod = (member: string, text: string, shape: Shape): SeenPod => {
     ip: started ? '10.0.0.1' : undefined,
     ready: has('ready'),
     unschedulable: words.get('unschedulable'),
+    scheduledAt: has('scheduled') ? START - Number(words.get('scheduled')) * 1_000 : undefined,
     createdAt: START - Number(words.get('age') ?? 60) * 1_000,
     controllerUID: words.get('owner') ?? CLAIM_UID,
     voterRole: has('voter'),
@@ -211,7 +230,7 @@ const seenPod = (member: string, text: string, shape: Shape): SeenPod => {
     container: {
       id: started ? container : undefined,
       state: has('running') ? 'running' : has('crashed') || words.has('waiting') ? 'waiting' : 'unknown',
-      ready: has('ready'),
+      ready: has('ready') || (has('other') && has('running')),
       restarts: Number(words.get('restarts') ?? 0),
       waitingReason: words.get('waiting') ?? (has('crashed') ? 'CrashLoopBackOff' : undefined),
       waitingMessage: words.get('message'),
@@ -226,6 +245,7 @@ const seenPod = (member: string, text: string, shape: Shape): SeenPod => {
             }
           : undefined,
     },
+    unreadyOther: has('other') ? otherContainer(words.get('other') ?? '') : undefined,
     etcd: unknown('etcd is not running'),
   };
 };

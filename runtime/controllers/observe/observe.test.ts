@@ -11,6 +11,7 @@ import { createDialler } from '../certificates/dialler.ts';
 import { templateHash } from '../template-hash.ts';
 import type { World } from '../world.ts';
 import { observe } from './observe.ts';
+import { unreadyOther } from './pods.ts';
 import { seenSeed } from './seed-pods.ts';
 
 const spec = (more: Partial<EtcdMemberSpec> = {}): EtcdMemberSpec => ({
@@ -53,6 +54,15 @@ describe('the hash of a member template', () => {
 });
 
 describe('what is observed', () => {
+  test('of other containers is the first one that is not ready, but no init container that has finished', () => {
+    const waiting = { waiting: { reason: 'ErrImagePull' } };
+    const status = {
+      initContainerStatuses: [{ name: 'tune', ready: true, state: { terminated: { exitCode: 0 } } }],
+      containerStatuses: ['etcd', 'agent'].map((name) => ({ name, ready: false, state: waiting })),
+    };
+    assert.partialDeepStrictEqual(unreadyOther({ status } as Pod), { name: 'agent', waitingReason: 'ErrImagePull' });
+  });
+
   test("of a step that was killed for lack of memory is this cause, and not the step's last message", () => {
     const terminated = { exitCode: 137, reason: 'OOMKilled', message: 'restoring snapshot' };
     const pod = {

@@ -45,6 +45,12 @@ const seenContainer = (status: ContainerStatus | undefined): SeenContainer => {
   };
 };
 
+export const unreadyOther = ({ status }: Pod): SeenPod['unreadyOther'] => {
+  const all = [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])];
+  const found = all.find(({ name, ready }) => name !== CONTAINER && !ready);
+  return found === undefined ? undefined : { name: found.name, ...seenContainer(found) };
+};
+
 const trustIn = (annotations: Readonly<Record<string, string>> = {}): SeenPod['trust'] => {
   const {
     [ANNOTATIONS.clientCA]: client,
@@ -95,6 +101,7 @@ export const seenPod = async (
     ip,
     ready: condition('Ready')?.status === 'True',
     unschedulable: unschedulable(pod),
+    scheduledAt: node === undefined ? undefined : milliseconds(condition('PodScheduled')?.lastTransitionTime),
     createdAt: milliseconds(metadata.creationTimestamp) ?? world.clock.now(),
     controllerUID: controllerUID(pod),
     voterRole: metadata.labels?.[LABELS.role] === ROLE_VOTER,
@@ -106,6 +113,7 @@ export const seenPod = async (
     metadata: metadata.annotations?.[ANNOTATIONS.metadata],
     verifiedContainer: metadata.annotations?.[ANNOTATIONS.verifiedContainer],
     container,
+    unreadyOther: unreadyOther(pod),
     seed: seenSeed(pod),
     ...member,
   };

@@ -94,6 +94,8 @@ export type SeenPod = {
   readonly ready: boolean;
   /** The scheduler's message while it finds no node for the Pod. */
   readonly unschedulable: string | undefined;
+  /** When the scheduler gave it a node. */
+  readonly scheduledAt?: Instant | undefined;
   readonly createdAt: Instant;
   readonly controllerUID: string | undefined;
   readonly voterRole: boolean;
@@ -113,6 +115,8 @@ export type SeenPod = {
   /** ID of the container start whose identity the runtime last proved. */
   readonly verifiedContainer: string | undefined;
   readonly container: SeenContainer;
+  /** The first container other than etcd that is not ready, also an init container. A policy or a webhook has added it. */
+  readonly unreadyOther?: (SeenContainer & { readonly name: string }) | undefined;
   /** Only for a Pod that fills a new member's volume. Its container is not etcd. */
   readonly seed?: SeenSeed | undefined;
   /** What etcd reports on its metrics port. The runtime asks only while etcd's client port does not answer. */

@@ -19,6 +19,12 @@ import { isOfReplacedCluster, waitsAfterDrain } from './planned.ts';
 /** The scheduler and the provisioner need a moment. Until then, a Pod without a node or volume is not reported as trouble. */
 const PATIENCE_MS = 4_000;
 
+/** The time that the kubelet gets for the volume, the network and the image of a Pod. Cloud disks can take two minutes to move. */
+const SETUP_MS = 180_000;
+
+/** The time that a container other than etcd gets to become ready. */
+const OTHER_READY_MS = 120_000;
+
 export type MemberReport = {
   readonly phase: NonNullable<EtcdMemberStatus['phase']>;
   readonly reason: Reason;
@@ -73,6 +79,26 @@ const EARLY_RESTARTS = 2;
  */
 const isTooEarly = (pod: SeenPod): boolean =>
   pod.container.restarts < EARLY_RESTARTS && lastExitOf(pod, true)?.reason === 'PeersNotReached';
+
+/** Why a container other than etcd keeps the Pod from clients. Undefined while it may still be starting. */
+const otherFailure = (s: Situation, { unreadyOther: other, container }: SeenPod): string | undefined => {
+  if (other === undefined) return undefined;
+  const { name, waitingReason = '', waitingMessage = waitingReason, lastExit } = other;
+  if (IMAGE_REASONS.has(waitingReason) || CREATE_REASONS.has(waitingReason))
+    return `container ${name} cannot start: ${waitingMessage}`;
+  if (s.seen.now - (other.startedAt ?? s.seen.now) > OTHER_READY_MS)
+    return container.ready ? `container ${name} runs, and does not become ready` : undefined;
+  return other.restarts < EARLY_RESTARTS
+    ? undefined
+    : `container ${name} ends again and again, last with exit code ${lastExit?.code}`;
+};
+
+/** The status of a Pod does not show why the kubelet cannot set it up. Only its events do. */
+const isStuckInSetup = (s: Situation, { container, scheduledAt = s.seen.now }: SeenPod): boolean =>
+  container.state === 'waiting' &&
+  container.id === undefined &&
+  container.lastExit === undefined &&
+  s.seen.now - scheduledAt > SETUP_MS;
 
 const RESTORING = new Set<string>(['Restore', 'RestoreInPlace', 'RecoverQuorum']);
 
@@ -137,6 +163,12 @@ const startingReport = (s: Situation, slot: Slot, restarting: boolean): MemberRe
         ? exitReport(slot, phase, pod, `has restarted ${container.restarts} times`)
         : undefined;
   if (ended !== undefined) return ended;
+  const failure = otherFailure(s, pod);
+  if (failure !== undefined) return report(phase, 'OtherContainerFails', `Pod ${pod.name}: ${failure}`, true);
+  if (isStuckInSetup(s, pod)) {
+    const why = 'its events tell whether its volume, its network, its image or an init container is late';
+    return report(phase, 'ContainerNotCreated', `Pod ${pod.name} has a node, and etcd has not started; ${why}`, true);
+  }
   return report(
     phase,
     restarting ? 'Restarting' : 'Starting',
@@ -246,6 +278,7 @@ const TROUBLE = new Set<string>([
   'VolumeNotProvisioned',
   'ImagePullFailed',
   'ContainerNotCreated',
+  'OtherContainerFails',
   'NodeLost',
   'NotAnswering',
   'OptionsRefused',

@@ -129,8 +129,15 @@ export const outdatedIdle = (s: Situation): Step | undefined => {
 };
 
 /**
- * The next member to restart in a rollout: first the followers, from the highest ordinal down, and last the leader. An etcd
- * that ends hands its leadership over by itself, faster than a call of the runtime could.
+ * Whether only another container of its outdated Pod keeps the member from serving. The change may correct this container, so a
+ * rollout that waited for the member would wait for ever.
+ */
+export const awaitsCorrection = (slot: Slot): boolean =>
+  slot.pod?.unreadyOther !== undefined && slot.pod.container.ready && isOutdated(slot);
+
+/**
+ * The next member to restart in a rollout: first those that await a correction, then the followers from the highest ordinal
+ * down, and last the leader. An etcd that ends hands its leadership over by itself, faster than a call of the runtime could.
  *
  * Crossplane changes one EtcdMember after another. No member restarts before all have the same template. Otherwise the order would
  * depend on which EtcdMember changed first, and `kubectl etcd plan` could not foretell it.
@@ -138,7 +145,10 @@ export const outdatedIdle = (s: Situation): Step | undefined => {
 export const nextToRoll = (s: Situation): Slot | undefined => {
   const outdated = s.occupied.filter((slot) => isOutdated(slot) || trustsOthers(s, slot));
   const [next] = outdated.toSorted(
-    (a, b) => Number(isLeader(s, a)) - Number(isLeader(s, b)) || b.member.ordinal - a.member.ordinal,
+    (a, b) =>
+      Number(awaitsCorrection(b)) - Number(awaitsCorrection(a)) ||
+      Number(isLeader(s, a)) - Number(isLeader(s, b)) ||
+      b.member.ordinal - a.member.ordinal,
   );
   return next !== undefined && s.occupied.every((slot) => isAlike(slot, next)) ? next : undefined;
 };

@@ -7,6 +7,7 @@ import { type Formed, isHealthyVoter, type Listed } from '../cluster/situation.t
 import { isRefused, livesOnlyIn, refusalOf, safeWithout } from '../members/standing.ts';
 import { refusedToStart } from '../quorum-loss/quorum.ts';
 import {
+  awaitsCorrection,
   isMigrating,
   isPreparedFor,
   metadataToWrite,
@@ -33,7 +34,8 @@ export const rollOut: Rule<Listed> = {
   answer: (s) => {
     if (s.quorum.status.operation !== undefined || s.occupied.length === 0) return undefined;
     // A Pod can be ready and have the label of a voter, and still not answer. Then its vote may be missing, so wait.
-    if (!s.occupied.every((slot) => slot.serving && isHealthyVoter(slot) && !livesOnlyIn(slot))) return undefined;
+    if (!s.occupied.every((slot) => isHealthyVoter(slot) && !livesOnlyIn(slot))) return undefined;
+    if (!s.occupied.every((slot) => slot.serving || awaitsCorrection(slot))) return undefined;
     const slot = nextToRoll(s);
     if (slot?.pod === undefined) return undefined;
     const refusal = rolloutRefusal(s);
