@@ -68,5 +68,8 @@ export const unknownMemberIn = (message = ''): string | undefined =>
 /** The message of a member tells under which condition it is replaced. A tired reader misses the condition. */
 export const withoutReplacement = (message: string): string =>
   message
-    .replace(/(?:: the member continues when the node returns|; this member is replaced if).*$/, '')
+    .replace(
+      /(?:: the member continues when the node returns|; this member is replaced if|, or delete that EtcdMember:).*$/,
+      '',
+    )
     .replace('if the other voters are healthy, this member is replaced. Otherwise ', 'if the others have no quorum, ');

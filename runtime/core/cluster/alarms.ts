@@ -118,10 +118,9 @@ export const agreementOf = (s: Situation): Agreement | undefined => {
     historyOf.set(slot, history);
     const key = `${history}/${value}`;
     groups.set(key, [...(groups.get(key) ?? []), slot]);
-    said.push({
-      slot,
-      said: `${slot.member.name} ${value.toString(16)} at revision ${hashRevision}, compacted at ${compactRevision}`,
-    });
+    // etcd reports -1 if it has never compacted.
+    const compacted = compactRevision > 0n ? `, compacted at ${compactRevision}` : '';
+    said.push({ slot, said: `${slot.member.name} ${value.toString(16)} at revision ${hashRevision}${compacted}` });
   }
   const agreed = [...groups.values()].find(({ length }) => length * 2 > voters.length) ?? [];
   const [one] = agreed;

@@ -114,7 +114,7 @@ export const quorumLost: Rule<Unlisted> = {
       return wait('QuorumLost', `all ${voters} voters answer, but only ${led.length} know a leader`, RETRY_MS);
     }
     const answers = answering.filter((slot) => isVoter(s, slot)).length;
-    const lost = `${answers} of ${voters} voters answer, ${majority(voters)} are needed; missing: ${missing.join(', ')}`;
+    const lost = `${answers} of ${voters} voters answer, ${majority(voters)} ${voters === 1 ? 'is' : 'are'} needed; missing: ${missing.join(', ')}`;
     if (consent.is === 'refused') {
       return { do: 'AskHuman', reason: 'RecoveryRefused', message: `${lost}; ${consent.why}` };
     }

@@ -61,7 +61,7 @@ export const wordsFor = (step: Step): Words | undefined => {
       return {
         type: 'Normal',
         reason: 'Proving',
-        message: `the runtime closes these Pods to clients, ${step.why}: ${step.pods.map(({ name }) => name).join(', ')}`,
+        message: `the runtime closes these Pods to clients: ${step.pods.map(({ name }) => name).join(', ')} (${step.why})`,
       };
     case 'StopWrongData':
       return {
