@@ -1,16 +1,22 @@
-/** Prints what `kubectl etcd explain` says about each fault of docs/faults, for a reader to judge. Needs no real cluster. */
+/** Causes each fault of docs/faults on the local cluster. Prints what `kubectl etcd explain` says about it, for a reader to judge. */
 
 import assert from 'node:assert/strict';
 import { glob, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { test } from 'node:test';
-import { explain } from '../../kubectl/commands/explain.ts';
-import { runAs } from '../../kubectl/commands/person.fixture.ts';
-import { restore } from '../../kubectl/commands/restore.ts';
-import { canaryLives, formed, formedWith } from '../controllers/canary.ts';
-import { storeSnapshot } from '../controllers/recovery-stories.ts';
-import { CLUSTER, openStage } from '../controllers/stage.ts';
-import { FAULTS } from './plugin/faults.ts';
+import { describe, test } from 'node:test';
+import { eventually } from '../e2e/eventually.ts';
+import { inNamespace } from '../e2e/place.ts';
+import { briefOfData, ofData } from './plugin/faults/data.ts';
+import { ofMembers } from './plugin/faults/members.ts';
+import { ofNodes } from './plugin/faults/nodes.ts';
+import { briefOfPods, ofPods } from './plugin/faults/pods.ts';
+import { briefOfRestores, ofRestores } from './plugin/faults/restores.ts';
+import { type Fault, PATIENCE } from './plugin/faults/scene.ts';
+import { ofSpace } from './plugin/faults/space.ts';
+import { openTerminal } from './plugin/terminal.ts';
+
+const together = { ...ofData, ...ofPods, ...ofSpace, ...ofMembers, ...ofRestores };
+const alone = { ...briefOfPods, ...briefOfData, ...briefOfRestores, ...ofNodes };
 
 test('each fault in the pages is caused here', async () => {
   const described: string[] = [];
@@ -18,30 +24,35 @@ test('each fault in the pages is caused here', async () => {
     const sections = (await readFile(page, 'utf8')).split(/^## /m).filter((text) => text.includes('\n- **'));
     described.push(...sections.map((text) => text.slice(0, text.indexOf('\n'))));
   }
-  assert.deepEqual(Object.keys(FAULTS).toSorted(), described.toSorted());
+  assert.deepEqual(Object.keys({ ...together, ...alone }).toSorted(), described.toSorted());
 });
 
-for (const [name, { before = formedWith({ storage: { size: '8Gi' } }), acts, says }] of Object.entries(FAULTS)) {
-  test(name, async (t) => {
-    const stage = openStage();
-    t.after(() => stage.close());
-    for (const act of [before, ...acts]) await act(stage);
-    const { said } = await runAs(stage, explain, { name: CLUSTER }, { now: stage.clock.now });
-    console.log(`=== ${name}\n${said}`);
-    assert.match(said, says);
-  });
-}
+const play = ([name, fault]: readonly [string, Fault]): void => {
+  test(
+    name,
+    inNamespace('explain', async (place, t) => {
+      const terminal = await openTerminal(place, t);
+      let said = '';
+      const explain = async (says: RegExp): Promise<void> => {
+        ({ said } = await terminal.run('kubectl etcd explain demo'));
+        assert.ok(says.test(said), `it says:\n${said}`);
+      };
+      await fault({
+        place,
+        t,
+        terminal,
+        explains: (says, patience) =>
+          eventually(`explain says ${says}`, () => explain(says), { ...PATIENCE, everyMs: 4_000, ...patience }),
+      });
+      console.log(`=== ${name}\n${said}`);
+    }),
+  );
+};
 
-test('the restore that explain advises helps if no majority has the same data', async (t) => {
-  const stage = openStage();
-  t.after(() => stage.close());
-  const { acts } = FAULTS['No majority has the same data'] ?? assert.fail('the fault has another name');
-  for (const act of [formed, storeSnapshot, ...acts]) await act(stage);
-  const given = { name: CLUSTER, rest: ['nightly'], options: { yes: true } };
-  const { code, said } = await runAs(stage, restore, given, {
-    now: stage.clock.now,
-    meanwhile: () => stage.pass(2_000),
-  });
-  assert.equal(code, 0, said);
-  await canaryLives(stage);
+describe('faults that last, and disturb no other cluster', { concurrency: 6 }, () => {
+  Object.entries(together).forEach(play);
+});
+
+describe('faults that need the whole cluster, or a quick look', () => {
+  Object.entries(alone).forEach(play);
 });

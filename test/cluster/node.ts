@@ -114,7 +114,7 @@ async function readComm(pid: number): Promise<string> {
   }
 }
 
-function inNode(init: number, argv: readonly string[]): string[] {
+export function inNode(init: number, argv: readonly string[]): string[] {
   return ['nsenter', '-t', String(init), '-m', '-n', '-p', '-u', '--', ...argv];
 }
 

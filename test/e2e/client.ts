@@ -138,6 +138,17 @@ export const fill = async (place: Place, pod: { name: string; ip: string }, coun
   }
 };
 
+/** etcd sends a snapshot instead of more than 5,000 entries. */
+const ENTRIES = 7_000;
+const AT_ONCE = 50;
+
+/** Writes so much that a new member gets the data as a snapshot. */
+export const fillLog = async (write: (key: string) => Promise<unknown>): Promise<void> => {
+  for (let n = 0; n < ENTRIES; n += AT_ONCE) {
+    await Promise.all(Array.from({ length: AT_ONCE }, (_, i) => write(`filled/${i}`)));
+  }
+};
+
 /** How many keys begin with `prefix`. */
 export const countKeys = async (place: Place, pod: { name: string; ip: string }, prefix: string): Promise<number> => {
   const end = `${prefix.slice(0, -1)}${String.fromCharCode(prefix.charCodeAt(prefix.length - 1) + 1)}`;

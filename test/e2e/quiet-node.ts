@@ -11,15 +11,17 @@ const SYSTEM = ['kube-system', 'crossplane-system', systemNamespace];
 /**
  * Moves DNS, the runtime, Crossplane and the function off one node, and returns this node. If the function were lost
  * with its node, each call of Crossplane would hang for two minutes on the old connection.
+ * @param beside nodes that are quiet already, and have to stay so
  */
-export const quietNode = async ({ cluster, kube }: Connection): Promise<NodeName> => {
+export const quietNode = async ({ cluster, kube }: Connection, ...beside: readonly NodeName[]): Promise<NodeName> => {
   const nodes = async () => (await kube.list(resources.nodes)).items;
   const system = async () =>
     (await kube.list(resources.pods)).items.filter(({ metadata }) => SYSTEM.includes(metadata.namespace ?? ''));
   const counts = new Map((await nodes()).map(({ metadata }) => [metadata.name, 0]));
   for (const { spec } of await system()) counts.set(spec?.nodeName ?? '', (counts.get(spec?.nodeName ?? '') ?? 0) + 1);
+  for (const name of beside) counts.delete(name);
   const [[node] = ['']] = [...counts].sort(([, few], [, many]) => few - many);
-  await cluster.kubectl(['cordon', node]);
+  await cluster.kubectl(['cordon', node, ...beside]);
   try {
     for (const { metadata, spec } of await system()) {
       if (spec?.nodeName !== node) continue;
@@ -37,7 +39,7 @@ export const quietNode = async ({ cluster, kube }: Connection): Promise<NodeName
       { deadlineMs: 120_000 },
     );
   } finally {
-    await cluster.kubectl(['uncordon', node]);
+    await cluster.kubectl(['uncordon', node, ...beside]);
   }
   return node as NodeName;
 };

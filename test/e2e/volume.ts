@@ -81,15 +81,19 @@ export const killAfter = async <T>(pod: { readonly name: string }, change: () =>
 };
 
 export const signalEtcd = async (pod: { readonly name: string }, signal: NodeJS.Signals): Promise<void> => {
+  const pid = await processOf(pod);
+  if (signal === 'SIGSTOP') await freeze(pid);
+  else process.kill(pid, signal);
+};
+
+/** The process ID of a Pod's etcd. This machine sees it, because the nodes of the local cluster run on it. */
+export const processOf = async (pod: { readonly name: string }): Promise<number> => {
   for (const pid of await processesInGroups()) {
     const words = await readFile(`/proc/${pid}/cmdline`, 'utf8').catch(() => '');
     if (!words.startsWith('/usr/local/bin/etcd\0')) continue;
     // In the container's file system, the host name is the name of the Pod.
     const host = await readFile(`/proc/${pid}/root/etc/hostname`, 'utf8').catch(() => '');
-    if (host.trim() !== pod.name) continue;
-    if (signal === 'SIGSTOP') await freeze(pid);
-    else process.kill(pid, signal);
-    return;
+    if (host.trim() === pod.name) return pid;
   }
   throw new Error(`no etcd process of Pod ${pod.name} was found`);
 };

@@ -11,6 +11,8 @@ import type { Place } from '../../e2e/place.ts';
 export type Terminal = {
   readonly folder: string;
   readonly env: NodeJS.ProcessEnv;
+  /** Runs a line. Returns what it printed, and its exit code. */
+  run(line: string): Promise<{ readonly said: string; readonly code: number }>;
   /** Runs a line, and fails unless it prints this and ends with this code. */
   type(line: string, says: RegExp, code?: number): Promise<void>;
   transcript(): string;
@@ -41,21 +43,23 @@ export const openTerminal = async (place: Place, t: TestContext, role?: 'view' |
   const env = { HOME: folder, KUBECONFIG: join(folder, 'config'), PATH };
   await writeFile(env.KUBECONFIG, JSON.stringify(config));
   const blocks: string[] = [];
+  const runLine: Terminal['run'] = async (line) => {
+    const script = `exec 2>&1; ${line}; echo "exit $?"`;
+    const all = await run(['sh', '-c', script], { env, cwd: folder, timeoutMs: 300_000 });
+    const end = all.lastIndexOf('exit ');
+    return { said: all.slice(0, end), code: Number(all.slice(end + 'exit '.length)) };
+  };
   return {
     folder,
     env,
+    run: runLine,
     type: async (line, says, code = 0) => {
-      const all = await run(['sh', '-c', `exec 2>&1; ${line}; echo "exit $?"`], {
-        env,
-        cwd: folder,
-        timeoutMs: 300_000,
-      });
-      const said = all.replace(/exit \d+\n$/, '');
-      console.log(`$ ${line}\n${all}`);
+      const { said, code: ended } = await runLine(line);
+      console.log(`$ ${line}\n${said}exit ${ended}\n`);
       // A test of its own, so that one run shows all commands that fail.
       await t.test(line, () => {
-        assert.match(said, says, `${line} has printed:\n${all}`);
-        assert.ok(all.endsWith(`exit ${code}\n`), `${line} has printed:\n${all}`);
+        assert.match(said, says, `${line} has printed:\n${said}`);
+        assert.equal(ended, code, `${line} has ended with ${ended}, and printed:\n${said}`);
       });
       blocks.push(`\`\`\`console\n$ ${line}${code === 0 ? '' : `   # exit code ${code}`}\n${said}\`\`\`\n`);
     },

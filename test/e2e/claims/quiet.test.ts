@@ -10,7 +10,7 @@ import { API_VERSION } from '../../../api/names.ts';
 import type { Resource } from '../../../runtime/ports/kube.ts';
 import { bucketIn } from '../bucket.ts';
 import { claim, claimIn, OLDER_VERSION, podOf, podsOf, ready, VERSION } from '../claim.ts';
-import { put } from '../client.ts';
+import { fillLog, put } from '../client.ts';
 import { eventually, notYet } from '../eventually.ts';
 import { certificatesOf, guarded, guards, heldBy, passwords, rootSecret } from '../guarded.ts';
 import { leaderAndFollower, oneCluster, reachable } from '../identity.ts';
@@ -20,16 +20,6 @@ import { connected, inNamespace, type Place, seenKinds } from '../place.ts';
 const { cluster } = await connected();
 const PATIENCE = { deadlineMs: 240_000 };
 const PASSWORD = 'nobody writes';
-
-/** etcd sends a snapshot instead of more than 5,000 entries. */
-const ENTRIES = 7_000;
-const AT_ONCE = 50;
-
-const fillLog = async (write: (key: string) => Promise<unknown>): Promise<void> => {
-  for (let n = 0; n < ENTRIES; n += AT_ONCE) {
-    await Promise.all(Array.from({ length: AT_ONCE }, (_, i) => write(`filled/${i}`)));
-  }
-};
 
 const edit = (place: Place, spec: object): Promise<string> =>
   place.kubectl(['patch', 'etcdcluster', 'demo', '--type=merge', '-p', JSON.stringify({ spec })]);

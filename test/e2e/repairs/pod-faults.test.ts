@@ -1,6 +1,5 @@
 /** Pods that are deleted or hang at a bad moment. Each must come back with the same identity, and no other member may change. */
 import assert from 'node:assert/strict';
-import { readdir, readFile } from 'node:fs/promises';
 import { describe, type TestContext, test } from 'node:test';
 import type { Pod } from 'kubernetes-types/core/v1.js';
 import { resources, type Stored } from '../../../runtime/ports/kube.ts';
@@ -9,19 +8,9 @@ import { writer } from '../client.ts';
 import { eventually, notYet } from '../eventually.ts';
 import { leaderAndFollower, oneCluster } from '../identity.ts';
 import { connected, inNamespace, onSameCluster, type Place } from '../place.ts';
+import { processOf } from '../volume.ts';
 
 const { cluster } = await connected();
-
-/** The process ID of a Pod's etcd. This machine sees it, because the nodes of the local cluster run on it. */
-const processOf = async ({ metadata }: Stored<Pod>): Promise<number> => {
-  for (const entry of await readdir('/proc')) {
-    if (!/^\d+$/.test(entry)) continue;
-    const text = (name: string): Promise<string> => readFile(`/proc/${entry}/${name}`, 'utf8').catch(() => '');
-    if ((await text('comm')).trim() !== 'etcd') continue;
-    if ((await text('cgroup')).includes(metadata.uid)) return Number(entry);
-  }
-  return notYet(`no etcd runs for Pod ${metadata.name}`);
-};
 
 const another = (place: Place, member: string, old: Stored<Pod>): Promise<Stored<Pod>> =>
   eventually(
@@ -42,7 +31,7 @@ const hangs = async (place: Place, t: TestContext): Promise<void> => {
   const pods = uidsOf(await podsOf(place, 'demo'));
   await using writes = await writer(place, 'demo');
   const { follower } = await leaderAndFollower(place, 'demo');
-  const etcd = await processOf(await podOf(place, follower));
+  const etcd = await processOf((await podOf(place, follower)).metadata);
   const began = performance.now();
   process.kill(etcd, 'SIGSTOP');
   try {

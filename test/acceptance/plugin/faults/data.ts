@@ -1,0 +1,193 @@
+/** The faults of docs/faults/data.md. */
+import assert from 'node:assert/strict';
+import { setTimeout as pause } from 'node:timers/promises';
+import { LABELS, ROLE_VOTER } from '../../../../api/names.ts';
+import { MOST_REPAIRS } from '../../../../runtime/core/members/repair-budget.ts';
+import { clusterSelector, memberIn, podOf, ready, VERSION } from '../../../e2e/claim.ts';
+import { put, read } from '../../../e2e/client.ts';
+import { eventually, notYet } from '../../../e2e/eventually.ts';
+import { askMember } from '../../../e2e/identity.ts';
+import type { Place } from '../../../e2e/place.ts';
+import {
+  breakDatabase,
+  copyOf,
+  falsify,
+  killAfter,
+  putIn,
+  takeAway,
+  type Volume,
+  volumeOf,
+} from '../../../e2e/volume.ts';
+import {
+  AT_ONCE,
+  addressOf,
+  type Faults,
+  form,
+  NOTHING,
+  PASSES,
+  PATIENCE,
+  RECOVER,
+  reports,
+  storeSnapshot,
+  withFollower,
+} from './scene.ts';
+
+/** Ends the etcd of a member, and changes its data before the next start. */
+const harm = async (place: Place, member: string, change: (volume: Volume) => Promise<unknown>): Promise<void> => {
+  const volume = await volumeOf(place, member);
+  await killAfter({ name: volume.incarnation }, () => change(volume));
+};
+
+const damage = ({ data }: Volume): Promise<void> => breakDatabase(data);
+
+const putInstead = (copy: string) => async (volume: Volume) => {
+  await takeAway(volume);
+  await putIn(volume, copy);
+};
+
+/** Copies the data of a member beside its volume. Its etcd starts again. */
+const copyData = async (place: Place, member: string): Promise<string> => {
+  const copy = `${(await volumeOf(place, member)).path}.copy`;
+  await harm(place, member, (volume) => copyOf(volume, copy));
+  return copy;
+};
+
+/** Gives a member the data of another cluster, which has this version. */
+export const exchangeData = async (place: Place, member: string, version: string): Promise<void> => {
+  await form(place, { replicas: 1, version }, 'other');
+  // etcd writes the version of the cluster into its database a moment after its start.
+  await pause(5_000);
+  await harm(place, member, putInstead(await copyData(place, 'other-0')));
+};
+
+const markOf = (member: string): string => `this-value-is-damaged-on-${member}`;
+
+const writeMark = async (place: Place, member: string): Promise<unknown> =>
+  put(place, await addressOf(place, member), member, markOf(member));
+
+/** Changes a value in the file under the running etcd. It waits until etcd has written the value there. */
+const falsifyMark = async (place: Place, member: string): Promise<void> => {
+  const { data } = await volumeOf(place, member);
+  await eventually(`${member} has stored its value`, () => falsify(data, markOf(member)));
+};
+
+const raiseAlarm = async (place: Place, member: string): Promise<void> => {
+  const memberID = BigInt(`0x${(await memberIn(place, member)).status?.memberID}`).toString();
+  const alarm = { action: 'ACTIVATE', memberID, alarm: 'CORRUPT' };
+  await askMember(place, await addressOf(place, member), '/v3/maintenance/alarm', alarm, 10_000);
+};
+
+const restarted = (place: Place, member: string, count: number): Promise<void> =>
+  eventually(
+    `${member} has restarted and serves`,
+    async () => {
+      const { metadata, status } = await podOf(place, member);
+      const [etcd] = status?.containerStatuses ?? [];
+      if (etcd?.restartCount !== count || !etcd.ready || metadata.labels?.[LABELS.role] !== ROLE_VOTER)
+        notYet(JSON.stringify(etcd?.state));
+    },
+    PATIENCE,
+  );
+
+export const ofData: Faults = {
+  // The first one, since the operator pauses for five minutes between its repairs.
+  'A repair does not help': async ({ place, explains }) => {
+    const { member } = await withFollower(place);
+    for (let repairs = 0; repairs < MOST_REPAIRS; repairs += 1) {
+      const { name } = (await podOf(place, member)).metadata;
+      await harm(place, member, takeAway);
+      const isReplaced = async () => assert.notEqual((await podOf(place, member)).metadata.name, name);
+      await eventually(`${member} is replaced`, isReplaced, { deadlineMs: 480_000, everyMs: 2_000 });
+      await ready(place, 'demo', PATIENCE);
+    }
+    await harm(place, member, takeAway);
+    await explains(new RegExp(`kubectl etcd retry ${member}`));
+  },
+  'A volume is wiped': async ({ place, explains }) => {
+    await harm(place, (await withFollower(place)).member, takeAway);
+    await explains(/VolumeEmpty.*this should pass by itself/s);
+  },
+  'Files of etcd are damaged': async ({ place, explains }) => {
+    await harm(place, (await withFollower(place)).member, damage);
+    await explains(/DataCorrupt.*this should pass by itself/s);
+  },
+  'The files of most members are damaged': async ({ place, explains }) => {
+    await form(place);
+    await Promise.all(['demo-1', 'demo-2'].map((member) => harm(place, member, damage)));
+    await explains(/The last resort/);
+    await explains(RECOVER);
+  },
+  'All data is lost': async ({ place, explains }) => {
+    await form(place);
+    await storeSnapshot(place);
+    await place.kubectl(['delete', 'pvc,pods', '-l', clusterSelector('demo'), '--wait=false']);
+    await explains(/AllDataLost.*kubectl etcd recover demo/s);
+  },
+  'No majority has the same data': async ({ place, terminal, explains }) => {
+    const members = ['demo-1', 'demo-2'];
+    await form(place);
+    for (const member of members) await writeMark(place, member);
+    await storeSnapshot(place);
+    for (const member of members) await falsifyMark(place, member);
+    await raiseAlarm(place, 'demo-1');
+    await explains(/kubectl etcd restore demo/);
+
+    await terminal.type('kubectl etcd restore demo nightly --yes', /nightly/);
+    await ready(place, 'demo', PATIENCE);
+    for (const member of members)
+      assert.equal(await read(place, await addressOf(place, member), member), markOf(member));
+  },
+  'A member starts with a damaged value': async ({ place, explains }) => {
+    const { member } = await withFollower(place);
+    await writeMark(place, member);
+    await falsifyMark(place, member);
+    await harm(place, member, async () => undefined);
+    await reports(place, member, 'DataDiffers');
+    await explains(PASSES, AT_ONCE);
+  },
+  'A value is damaged while the member runs': async ({ place, explains }) => {
+    const { member } = await withFollower(place);
+    await writeMark(place, member);
+    await falsifyMark(place, member);
+    await pause(15_000);
+    await explains(NOTHING);
+  },
+  'A volume has the data of another cluster or member': async ({ place, explains }) => {
+    const { member } = await withFollower(place);
+    await exchangeData(place, member, VERSION);
+    await explains(new RegExp(`kubectl etcd replace ${member}.*kubectl etcd retry ${member}`, 's'));
+  },
+  'A volume is an older copy': async ({ place, explains }) => {
+    // Among other members it would catch up, or end with an error. Alone, it serves its old data without a complaint.
+    await form(place, { replicas: 1 });
+    const copy = await copyData(place, 'demo-0');
+    await restarted(place, 'demo-0', 1);
+    await writeMark(place, 'demo-0');
+    // The operator records the revision at each start.
+    await harm(place, 'demo-0', async () => undefined);
+    await restarted(place, 'demo-0', 2);
+    await harm(place, 'demo-0', putInstead(copy));
+    await explains(/^(?!.*get nodes).*RevisionTooLow.*kubectl etcd retry demo-0/s);
+  },
+};
+
+/** These are over after a few seconds. */
+export const briefOfData: Faults = {
+  'A volume is deleted': async ({ place, explains }) => {
+    const { pod } = await withFollower(place);
+    await place.kubectl(['delete', 'pvc', pod.name, '--wait=false']);
+    await explains(PASSES, AT_ONCE);
+  },
+  'The data of one member differs': async ({ place, explains }) => {
+    const { member } = await withFollower(place);
+    await writeMark(place, member);
+    await falsifyMark(place, member);
+    await raiseAlarm(place, member);
+    await explains(PASSES, AT_ONCE);
+    // A second try of the repair would begin only after a minute.
+    const isRepaired = async () =>
+      assert.equal(await read(place, await addressOf(place, member), member), markOf(member));
+    await eventually('the first repair has helped', isRepaired, { deadlineMs: 45_000 });
+    await ready(place, 'demo');
+  },
+};

@@ -1,0 +1,72 @@
+/** The faults of docs/faults/nodes.md. Each needs the cluster for itself. */
+import { edit, ready } from '../../../e2e/claim.ts';
+import { eventually } from '../../../e2e/eventually.ts';
+import { type Outage, prepareOutage } from './outage.ts';
+import { AT_ONCE, type Fault, type Faults, form, NOTHING, PATIENCE, RECOVER, reports, type Scene } from './scene.ts';
+
+/** Three members serve, and one of them is on the node of the outage. */
+const withMemberOnNode =
+  (fault: (scene: Scene, outage: Outage, pod: string) => Promise<void>): Fault =>
+  async (scene) => {
+    await using outage = await prepareOutage(scene.place);
+    await form(scene.place);
+    await fault(scene, outage, await outage.pod());
+  };
+
+const memberOf = (pod: string): string => pod.slice(0, pod.lastIndexOf('-'));
+
+export const ofNodes: Faults = {
+  'A node is silent': withMemberOnNode(async ({ explains }, { node, begin }) => {
+    await begin();
+    await explains(new RegExp(`describe node ${node}.*delete node ${node}`, 's'));
+  }),
+  'A node returns in time': withMemberOnNode(async ({ place, explains }, { begin, end }, pod) => {
+    await begin();
+    await reports(place, memberOf(pod), 'NodeLost');
+    await end();
+    await ready(place, 'demo', PATIENCE);
+    await explains(NOTHING);
+  }),
+  'The kubelet is dead, and etcd runs': withMemberOnNode(async ({ explains }, { node, begin }) => {
+    await begin('programs');
+    await explains(new RegExp(`still\\s+votes.*describe node ${node}`, 's'));
+  }),
+  'A Node is deleted or declared off': withMemberOnNode(async ({ place, explains }, { node, begin }, pod) => {
+    await begin();
+    await reports(place, memberOf(pod), 'NodeLost');
+    await place.cluster.kubectl(['delete', 'node', node]);
+    await explains(/^(?!.*delete node).*this should pass by itself/s, AT_ONCE);
+  }),
+  'The only node with the volume is away': withMemberOnNode(async ({ place, explains }, { node, begin }, pod) => {
+    await begin();
+    await reports(place, memberOf(pod), 'NodeLost');
+    await place.kubectl(['delete', 'pod', pod, '--force', '--grace-period=0']);
+    await explains(new RegExp(`on\\s+which\\s+its\\s+volume\\s+is.*describe node ${node}`, 's'));
+  }),
+  'A learner loses its node': async ({ place, explains }) => {
+    await using outage = await prepareOutage(place);
+    await outage.repel(() => form(place, { replicas: 1 }));
+    await outage.attract(async () => {
+      await edit(place, 'demo', { replicas: 2 });
+      await eventually('the learner has the node', outage.pod, AT_ONCE);
+      await outage.begin();
+    });
+    await explains(new RegExp(`NodeLost.*delete node ${outage.node}`, 's'));
+    await place.cluster.kubectl(['delete', 'node', outage.node]);
+    await ready(place, 'demo', PATIENCE);
+  },
+  'Two of three nodes are lost': async ({ place, explains }) => {
+    await using first = await prepareOutage(place);
+    await using second = await prepareOutage(place, first.node);
+    await form(place);
+    await Promise.all([first.begin(), second.begin()]);
+    await explains(/The last resort/);
+    await explains(RECOVER);
+  },
+  'A claim is deleted while a node is away': withMemberOnNode(async ({ place, explains }, { node, begin }, pod) => {
+    await begin();
+    await reports(place, memberOf(pod), 'NodeLost');
+    await place.kubectl(['delete', 'etcdcluster', 'demo', '--cascade=foreground', '--wait=false']);
+    await explains(new RegExp(`^demo is being deleted(?!.*NotReported).*describe node ${node}`, 's'));
+  }),
+};

@@ -1,0 +1,100 @@
+/** The faults of docs/faults/restores.md. */
+import type { EtcdRestore } from '../../../../api/etcdrestore.gen.ts';
+import { API_VERSION } from '../../../../api/names.ts';
+import { isSeedPod } from '../../../../runtime/core/restore/seeding.ts';
+import { claim, podsOf, quorumIn } from '../../../e2e/claim.ts';
+import { eventually, notYet } from '../../../e2e/eventually.ts';
+import type { Place } from '../../../e2e/place.ts';
+import { withoutRuntime } from '../../../e2e/runtime.ts';
+import { prepareOutage } from './outage.ts';
+import { AT_ONCE, endPod, type Faults, form, PATIENCE, type Source, storeSnapshot } from './scene.ts';
+
+const snapshotOfAnother = async (place: Place): Promise<Source> => {
+  await form(place, { replicas: 1 }, 'source');
+  return storeSnapshot(place, 'source');
+};
+
+const restoreIntoNewCluster = (place: Place, source: Source): Promise<void> =>
+  place.apply(claim('demo', { bootstrap: { restore: { source } } }));
+
+const restoreInPlace = async (place: Place, source: Source): Promise<void> => {
+  const clusterID = (await quorumIn(place, 'demo')).status?.clusterID ?? '';
+  const restore: EtcdRestore = {
+    apiVersion: API_VERSION,
+    kind: 'EtcdRestore',
+    metadata: { name: 'back' },
+    spec: { clusterRef: { name: 'demo' }, source, clusterID, acceptDataLoss: true },
+  };
+  await place.apply(restore);
+};
+
+/** Waits until the Pod that fills the volume has a node. */
+const fillingPod = (place: Place): Promise<{ readonly name: string }> =>
+  eventually(
+    'a volume is being filled',
+    async () =>
+      (await podsOf(place, 'demo')).find(({ metadata, spec }) => isSeedPod(metadata) && spec?.nodeName !== undefined)
+        ?.metadata ?? notYet('no such Pod has a node'),
+    AT_ONCE,
+  );
+
+export const ofRestores: Faults = {
+  'The store cannot be reached': async ({ place, explains }) => {
+    const { s3 } = await snapshotOfAnother(place);
+    await restoreIntoNewCluster(place, { s3: { ...s3, endpoint: 'http://127.0.0.1:9' } });
+    await explains(/StoreUnreachable.*edit etcdcluster/s);
+  },
+};
+
+/** These have to hit a step of a few seconds, and most of them take a node or the runtime away. */
+export const briefOfRestores: Faults = {
+  'The Pod that fills the volume ends': async ({ place, explains }) => {
+    await restoreIntoNewCluster(place, await snapshotOfAnother(place));
+    await endPod(place, await fillingPod(place));
+    await explains(/SeedingFailed.*this should pass by itself/s);
+  },
+  'The runtime is killed during a restore': async ({ place, explains }) => {
+    await form(place);
+    const source = await storeSnapshot(place);
+    await withoutRuntime(place.cluster, async () => {
+      await restoreInPlace(place, source);
+      await explains(/"back" will replace all data/);
+    });
+  },
+  'The node is lost while the volume is filled': async ({ place, explains }) => {
+    await using outage = await prepareOutage(place);
+    const source = await snapshotOfAnother(place);
+    await outage.attract(async () => {
+      await restoreIntoNewCluster(place, source);
+      await fillingPod(place);
+      await outage.begin();
+    });
+    await explains(/begins\s+again\s+on\s+another\s+node/);
+  },
+  'The node is lost after the volume was filled': async ({ place, explains }) => {
+    await using outage = await prepareOutage(place);
+    await outage.repel(() => form(place, { replicas: 1 }));
+    const source = await storeSnapshot(place);
+    await outage.attract(async () => {
+      await restoreInPlace(place, source);
+      const starts = async (): Promise<void> => {
+        const { operation } = (await quorumIn(place, 'demo')).status ?? {};
+        if (operation?.step !== 'starting') notYet(JSON.stringify(operation));
+      };
+      await eventually('the restored member starts', starts, { ...AT_ONCE, ...PATIENCE });
+      await outage.begin();
+    });
+    await explains(/^demo serves clients.*EtcdRestore "back" has failed/s);
+  },
+  'The node of a member is lost during a restore': async ({ place, explains }) => {
+    await using outage = await prepareOutage(place);
+    await form(place);
+    const source = await storeSnapshot(place);
+    await outage.repel(async () => {
+      await restoreInPlace(place, source);
+      await fillingPod(place);
+      await outage.begin();
+    });
+    await explains(new RegExp(`"back" will replace all data.*describe node ${outage.node}`, 's'));
+  },
+};
