@@ -184,7 +184,7 @@ const otherContainer = (state: string): SeenPod['unreadyOther'] => {
     id: undefined,
     state: runs ? 'running' : 'waiting',
     ready: false,
-    restarts: crashes ? 3 : 0,
+    restarts: crashes ? 5 : 2,
     waitingReason: runs ? undefined : state,
     waitingMessage: undefined,
     startedAt: runs ? START - Number(state) * 1_000 : undefined,

@@ -6,7 +6,7 @@ import { named, RETRY_MS, type Rule, STARTING_RECHECK_MS, wait } from '../cluste
 import { type Formed, isHealthyVoter, type Situation, type Slot } from '../cluster/situation.ts';
 import type { Step } from '../cluster/steps.ts';
 import { joiningConfig, peerScheme } from '../pods/member-config.ts';
-import { isOutdated } from '../pods/outdated.ts';
+import { awaitsCorrection, isOutdated } from '../pods/outdated.ts';
 import { awaitsEntry } from './commit-entry.ts';
 import { differing, hasCorruptAlarm } from './corrupt.ts';
 import { damagedData, damageOf, isRuinedLearner, isWorthKeeping } from './damaged-data.ts';
@@ -84,12 +84,12 @@ const adding = (
   // operation is recorded.
   if (!entry.isLearner) {
     // The kubelet reports the Pod ready a second later. If more members are to be added, the next one need not wait for that.
-    // After the last one, the operation ends when the member serves.
+    // After the last one, the operation ends when the member serves, or when only a rollout can make it serve.
     const more = s.occupied.length < wantedSize(s);
     const admitted = slot?.pod?.voterRole === true && isProvenStart(slot.pod) && isHealthyVoter(slot);
     const ruined = (of: Slot): boolean =>
       isDataless(of) || livesOnlyIn(of) || isLostWithNode(s, of) || damageOf(of) !== undefined;
-    return unwanted || urgent || slot.serving || (more && admitted) || ruined(slot)
+    return unwanted || urgent || slot.serving || (admitted && (more || awaitsCorrection(slot))) || ruined(slot)
       ? endOf('AddMember', target, 'joined')
       : undefined;
   }
@@ -153,7 +153,8 @@ const adding = (
 };
 
 /** A Pod stays ready for some seconds after the alarm CORRUPT, until its probe has failed often enough. That proves nothing. */
-const hasHealed = (s: Situation, slot: Slot | undefined): boolean => slot?.serving === true && !hasCorruptAlarm(s);
+const hasHealed = (s: Situation, slot: Slot | undefined, cause: string): boolean =>
+  slot?.serving === true && !(cause === 'DataDiffers' && hasCorruptAlarm(s));
 
 const removing = (
   s: Situation,
@@ -170,7 +171,7 @@ const removing = (
     const isUnneeded =
       kind === 'RemoveMember'
         ? s.occupied.length <= wantedSize(s)
-        : operation.cause !== undefined && hasHealed(s, slot);
+        : operation.cause !== undefined && hasHealed(s, slot, operation.cause);
     if (isUnneeded || (!entry.isLearner && !safeWithout(s, entry.id))) {
       return endOf(kind, target, 'abandoned');
     }

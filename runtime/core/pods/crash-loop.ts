@@ -16,7 +16,7 @@ const backOffSeconds = (message: string): number | undefined => {
     : Number(found[1] ?? 0) * 3_600 + Number(found[2] ?? 0) * 60 + Number(found[3] ?? 0);
 };
 
-const isFailing = ({ state, waitingReason, waitingMessage, restarts, lastExit }: SeenContainer): boolean => {
+export const isFailing = ({ state, waitingReason, waitingMessage, restarts, lastExit }: SeenContainer): boolean => {
   if (state !== 'waiting' || waitingReason !== 'CrashLoopBackOff' || lastExit === undefined) return false;
   const seconds = backOffSeconds(waitingMessage ?? '');
   return seconds === undefined ? restarts >= CERTAIN_RESTARTS : seconds >= CERTAIN_BACK_OFF_S;

@@ -9,3 +9,10 @@ export const isOutdated = ({ pod, member }: Slot): boolean =>
   !pod.deleting &&
   pod.templateHash !== member.templateHash &&
   pod.restartHash !== member.restartHash;
+
+/**
+ * Whether only another container of its outdated Pod keeps the member from serving. The change may correct this container, so a
+ * rollout that waited for the member would wait for ever.
+ */
+export const awaitsCorrection = (slot: Slot): boolean =>
+  slot.pod?.unreadyOther !== undefined && slot.pod.container.ready && isOutdated(slot);

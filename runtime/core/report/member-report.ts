@@ -13,6 +13,7 @@ import { isPaused } from '../cluster/old-members.ts';
 import { isLeader, type Situation, type Slot } from '../cluster/situation.ts';
 import { fillingLoss, nodeLoss } from '../members/lost-nodes.ts';
 import { isPodless, isProvenStart, isSpare, refusalOf, refusalRemedy } from '../members/standing.ts';
+import { isFailing } from '../pods/crash-loop.ts';
 import { exitReasons, lastExitOf } from '../pods/exit-reasons.ts';
 import { isOfReplacedCluster, waitsAfterDrain } from './planned.ts';
 
@@ -86,11 +87,11 @@ const otherFailure = (s: Situation, { unreadyOther: other, container }: SeenPod)
   const { name, waitingReason = '', waitingMessage = waitingReason, lastExit } = other;
   if (IMAGE_REASONS.has(waitingReason) || CREATE_REASONS.has(waitingReason))
     return `container ${name} cannot start: ${waitingMessage}`;
-  if (s.seen.now - (other.startedAt ?? s.seen.now) > OTHER_READY_MS)
-    return container.ready ? `container ${name} runs, and does not become ready` : undefined;
-  return other.restarts < EARLY_RESTARTS
-    ? undefined
-    : `container ${name} ends again and again, last with exit code ${lastExit?.code}`;
+  if (isFailing(other)) return `container ${name} ends again and again, last with exit code ${lastExit?.code}`;
+  const runsForMs = s.seen.now - (other.startedAt ?? s.seen.now);
+  return container.ready && runsForMs > OTHER_READY_MS
+    ? `container ${name} runs, and does not become ready`
+    : undefined;
 };
 
 /** The status of a Pod does not show why the kubelet cannot set it up. Only its events do. */
@@ -99,6 +100,17 @@ const isStuckInSetup = (s: Situation, { container, scheduledAt = s.seen.now }: S
   container.id === undefined &&
   container.lastExit === undefined &&
   s.seen.now - scheduledAt > SETUP_MS;
+
+/** Reports a Pod that something other than etcd holds back. */
+const heldReport = (s: Situation, phase: MemberReport['phase'], pod: SeenPod): MemberReport | undefined => {
+  // The steps of a restore are init containers of the operator itself. They may take long, and the restore reports them.
+  if (pod.seed !== undefined && pod.container.id === undefined) return undefined;
+  const failure = otherFailure(s, pod);
+  if (failure !== undefined) return report(phase, 'OtherContainerFails', `Pod ${pod.name}: ${failure}`, true);
+  if (!isStuckInSetup(s, pod)) return undefined;
+  const why = 'its events tell whether its volume, its network, its image or an init container is late';
+  return report(phase, 'ContainerNotCreated', `Pod ${pod.name} has a node, and etcd has not started; ${why}`, true);
+};
 
 const RESTORING = new Set<string>(['Restore', 'RestoreInPlace', 'RecoverQuorum']);
 
@@ -163,12 +175,8 @@ const startingReport = (s: Situation, slot: Slot, restarting: boolean): MemberRe
         ? exitReport(slot, phase, pod, `has restarted ${container.restarts} times`)
         : undefined;
   if (ended !== undefined) return ended;
-  const failure = otherFailure(s, pod);
-  if (failure !== undefined) return report(phase, 'OtherContainerFails', `Pod ${pod.name}: ${failure}`, true);
-  if (isStuckInSetup(s, pod)) {
-    const why = 'its events tell whether its volume, its network, its image or an init container is late';
-    return report(phase, 'ContainerNotCreated', `Pod ${pod.name} has a node, and etcd has not started; ${why}`, true);
-  }
+  const held = heldReport(s, phase, pod);
+  if (held !== undefined) return held;
   return report(
     phase,
     restarting ? 'Restarting' : 'Starting',

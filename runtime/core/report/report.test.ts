@@ -28,6 +28,19 @@ const condition = (
 };
 
 describe('the status of a member', () => {
+  it('blames no policy for the init containers by which a member in memory is restored', () => {
+    const { situation } = plan(
+      observed(
+        'formed c1\nwant 1\nslot 0 inc=aaaaa | pod aaaaa scheduled=600 waiting=PodInitializing other=CrashLoopBackOff',
+      ),
+    );
+    const [slot] = situation.slots;
+    assert.ok(slot?.pod !== undefined);
+    assert.equal(memberReport(situation, slot).reason, 'OtherContainerFails');
+    const seed = { state: 'running', report: undefined, trouble: undefined, madeFrom: undefined } as const;
+    assert.equal(memberReport(situation, { ...slot, pod: { ...slot.pod, seed } }).trouble, false);
+  });
+
   const recorded = 'formed c1\nwant 1\nlist 0-aaaaa=a1';
   const slot = 'slot 0 inc=aaaaa id=a1 phase=Voter begun=aaaaa';
   const kept = 'volume aaaaa id=a1';

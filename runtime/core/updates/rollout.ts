@@ -8,7 +8,7 @@ import { answersOfOld } from '../cluster/old-members.ts';
 import { isLeader, type Situation, type Slot } from '../cluster/situation.ts';
 import type { Step } from '../cluster/steps.ts';
 import { trustOf } from '../pods/member-config.ts';
-import { isOutdated } from '../pods/outdated.ts';
+import { awaitsCorrection, isOutdated } from '../pods/outdated.ts';
 import { type Metadata, metadataPatch, metadataRecord } from '../pods/template-metadata.ts';
 
 /**
@@ -127,13 +127,6 @@ export const outdatedIdle = (s: Situation): Step | undefined => {
     ? undefined
     : { do: 'DeletePods', reason: 'Restarting', why: 'the claim changed, and etcd does not run in this Pod', pods };
 };
-
-/**
- * Whether only another container of its outdated Pod keeps the member from serving. The change may correct this container, so a
- * rollout that waited for the member would wait for ever.
- */
-export const awaitsCorrection = (slot: Slot): boolean =>
-  slot.pod?.unreadyOther !== undefined && slot.pod.container.ready && isOutdated(slot);
 
 /**
  * The next member to restart in a rollout: first those that await a correction, then the followers from the highest ordinal

@@ -5,9 +5,9 @@ import { compareMinors, minorOf } from '../../../api/upgrade-path.ts';
 import { named, RETRY_MS, type Rule, STARTING_RECHECK_MS, wait } from '../cluster/rule.ts';
 import { type Formed, isHealthyVoter, type Listed } from '../cluster/situation.ts';
 import { isRefused, livesOnlyIn, refusalOf, safeWithout } from '../members/standing.ts';
+import { awaitsCorrection } from '../pods/outdated.ts';
 import { refusedToStart } from '../quorum-loss/quorum.ts';
 import {
-  awaitsCorrection,
   isMigrating,
   isPreparedFor,
   metadataToWrite,

@@ -1,10 +1,11 @@
 /** The faults of docs/faults/pods.md. */
 import { spawn } from 'node:child_process';
+import type { EtcdClusterSpec } from '../../../../api/etcdcluster.gen.ts';
 import { API_VERSION } from '../../../../api/names.ts';
 import type { KubeObject } from '../../../../runtime/ports/kube.ts';
 import { ensureProgram } from '../../../cluster/debian.ts';
 import { toStderr } from '../../../cluster/progress.ts';
-import { edit, OLDER_VERSION, ready, VERSION } from '../../../e2e/claim.ts';
+import { edit, inMemory, OLDER_VERSION, ready, VERSION } from '../../../e2e/claim.ts';
 import { writer } from '../../../e2e/client.ts';
 import { restrictedContainer } from '../../../e2e/place.ts';
 import { processOf, signalEtcd } from '../../../e2e/volume.ts';
@@ -21,7 +22,7 @@ const afterEdit =
 
 /** A policy changes the Pods of the members. When it no longer does, the cluster has to become ready again. */
 const afterPatch =
-  (operation: object, says: RegExp): Fault =>
+  (operation: object, says: RegExp, spec: Partial<EtcdClusterSpec> = {}): Fault =>
   async ({ place, t, explains }) => {
     const applyPolicy = (patches: readonly object[]): Promise<void> =>
       place.apply({
@@ -35,7 +36,7 @@ const afterPatch =
           patches,
         },
       } as KubeObject);
-    await form(place);
+    await form(place, spec);
     await applyPolicy([{ target: 'EtcdMember', operations: [operation] }]);
     t.after(() => place.kubectl(['delete', 'etcdpolicy', place.namespace]));
     await explains(says, { deadlineMs: 300_000 });
@@ -81,6 +82,8 @@ export const ofPods: Faults = {
       },
     },
     /OtherContainerFails.*"tuning".*kubectl etcd policy demo/s,
+    // The harder case: the rollout replaces these members, so the fault interrupts a change of members.
+    { storage: inMemory },
   ),
   'etcd refuses its configuration': afterEdit(
     { options: { autoCompactionMode: 'periodic', autoCompactionRetention: '9999999999999h' } },
