@@ -49,7 +49,10 @@ const goBack = async (place: Place): Promise<void> => {
     'only the old members are left',
     async () => {
       assert.deepEqual((await listed(place)).map(({ name }) => name).toSorted(), ['mydb-0', 'mydb-1', 'mydb-2']);
-      assert.deepEqual(await podsOf(place, 'prod'), []);
+      assert.deepEqual(
+        (await podsOf(place, 'prod')).map(({ metadata }) => metadata.name),
+        [],
+      );
     },
     PATIENCE,
   );

@@ -119,6 +119,22 @@ export const takeoverStories: readonly Story[] = [
     },
   },
   {
+    name: 'leaves no Pod or volume when the consent is taken back while the first new member is a learner',
+    before: found,
+    play: async (stage) => {
+      stage.etcd.holdLearners(true);
+      await consent(stage);
+      await stage.until(({ pods }) => pods.length === 1, 'the learner has a Pod');
+      stage.edit({ takeover: { clusterID: null } });
+      await stage.until(asksForConsent, 'the old members run on as before');
+      await stage.until(({ pods, volumes }) => pods.length + volumes.length === 0, 'nothing is left of the learner');
+      stage.etcd.holdLearners(false);
+      await consent(stage);
+      await stage.settled();
+    },
+    ends: async (stage) => assert.equal((await stage.membership())?.members.length, 3),
+  },
+  {
     name: 'gives a cluster back to its old members when the consent is taken back in time, and can be deleted',
     before: found,
     play: async (stage) => {

@@ -5,9 +5,10 @@
 import type { EtcdMember } from '../../ports/etcd.ts';
 import { hasConsent, hasOldMembers, mayHaveOldMembers, oldService } from '../cluster/old-members.ts';
 import type { Rule } from '../cluster/rule.ts';
-import type { Recorded } from '../cluster/situation.ts';
+import { isListed, type Recorded } from '../cluster/situation.ts';
 import type { Step } from '../cluster/steps.ts';
 import { listedIncarnation, strangersIn } from '../cluster/strangers.ts';
+import { deleteLeftovers } from '../members/replacement.ts';
 import { allPods, allVolumes } from '../members/standing.ts';
 import { check } from './checks.ts';
 
@@ -24,13 +25,14 @@ const ask = (reason: 'TakeoverBlocked' | 'TakeoverConsent', message: string): St
 });
 
 /** Answers once the new members have left again, because a person took the consent back. */
-const givenBack = (s: Recorded, clusterID: string): Step | undefined =>
-  hasConsent(s) || !hasOldMembers(s) || s.occupied.length > 0 || s.quorum.status.operation !== undefined
-    ? undefined
-    : ask(
-        'TakeoverConsent',
-        `the members of cluster ${clusterID} run on as before the takeover. To take them over after all, set spec.takeover.clusterID to "${clusterID}"`,
-      );
+const givenBack = (s: Recorded, clusterID: string): Step | undefined => {
+  if (hasConsent(s) || !hasOldMembers(s) || s.occupied.length > 0 || s.quorum.status.operation !== undefined)
+    return undefined;
+  // The question ends the plan. Without this line, the Pod of a removed learner would stay, and fail for ever.
+  const cleaning = isListed(s) ? deleteLeftovers.answer(s) : undefined;
+  const message = `the members of cluster ${clusterID} run on as before the takeover. To take them over after all, set spec.takeover.clusterID to "${clusterID}"`;
+  return cleaning ?? ask('TakeoverConsent', message);
+};
 
 /** Whether one of this operator's members is in the cluster that the Service leads to. */
 const hasJoined = (s: Recorded): boolean => s.occupied.some(({ entry }) => entry.known && entry.value !== undefined);
