@@ -207,7 +207,7 @@ export const REASONS = {
   EtcdMemberMissing:
     'Pods or volumes of this cluster exist, but their EtcdMembers do not. Crossplane makes them again; if this lasts, do what the message says.',
   ForeignMembers:
-    'Pods or volumes have the label of this cluster, but this operator did not make them for it. They may hold its data. Find out whose they are; until they are gone, the operator forms, restores and deletes nothing.',
+    'Pods or volumes have the label of this cluster, but this operator did not make them for it. They may hold its data. Find out whose they are; while they have the label, the operator forms, restores and deletes nothing.',
   AllDataLost:
     'No member has data any more. To go back to a stored snapshot, add the line that the message prints to the claim.',
   DeadlineExceeded:

@@ -17,6 +17,7 @@ export type Subject = {
   readonly state?: State | undefined;
   /** Whether most members have lost their data. Then no node that returns brings the quorum back. */
   readonly mostLostData?: boolean | undefined;
+  readonly isOnlyMember?: boolean | undefined;
   readonly member?: string | undefined;
   readonly pod?: string | undefined;
   readonly node?: string | undefined;
@@ -62,7 +63,7 @@ export const image: Offer = ({ cluster, formerVersion }, kubectl) => {
 };
 
 /** Of the only action that is no help on a page, since a page watches by itself. */
-export const WATCH = 'watch it: this should pass by itself';
+export const WATCH = 'watch it: this should pass by itself. If nothing changes in five minutes, ask explain again';
 
 export const watch: Offer = ({ cluster, member, serving, state }, kubectl) =>
   // Without a quorum no member is replaced, so the trouble of a member does not pass. Nor does what waits for a person.
@@ -157,6 +158,15 @@ export const snapshots: Offer = ({ cluster }, kubectl) => [
 
 export const policies: Offer = ({ cluster }, kubectl) => [
   { purpose: 'see what the platform team gives and allows', command: kubectl(`etcd policy ${cluster}`) },
+];
+
+/** Only a policy or a webhook can put something into the Pod of a member that the EtcdCluster has no field for. */
+export const changedPod: Offer = ({ cluster }, kubectl) => [
+  {
+    purpose:
+      'if the message or an event names something that does not exist, create it. Otherwise see which EtcdPolicy changes the Pods, and ask its owner to take the change back. If none does, a webhook or the node is the cause',
+    command: kubectl(`etcd policy ${cluster}`),
+  },
 ];
 
 export const secrets: Offer = ({ cluster }, kubectl) => [

@@ -33,6 +33,28 @@ export const replaceRefused: Offer = ({ member, serving }, kubectl) =>
         },
       ];
 
+/** An only member cannot be replaced, and the operator never lets revisions go back. */
+export const backToSnapshot: Offer = ({ isOnlyMember, cluster }, kubectl) =>
+  isOnlyMember === true
+    ? [
+        {
+          purpose:
+            'if the right volume is lost: return to a snapshot. This leads you through it, and asks before it changes anything',
+          command: kubectl(`etcd recover ${cluster}`),
+        },
+      ]
+    : [];
+
+export const avoidNode: Offer = ({ node, serving }, kubectl) =>
+  node === undefined || serving !== true
+    ? []
+    : [
+        {
+          purpose: 'if you find no cause: keep the next member off this node, then allow the repair',
+          command: kubectl(`cordon ${node}`, null),
+        },
+      ];
+
 export const beingRepaired: Offer = (subject, kubectl) =>
   watch(subject, kubectl).map(({ command }) => ({
     purpose:
@@ -74,7 +96,8 @@ export const makeRoom: Offer = (subject, kubectl) => {
     },
     { purpose: 'or make room. First see which keys take it', command: kubectl(`etcd space ${cluster}`) },
     {
-      purpose: 'only if their application no longer needs them: delete keys. Only a snapshot can bring them back',
+      purpose:
+        'only if their application no longer needs them: delete keys. Take a snapshot first: nothing else can bring them back',
       command: `${write} del PREFIX --prefix`,
     },
     {
@@ -130,8 +153,8 @@ export const foreignObjects: Offer = ({ cluster }, kubectl) => [
 /** A new cluster has no EtcdSnapshot to look at: its claim names the store. */
 export const store: Offer = (subject, kubectl) =>
   subject.message?.includes('spec.bootstrap.restore.source') === true
-    ? edit('spec.bootstrap.restore.source', 'repair the store, and the restore goes on by itself. Or correct')(
-        subject,
-        kubectl,
-      )
+    ? edit(
+        'spec.bootstrap.restore.source',
+        'if the message has the right address and name, repair the store: the restore goes on by itself. Otherwise correct',
+      )(subject, kubectl)
     : snapshots(subject, kubectl);

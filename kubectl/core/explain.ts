@@ -4,7 +4,7 @@ import type { Event } from 'kubernetes-types/core/v1.js';
 import type { ObjectMeta } from 'kubernetes-types/meta/v1.js';
 import { present } from '../../api/present.ts';
 import { REASONS, type Reason } from '../../api/reasons.ts';
-import type { Action, Kubectl } from './actions.ts';
+import { type Action, type Kubectl, WATCH } from './actions.ts';
 import { meaningOf, type Remedy, remedyFor } from './advice.ts';
 import type { Cause, State } from './judge.ts';
 import { type Consent, readMessage, withoutReplacement } from './message.ts';
@@ -155,6 +155,7 @@ const remediesOf = (
     serving,
     formerVersion,
     mostLostData,
+    isOnlyMember: members.length === 1,
     volumeSize: ifKnown(seen.claim)?.spec.storage?.size,
   };
   const ofMember = (trouble: Trouble): Remedy => remedyFor(trouble.reason, { ...about, ...trouble }, kubectl);
@@ -164,10 +165,13 @@ const remediesOf = (
     troubles.some(({ reason, message }) => reason === waitsFor.reason && waitsFor.message.includes(message))
   )
     return troubles.map(ofMember);
-  return [
-    remedyFor(waitsFor.reason, { ...about, ...culpritOf(waitsFor, troubles), message: waitsFor.message }, kubectl),
-    ...troubles.filter(({ reason }) => reason !== waitsFor.reason).map(ofMember),
-  ];
+  const subject = { ...about, ...culpritOf(waitsFor, troubles), message: waitsFor.message };
+  const ofCluster = remedyFor(waitsFor.reason, subject, kubectl);
+  const others = troubles.filter(({ reason }) => reason !== waitsFor.reason);
+  // The condition may still tell of a rollout while a member has a trouble that stops it. Then nothing passes by itself.
+  const isStopped = waitsFor.reason === 'RollingOut' && others.some(({ reason }) => reason !== 'NotReported');
+  const actions = ofCluster.actions.filter(({ purpose }) => !isStopped || purpose !== WATCH);
+  return [{ ...ofCluster, actions }, ...others.map(ofMember)];
 };
 
 export const explanationOf = (seen: SeenCluster, causes: SeenCauses, kubectl: Kubectl): ClusterExplanation => {

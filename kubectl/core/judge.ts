@@ -170,7 +170,8 @@ const serves = (facts: Facts): string => {
   const does = isFull === true ? 'refuses writes, and serves reads' : 'serves clients';
   const count = countOf(facts);
   // "2 of 4 members" would look like a lost quorum.
-  if (count !== undefined && count.serving < count.voters && count.voters < Number(wanted)) {
+  const isGrowing = count !== undefined && count.voters < Number(wanted);
+  if (isGrowing && (count.serving < count.voters || count.serving * 2 <= Number(wanted))) {
     return `${does}: ${count.serving} of ${count.voters} voters${spare(facts)}. The claim asks for ${wanted}`;
   }
   return wanted === undefined

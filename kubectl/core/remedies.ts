@@ -3,6 +3,7 @@
 import type { Reason } from '../../api/reasons.ts';
 import {
   all,
+  changedPod,
   defrags,
   describe,
   edit,
@@ -26,6 +27,8 @@ import {
   watch,
 } from './actions.ts';
 import {
+  avoidNode,
+  backToSnapshot,
   beingRepaired,
   chooseData,
   foreignObjects,
@@ -159,16 +162,12 @@ export const GROUPS: readonly Group[] = [
   { reasons: ['NodeLost'], offer: nodeAway, page: 'docs/faults/nodes.md' },
   {
     reasons: ['ContainerNotCreated'],
-    offer: all(
-      describe,
-      edit('its name', 'if the events name something that does not exist: create it, or correct'),
-      policies,
-    ),
+    offer: all(describe, changedPod),
     page: PODS,
   },
   {
     reasons: ['OtherContainerFails'],
-    offer: all(describe, policies),
+    offer: all(describe, changedPod),
     page: `${PODS}#another-container-of-the-pod-fails`,
   },
   { reasons: ['MemberListUnknownMember'], offer: unknownMember, page: 'docs/faults/members.md' },
@@ -191,7 +190,12 @@ export const GROUPS: readonly Group[] = [
   { reasons: ['SpaceExhausted'], offer: makeRoom, page: `${SPACE}#writes-are-refused` },
   {
     reasons: ['ForeignData', 'ForeignIdentity', 'RevisionTooLow'],
-    offer: all(volume, replaceRefused, retry('only if disks were mixed up, and you have undone that: try it again')),
+    offer: all(
+      volume,
+      replaceRefused,
+      retry('only if disks were mixed up, and you have undone that: try it again'),
+      backToSnapshot,
+    ),
     page: DATA,
   },
   {
@@ -199,6 +203,7 @@ export const GROUPS: readonly Group[] = [
     offer: all(
       pastRepairs,
       volume,
+      avoidNode,
       retry(
         'after you have mended the disk, node or StorageClass that causes it: allow another repair, which gives this volume up',
       ),

@@ -58,7 +58,7 @@ export const clearCorruptAlarm: Rule<Listed> = {
       return {
         do: 'AskHuman',
         reason: 'CorruptAlarm',
-        message: `the members' data differs and no majority of the ${agreement.voters} voters agrees: ${said}. Restore a snapshot. Only if you know whose data is wrong, delete these EtcdMembers instead`,
+        message: `the members' data differs and no majority of the ${agreement.voters} voters agrees: ${said}. Restore a snapshot. Only if you know whose data is wrong, delete those EtcdMembers instead, one after the other`,
       };
     }
     const blamed = s.occupied.find(({ memberID }) => alarms.some(({ memberId }) => memberId === memberID)) ?? first;

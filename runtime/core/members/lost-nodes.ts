@@ -42,7 +42,7 @@ const loss = (node: Exclude<SeenNode, { is: 'ready' }>, patienceMs: number, what
   const at = node.is === 'notReady' ? node.since + patienceMs : 0;
   const then =
     node.is === 'notReady'
-      ? `the member continues when the node returns. If the others hold quorum, it is replaced from ${clockTime(at)} on, or at once if you delete the Node`
+      ? `the member continues when the node returns. If the others hold quorum, it is replaced from ${clockTime(at)} on, or at once if you delete the Node. Do that only if its machine is off`
       : 'the member is replaced as soon as the others hold quorum';
   return {
     at,

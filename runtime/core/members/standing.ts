@@ -47,8 +47,13 @@ export const refusalOf = ({ member }: Slot): Reason | undefined =>
 export const isRefused = (slot: Slot): boolean => refusalOf(slot) !== undefined && !slot.member.retry;
 
 /** The next step for a person whose member runs on refused data, as part of a message. */
-export const refusalRemedy = (member: string): string =>
-  `put the right volume back and annotate EtcdMember ${member} with ${ANNOTATIONS.retry}=, or delete that EtcdMember: then the member is replaced and the refused volume deleted`;
+export const refusalRemedy = (member: string, isOnlyMember = false): string => {
+  const putBack = `put the right volume back and annotate EtcdMember ${member} with ${ANNOTATIONS.retry}=`;
+  // An only member cannot be replaced: no other one has the data.
+  return isOnlyMember
+    ? putBack
+    : `${putBack}, or delete that EtcdMember: then the member is replaced and the refused volume deleted`;
+};
 
 /**
  * Waits, because etcd adds no member while a voter does not answer. A voter whose data was refused does not run until a person

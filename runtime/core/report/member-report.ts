@@ -108,7 +108,7 @@ const heldReport = (s: Situation, phase: MemberReport['phase'], pod: SeenPod): M
   const failure = otherFailure(s, pod);
   if (failure !== undefined) return report(phase, 'OtherContainerFails', `Pod ${pod.name}: ${failure}`, true);
   if (!isStuckInSetup(s, pod)) return undefined;
-  const why = 'its events tell whether its volume, its network, its image or an init container is late';
+  const why = 'the events of the Pod say what the kubelet cannot set up';
   return report(phase, 'ContainerNotCreated', `Pod ${pod.name} has a node, and etcd has not started; ${why}`, true);
 };
 
@@ -241,7 +241,9 @@ export const memberReport = (s: Situation, slot: Slot): MemberReport => {
   }
   const isReplaced = isOfReplacedCluster(s, slot) && !slot.serving;
   if (identity.is === 'foreign' && !(isReplaced && pod?.deleting === true)) {
-    const then = memory ? 'its Pod is stopped' : `its volume is kept: ${refusalRemedy(member.name)}`;
+    const then = memory
+      ? 'its Pod is stopped'
+      : `its volume is kept: ${refusalRemedy(member.name, s.occupied.length === 1)}`;
     return report('Failed', identity.reason, `${identity.why}; ${then}`, true);
   }
   const refusal = refusalOf(slot);

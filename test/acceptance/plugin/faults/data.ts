@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { setTimeout as pause } from 'node:timers/promises';
 import { LABELS, ROLE_VOTER } from '../../../../api/names.ts';
 import { MOST_REPAIRS } from '../../../../runtime/core/members/repair-budget.ts';
-import { clusterSelector, memberIn, podOf, ready, VERSION } from '../../../e2e/claim.ts';
+import { clusterSelector, edit, memberIn, podOf, quorumIn, ready, VERSION } from '../../../e2e/claim.ts';
 import { put, read } from '../../../e2e/client.ts';
 import { eventually, notYet } from '../../../e2e/eventually.ts';
 import { askMember } from '../../../e2e/identity.ts';
@@ -163,11 +163,17 @@ export const ofData: Faults = {
     const copy = await copyData(place, 'demo-0');
     await restarted(place, 'demo-0', 1);
     await writeMark(place, 'demo-0');
+    await storeSnapshot(place);
     // The operator records the revision at each start.
     await harm(place, 'demo-0', async () => undefined);
     await restarted(place, 'demo-0', 2);
     await harm(place, 'demo-0', putInstead(copy));
-    await explains(/^(?!.*get nodes).*RevisionTooLow.*kubectl etcd retry demo-0/s);
+    await explains(/^(?!.*(get nodes|delete that EtcdMember)).*RevisionTooLow.*return\s+to\s+a\s+snapshot/s);
+    const { clusterID } = (await quorumIn(place, 'demo')).status ?? {};
+    await explains(/The last resort/);
+    await edit(place, 'demo', { recovery: { snapshot: 'nightly', clusterID, acceptDataLoss: true } });
+    await ready(place, 'demo');
+    assert.equal(await read(place, await addressOf(place, 'demo-0'), 'demo-0'), markOf('demo-0'));
   },
 };
 

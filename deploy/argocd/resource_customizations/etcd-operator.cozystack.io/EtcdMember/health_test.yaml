@@ -21,7 +21,7 @@ tests:
     inputPath: testdata/restarting.yaml
   - healthStatus:
       status: Degraded
-      message: "node node-1 has not been ready since 2030-01-01T00:00:00Z: the member continues when the node returns. It is replaced from 2030-01-01T00:10:00Z on, or at once if you delete the Node"
+      message: "node node-1 has not been ready since 2030-01-01T00:00:00Z: the member continues when the node returns. It is replaced from 2030-01-01T00:10:00Z on, or at once if you delete the Node. Do that only if its machine is off"
     inputPath: testdata/node-lost.yaml
   - healthStatus:
       status: Suspended

@@ -33,7 +33,7 @@ status:
     - type: Degraded
       status: "True"
       reason: NodeLost
-      message: "demo-1: node node-1 has not been ready since 2030-01-01T00:00:00Z: the member continues when the node returns. It is replaced from 2030-01-01T00:10:00Z on, or at once if you delete the Node; demo-2: node node-2 has not been ready since 2030-01-01T00:00:10Z: the member continues when the node returns. It is replaced from 2030-01-01T00:10:10Z on, or at once if you delete the Node"
+      message: "demo-1: node node-1 has not been ready since 2030-01-01T00:00:00Z: the member continues when the node returns. It is replaced from 2030-01-01T00:10:00Z on, or at once if you delete the Node. Do that only if its machine is off; demo-2: node node-2 has not been ready since 2030-01-01T00:00:10Z: the member continues when the node returns. It is replaced from 2030-01-01T00:10:10Z on, or at once if you delete the Node. Do that only if its machine is off"
       lastTransitionTime: 2030-01-01T00:00:00.000Z
     - type: Stalled
       status: "False"

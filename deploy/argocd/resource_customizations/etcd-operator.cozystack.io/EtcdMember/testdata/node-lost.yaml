@@ -24,7 +24,7 @@ status:
     - type: Ready
       status: "False"
       reason: NodeLost
-      message: "node node-1 has not been ready since 2030-01-01T00:00:00Z: the member continues when the node returns. It is replaced from 2030-01-01T00:10:00Z on, or at once if you delete the Node"
+      message: "node node-1 has not been ready since 2030-01-01T00:00:00Z: the member continues when the node returns. It is replaced from 2030-01-01T00:10:00Z on, or at once if you delete the Node. Do that only if its machine is off"
       lastTransitionTime: 2030-01-01T00:00:00.000Z
       observedGeneration: 3
     - type: Synced
