@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { EtcdMember } from '../../api/etcdmember.gen.ts';
 import type { EtcdQuorum } from '../../api/etcdquorum.gen.ts';
-import { ANNOTATIONS } from '../../api/names.ts';
+import { ANNOTATIONS, LABELS } from '../../api/names.ts';
 import { retryOf } from './retry.ts';
 import { known, type SeenCluster } from './seen.ts';
 
@@ -14,10 +14,15 @@ const memberWith = (reason: string, annotations: Record<string, string> = {}): E
     status: { phase: 'Failed', conditions: [condition('Ready', 'False', reason, 'as found')] },
   }) as unknown as EtcdMember;
 
-const retried = (member: EtcdMember, isAsked = false, stalled = condition('Stalled', 'False', 'Settled')) => {
+const retried = (
+  member: EtcdMember,
+  isAsked = false,
+  stalled = condition('Stalled', 'False', 'Settled'),
+  pods: readonly object[] = [],
+) => {
   const quorum = { spec: {}, status: { conditions: [condition('Available', 'True', 'Serving'), stalled] } };
   const seen = {
-    ...{ name: 'demo', namespace: 'a', now: 0, claim: known(undefined), pods: known([]), snapshots: known([]) },
+    ...{ name: 'demo', namespace: 'a', now: 0, claim: known(undefined), pods: known(pods), snapshots: known([]) },
     restores: known([]),
     ...{ quorum: known(quorum as unknown as EtcdQuorum), members: known([member]) },
   } as SeenCluster;
@@ -43,6 +48,11 @@ describe('one more try for a member', () => {
 
   it('is under way until the operator has removed the mark and the member serves', () => {
     assert.equal(retried(memberWith('ForeignData', { [ANNOTATIONS.retry]: '' })).stage, 'Running');
-    assert.equal(retried(memberWith('ForeignData'), true).stage, 'Running');
+    const pod = { metadata: { labels: { [LABELS.member]: 'demo-1' } } };
+    assert.equal(retried(memberWith('ForeignData'), true, undefined, [pod]).stage, 'Running');
+  });
+
+  it('has failed when the operator has stopped the Pod again', () => {
+    assert.equal(retried(memberWith('ForeignData'), true).stage, 'Failed');
   });
 });

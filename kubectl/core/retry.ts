@@ -1,10 +1,10 @@
 /** Makes what `retry` answers: what the operator tries once more, and what has become of it. */
 import type { EtcdMember } from '../../api/etcdmember.gen.ts';
-import { ANNOTATIONS } from '../../api/names.ts';
+import { ANNOTATIONS, LABELS } from '../../api/names.ts';
 import { present } from '../../api/present.ts';
 import type { Reason } from '../../api/reasons.ts';
 import type { Cause } from './judge.ts';
-import type { SeenCluster } from './seen.ts';
+import { ifKnown, type SeenCluster } from './seen.ts';
 import type { Stage, Staged } from './stage.ts';
 import { OUTPUT_VERSION, statusOf } from './status.ts';
 
@@ -50,6 +50,10 @@ export const retryOf = (seen: SeenCluster, member: EtcdMember, isAsked: boolean)
   if (serving && !exhausted)
     return report(isAsked ? 'Done' : 'Refused', `${name} serves.${isAsked ? '' : ' There is nothing to try again.'}`);
   const why = problem === undefined ? '' : ` ${problem.reason}: ${problem.message}`;
+  // The operator removes the mark after it has made the Pod. So without mark and Pod, it has stopped the member again.
+  const hasPod = ifKnown(seen.pods)?.some(({ metadata }) => metadata?.labels?.[LABELS.member] === name);
+  if (isAsked && tried !== undefined && !exhausted && hasPod === false)
+    return report('Failed', `The operator has tried ${name}, and has refused its data again.${why}`);
   if (isAsked) return report('Running', `${name} does not serve yet.${why}`);
   return tried === undefined
     ? report('Refused', `The operator has not given ${name} up, and goes on by itself.${why}`)
