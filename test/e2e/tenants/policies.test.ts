@@ -2,7 +2,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { EtcdClusterSpec } from '../../../api/etcdcluster.gen.ts';
-import type { EtcdPolicy } from '../../../api/etcdpolicy.gen.ts';
 import { API_VERSION } from '../../../api/names.ts';
 import type { KubeObject } from '../../../runtime/ports/kube.ts';
 import { bucketIn } from '../bucket.ts';
@@ -10,19 +9,7 @@ import { claim, claimIn, condition, podsOf, ready, uidsOf, VERSION } from '../cl
 import { eventually, notYet } from '../eventually.ts';
 import { issuers } from '../issuers.ts';
 import { inNamespace, type Place, refusal, seenKinds } from '../place.ts';
-
-/** Applies a policy for this namespace alone, since other tests run beside this one. */
-const applyPolicy = (place: Place, spec: Partial<EtcdPolicy['spec']>): Promise<void> =>
-  place.apply({
-    apiVersion: API_VERSION,
-    kind: 'EtcdPolicy',
-    metadata: { name: place.namespace },
-    spec: {
-      mode: 'Enforce',
-      match: { namespaces: { matchLabels: { 'kubernetes.io/metadata.name': place.namespace } } },
-      ...spec,
-    },
-  } as unknown as KubeObject);
+import { applyPolicy } from '../policy.ts';
 
 const withPolicies =
   (body: (place: Place) => Promise<void>) =>

@@ -1,13 +1,13 @@
 /** The faults of docs/faults/pods.md. */
 import { spawn } from 'node:child_process';
 import type { EtcdClusterSpec } from '../../../../api/etcdcluster.gen.ts';
-import { API_VERSION } from '../../../../api/names.ts';
-import type { KubeObject } from '../../../../runtime/ports/kube.ts';
+import type { EtcdPolicy } from '../../../../api/etcdpolicy.gen.ts';
 import { ensureProgram } from '../../../cluster/debian.ts';
 import { toStderr } from '../../../cluster/progress.ts';
 import { edit, inMemory, OLDER_VERSION, ready, VERSION } from '../../../e2e/claim.ts';
 import { writer } from '../../../e2e/client.ts';
 import { restrictedContainer } from '../../../e2e/place.ts';
+import { applyPolicy } from '../../../e2e/policy.ts';
 import { processOf, signalEtcd } from '../../../e2e/volume.ts';
 import { exchangeData } from './data.ts';
 import { AT_ONCE, endPod, type Fault, type Faults, form, PASSES, PATIENCE, withFollower } from './scene.ts';
@@ -20,27 +20,17 @@ const afterEdit =
     await explains(says);
   };
 
+type Operation = NonNullable<EtcdPolicy['spec']['patches']>[number]['operations'][number];
+
 /** A policy changes the Pods of the members. When it no longer does, the cluster has to become ready again. */
 const afterPatch =
-  (operation: object, says: RegExp, spec: Partial<EtcdClusterSpec> = {}): Fault =>
+  (operation: Operation, says: RegExp, spec: Partial<EtcdClusterSpec> = {}): Fault =>
   async ({ place, t, explains }) => {
-    const applyPolicy = (patches: readonly object[]): Promise<void> =>
-      place.apply({
-        apiVersion: API_VERSION,
-        kind: 'EtcdPolicy',
-        metadata: { name: place.namespace },
-        spec: {
-          mode: 'Enforce',
-          existing: 'Change',
-          match: { namespaces: { matchLabels: { 'kubernetes.io/metadata.name': place.namespace } } },
-          patches,
-        },
-      } as KubeObject);
     await form(place, spec);
-    await applyPolicy([{ target: 'EtcdMember', operations: [operation] }]);
+    await applyPolicy(place, { existing: 'Change', patches: [{ target: 'EtcdMember', operations: [operation] }] });
     t.after(() => place.kubectl(['delete', 'etcdpolicy', place.namespace]));
     await explains(says, { deadlineMs: 300_000 });
-    await applyPolicy([]);
+    await applyPolicy(place, { existing: 'Change', patches: [] });
     await ready(place, 'demo', PATIENCE);
   };
 

@@ -1,0 +1,18 @@
+/** EtcdPolicies for tests. They belong to no namespace, so the test has to delete them. */
+import type { EtcdPolicy } from '../../api/etcdpolicy.gen.ts';
+import { API_VERSION } from '../../api/names.ts';
+import type { KubeObject } from '../../runtime/ports/kube.ts';
+import type { Place } from './place.ts';
+
+/** Applies a policy for this namespace alone, since other tests run beside this one. */
+export const applyPolicy = (place: Place, spec: Partial<EtcdPolicy['spec']>): Promise<void> =>
+  place.apply({
+    apiVersion: API_VERSION,
+    kind: 'EtcdPolicy',
+    metadata: { name: place.namespace },
+    spec: {
+      mode: 'Enforce',
+      match: { namespaces: { matchLabels: { 'kubernetes.io/metadata.name': place.namespace } } },
+      ...spec,
+    },
+  } as unknown as KubeObject);
