@@ -12,11 +12,10 @@ import {
   adminKubeconfig,
   configFolder,
   daemon,
-  diskInNode,
   dnsAddress,
   nodeAddress,
-  nodeDisks,
   nodeNames,
+  provisioner,
   registryAddress,
   stateFolder,
 } from './places.ts';
@@ -31,7 +30,6 @@ export function isOptionalAddon(name: string): name is OptionalAddon {
 }
 
 const s3NodePort = 30070;
-const provisioner = 'etcd-operator.test/local-volumes';
 
 /** The S3 server of the add-on. It needs path-style addresses. */
 export const s3 = {
@@ -70,13 +68,7 @@ export async function applyStorage(): Promise<void> {
 
 export async function startProvisioner(): Promise<void> {
   if ((await findDaemon(daemon('local-volumes'))) !== undefined) return;
-  await startDaemon(daemon('local-volumes'), [
-    programPath(builds.localVolumes, 'local-volumes'),
-    `--kubeconfig=${adminKubeconfig}`,
-    `--provisioner=${provisioner}`,
-    `--disks=${nodeDisks}`,
-    `--in-node=${diskInNode}`,
-  ]);
+  await startDaemon(daemon('local-volumes'), [process.execPath, join(import.meta.dirname, 'local-volumes.ts')]);
 }
 
 export async function startRegistry(): Promise<void> {

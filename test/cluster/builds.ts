@@ -39,7 +39,6 @@ const clusterGraph: ModuleGraph = {
     `github.com/crossplane/cli/v2@v${versions.crossplaneCli}`,
     `helm.sh/helm/v3@v${versions.helm}`,
     `github.com/coredns/coredns@v${versions.coredns}`,
-    `sigs.k8s.io/sig-storage-lib-external-provisioner/v10@v${versions.provisionerLibrary}`,
     `github.com/cert-manager/cert-manager@v${versions.certManager}`,
   ],
 };
@@ -124,12 +123,6 @@ export const builds = {
         holds: { coredns: 'coredns' },
       },
     ],
-  },
-  localVolumes: {
-    name: 'local-volumes',
-    version: versions.provisionerLibrary,
-    graph: clusterGraph,
-    programs: { 'local-volumes': './local-volumes' },
   },
   certManager: {
     name: 'cert-manager',

@@ -98,7 +98,6 @@ export function neededBuilds(
     builds.crossplane,
     builds.helm,
     builds.coredns,
-    builds.localVolumes,
     builds.crossplaneCli,
     ...(addons.includes('cert-manager') ? [builds.certManager] : []),
     ...(addons.includes('s3') ? [builds.versitygw] : []),

@@ -74,3 +74,6 @@ export function daemon(name: string): Daemon {
     logFile: join(stateFolder, 'log', `${name}.log`),
   };
 }
+
+/** The name by which the StorageClass asks for `local-volumes.ts`. */
+export const provisioner = 'etcd-operator.test/local-volumes';

@@ -10,8 +10,6 @@ export const versions = {
   /** The version that the Crossplane CLI uses as a library. So Go compiles it only once. */
   helm: '3.20.2',
   coredns: '1.14.7',
-  /** `sig-storage-lib-external-provisioner`, with which most provisioners of volumes are made. */
-  provisionerLibrary: '10.0.1',
   /** The newest minor version that uses the libraries of the same Kubernetes. So Go compiles them only once. */
   certManager: '1.20.2',
   versitygw: '1.8.0',

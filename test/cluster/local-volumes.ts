@@ -1,0 +1,107 @@
+/**
+ * The provisioner of the local cluster: a program that makes each volume as a folder on the node that the scheduler has chosen.
+ * It runs beside the nodes and reaches their disks directly. The usual provisioners start a Pod to make a folder and another to
+ * delete it, so most Pods of a test would be theirs. One in Go would take longer to build than all else in a first run.
+ */
+import { chmod, mkdir, rm } from 'node:fs/promises';
+import { basename, join } from 'node:path';
+import type { PersistentVolume, PersistentVolumeClaim } from 'kubernetes-types/core/v1.js';
+import { present } from '../../api/present.ts';
+import { kubeconfigAccess } from '../../runtime/adapters/kube/kube-access.ts';
+import { createKube } from '../../runtime/adapters/kube/kube-client.ts';
+import { startWatchCache } from '../../runtime/adapters/kube/watch-cache.ts';
+import { systemClock } from '../../runtime/adapters/system-clock.ts';
+import { createWorkQueue } from '../../runtime/controllers/process/work-queue.ts';
+import { isFault, type KubeObject, type Resource, resources, type Stored } from '../../runtime/ports/kube.ts';
+import { adminKubeconfig, diskInNode, nodeDisks, provisioner } from './places.ts';
+
+const ASKED_OF = 'volume.kubernetes.io/storage-provisioner';
+const SELECTED_NODE = 'volume.kubernetes.io/selected-node';
+const MADE_BY = 'pv.kubernetes.io/provisioned-by';
+
+const kube = createKube({ access: await kubeconfigAccess({ file: adminKubeconfig }), userAgent: 'local-volumes' });
+
+/** The disk of a node that is off or cut off can be reached from here, but in a real cluster it could not. */
+async function stateOf(name: string): Promise<'ready' | 'not ready' | 'gone'> {
+  const node = await kube.get({ resource: resources.nodes, name });
+  if (node === undefined) return 'gone';
+  return node.status?.conditions?.find(({ type }) => type === 'Ready')?.status === 'True' ? 'ready' : 'not ready';
+}
+
+const volumeFor = (
+  { metadata: { namespace = '', name, uid }, spec = {} }: Stored<PersistentVolumeClaim>,
+  node: string,
+  folder: string,
+): PersistentVolume => ({
+  metadata: { name: `pvc-${uid}`, annotations: { [MADE_BY]: provisioner } },
+  spec: {
+    ...present({ accessModes: spec.accessModes, storageClassName: spec.storageClassName }),
+    capacity: { storage: spec.resources?.requests?.storage ?? '' },
+    claimRef: { apiVersion: 'v1', kind: 'PersistentVolumeClaim', namespace, name, uid },
+    persistentVolumeReclaimPolicy: 'Delete',
+    hostPath: { path: join(diskInNode, 'volumes', folder), type: 'DirectoryOrCreate' },
+    nodeAffinity: {
+      required: {
+        nodeSelectorTerms: [{ matchExpressions: [{ key: 'kubernetes.io/hostname', operator: 'In', values: [node] }] }],
+      },
+    },
+  },
+});
+
+async function provision(claim: Stored<PersistentVolumeClaim>): Promise<void> {
+  const { namespace = '', name, uid, annotations, deletionTimestamp } = claim.metadata;
+  const node = annotations?.[SELECTED_NODE];
+  const isWaiting = claim.spec?.volumeName === undefined && deletionTimestamp === undefined;
+  if (annotations?.[ASKED_OF] !== provisioner || node === undefined || !isWaiting) return;
+  const state = await stateOf(node);
+  if (state === 'not ready') throw new Error(`node ${node} is not ready`);
+  if (state === 'gone') {
+    // Without the annotation, the scheduler chooses another node.
+    const metadata = { uid, annotations: { [SELECTED_NODE]: null } };
+    await kube.mergePatch({ resource: resources.persistentvolumeclaims, namespace, name }, { metadata });
+    return;
+  }
+  const folder = `pvc-${uid}_${namespace}_${name}`;
+  const path = join(nodeDisks, node, 'volumes', folder);
+  await mkdir(path, { recursive: true });
+  // Members do not run as root.
+  await chmod(path, 0o777);
+  await kube.create(resources.persistentvolumes, volumeFor(claim, node, folder)).catch((error: unknown) => {
+    if (!isFault(error, 'AlreadyExists')) throw error;
+  });
+}
+
+async function reclaim({ metadata, spec, status }: Stored<PersistentVolume>): Promise<void> {
+  const isReleased = status?.phase === 'Released' && spec?.persistentVolumeReclaimPolicy === 'Delete';
+  if (metadata.annotations?.[MADE_BY] !== provisioner || !isReleased) return;
+  const node = spec.nodeAffinity?.required?.nodeSelectorTerms[0]?.matchExpressions?.[0]?.values?.[0] ?? '';
+  const folder = basename(spec.hostPath?.path ?? '');
+  if (!folder.startsWith(`${metadata.name}_`)) throw new Error(`${folder} is not the folder of this volume`);
+  if ((await stateOf(node)) !== 'ready') throw new Error(`node ${node} is not ready`);
+  await rm(join(nodeDisks, node, 'volumes', folder), { recursive: true, force: true });
+  await kube.delete({ resource: resources.persistentvolumes, name: metadata.name }, { uid: metadata.uid });
+}
+
+/** Calls `work` for each object of this kind, after each change of it, and again until it succeeds. */
+function control<T extends KubeObject>(resource: Resource<T>, work: (object: Stored<T>) => Promise<void>): void {
+  const cache = startWatchCache({ kube, resource });
+  const queue = createWorkQueue({
+    workers: 4,
+    clock: systemClock,
+    backOffMs: (failures) => Math.min(failures, 10) * 1_000,
+    onOutcome: ({ key, error }) => error !== undefined && console.error(`${resource.kind} ${key}: ${error}`),
+    work: async (key) => {
+      const [namespace = '', name = ''] = key.split('/');
+      const object = cache.get(namespace, name);
+      if (object === undefined) queue.forget(key);
+      else await work(object);
+      return undefined;
+    },
+  });
+  cache.onChange((_, __, object) => {
+    if (object !== undefined) queue.enqueue(`${object.metadata.namespace ?? ''}/${object.metadata.name}`);
+  });
+}
+
+control(resources.persistentvolumeclaims, provision);
+control(resources.persistentvolumes, reclaim);
