@@ -4,6 +4,7 @@
  *
  *   npm test                      all parts
  *   npm test -- unit golden       some of them
+ *   npm test -- --variants        also the variants of the tests on the cluster (`e2e/variants.ts`), for which no budget is meant
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -11,6 +12,7 @@ import { glob } from 'node:fs/promises';
 import { join, relative } from 'node:path';
 import { createInterface } from 'node:readline';
 import { run } from 'node:test';
+import { parseArgs } from 'node:util';
 import { BUDGET_OF_ALL, besideBudget, budgets, type PartName } from './budgets.ts';
 import { builds, ensureBuilds, ensureEtcd } from './cluster/builds.ts';
 import { cacheFolder } from './cluster/cache.ts';
@@ -18,6 +20,7 @@ import { connect, namedKubeconfig } from './cluster/cluster.ts';
 import { installOperator } from './cluster/install.ts';
 import { type Progress, secondsSince } from './cluster/progress.ts';
 import { memberEtcdVersions } from './cluster/versions.ts';
+import { VARIANTS } from './e2e/variants.ts';
 
 const root = join(import.meta.dirname, '..');
 
@@ -195,6 +198,9 @@ const long = ['test/controllers/{bad-days,many}.test.ts', 'test/{model,scenarios
 /** Contract tests that use the servers of the cluster. They must end before the part `faults` disturbs these servers. */
 const contractsOnCluster = ['test/contract/{kube,retention,snapshot-store}.test.ts'];
 
+/** A file whose tests are all variants has another ending. Without a test in it, the file itself would count as one that passed. */
+const e2eFiles = (): string[] => [`test/e2e/**/*.${process.env[VARIANTS] === 'true' ? '{test,variant}' : 'test'}.ts`];
+
 /** Their faults hurt no other test in this list. So these files run at the same time, and fill each other's waits. */
 const narrowFaults = ['test/e2e/faults/{cert-manager,drain,snapshot-kills}.test.ts'];
 
@@ -226,7 +232,7 @@ const parts: readonly Part[] = [
     needs: 'operator',
     run: async () =>
       testsOfRealThings({
-        files: await testFiles([...contractsOnCluster, 'test/e2e/**/*.test.ts'], ['test/e2e/faults/**']),
+        files: await testFiles([...contractsOnCluster, ...e2eFiles()], ['test/e2e/faults/**']),
         atOnce: 3,
       }),
   },
@@ -327,7 +333,9 @@ function prepare(needs: readonly Need[]): Ready {
 }
 
 async function main(): Promise<Found> {
-  const chosen = chosenParts(process.argv.slice(2));
+  const { values, positionals } = parseArgs({ options: { variants: { type: 'boolean' } }, allowPositionals: true });
+  if (values.variants === true) process.env[VARIANTS] = 'true';
+  const chosen = chosenParts(positionals);
   const ready = prepare(chosen.map(({ needs }) => needs));
   const runOne = async ({ name, what, needs, run: runPart }: Part): Promise<Result> => {
     say(`\n== ${name}: ${what}`);

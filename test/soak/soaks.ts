@@ -11,6 +11,7 @@ import { playBadDay, WHERES } from '../controllers/bad-days.ts';
 import { everyDeathOf, type Played, playStory } from '../controllers/deaths.ts';
 import { playEdits, WHERES as STORAGES } from '../controllers/foretold.ts';
 import { type Story, stories } from '../controllers/stories.ts';
+import { VARIANTS } from '../e2e/variants.ts';
 import { explore as exploreModel, type Sweep } from '../model/explorer.ts';
 import { sweeps } from '../model/sweeps.ts';
 import { explore, WEATHERS } from '../scenarios/explore.ts';
@@ -158,6 +159,7 @@ const kills: Soak = {
     await runTestFile(`test/e2e/faults/${what}.test.ts`, {
       ETCD_OPERATOR_KILL_SEED: String(numberIn(rest)),
       ETCD_OPERATOR_KILL_ROUNDS: KILL_ROUNDS,
+      [VARIANTS]: 'true',
     });
   },
 };

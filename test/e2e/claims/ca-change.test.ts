@@ -13,6 +13,7 @@ import { anotherAuthority, bringOwnCertificates, ownTls } from '../own-certifica
 import { tlsSecret } from '../own-secrets.ts';
 import { inNamespace, type Place, seenKinds } from '../place.ts';
 import { secureTraffic, shownAt, wayOf } from '../secure-traffic.ts';
+import { variant } from '../variants.ts';
 
 const NAME = 'demo';
 const quorums = seenKinds.etcdquorums as Resource<EtcdQuorum>;
@@ -160,7 +161,7 @@ const exchange = ({ tls, bring, client, pods }: Way) =>
 
 describe('a change of CA while clients write', { concurrency: 2 }, () => {
   test('takes two rounds of restarts and refuses no client when a person replaces all Secrets at once', exchange(own));
-  test(
+  variant(
     'takes at most three rounds of restarts and refuses no client when the issuers of cert-manager get other CAs',
     exchange(issued),
   );

@@ -27,6 +27,7 @@ import { forecast, restartsIn } from '../forecast.ts';
 import { follow } from '../history.ts';
 import { leaderAndFollower, listOf, oneCluster, reachable } from '../identity.ts';
 import { inNamespace, onSameCluster, seenKinds } from '../place.ts';
+import { variant } from '../variants.ts';
 
 describe('a running cluster', () => {
   test(
@@ -173,7 +174,7 @@ describe('a running cluster', () => {
     }),
   );
 
-  test(
+  variant(
     'removes a listed member that has no objects, and asks a person about one with a foreign name',
     inNamespace('stranger', async (place) => {
       await place.apply(claim('demo', { replicas: 1, storage: inMemory }));

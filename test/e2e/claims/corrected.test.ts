@@ -10,6 +10,7 @@ import { eventually, notYet } from '../eventually.ts';
 import { oneCluster } from '../identity.ts';
 import { issuers } from '../issuers.ts';
 import { inNamespace, type Place } from '../place.ts';
+import { cases } from '../variants.ts';
 
 type Spec = Partial<EtcdClusterSpec>;
 
@@ -99,7 +100,10 @@ const corrections: readonly Correction[] = [
 ];
 
 describe('one edit brings a cluster up when its claim named', { concurrency: true }, () => {
-  for (const { topic, what, wrong, right, reasons, words, given } of corrections) {
+  for (const { topic, what, wrong, right, reasons, words, given } of cases(
+    corrections.slice(0, 2),
+    corrections.slice(2),
+  )) {
     test(
       what,
       inNamespace(`corrected-${topic}`, async (place, t) => {

@@ -23,6 +23,7 @@ import { writer } from '../client.ts';
 import { eventually, notYet, throughout } from '../eventually.ts';
 import { oneCluster } from '../identity.ts';
 import { inNamespace, namespaceGone, onSameCluster, type Place, seenKinds } from '../place.ts';
+import { variant } from '../variants.ts';
 
 const remove = (place: Place, name: string, cascade: 'background' | 'foreground' | 'orphan'): Promise<string> =>
   place.kubectl(['delete', 'etcdcluster', name, `--cascade=${cascade}`, '--wait=false']);
@@ -90,7 +91,7 @@ describe('a deleted claim', () => {
     );
   }
 
-  test(
+  variant(
     'does not delay the deletion of its namespace while the cluster forms',
     inNamespace('half-ns', async (place) => {
       await place.apply(claim('demo', { replicas: 1 }));
@@ -218,7 +219,7 @@ describe('an orphaned claim', () => {
     }),
   );
 
-  test(
+  variant(
     'loses no data while Crossplane reconciles it, and becomes the same cluster when it is applied again',
     inNamespace('orphan-busy', async (place) => {
       await place.apply(claim('demo', { replicas: 1 }));
@@ -249,7 +250,7 @@ describe('an orphaned claim', () => {
     }),
   );
 
-  test(
+  variant(
     'becomes one cluster if it is orphaned while the cluster forms and then applied again',
     inNamespace('half-orph', async (place) => {
       await place.apply(claim('demo'));
@@ -293,7 +294,7 @@ describe('an EtcdQuorum that a person deletes', () => {
     }),
   );
 
-  test(
+  variant(
     'comes back if the cluster has not formed yet, and one cluster forms',
     inNamespace('quorum-half', async (place, t) => {
       await place.apply(claim('demo', gone));

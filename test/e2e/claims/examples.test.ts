@@ -9,6 +9,7 @@ import { ANNOTATIONS, networkPolicyName } from '../../../api/names.ts';
 import { podsOf, ready, uidsOf } from '../claim.ts';
 import { oneCluster } from '../identity.ts';
 import { inNamespace, seenKinds } from '../place.ts';
+import { cases } from '../variants.ts';
 
 const folder = join(import.meta.dirname, '../../../examples');
 /**
@@ -19,6 +20,9 @@ const files = (await readdir(folder))
   .filter((name) => name.endsWith('.yaml') && !/^(tls|restore|defrag)\b/.test(name))
   .sort();
 
+/** Together they have most settings of the others. */
+const FULLEST = ['from-the-go-operator.yaml', 'full.yaml'];
+
 const objectsIn = async (file: string) =>
   parseAllDocuments(await readFile(join(folder, file), 'utf8')).map((document) => document.toJS());
 
@@ -26,7 +30,10 @@ const claimOf = async (file: string): Promise<EtcdCluster & { metadata: { name: 
   (await objectsIn(file)).find(({ kind }) => kind === 'EtcdCluster');
 
 describe('examples/', () => {
-  for (const file of files) {
+  for (const file of cases(
+    FULLEST,
+    files.filter((file) => !FULLEST.includes(file)),
+  )) {
     test(
       `${file} becomes a cluster that serves, with the given settings in each Pod`,
       inNamespace('example', async (place) => {

@@ -11,6 +11,7 @@ import { etcdctl } from '../client.ts';
 import { eventually, notYet } from '../eventually.ts';
 import { foreignMembers, letGo } from '../foreign-members.ts';
 import { inNamespace, type Place } from '../place.ts';
+import { cases } from '../variants.ts';
 
 const EXAMPLE = join(import.meta.dirname, '../../../examples/restore-from-etcdctl.yaml');
 const PAUSED = 'crossplane.io/paused';
@@ -37,7 +38,7 @@ const isRecognised = async (place: Place): Promise<void> => {
 };
 
 describe('members that another operator made', () => {
-  for (const recorded of [true, false]) {
+  for (const recorded of cases([true], [false])) {
     test(
       `keep serving under a claim ${recorded ? 'that has their cluster ID' : 'without a status'}, even if it is deleted and applied again`,
       inNamespace(recorded ? 'foreign-id' : 'foreign', async (place, t) => {

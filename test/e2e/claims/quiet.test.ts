@@ -16,6 +16,7 @@ import { certificatesOf, guarded, guards, heldBy, passwords, rootSecret } from '
 import { leaderAndFollower, oneCluster, reachable } from '../identity.ts';
 import { authority, peerIdentity, tlsSecret } from '../own-secrets.ts';
 import { connected, inNamespace, type Place, seenKinds } from '../place.ts';
+import { variant } from '../variants.ts';
 
 const { cluster } = await connected();
 const PATIENCE = { deadlineMs: 240_000 };
@@ -73,7 +74,7 @@ describe('a cluster without writes of clients', () => {
     }),
   );
 
-  test(
+  variant(
     'can be upgraded, get another CA, be restored, paused and resumed, with TLS and passwords',
     { skip: cluster.local && cluster.s3 !== undefined ? false : 'needs an S3 server, and Pods that can be reached' },
     inNamespace('quiet-guarded', async (place, t) => {

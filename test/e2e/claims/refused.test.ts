@@ -11,6 +11,7 @@ import type { Reason } from '../../../api/reasons.ts';
 import { claim, claimIn, condition, inMemory, ready, uidsOf, VERSION, volumesOf } from '../claim.ts';
 import { oneCluster } from '../identity.ts';
 import { inNamespace, type Place, refusal, seenKinds } from '../place.ts';
+import { variant } from '../variants.ts';
 
 /** Claims that the API server must refuse, and a part of the message that explains what to do. */
 const REFUSED: readonly (readonly [string, EtcdCluster, RegExp])[] = [
@@ -92,7 +93,7 @@ describe('a condition reports the cause, and the cluster starts after the cause 
     ),
   );
 
-  test(
+  variant(
     'no node fits the members',
     inNamespace('unsched', (place, t) =>
       recovers(
@@ -122,7 +123,7 @@ describe('a condition reports the cause, and the cluster starts after the cause 
     ),
   );
 
-  test(
+  variant(
     'the runtime has no configuration for the version',
     inNamespace('version', (place, t) =>
       recovers(
@@ -135,7 +136,7 @@ describe('a condition reports the cause, and the cluster starts after the cause 
     ),
   );
 
-  test(
+  variant(
     'a quota of the namespace refuses the Pods',
     inNamespace('quota', async (place, t) => {
       await place.kubectl(['create', 'quota', 'narrow', '--hard=pods=1']);

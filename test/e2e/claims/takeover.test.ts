@@ -19,6 +19,7 @@ import {
   startPredecessor,
   untilAsked,
 } from '../takeover.ts';
+import { variant } from '../variants.ts';
 
 const KEYS = 20_000;
 
@@ -73,7 +74,7 @@ describe('a cluster that ran before', () => {
     }),
   );
 
-  test(
+  variant(
     'with the Go operator of this API is taken over under the same names',
     inNamespace('takeover-go', async (place, t) => {
       const names = await claimOfGoOperator(place, claim('prod'));

@@ -12,6 +12,7 @@ import { claimIn, condition, conditionOf, nothingLeft, podsOf, ready, VERSION } 
 import { eventually, notYet } from '../eventually.ts';
 import { inNamespace, type Place, seenKinds } from '../place.ts';
 import { secureEtcdctl } from '../secure-client.ts';
+import { variant } from '../variants.ts';
 
 const root = join(import.meta.dirname, '../../..');
 
@@ -134,7 +135,7 @@ describe('examples/ with TLS', () => {
     }),
   );
 
-  test(
+  variant(
     "tls-auth.yaml: etcd requires root's password, which is in the Secret",
     inNamespace('tls-auth', async (place) => {
       await place.kubectl(['apply', '-f', join(root, 'examples/tls-auth.yaml')]);
@@ -151,7 +152,7 @@ describe('examples/ with TLS', () => {
     }),
   );
 
-  test(
+  variant(
     'tls-own-secrets.yaml: the Secrets from the script in docs/tls.md work, even if they are made after the claim',
     inNamespace('tls-own', async (place) => {
       await place.kubectl(['apply', '-f', join(root, 'examples/tls-own-secrets.yaml')]);

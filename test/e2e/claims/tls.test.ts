@@ -12,6 +12,7 @@ import { authority, clientIdentity, peerIdentity, serverIdentity, tlsSecret } fr
 import { inNamespace, type Place } from '../place.ts';
 import { type Flags, secureEtcdctl } from '../secure-client.ts';
 import { secureTraffic, type Way } from '../secure-traffic.ts';
+import { variant } from '../variants.ts';
 
 /** Room for data in memory, because a new member reserves 64 MiB for its log. */
 const roomy = { medium: 'Memory', size: '256Mi' } as const;
@@ -62,7 +63,7 @@ const flagsOf = (mode: Mode, cluster: string, mutual: boolean): Flags => {
 };
 
 describe('TLS', () => {
-  test(
+  variant(
     'each of nine combinations of client and peer TLS forms a cluster that serves etcdctl, and mutual TLS refuses a client without a certificate',
     inNamespace('tls', async (place) => {
       await place.apply(...issuers('clients'), ...issuers('peers'));

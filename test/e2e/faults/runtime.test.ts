@@ -17,6 +17,7 @@ import { leaderAndFollower, oneCluster, reachable, selfOf, watchMembership } fro
 import { random, rounds } from '../kill-chance.ts';
 import { connected, inNamespace, type Place } from '../place.ts';
 import { type HostRuntime, hostRuntime, runtimeKubeconfig, withoutRuntime } from '../runtime.ts';
+import { variant } from '../variants.ts';
 
 const { cluster } = await connected();
 const skip = cluster.local ? false : 'the runtime must reach the Pods from here';
@@ -123,7 +124,7 @@ describe('the runtime', { skip }, () => {
     }),
   );
 
-  test(
+  variant(
     'loses no write and no identity when it is killed every few seconds during changes of size and version',
     inNamespace('killed-scale', async (place, t) => {
       const folder = await mkdtemp(join(tmpdir(), 'etcd-operator-e2e-'));

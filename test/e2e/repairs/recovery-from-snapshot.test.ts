@@ -15,6 +15,7 @@ import { eventually, notYet } from '../eventually.ts';
 import { certificatesOf, guarded, guards, heldBy, keySecret, passwords, rootSecret } from '../guarded.ts';
 import { oneCluster, reachable, selfOf } from '../identity.ts';
 import { connected, inNamespace, type Place, seenKinds } from '../place.ts';
+import { variant } from '../variants.ts';
 import { killEtcd, signalEtcd } from '../volume.ts';
 
 const { cluster } = await connected();
@@ -232,7 +233,7 @@ describe('a cluster that is lost', { skip }, () => {
     }),
   );
 
-  test(
+  variant(
     "continues with data in memory, TLS and passwords from an encrypted snapshot, with root's password from the Secret",
     inNamespace('memory-from-snapshot', async (place, t) => {
       const bucket = await bucketIn(cluster, 'e2e-recovery');
