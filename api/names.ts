@@ -51,6 +51,8 @@ export const ROLE_VOTER = 'voter';
 export const ROLE_LEAVING = 'leaving';
 /** Role of a Pod that fills the volume of a new member before that member starts. It has no clients. */
 export const SEED_ROLE = 'seed';
+/** Role of a Pod that only lets the scheduler choose a node for the volume of the next member. */
+export const PLACEHOLDER_ROLE = 'placeholder';
 
 export const ANNOTATIONS = {
   /** On a Pod: etcd's configuration file. The downward API brings it into the container. */
@@ -85,6 +87,8 @@ export const ANNOTATIONS = {
   clusterID: `${GROUP}/cluster-id`,
   /** On a volume: the class and size that it was made with. Until the cluster has formed, a change makes another volume. */
   volume: `${GROUP}/volume`,
+  /** On a volume: the runtime made it while the member before it was added. `unused` until its own member gets it. */
+  madeEarly: `${GROUP}/made-early`,
   /** On a volume: etcd's member ID, hex. */
   memberID: `${GROUP}/member-id`,
   /**

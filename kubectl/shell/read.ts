@@ -1,6 +1,6 @@
 /** Reads clusters from the API server, a few requests at a time. A right that is missing hides only the part that needs it. */
 import type { Event } from 'kubernetes-types/core/v1.js';
-import { LABELS } from '../../api/names.ts';
+import { LABELS, PLACEHOLDER_ROLE } from '../../api/names.ts';
 import {
   isFault,
   type Kube,
@@ -126,7 +126,7 @@ export const readCluster = async (
     get(resources.etcdclusters, 'what the claim asks for'),
     get(resources.etcdquorums, 'what the operator does'),
     list(resources.etcdmembers, 'the members', labelled),
-    list(resources.pods, 'the nodes of the members', labelled),
+    list(resources.pods, 'the nodes of the members', `${labelled},${LABELS.role}!=${PLACEHOLDER_ROLE}`),
     list(resources.etcdsnapshots, 'snapshots'),
     list(resources.etcdrestores, 'whether a restore is under way'),
   ]);

@@ -6,6 +6,7 @@ import { changePassword, disableAuth, enableAuth, keepPassword, recordAuth } fro
 import { defragmentAsked, recordDefrag } from './defragmentation/member.ts';
 import { setBudget } from './disruption-budget.ts';
 import { letGo, teardown } from './members/deletion.ts';
+import { deleteEarly, makeVolumeEarly } from './members/early-volume.ts';
 import { abandonAttempt, clearAttempt, recordAttempt, recordClusterID } from './members/forming.ts';
 import {
   adopt,
@@ -84,6 +85,8 @@ const ACTIONS: { readonly [Do in Step['do']]: (scene: Scene, step: StepOf<Do>) =
 
   BeginOperation: beginOperation,
   AddLearner: addLearner,
+  MakeVolumeEarly: makeVolumeEarly,
+  DeleteEarly: deleteEarly,
   Promote: promote,
   MoveLeader: moveLeader,
   RemoveMember: removeMember,

@@ -137,6 +137,17 @@ const retained = (until: number | undefined): SeenRetained => ({
 type Order = { readonly both: () => Observed } | { readonly free: string };
 
 const ORDER: Readonly<Record<string, Order>> = {
+  'deleteUnusedEarly, deleteCluster': {
+    both: () => ({
+      ...seen(...FORMED, voter(0).replace('slot 0', 'slot 0 deleting')),
+      claim: known({ exists: false }),
+      early: {
+        volumes: [],
+        placeholders: [{ name: 'demo-4-eeeee-placeholder', uid: 'p', member: 'demo-4', incarnation: 'eeeee' }],
+        failedFor: [],
+      },
+    }),
+  },
   'deleteCluster, closeToClients': { free: 'the Pods of a deleted cluster end either way' },
   'closeToClients, keepLostVolumes': {
     both: () =>

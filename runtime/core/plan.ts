@@ -26,6 +26,7 @@ import { defragment } from './defragmentation/run.ts';
 import { commitEntry } from './members/commit-entry.ts';
 import { clearCorruptAlarm } from './members/corrupt.ts';
 import { deleteCluster, dropFinalizer, keepLostVolumes } from './members/deletion.ts';
+import { deleteUnusedEarly } from './members/early-volume.ts';
 import { afterEnd } from './members/ending.ts';
 import { foreignMembers } from './members/foreign-members.ts';
 import { formCluster } from './members/forming.ts';
@@ -74,6 +75,8 @@ const isListedAndQuiet = (s: Situation): s is Listed => isListed(s) && s.quorum.
 
 export const PHASES: readonly Phase[] = [
   phase('deletion', always, {
+    // deleteCluster knows only the Pods and volumes of members, and would leave these behind.
+    deleteUnusedEarly,
     // The rules below would repair a cluster that is being deleted.
     deleteCluster,
     // A Pod whose etcd has restarted must leave the client Service before any slow step.

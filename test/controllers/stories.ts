@@ -11,6 +11,7 @@ import { caStories } from './ca-stories.ts';
 import { canaryLives, formed } from './canary.ts';
 import { correctedStories } from './corrected-stories.ts';
 import { defragStories } from './defrag-stories.ts';
+import { earlyVolumeStories } from './early-volume-stories.ts';
 import { assertGone } from './ending.ts';
 import { nodeStories } from './node-stories.ts';
 import { recoveryStories } from './recovery-stories.ts';
@@ -83,6 +84,7 @@ export const stories: readonly Story[] = [
   ...defragStories,
   ...correctedStories,
   ...takeoverStories,
+  ...earlyVolumeStories,
   {
     name: 'adds members and replaces one while no client writes, so that etcd sends new members a snapshot',
     before: (stage) => formed(stage, { replicas: 1 }),

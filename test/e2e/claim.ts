@@ -3,7 +3,7 @@ import type { PersistentVolumeClaim, Pod } from 'kubernetes-types/core/v1.js';
 import type { EtcdCluster, EtcdClusterCondition, EtcdClusterSpec } from '../../api/etcdcluster.gen.ts';
 import type { EtcdMember } from '../../api/etcdmember.gen.ts';
 import type { EtcdQuorum } from '../../api/etcdquorum.gen.ts';
-import { API_VERSION, clientServiceName, LABELS } from '../../api/names.ts';
+import { API_VERSION, clientServiceName, LABELS, PLACEHOLDER_ROLE } from '../../api/names.ts';
 import type { Reason } from '../../api/reasons.ts';
 import type { Resource, Stored } from '../../runtime/ports/kube.ts';
 import { eventually, notYet, type Patience } from './eventually.ts';
@@ -51,15 +51,17 @@ export const memberIn = async (place: Place, name: string): Promise<Stored<EtcdM
 export const membersOf = async (place: Place, name: string): Promise<Stored<EtcdMember>[]> =>
   (await place.list(members)).filter(({ spec }) => spec.clusterName === name);
 
+const NO_PLACEHOLDER = `${LABELS.role}!=${PLACEHOLDER_ROLE}`;
+
 export const podsOf = (place: Place, name: string): Promise<Stored<Pod>[]> =>
-  place.list(seenKinds.pods, clusterSelector(name));
+  place.list(seenKinds.pods, `${clusterSelector(name)},${NO_PLACEHOLDER}`);
 
 export const volumesOf = (place: Place, name: string): Promise<Stored<PersistentVolumeClaim>[]> =>
   place.list(seenKinds.persistentvolumeclaims, clusterSelector(name));
 
 /** The Pod of the present incarnation of a slot. */
 export const podOf = async (place: Place, member: string): Promise<Stored<Pod>> => {
-  const pods = await place.list(seenKinds.pods, `${LABELS.member}=${member}`);
+  const pods = await place.list(seenKinds.pods, `${LABELS.member}=${member},${NO_PLACEHOLDER}`);
   return pods.find(({ metadata }) => metadata.deletionTimestamp === undefined) ?? notYet(`member ${member} has no Pod`);
 };
 

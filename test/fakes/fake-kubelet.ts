@@ -20,6 +20,7 @@ import {
   DATA_VOLUME,
   LABELS,
   PEER_TLS_VOLUME,
+  PLACEHOLDER_ROLE,
   PORTS,
   SEED_ROLE,
 } from '../../api/names.ts';
@@ -67,6 +68,8 @@ export type FakeKubelet = {
   refuse(pattern: RegExp | undefined): void;
   /** The volumes of Pods whose name matches are not bound. */
   starve(pattern: RegExp | undefined): void;
+  /** Pods whose name matches get a node, but etcd does not start in them yet. */
+  pullSlowly(pattern: RegExp | undefined): void;
   /** Each further start of etcd in Pods whose name matches fails in this way. */
   failStarts(pattern: RegExp, failure: StartFailure): void;
   /** Seeding Pods whose name matches do not end. */
@@ -137,6 +140,7 @@ export const createFakeKubelet = (options: FakeKubeletOptions): FakeKubelet => {
   let placed = 0;
   let refused: RegExp | undefined;
   let starved: RegExp | undefined;
+  let pulling: RegExp | undefined;
   let heldSeeds: RegExp | undefined;
   let changes = 0;
 
@@ -457,6 +461,15 @@ export const createFakeKubelet = (options: FakeKubeletOptions): FakeKubelet => {
       return true;
     }
     if (own.evicted) return false;
+    if (pod.metadata.labels?.[LABELS.role] === PLACEHOLDER_ROLE) {
+      own.restartAt = undefined;
+      setStatus(pod, { phase: 'Succeeded' });
+      return changes !== before;
+    }
+    if (pulling?.test(name) === true) {
+      own.restartAt = clock.elapsed() + 500;
+      return false;
+    }
     if (pod.metadata.labels?.[LABELS.role] === SEED_ROLE) {
       fill(pod, own);
       return changes !== before;
@@ -597,6 +610,9 @@ export const createFakeKubelet = (options: FakeKubeletOptions): FakeKubelet => {
     },
     refuse: (pattern) => {
       refused = pattern;
+    },
+    pullSlowly: (pattern) => {
+      pulling = pattern;
     },
     starve: (pattern) => {
       starved = pattern;

@@ -203,7 +203,7 @@ const endOf = (w: World, { step, situation }: Decision): string | undefined => {
     return w.claim === undefined || serving === w.claim.replicas ? 'Settled' : undefined;
   }
   if (step.do !== 'Wait') return undefined;
-  if (w.claim === undefined) return w.pods.length + w.volumes.length === 0 ? 'Gone' : undefined;
+  if (w.claim === undefined) return w.pods.length + w.volumes.length + w.early.length === 0 ? 'Gone' : undefined;
   if (step.reason === 'Paused' && w.claim.replicas === 0) return 'Paused';
   return WAITS_FOR_PERSON.has(step.reason) && isReported(w, step.reason) ? `Wait ${step.reason}` : undefined;
 };

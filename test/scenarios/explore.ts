@@ -383,7 +383,8 @@ const verdict = (w: World, log: readonly string[]): void => {
       return;
     if (log.includes('*** claim orphaned') && log.some((line) => line.includes('LetGo'))) return;
     if (w.members.some(({ deleting }) => deleting)) throw new Violation('a member cannot end');
-    if (w.pods.length + w.volumes.length + w.members.length > 0) throw new Violation('something is left behind');
+    if (w.pods.length + w.volumes.length + w.early.length + w.members.length > 0)
+      throw new Violation('something is left behind');
     return;
   }
   const { step, sketch, situation } = plan(observe(w));

@@ -44,6 +44,7 @@ import { withRepair } from '../../runtime/core/members/repair-budget.ts';
 import { isStanding } from '../../runtime/core/members/standing.ts';
 import { type Decision, plan } from '../../runtime/core/plan.ts';
 import { isLocked } from '../../runtime/core/pods/member-config.ts';
+import { volumeRecord } from '../../runtime/core/pods/member-pod.ts';
 import { recoveryBegun, recoveryRecord } from '../../runtime/core/quorum-loss/recovery-record.ts';
 import { memberStatus } from '../../runtime/core/report/member-report.ts';
 import type { Cause } from '../../runtime/core/report/picture.ts';
@@ -189,6 +190,8 @@ export type World = {
   members: SimMember[];
   pods: SimPod[];
   volumes: SimVolume[];
+  /** Volumes that were made before their members. They are bound without a placeholder here. */
+  early: (SimVolume & { madeWith: string | undefined })[];
   /** Volumes that outlived their cluster. They belong to no member any more. */
   retained: (SimVolume & { until: number | undefined; of: RetainedMember | undefined })[];
   budget:
@@ -245,6 +248,7 @@ export const emptyWorld = (): World => ({
   members: [],
   pods: [],
   volumes: [],
+  early: [],
   retained: [],
   budget: undefined,
   etcd: [],
@@ -771,6 +775,10 @@ const seenSeedOf = (w: World, pod: SimPod): SeenSeed => ({
   trouble: pod.phase === 'Failed' ? (w.seedTrouble ?? 'copy ended with 1: no database of etcd') : undefined,
 });
 
+const findsNode = (w: World, pod: SimPod): boolean =>
+  (w.unschedulable ?? w.unprovisioned) === undefined &&
+  w.volumes.some(({ name, deleting }) => name === pod.name && !deleting);
+
 const seenPod = (w: World, pod: SimPod): SeenPod => {
   const disk = diskOf(w, pod);
   const etcd = w.etcd.find(({ id }) => id === disk?.clusterID);
@@ -782,7 +790,7 @@ const seenPod = (w: World, pod: SimPod): SeenPod => {
     incarnation: pod.incarnation,
     deleting: pod.deleting,
     phase: pod.phase,
-    node: pod.phase === 'Pending' ? undefined : 'node-1',
+    node: pod.phase === 'Pending' && !findsNode(w, pod) ? undefined : 'node-1',
     ip: pod.phase === 'Pending' ? undefined : '10.0.0.1',
     ready: pod.ready,
     unschedulable: container.id === undefined ? w.unschedulable : undefined,
@@ -949,6 +957,7 @@ const seenWorld = (w: World): Observed => {
       pods: pods.filter((pod) => pod.member === member.name).map(({ seen }) => seen),
       volumes: w.volumes.filter((volume) => volume.member === member.name).map((volume) => seenVolume(w, volume)),
     })),
+    early: { volumes: w.early.map((volume) => ({ ...volume, isPlaced: true })), placeholders: [], failedFor: [] },
     foreign: foreignOf(w),
     ...(w.retained.length === 0 ? {} : { retained: known(w.retained.map(seenRetained)) }),
     budget: w.budget === undefined ? undefined : { ...w.budget, deleting: false, metadata: undefined },
@@ -1031,7 +1040,7 @@ const begun = (w: World, s: Situation, step: BeginOperation): Partial<EtcdQuorum
     since: new Date(w.now).toISOString(),
     why: step.why,
     ...present({ memberID: step.memberID, cause: step.cause }),
-    ...(step.kind === 'AddMember' ? { incarnation: drawToken(w) } : {}),
+    ...(step.kind === 'AddMember' ? { incarnation: step.incarnation ?? drawToken(w) } : {}),
   },
   ...(step.cause === undefined ? {} : { repairs: withRepair(s, step.target, step.cause) }),
 });
@@ -1055,6 +1064,7 @@ const deletePod = (w: World, { uid }: ObjectName): void => {
 };
 
 const deleteVolume = (w: World, { uid }: ObjectName): void => {
+  w.early = w.early.filter((one) => one.uid !== uid);
   const volume = w.volumes.find((one) => one.uid === uid);
   if (volume === undefined) return;
   guardData(w, volume, `volume ${volume.name}`);
@@ -1147,6 +1157,8 @@ function* bringUp(w: World, decision: Decision, place: Placement): Generator<voi
     member.finalized = true;
     member.claimedPod = name;
     member.firstClaim = clusterUID ?? member.firstClaim;
+    w.volumes.push(...w.early.filter((one) => one.name === name));
+    w.early = w.early.filter((one) => one.name !== name);
     yield;
   }
   const memory = member.shape.medium === 'Memory';
@@ -1241,6 +1253,7 @@ function* act(w: World, decision: Decision): Generator<void, Cause | undefined> 
       return undefined;
     }
     case 'ClearAttempt':
+    case 'DeleteEarly':
     case 'Retire':
       for (const pod of step.pods) {
         deletePod(w, pod);
@@ -1381,6 +1394,13 @@ function* act(w: World, decision: Decision): Generator<void, Cause | undefined> 
     case 'BeginOperation':
       changeQuorum(w, decision, begun(w, situation, step));
       return undefined;
+    case 'MakeVolumeEarly': {
+      const member = w.members.find(({ name }) => name === step.member);
+      if (member === undefined) return undefined;
+      const madeWith = volumeRecord(memberSpec(member.shape));
+      w.early.push({ ...newVolume(w, decision, member, drawToken(w)), madeWith });
+      return undefined;
+    }
     case 'AddLearner': {
       const etcd = reachedCluster(w, decision);
       if (etcd === undefined || etcd.leader === undefined)

@@ -124,6 +124,10 @@ export const told = (step: Step): string => {
       return `SetBudget ${step.minAvailable ?? 'none'}${step.alwaysEvictUnhealthy ? ', the unhealthy may go' : ''}`;
     case 'BeginOperation':
       return `BeginOperation ${step.kind} ${step.target}: ${step.why}`;
+    case 'MakeVolumeEarly':
+      return `MakeVolumeEarly for ${step.member}`;
+    case 'DeleteEarly':
+      return `DeleteEarly ${names([...step.pods, ...step.volumes])}`;
     case 'AddLearner':
       return `AddLearner ${step.target} ${step.peerURL}`;
     case 'Promote':

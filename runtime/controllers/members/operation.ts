@@ -31,7 +31,7 @@ const begun = ({ world, seen }: Scene, s: Situation, step: BeginOperation): Part
     since: new Date(seen.now).toISOString(),
     why: step.why,
     ...present({ memberID: step.memberID, cause: step.cause }),
-    ...(step.kind === 'AddMember' ? { incarnation: world.drawToken() } : {}),
+    ...(step.kind === 'AddMember' ? { incarnation: step.incarnation ?? world.drawToken() } : {}),
   },
   ...(step.cause === undefined ? {} : { repairs: withRepair(s, step.target, step.cause) }),
 });

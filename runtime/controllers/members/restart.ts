@@ -20,6 +20,7 @@ import {
   raiseFloor,
   type Scene,
 } from '../writes.ts';
+import { takeEarlyVolume } from './early-volume.ts';
 import { countRepair, forgetRequest } from './repair-budget.ts';
 
 const startMember = async (scene: Scene, place: Placement): Promise<Cause | undefined> => {
@@ -54,7 +55,8 @@ const startMember = async (scene: Scene, place: Placement): Promise<Cause | unde
   try {
     const volume = memberVolume(of);
     if (place.makeVolume && volume !== undefined) {
-      await createOnce(scene, resources.persistentvolumeclaims, world.caches.volumes, volume);
+      if (!(await takeEarlyVolume(scene, name)))
+        await createOnce(scene, resources.persistentvolumeclaims, world.caches.volumes, volume);
       volumeMade = true;
     }
     await createOnce(scene, resources.pods, world.caches.pods, memberPod(of));

@@ -5,7 +5,7 @@
 import { LABELS } from '../../../api/names.ts';
 import { present } from '../../../api/present.ts';
 import { isShowingAsked } from '../../core/certificates/ca-change.ts';
-import { knownOr, type Observed, type SeenMember, type SeenPod, type SeenQuorum } from '../../core/cluster/observed.ts';
+import { knownOr, type Observed, type SeenPod, type SeenQuorum } from '../../core/cluster/observed.ts';
 import { knownSnapshot } from '../../core/store/known-snapshots.ts';
 import { readLocation } from '../../core/store/stores.ts';
 import { withLimit } from '../../ports/clock.ts';
@@ -14,6 +14,7 @@ import { type ClusterName, clusterKey, type Dialled, type World } from '../world
 import { claimAndNamespace, mustReadClaim } from './claim.ts';
 import { seenBudget, seenMembers, seenQuorum, seenRestores } from './cluster-objects.ts';
 import { seenDefrags } from './defrags.ts';
+import { isEarlyVolume, isPlaceholder, seenEarly } from './early-volumes.ts';
 import { lookDeeper, memberList, withMetrics } from './etcd-answers.ts';
 import { seenFirstSnapshot } from './first-snapshot.ts';
 import { foreignOf } from './foreign.ts';
@@ -50,13 +51,14 @@ const podsAndMembers = async (
   quorum: SeenQuorum | undefined,
   others: readonly Dialled[],
   signal: AbortSignal,
-): Promise<{ readonly pods: readonly SeenPod[]; readonly members: readonly SeenMember[] }> => {
+): Promise<Pick<Required<Observed>, 'members' | 'early'> & { readonly pods: readonly SeenPod[] }> => {
   const { caches, dialler } = world;
   const key = clusterKey(cluster);
-  const storedPods = caches.pods.byIndex(key);
+  const storedPods = caches.pods.byIndex(key).filter((pod) => !isPlaceholder(pod));
   dialler.setVoters(cluster, [...servingVoters(storedPods), ...others]);
   const answered = await Promise.all(storedPods.map((pod) => seenPod(world, cluster, pod, signal)));
-  const storedVolumes = caches.volumes.byIndex(key);
+  const storedVolumes = caches.volumes.byIndex(key).filter((volume) => !isEarlyVolume(world, volume));
+  const early = seenEarly(world, cluster);
   const volumes = await Promise.all(
     storedVolumes.map((volume) => seenVolume(world, volume, answered, quorum?.status.restoring, signal)),
   );
@@ -64,7 +66,7 @@ const podsAndMembers = async (
   const memberOf = new Map(
     [...storedPods, ...storedVolumes].map(({ metadata }) => [metadata.uid, metadata.labels?.[LABELS.member]]),
   );
-  return { pods, members: seenMembers(world, cluster, pods, volumes, memberOf) };
+  return { pods, early, members: seenMembers(world, cluster, pods, volumes, memberOf) };
 };
 
 /**
@@ -81,7 +83,7 @@ const look = async (world: World, cluster: ClusterName, signal: AbortSignal): Pr
   const quorum = seenQuorum(world, cluster);
   const certificates = await world.dialler.prepare(cluster, quorum);
   const places = await oldPlaces(world, cluster, quorum, signal);
-  const [{ pods, members }, oldMembers, operators] = await Promise.all([
+  const [{ pods, members, early }, oldMembers, operators] = await Promise.all([
     podsAndMembers(world, cluster, quorum, knownOr(places, []), signal),
     askOldMembers(world, cluster, places, signal),
     oldOperators(world, quorum, signal),
@@ -116,6 +118,7 @@ const look = async (world: World, cluster: ClusterName, signal: AbortSignal): Pr
     patience: world.patience,
     agentImage: world.agentImage,
     ...(restores.length === 0 ? {} : { restores }),
+    early,
     ...seenDefrags(world, cluster),
     ...seenFirstSnapshot(world, cluster, quorum),
   };

@@ -68,6 +68,7 @@ export const seenVolume = async (
     revisionFloor: readFloor(note(ANNOTATIONS.revisionFloor)),
     requested: spec?.resources?.requests?.storage,
     madeWith: note(ANNOTATIONS.volume),
+    madeEarly: note(ANNOTATIONS.madeEarly) !== undefined,
     metadata: note(ANNOTATIONS.metadata),
     trouble: await troubleOf(world, volume, signal),
     home: asksHome ? await homeOf(world, volume, signal) : undefined,

@@ -6,7 +6,6 @@ import { restoreRecord, seedPod, seedPodName } from '../../core/restore/seeding.
 import { agentImageUnknown } from '../../core/store/agent-image.ts';
 import { isFault, resources } from '../../ports/kube.ts';
 import { rootSecretOf } from '../certificates/in-use-secrets.ts';
-import { templateHash } from '../template-hash.ts';
 import { claimSlot, createOnce, DONE, type Outcome, REFUSALS, type Scene } from '../writes.ts';
 
 export type SeedOf = {
@@ -41,16 +40,7 @@ export const seed = async (scene: Scene, step: SeedOf): Promise<Outcome> => {
     { apiVersion: 'v1', kind: 'Pod', name: seedPodName(name, step.incarnation) },
   ]);
   try {
-    const volume = memberVolume({
-      namespace: seen.namespace,
-      member: name,
-      spec,
-      templateHash: templateHash(spec),
-      restartHash: member.restartHash,
-      token: step.incarnation,
-      config: '',
-      clusterUID,
-    });
+    const volume = memberVolume({ namespace: seen.namespace, member: name, spec, token: step.incarnation, clusterUID });
     if (volume !== undefined) {
       await createOnce(scene, resources.persistentvolumeclaims, world.caches.volumes, volume);
     }

@@ -150,12 +150,29 @@ export type SeenVolume = {
   readonly requested?: string | undefined;
   /** The class and size that it was made with. Absent on volumes of an older runtime. */
   readonly madeWith?: string | undefined;
+  /** It was an early volume, so its node was chosen before the member's Pod existed. */
+  readonly madeEarly?: boolean;
   /** As {@link SeenPod.metadata}. */
   readonly metadata: string | undefined;
   /** Why the provisioner cannot make the volume, from the events of the PersistentVolumeClaim. Read only while it is pending. */
   readonly trouble: string | undefined;
   /** Where the volume can be mounted. Looked up only while its Pod finds no node, or its node is gone or out of service. */
   readonly home?: Fact<SeenHome> | undefined;
+};
+
+/** A Pod for which the scheduler chooses the node of an early volume. Both have the same member and incarnation. */
+export type SeenPlaceholder = {
+  readonly name: string;
+  readonly uid: string;
+  readonly member: string;
+  readonly incarnation: string;
+};
+
+/** An empty volume for the member that is added next. */
+export type SeenEarlyVolume = SeenPlaceholder & {
+  readonly madeWith: string | undefined;
+  /** It is bound, or the scheduler has chosen its node. */
+  readonly isPlaced: boolean;
 };
 
 /** A volume that stayed after an EtcdCluster of this name was deleted. */
@@ -369,6 +386,14 @@ export type Observed = {
   readonly quorum: SeenQuorum | undefined;
   /** Sorted by ordinal. */
   readonly members: readonly SeenMember[];
+  /** What was made before its member, without objects that are being deleted. */
+  readonly early?: {
+    /** Sorted by name. */
+    readonly volumes: readonly SeenEarlyVolume[];
+    readonly placeholders: readonly SeenPlaceholder[];
+    /** The EtcdMembers for which the runtime has tried it in vain. */
+    readonly failedFor: readonly string[];
+  };
   /** Sorted by kind and name. */
   readonly foreign: readonly SeenForeign[];
   /** Absent if there are none. Read without any cache if a cluster is about to form: it must not miss the data of a deleted one. */

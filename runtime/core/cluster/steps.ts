@@ -108,6 +108,8 @@ export type BeginOperation = {
   readonly target: string;
   readonly why: string;
   readonly memberID?: string;
+  /** The token of the new member's early volume. It is used instead of a new one. */
+  readonly incarnation?: string;
   /** The trouble that this change repairs. The same write counts the repair. */
   readonly cause?: Reason;
 };
@@ -195,6 +197,10 @@ export type Step =
   | BeginOperation
   /** Taken only if a linearizable member list does not have this peer URL. etcd refuses a repeat with PeerURLExists. */
   | { readonly do: 'AddLearner'; readonly target: string; readonly peerURL: string }
+  /** Draws the token of the next member, and makes its volume and a placeholder. A repeat makes a second volume, which is deleted. */
+  | { readonly do: 'MakeVolumeEarly'; readonly member: string }
+  /** Deletes placeholders, and early volumes that no member has used. */
+  | { readonly do: 'DeleteEarly'; readonly pods: readonly ObjectName[]; readonly volumes: readonly ObjectName[] }
   | { readonly do: 'Promote'; readonly target: string; readonly memberID: string }
   /** Corrects the peer URL of a member, which keeps its ID. A repeat changes nothing. */
   | { readonly do: 'UpdatePeer'; readonly target: string; readonly memberID: string; readonly peerURL: string }

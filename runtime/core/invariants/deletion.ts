@@ -2,7 +2,7 @@
 import { hasPeerURL } from '../../../api/names.ts';
 import type { Situation } from '../cluster/situation.ts';
 import type { ObjectName } from '../cluster/steps.ts';
-import { forSteps, type Invariant, UNLISTED } from './invariant.ts';
+import { allPods, forSteps, type Invariant, UNLISTED } from './invariant.ts';
 
 type Deleted = { readonly pods: readonly ObjectName[]; readonly volumes: readonly ObjectName[] };
 
@@ -36,10 +36,18 @@ const stillListed = (s: Situation, { pods, volumes }: Deleted): string | undefin
   return undefined;
 };
 
+/** etcd learns the name of a member when it first starts. */
+const hasJoined = ({ seen: { membership } }: Situation, name: string): boolean =>
+  membership.known && membership.value.members.some((member) => member.name === name);
+
 export const volumesKept: Invariant = {
-  name: 'a volume is deleted only when etcd no longer lists its member, when the attempt that made it has failed, or when its EtcdCluster is deleted',
+  name: 'a volume is deleted only when no member has used it, when etcd no longer lists its member, when the attempt that made it has failed, or when its EtcdCluster is deleted',
   broken: forSteps({
     Retire: stillListed,
+    DeleteEarly: (s, { volumes }) => {
+      const used = volumes.find(({ name }) => allPods(s).some((pod) => pod.name === name) || hasJoined(s, name));
+      return used === undefined ? undefined : `a member has started on ${used.name}`;
+    },
     EndOperation: (s, step) => (step.pods.length + step.volumes.length > 0 ? stillListed(s, step) : undefined),
     Teardown: (s, { pods, volumes }) => {
       const deleted = new Set([...pods, ...volumes].map(({ uid }) => uid));

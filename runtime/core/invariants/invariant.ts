@@ -58,6 +58,7 @@ export const waitsForNode =
 export const WHILE_EXCHANGING: readonly Step['do'][] = [
   'Wait',
   'AskHuman',
+  'DeleteEarly',
   'Teardown',
   'LetGo',
   'CloseToClients',

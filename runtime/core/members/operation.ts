@@ -10,6 +10,7 @@ import { awaitsCorrection, isOutdated } from '../pods/outdated.ts';
 import { awaitsEntry } from './commit-entry.ts';
 import { differing, hasCorruptAlarm } from './corrupt.ts';
 import { damagedData, damageOf, isRuinedLearner, isWorthKeeping } from './damaged-data.ts';
+import { cannotReachEarlyVolume, makeVolumeEarly } from './early-volume.ts';
 import { endOf } from './ending.ts';
 import { lockConfig, locked, openToClients } from './identity.ts';
 import { isLostWithNode, lostWithNodes } from './lost-nodes.ts';
@@ -33,6 +34,10 @@ import {
   untilTheyVote,
   wasBegun,
 } from './standing.ts';
+
+/** Most learners answer within this time after their start. No watch reports that, so the runtime asks often until then. */
+const YOUNG_MS = 4_000;
+const YOUNG_RECHECK_MS = 100;
 
 /**
  * Whether a voter must be replaced before another member is added. It cannot return, and etcd adds no member while a voter does
@@ -103,7 +108,7 @@ const adding = (
   // The runtime has refused this learner's data and asks a person about it. If a voter must be replaced first, it removes the
   // learner without an answer and keeps the volume.
   if (isRefused(slot)) return urgent ? drop : undefined;
-  if (begun && (isLostWithNode(s, slot) || isRuinedLearner(slot))) return drop;
+  if (begun && (isLostWithNode(s, slot) || isRuinedLearner(slot) || cannotReachEarlyVolume(s, slot))) return drop;
   if (urgent && pod?.container.state !== 'running') return drop;
   // The rules recreatePods and remakeOutdatedPods make a Pod again if it has ended, or if it cannot start with outdated settings.
   const stuck = isOutdated(slot) && pod?.container.state !== 'running';
@@ -149,7 +154,8 @@ const adding = (
     : slot.identity.is === 'unknown'
       ? ` (${slot.identity.why})`
       : '';
-  return wait('Adding', `${target} is starting as a learner${why}`, STARTING_RECHECK_MS);
+  const isYoung = s.seen.now - (pod.container.startedAt ?? 0) < YOUNG_MS;
+  return wait('Adding', `${target} is starting as a learner${why}`, isYoung ? YOUNG_RECHECK_MS : STARTING_RECHECK_MS);
 };
 
 /** A Pod stays ready for some seconds after the alarm CORRUPT, until its probe has failed often enough. That proves nothing. */
@@ -223,7 +229,7 @@ export const continueChange: Rule<Formed> = {
     const slot = s.slots.find(({ member }) => member.name === target);
     if (target !== undefined && kind === 'AddMember') {
       const step = adding(s, slot, { ...inFlight, target });
-      return (step?.do === 'Wait' ? meanwhile(s, target) : undefined) ?? step;
+      return (step?.do === 'Wait' ? (meanwhile(s, target) ?? makeVolumeEarly(s, slot)) : undefined) ?? step;
     }
     if (target !== undefined && (kind === 'RemoveMember' || kind === 'ReplaceMember')) {
       return removing(s, slot, { ...inFlight, kind, target });

@@ -8,9 +8,11 @@ import { isCordoned, isHealthyVoter, isLeader, type Listed, type Situation, type
 import type { Step } from '../cluster/steps.ts';
 import { differing } from './corrupt.ts';
 import { damagedData } from './damaged-data.ts';
+import { nextVolume } from './early-volume.ts';
 import { untilSnapshotIsStored } from './first-snapshot.ts';
 import { lostWithNodes } from './lost-nodes.ts';
 import {
+  freeSlot,
   isDataless,
   isUnwanted,
   leftovers,
@@ -158,12 +160,7 @@ export const scale: Rule<Listed> = {
     if (occupied.length < want) {
       const unhealthy = occupied.filter((slot) => !isHealthyVoter(slot));
       if (unhealthy.length > 0) return untilTheyVote('a member is added', unhealthy);
-      const free = s.slots.find(
-        ({ member, incarnation }) =>
-          incarnation === undefined &&
-          !member.deleting &&
-          [...member.pods, ...member.volumes].every(({ deleting }) => deleting),
-      );
+      const free = freeSlot(s);
       if (free === undefined) return wait('Creating', 'waiting for Crossplane to make the next EtcdMember', RETRY_MS);
       return (
         refusedSpec([free]) ??
@@ -174,6 +171,7 @@ export const scale: Rule<Listed> = {
           kind: 'AddMember',
           target: free.member.name,
           why: `${want} members are wanted, ${occupied.length} are there`,
+          ...present({ incarnation: nextVolume(s)?.incarnation }),
         }
       );
     }

@@ -141,6 +141,15 @@ export const safeWithout = (s: Situation, leaving: string | undefined): boolean 
   return staying.length > 0 && healthy.length >= majority(staying.length);
 };
 
+/** The first slot in which a new member can begin. */
+export const freeSlot = (s: Situation): Slot | undefined =>
+  s.slots.find(
+    ({ member, incarnation }) =>
+      incarnation === undefined &&
+      !member.deleting &&
+      [...member.pods, ...member.volumes].every(({ deleting }) => deleting),
+  );
+
 /** Crossplane makes the EtcdMembers of a larger size before it writes that size into the EtcdQuorum. */
 const SPARE_AFTER_MS = 5_000;
 

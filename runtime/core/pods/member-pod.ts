@@ -135,11 +135,13 @@ export const volumeRecord = ({ volumeClaimTemplate }: EtcdMemberSpec): string | 
   return JSON.stringify([storageClassName, oneSpelling(resources?.requests?.storage ?? '')]);
 };
 
+export type VolumeOf = Pick<Incarnation, 'namespace' | 'member' | 'spec' | 'token' | 'clusterUID'>;
+
 /**
  * The volume. Undefined for members in memory. It has no owner, so that only the runtime deletes it and never the garbage
  * collector.
  */
-export const memberVolume = (of: Incarnation): PersistentVolumeClaim | undefined => {
+export const memberVolume = (of: VolumeOf): PersistentVolumeClaim | undefined => {
   const template = of.spec.volumeClaimTemplate;
   if (template === undefined) return undefined;
   const { metadata, spec } = template;

@@ -1,7 +1,7 @@
 /** Changes of a cluster's size by people and autoscalers: up, down, to zero and back. It must stay the same cluster. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { API_VERSION } from '../../../api/names.ts';
+import { ANNOTATIONS, API_VERSION } from '../../../api/names.ts';
 import type { Resource } from '../../../runtime/ports/kube.ts';
 import { claim, claimIn, leftovers, membersOf, podsOf, type quorumIn, ready, uidsOf, volumesOf } from '../claim.ts';
 import { everything, writer } from '../client.ts';
@@ -10,6 +10,7 @@ import { follow } from '../history.ts';
 import { type Identity, oneCluster, reachable, watchMembership } from '../identity.ts';
 import { inNamespace, type Place, seenKinds } from '../place.ts';
 import { BREAKER_TOKENS, watchBreaker } from '../traffic.ts';
+import { cases } from '../variants.ts';
 
 const scale = (place: Place, name: string, replicas: number): Promise<string> =>
   place.kubectl(['scale', `etcdcluster/${name}`, `--replicas=${replicas}`]);
@@ -37,7 +38,7 @@ const seconds = (since: number): string => `${((performance.now() - since) / 100
 
 describe('the size of a cluster', () => {
   test(
-    'goes 1 → 3 → 5 → 3 → 1 → 3 while clients write, then to 0 and back, and stays one cluster with all its data',
+    'goes up and down while clients write, then to 0 and back, and stays one cluster with all its data',
     inNamespace('scale', async (place, t) => {
       await place.apply(claim('demo', { replicas: 1 }), claim('later', { replicas: 0 }));
       await ready(place, 'demo');
@@ -49,7 +50,7 @@ describe('the size of a cluster', () => {
         await using records = await follow(place.kube, seenKinds.etcdquorums as Resource, place);
         await using breaker = await watchBreaker(place);
         await using writes = await writer(place, 'demo', 20, 500);
-        for (const size of [3, 5, 3, 1, 3]) {
+        for (const size of cases([3, 5, 3], [1, 3])) {
           const from = before.members.size;
           const began = performance.now();
           await scale(place, 'demo', size);
@@ -71,6 +72,13 @@ describe('the size of a cluster', () => {
             const protectedPods = size === 1 ? undefined : Math.floor(size / 2) + 1;
             if (budget?.spec?.minAvailable !== protectedPods) notYet(`minAvailable is ${budget?.spec?.minAvailable}`);
           });
+          if (size === 5) {
+            const notes = (await volumesOf(place, 'demo')).map(({ metadata }) => metadata.annotations);
+            assert.ok(
+              notes.some((note) => note?.[ANNOTATIONS.madeEarly] === 'used'),
+              'a volume was made early',
+            );
+          }
           before = after;
         }
         const written = await writes.stop();

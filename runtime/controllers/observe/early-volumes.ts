@@ -1,0 +1,55 @@
+/** Finds volumes that were made before their members, and their placeholder Pods. Neither counts as part of a member. */
+import type { PersistentVolumeClaim, Pod } from 'kubernetes-types/core/v1.js';
+import { ANNOTATIONS, LABELS, PLACEHOLDER_ROLE } from '../../../api/names.ts';
+import type { Observed, SeenPlaceholder } from '../../core/cluster/observed.ts';
+import { UNUSED } from '../../core/pods/placeholder.ts';
+import type { KubeObject, Stored } from '../../ports/kube.ts';
+import { type ClusterName, clusterKey, type World } from '../world.ts';
+import { isDeleting } from './metadata.ts';
+
+/** The scheduler writes this on a PersistentVolumeClaim. From then on the provisioner needs no Pod. */
+const SELECTED_NODE = 'volume.kubernetes.io/selected-node';
+
+/** The name counts too, because a label can be put on the Pod of a member. */
+export const isPlaceholder = ({ metadata: { name, labels } }: Stored<Pod>): boolean =>
+  labels?.[LABELS.role] === PLACEHOLDER_ROLE && name.endsWith(`-${PLACEHOLDER_ROLE}`);
+
+/**
+ * Whether the volume was made early and no member has started on it. The annotation alone does not prove that. After a rollback, an
+ * older runtime may have started the member without changing it.
+ */
+export const isEarlyVolume = ({ caches }: World, { metadata }: Stored<PersistentVolumeClaim>): boolean => {
+  const { namespace = '', name, labels, annotations } = metadata;
+  if (annotations?.[ANNOTATIONS.madeEarly] !== UNUSED || annotations[ANNOTATIONS.memberID] !== undefined) return false;
+  const member = caches.members.get(namespace, labels?.[LABELS.member] ?? '');
+  return !(member?.spec.resourceRefs ?? []).some((reference) => reference.name === name);
+};
+
+const identified = ({ metadata: { name, uid, labels } }: Stored<KubeObject>): SeenPlaceholder => ({
+  name,
+  uid,
+  member: labels?.[LABELS.member] ?? '',
+  incarnation: labels?.[LABELS.incarnation] ?? '',
+});
+
+export const seenEarly = (world: World, cluster: ClusterName): NonNullable<Observed['early']> => {
+  const { pods, volumes, members } = world.caches;
+  const key = clusterKey(cluster);
+  const stays = (object: Stored<KubeObject>): boolean => !isDeleting(world, object);
+  return {
+    placeholders: pods.byIndex(key).filter(isPlaceholder).filter(stays).map(identified),
+    volumes: volumes
+      .byIndex(key)
+      .filter((volume) => isEarlyVolume(world, volume) && stays(volume))
+      .map((volume) => ({
+        ...identified(volume),
+        madeWith: volume.metadata.annotations?.[ANNOTATIONS.volume],
+        isPlaced: volume.status?.phase === 'Bound' || volume.metadata.annotations?.[SELECTED_NODE] !== undefined,
+      }))
+      .toSorted((a, b) => (a.name < b.name ? -1 : 1)),
+    failedFor: members
+      .byIndex(key)
+      .filter((member) => world.failedEarly.has(member))
+      .map(({ metadata }) => metadata.name),
+  };
+};

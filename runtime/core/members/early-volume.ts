@@ -1,0 +1,69 @@
+/**
+ * Makes the volume of the next member while the learner before it starts. Such an early volume is empty and belongs to no slot
+ * until its member is added. Without it, the member gets a volume in the usual way. See docs/decisions/0016.
+ */
+import type { SeenEarlyVolume } from '../cluster/observed.ts';
+import { wantedSize } from '../cluster/old-members.ts';
+import { named, type Rule } from '../cluster/rule.ts';
+import type { Situation, Slot } from '../cluster/situation.ts';
+import type { Step } from '../cluster/steps.ts';
+import { volumeRecord } from '../pods/member-pod.ts';
+import { freeSlot } from './standing.ts';
+
+/** The scheduler also reports a Pod as unschedulable for a moment after its volume was bound. */
+const UNSCHEDULABLE_MS = 30_000;
+
+/**
+ * A recovery or a restore may need the volume's place in a quota. And after the last finalizer of a deleted cluster is gone,
+ * the runtime might never look at that cluster again.
+ */
+const mayHaveEarlyVolume = ({ quorum, slots }: Situation): boolean =>
+  quorum !== undefined &&
+  (quorum.status.operation?.kind ?? 'AddMember') === 'AddMember' &&
+  quorum.status.restoring === undefined &&
+  !slots.some(({ member }) => member.deleting);
+
+const nextSlot = (s: Situation): Slot | undefined =>
+  mayHaveEarlyVolume(s) && s.occupied.length < wantedSize(s) ? freeSlot(s) : undefined;
+
+/** The early volume on which the next member can start. */
+export const nextVolume = (s: Situation): SeenEarlyVolume | undefined => {
+  const next = nextSlot(s)?.member;
+  if (next === undefined) return undefined;
+  return s.seen.early?.volumes.find(
+    ({ member, madeWith }) => member === next.name && madeWith === volumeRecord(next.spec),
+  );
+};
+
+/** Waits until the learner has a node. Otherwise the scheduler might choose the same node for both members. */
+export const makeVolumeEarly = (s: Situation, learner: Slot | undefined): Step | undefined => {
+  const next = nextSlot(s);
+  if (learner?.pod?.node === undefined || next === undefined || next.memory) return undefined;
+  const member = next.member.name;
+  const wasTried = nextVolume(s) !== undefined || s.seen.early?.failedFor.includes(member) === true;
+  return wasTried ? undefined : { do: 'MakeVolumeEarly', member };
+};
+
+/** Deletes early volumes that no member will use, and placeholders that no volume waits for. */
+export const deleteUnusedEarly: Rule = {
+  answer: (s) => {
+    const { early } = s.seen;
+    if (early === undefined || early.volumes.length + early.placeholders.length === 0) return undefined;
+    const next = nextVolume(s);
+    const isBeingAdded = (volume: SeenEarlyVolume): boolean =>
+      mayHaveEarlyVolume(s) && s.occupied.some(({ incarnation }) => incarnation === volume.incarnation);
+    const volumes = early.volumes.filter((volume) => volume !== next && !isBeingAdded(volume));
+    // A placeholder must be gone before its member starts, or it could take that member's room on the node.
+    const pods = early.placeholders.filter(({ incarnation }) => incarnation !== next?.incarnation || next.isPlaced);
+    return pods.length + volumes.length === 0
+      ? undefined
+      : { do: 'DeleteEarly', pods: pods.map(named), volumes: volumes.map(named) };
+  },
+};
+
+/** Whether a learner cannot get to its early volume. Other Pods may have filled that node since the scheduler chose it. */
+export const cannotReachEarlyVolume = (s: Situation, { pod, volume }: Slot): boolean =>
+  volume?.madeEarly === true &&
+  volume.phase === 'Bound' &&
+  pod?.unschedulable !== undefined &&
+  s.seen.now - pod.createdAt >= UNSCHEDULABLE_MS;

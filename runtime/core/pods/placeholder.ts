@@ -1,0 +1,53 @@
+/** The objects with which the runtime makes a volume before its member: the PersistentVolumeClaim and a placeholder Pod. */
+import type { PersistentVolumeClaim, Pod } from 'kubernetes-types/core/v1.js';
+import { ANNOTATIONS, DATA_VOLUME, incarnationName, LABELS, nameEnding, PLACEHOLDER_ROLE } from '../../../api/names.ts';
+import { present } from '../../../api/present.ts';
+import { memberVolume, type VolumeOf } from './member-pod.ts';
+
+/** The values of the annotation `made-early`, before and after a member has got the volume. */
+export const UNUSED = 'unused';
+export const USED = 'used';
+
+export const earlyVolume = (of: VolumeOf): PersistentVolumeClaim | undefined => {
+  const volume = memberVolume(of);
+  if (volume === undefined) return undefined;
+  const annotations = { ...volume.metadata?.annotations, [ANNOTATIONS.madeEarly]: UNUSED };
+  return { ...volume, metadata: { ...volume.metadata, annotations } };
+};
+
+/**
+ * Most StorageClasses make a volume only when the scheduler has chosen a node for a Pod that uses it. This Pod has the labels,
+ * constraints and requests of the member, so that node suits the member. If it starts at all, it prints etcd's version and ends.
+ */
+export const placeholderPod = (of: VolumeOf): Pod => {
+  const { metadata, spec } = of.spec.template;
+  // With the member's priority, the scheduler would evict other Pods for a member that may never come.
+  const { priorityClassName: _priority, initContainers: _steps, containers, ...constraints } = spec;
+  const claimName = incarnationName(of.member, of.token);
+  return {
+    apiVersion: 'v1',
+    kind: 'Pod',
+    metadata: {
+      name: nameEnding(claimName, `-${PLACEHOLDER_ROLE}`),
+      namespace: of.namespace,
+      labels: {
+        ...metadata.labels,
+        [LABELS.member]: of.member,
+        [LABELS.incarnation]: of.token,
+        [LABELS.role]: PLACEHOLDER_ROLE,
+      },
+      ...present({ annotations: metadata.annotations }),
+    },
+    spec: {
+      ...constraints,
+      restartPolicy: 'Never',
+      terminationGracePeriodSeconds: 0,
+      containers: containers.map(({ name, image, imagePullPolicy, resources, securityContext }) => ({
+        name,
+        command: ['/usr/local/bin/etcd', '--version'],
+        ...present({ image, imagePullPolicy, resources, securityContext }),
+      })),
+      volumes: [{ name: DATA_VOLUME, persistentVolumeClaim: { claimName } }],
+    },
+  };
+};
