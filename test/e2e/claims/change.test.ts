@@ -202,7 +202,7 @@ describe('a running cluster', () => {
     }),
   );
 
-  test(
+  variant(
     'with data in memory has no volumes, its budget protects unhealthy members, and a member whose Pod was deleted is replaced',
     inNamespace('memory-pod', async (place, t) => {
       await place.apply(claim('quick', { storage: inMemory }));

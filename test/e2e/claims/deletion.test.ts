@@ -101,7 +101,7 @@ describe('a deleted claim', () => {
     }),
   );
 
-  test(
+  variant(
     'becomes a new cluster without old objects if its volumes do not stay and it is applied again at once',
     inNamespace('again', async (place, t) => {
       await place.apply(claim('demo', { ...gone, replicas: 1 }));
@@ -267,7 +267,7 @@ describe('an orphaned claim', () => {
 });
 
 describe('an EtcdQuorum that a person deletes', () => {
-  test(
+  variant(
     'comes back with the same cluster ID, and no new cluster is formed',
     inNamespace('quorum', async (place, t) => {
       await place.apply(claim('demo', { replicas: 1 }));

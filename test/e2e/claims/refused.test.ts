@@ -106,7 +106,7 @@ describe('a condition reports the cause, and the cluster starts after the cause 
     ),
   );
 
-  test(
+  variant(
     "etcd refuses the options, with etcd's own last log line",
     inNamespace('options', (place, t) =>
       recovers(

@@ -98,7 +98,7 @@ describe('TLS', () => {
     }),
   );
 
-  test(
+  variant(
     'each wrong Secret has its own reason, no Pod starts with it, and the right Secret starts the cluster',
     inNamespace('tls-wrong', async (place) => {
       const of = { cluster: 'demo', namespace: place.namespace };

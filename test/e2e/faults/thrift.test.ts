@@ -7,6 +7,7 @@ import { oneCluster } from '../identity.ts';
 import { connected, inNamespace } from '../place.ts';
 import { runtimeMetrics } from '../runtime.ts';
 import { BREAKER_TOKENS, versionsIn, watchBreaker } from '../traffic.ts';
+import { variant } from '../variants.ts';
 
 const { cluster } = await connected();
 
@@ -41,7 +42,7 @@ const sharesOver = async (seconds: number): Promise<readonly Share[]> => {
 };
 
 describe('the cost of clusters', () => {
-  test(
+  variant(
     "nine members start within the budget of Crossplane's default circuit breaker",
     inNamespace('nine', async (place, t) => {
       await using breaker = await watchBreaker(place);

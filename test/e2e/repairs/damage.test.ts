@@ -9,6 +9,7 @@ import { etcdctl, read, writer } from '../client.ts';
 import { eventually, notYet } from '../eventually.ts';
 import { askMember, leaderAndFollower, oneCluster, reachable } from '../identity.ts';
 import { connected, inNamespace, type Place } from '../place.ts';
+import { variant } from '../variants.ts';
 import { breakDatabase, falsify, killAfter, putBack, takeAway, type Volume, volumeOf } from '../volume.ts';
 
 const { cluster } = await connected();
@@ -83,7 +84,7 @@ describe('data and space', { skip, concurrency: true }, () => {
     }),
   );
 
-  test(
+  variant(
     'a member with too little memory is not replaced, because a new one would have as little',
     inNamespace('memory-limit', async (place, t) => {
       await place.apply(claim('demo'));
