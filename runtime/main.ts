@@ -143,7 +143,7 @@ const world: PassWorld = {
   authAnswers: new Map(),
   deeperLooks: [createFreePages(clock.elapsed), createDataHashes(clock.elapsed)],
   deleted: new Set(),
-  failedEarly: new WeakSet(),
+  failedEarly: new WeakMap(),
   patience: { nodeMs: options.nodePatience * 1_000, memoryNodeMs: options.memoryNodePatience * 1_000 },
   apiServer: access.server.origin,
   tracing,

@@ -194,8 +194,8 @@ export type World = {
    * unchanged. A rollout would then see all members serving, and restart the next one too early.
    */
   readonly deleted: Set<string>;
-  /** EtcdMembers of the cache whose early volume could not be made. The runtime tries again only if such an object changes. */
-  readonly failedEarly: WeakSet<Stored<EtcdMember>>;
+  /** When the runtime last failed to make the early volume of this EtcdMember, or to delete this early volume or placeholder. */
+  readonly failedEarly: WeakMap<Stored<KubeObject>, number>;
   /**
    * Called before a member is defragmented for an EtcdDefrag. Returns a function to call at the end, or undefined if enough other
    * clusters are being defragmented. Absent if there is no limit.

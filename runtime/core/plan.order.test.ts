@@ -144,7 +144,7 @@ const ORDER: Readonly<Record<string, Order>> = {
       early: {
         volumes: [],
         placeholders: [{ name: 'demo-4-eeeee-placeholder', uid: 'p', member: 'demo-4', incarnation: 'eeeee' }],
-        failedFor: [],
+        failed: [],
       },
     }),
   },

@@ -139,6 +139,31 @@ export const earlyVolumeStories: readonly Story[] = [
     immortal: true,
   },
   {
+    name: 'repairs the cluster while Kubernetes refuses to delete an early volume',
+    before,
+    play: async (stage) => {
+      const name = await growSlowly(stage);
+      let isRefused = true;
+      stage.between(async (call, happen) => {
+        if (isRefused && new RegExp(`^delete persistentvolumeclaims.*${name}`).test(call.what))
+          throw new KubeFault('Forbidden', 'volumes are protected', { status: 403 });
+        return happen();
+      });
+      stage.edit({ replicas: 3 });
+      await stage.pass(10_000);
+      const { metadata } = stage.podOf(1);
+      stage.remove(resources.pods, metadata.name);
+      await stage.pass(30_000);
+      assert.notEqual(stage.podOf(1).metadata.uid, metadata.uid);
+      assert.equal(early(stage)?.metadata.name, name);
+      isRefused = false;
+      await stage.pass(120_000);
+      await finish(stage);
+    },
+    ends: endsWith(3),
+    immortal: true,
+  },
+  {
     name: 'keeps the volume of a member that an older runtime has started on an early volume',
     before,
     play: async (stage) => {

@@ -153,7 +153,7 @@ test('a pass over each of five hundred settled clusters writes nothing', async (
     authAnswers: new Map(),
     deeperLooks: [createFreePages(stage.clock.elapsed), createDataHashes(stage.clock.elapsed)],
     deleted: new Set(),
-    failedEarly: new WeakSet(),
+    failedEarly: new WeakMap(),
   };
   const passes = createPasses(world, () => 60_000);
   const round = async (): Promise<number> => {

@@ -484,7 +484,7 @@ export const openStage = ({ tracing, ...more }: Pick<World, 'tracing' | 'takeDef
       authAnswers: new Map(),
       deeperLooks: [createFreePages(clock.elapsed), createDataHashes(clock.elapsed)],
       deleted: new Set(),
-      failedEarly: new WeakSet(),
+      failedEarly: new WeakMap(),
     };
     const passes = createPasses(world, () => 60_000, {
       onChangeEnd: ({ kind, outcome }) => {

@@ -957,7 +957,7 @@ const seenWorld = (w: World): Observed => {
       pods: pods.filter((pod) => pod.member === member.name).map(({ seen }) => seen),
       volumes: w.volumes.filter((volume) => volume.member === member.name).map((volume) => seenVolume(w, volume)),
     })),
-    early: { volumes: w.early.map((volume) => ({ ...volume, isPlaced: true })), placeholders: [], failedFor: [] },
+    early: { volumes: w.early.map((volume) => ({ ...volume, isPlaced: true })), placeholders: [], failed: [] },
     foreign: foreignOf(w),
     ...(w.retained.length === 0 ? {} : { retained: known(w.retained.map(seenRetained)) }),
     budget: w.budget === undefined ? undefined : { ...w.budget, deleting: false, metadata: undefined },

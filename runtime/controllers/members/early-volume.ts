@@ -24,7 +24,7 @@ export const makeVolumeEarly = async (scene: Scene, step: StepOf<'MakeVolumeEarl
   } catch (error) {
     if (!(error instanceof KubeFault)) throw error;
     // This step only saves time. If the fault lasts, the claim reports it when the member itself is added.
-    world.failedEarly.add(member);
+    world.failedEarly.set(member, world.clock.now());
     world.log.info({ namespace: seen.namespace, member: step.member, why: error.message }, 'volume not made early');
   }
   return DONE;
@@ -37,7 +37,16 @@ export const takeEarlyVolume = async (scene: Scene, name: string): Promise<boole
 };
 
 export const deleteEarly = async (scene: Scene, step: StepOf<'DeleteEarly'>): Promise<Outcome> => {
-  await deleteAll(scene, resources.pods, step.pods);
-  await deleteAll(scene, resources.persistentvolumeclaims, step.volumes);
+  try {
+    await deleteAll(scene, resources.pods, step.pods);
+    await deleteAll(scene, resources.persistentvolumeclaims, step.volumes);
+  } catch (error) {
+    const { caches, failedEarly, clock } = scene.world;
+    for (const { name } of [...step.pods, ...step.volumes]) {
+      const object = caches.pods.get(scene.seen.namespace, name) ?? caches.volumes.get(scene.seen.namespace, name);
+      if (object !== undefined) failedEarly.set(object, clock.now());
+    }
+    throw error;
+  }
   return DONE;
 };

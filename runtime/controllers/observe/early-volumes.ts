@@ -10,17 +10,21 @@ import { isDeleting } from './metadata.ts';
 /** The scheduler writes this on a PersistentVolumeClaim. From then on the provisioner needs no Pod. */
 const SELECTED_NODE = 'volume.kubernetes.io/selected-node';
 
+/** After a failure, the runtime leaves an object alone for this time. */
+const REST_MS = 60_000;
+
 /** The name counts too, because a label can be put on the Pod of a member. */
 export const isPlaceholder = ({ metadata: { name, labels } }: Stored<Pod>): boolean =>
   labels?.[LABELS.role] === PLACEHOLDER_ROLE && name.endsWith(`-${PLACEHOLDER_ROLE}`);
 
 /**
- * Whether the volume was made early and no member has started on it. The annotation alone does not prove that. After a rollback, an
- * older runtime may have started the member without changing it.
+ * Whether the volume was made early and no member has started on it. The annotation alone does not prove that. After a crash or a
+ * rollback of the runtime, the member may have started without a change of it.
  */
 export const isEarlyVolume = ({ caches }: World, { metadata }: Stored<PersistentVolumeClaim>): boolean => {
   const { namespace = '', name, labels, annotations } = metadata;
   if (annotations?.[ANNOTATIONS.madeEarly] !== UNUSED || annotations[ANNOTATIONS.memberID] !== undefined) return false;
+  if (caches.pods.get(namespace, name) !== undefined) return false;
   const member = caches.members.get(namespace, labels?.[LABELS.member] ?? '');
   return !(member?.spec.resourceRefs ?? []).some((reference) => reference.name === name);
 };
@@ -47,9 +51,8 @@ export const seenEarly = (world: World, cluster: ClusterName): NonNullable<Obser
         isPlaced: volume.status?.phase === 'Bound' || volume.metadata.annotations?.[SELECTED_NODE] !== undefined,
       }))
       .toSorted((a, b) => (a.name < b.name ? -1 : 1)),
-    failedFor: members
-      .byIndex(key)
-      .filter((member) => world.failedEarly.has(member))
+    failed: [...members.byIndex(key), ...pods.byIndex(key), ...volumes.byIndex(key)]
+      .filter((object) => world.clock.now() - (world.failedEarly.get(object) ?? Number.NEGATIVE_INFINITY) < REST_MS)
       .map(({ metadata }) => metadata.name),
   };
 };

@@ -113,7 +113,7 @@ describe('what is observed', () => {
       silent: new Map(),
       deeperLooks: [],
       deleted: new Set<string>(),
-      failedEarly: new WeakSet(),
+      failedEarly: new WeakMap(),
     } as unknown as World;
     const deleting = async (): Promise<boolean | undefined> =>
       (await observe(world, { namespace: 'default', name: 'demo' }, new AbortController().signal)).members[0]?.pods[0]

@@ -76,7 +76,7 @@ const observed = async (answer: { readonly afterMs: number; readonly reason: Etc
     silent: new Map(pods.map((_, n) => [`c${n}`, { count: 0, at: 0 }])),
     deeperLooks: [],
     deleted: new Set<string>(),
-    failedEarly: new WeakSet(),
+    failedEarly: new WeakMap(),
   } as unknown as World;
   let endedAt: number | undefined;
   const look = observe(world, { namespace: 'default', name: 'demo' }, new AbortController().signal).then(() => {

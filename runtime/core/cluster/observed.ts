@@ -391,8 +391,8 @@ export type Observed = {
     /** Sorted by name. */
     readonly volumes: readonly SeenEarlyVolume[];
     readonly placeholders: readonly SeenPlaceholder[];
-    /** The EtcdMembers for which the runtime has tried it in vain. */
-    readonly failedFor: readonly string[];
+    /** Names of EtcdMembers whose early volume could not be made a moment ago, and of objects that could not be deleted. */
+    readonly failed: readonly string[];
   };
   /** Sorted by kind and name. */
   readonly foreign: readonly SeenForeign[];

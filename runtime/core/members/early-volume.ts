@@ -2,6 +2,7 @@
  * Makes the volume of the next member while the learner before it starts. Such an early volume is empty and belongs to no slot
  * until its member is added. Without it, the member gets a volume in the usual way. See docs/decisions/0016.
  */
+import { incarnationName } from '../../../api/names.ts';
 import type { SeenEarlyVolume } from '../cluster/observed.ts';
 import { wantedSize } from '../cluster/old-members.ts';
 import { named, type Rule } from '../cluster/rule.ts';
@@ -31,7 +32,8 @@ export const nextVolume = (s: Situation): SeenEarlyVolume | undefined => {
   const next = nextSlot(s)?.member;
   if (next === undefined) return undefined;
   return s.seen.early?.volumes.find(
-    ({ member, madeWith }) => member === next.name && madeWith === volumeRecord(next.spec),
+    ({ name, incarnation, madeWith }) =>
+      name === incarnationName(next.name, incarnation) && madeWith === volumeRecord(next.spec),
   );
 };
 
@@ -40,7 +42,7 @@ export const makeVolumeEarly = (s: Situation, learner: Slot | undefined): Step |
   const next = nextSlot(s);
   if (learner?.pod?.node === undefined || next === undefined || next.memory) return undefined;
   const member = next.member.name;
-  const wasTried = nextVolume(s) !== undefined || s.seen.early?.failedFor.includes(member) === true;
+  const wasTried = nextVolume(s) !== undefined || s.seen.early?.failed.includes(member) === true;
   return wasTried ? undefined : { do: 'MakeVolumeEarly', member };
 };
 
@@ -52,9 +54,14 @@ export const deleteUnusedEarly: Rule = {
     const next = nextVolume(s);
     const isBeingAdded = (volume: SeenEarlyVolume): boolean =>
       mayHaveEarlyVolume(s) && s.occupied.some(({ incarnation }) => incarnation === volume.incarnation);
-    const volumes = early.volumes.filter((volume) => volume !== next && !isBeingAdded(volume));
+    // This is the first rule. If Kubernetes refuses the deletion, the rules that repair the cluster must still get their turn.
+    const isDue = ({ name }: { readonly name: string }): boolean =>
+      !early.failed.includes(name) || s.slots.every(({ member }) => member.deleting);
+    const volumes = early.volumes.filter(isDue).filter((volume) => volume !== next && !isBeingAdded(volume));
     // A placeholder must be gone before its member starts, or it could take that member's room on the node.
-    const pods = early.placeholders.filter(({ incarnation }) => incarnation !== next?.incarnation || next.isPlaced);
+    const pods = early.placeholders
+      .filter(isDue)
+      .filter(({ incarnation }) => incarnation !== next?.incarnation || next.isPlaced);
     return pods.length + volumes.length === 0
       ? undefined
       : { do: 'DeleteEarly', pods: pods.map(named), volumes: volumes.map(named) };
