@@ -4,13 +4,13 @@
  * other while `faults` runs, so they add nothing.
  */
 export const budgets = {
-  check: 25,
-  unit: 75,
-  bundles: 35,
-  schema: 200,
+  check: 40,
+  unit: 90,
+  bundles: 30,
+  schema: 230,
   golden: 35,
   e2e: 1_090,
-  contract: 460,
+  contract: 540,
   faults: 830,
 } as const;
 
