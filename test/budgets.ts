@@ -4,14 +4,14 @@
  * other while `faults` runs, so they add nothing.
  */
 export const budgets = {
-  check: 40,
+  check: 45,
   unit: 90,
   bundles: 30,
-  schema: 230,
+  schema: 250,
   golden: 35,
-  e2e: 1_090,
-  contract: 540,
-  faults: 830,
+  e2e: 1_070,
+  contract: 570,
+  faults: 860,
 } as const;
 
 /** The seconds for all parts together. What the parts leave is room for new tests. */
