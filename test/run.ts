@@ -11,12 +11,12 @@ import { once } from 'node:events';
 import { glob } from 'node:fs/promises';
 import { join, relative } from 'node:path';
 import { createInterface } from 'node:readline';
-import { run } from 'node:test';
+import { type RunOptions, run } from 'node:test';
 import { parseArgs } from 'node:util';
 import { BUDGET_OF_ALL, besideBudget, budgets, type PartName } from './budgets.ts';
 import { builds, ensureBuilds, ensureEtcd } from './cluster/builds.ts';
 import { cacheFolder } from './cluster/cache.ts';
-import { connect, namedKubeconfig } from './cluster/cluster.ts';
+import { CHECKED, connect, namedKubeconfig } from './cluster/cluster.ts';
 import { installOperator } from './cluster/install.ts';
 import { type Progress, secondsSince } from './cluster/progress.ts';
 import { memberEtcdVersions } from './cluster/versions.ts';
@@ -92,7 +92,7 @@ const HANGS_AFTER_MS = 1_800_000;
 async function tests(
   files: readonly string[],
   concurrency: number,
-  args: { readonly argv?: string[]; readonly execArgv?: string[] } = {},
+  args: Pick<RunOptions, 'argv' | 'execArgv' | 'env'> = {},
 ): Promise<Counts & { readonly failedFiles: ReadonlyMap<string, Counts> }> {
   const counts = { passed: 0, failed: 0 };
   const failedFiles = new Map<string, Counts>();
@@ -139,8 +139,8 @@ async function tests(
 /** If more files fail, the cause is no accident, and none of them runs again. */
 const MOST_ACCIDENTS = 3;
 
-/** Files of which `atOnce` run at the same time. */
-type Group = { readonly files: readonly string[]; readonly atOnce: number };
+/** Files of which `atOnce` run at the same time. If they are `harmless`, the cluster needs no repair between them. */
+type Group = { readonly files: readonly string[]; readonly atOnce: number; readonly harmless?: true };
 
 /**
  * Runs tests that use real programs, one group after the other. A file that fails runs once more, alone. After a fault, kubelets,
@@ -150,8 +150,8 @@ type Group = { readonly files: readonly string[]; readonly atOnce: number };
 async function testsOfRealThings(...groups: readonly Group[]): Promise<Found> {
   const first = { passed: 0, failed: 0 };
   const failedFiles = new Map<string, Counts>();
-  for (const { files, atOnce } of groups) {
-    const found = await tests(files, atOnce);
+  for (const { files, atOnce, harmless = false } of groups) {
+    const found = await tests(files, atOnce, { env: { ...process.env, [CHECKED]: String(harmless) } });
     first.passed += found.passed;
     first.failed += found.failed;
     for (const [file, counts] of found.failedFiles) failedFiles.set(file, counts);
@@ -234,6 +234,7 @@ const parts: readonly Part[] = [
       testsOfRealThings({
         files: await testFiles([...contractsOnCluster, ...e2eFiles()], ['test/e2e/faults/**']),
         atOnce: 3,
+        harmless: true,
       }),
   },
   {

@@ -41,6 +41,9 @@ export type Cluster = {
 
 export type ConnectOptions = UpOptions;
 
+/** With this variable, `connect` does not check and repair the local cluster. That costs each test file three seconds of a processor. */
+export const CHECKED = 'ETCD_OPERATOR_CLUSTER_CHECKED';
+
 /**
  * Returns the cluster for tests, demo and benchmarks. If `KUBECONFIG` names a cluster, this function only connects to it.
  * Otherwise it starts the local cluster, which takes one second if it already runs.
@@ -50,7 +53,7 @@ export async function connect(options: ConnectOptions = {}): Promise<Cluster> {
   const progress = options.progress ?? toStderr;
   const named = namedKubeconfig(process.env);
   if (named === undefined) {
-    await up({ ...options, progress });
+    if (process.env[CHECKED] !== 'true') await up({ ...options, progress });
     return localCluster();
   }
   return foreignCluster(named, options, progress);
@@ -78,7 +81,8 @@ function tools(env: NodeJS.ProcessEnv, programs: { kubectl: string; helm: string
   const command =
     (program: string) =>
     (args: readonly string[], options: CommandOptions = {}): Promise<string> =>
-      run([program, ...args], { env, ...options });
+      // These programs end soon. If it hardly collects memory, kubectl takes a fifth less processor time.
+      run([program, ...args], { env: { ...env, GOGC: '1000' }, ...options });
   return { kubectl: command(programs.kubectl), helm: command(programs.helm), crossplane: command(programs.crossplane) };
 }
 

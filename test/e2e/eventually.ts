@@ -4,6 +4,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 export type Patience = {
   /** The wait fails after this time in milliseconds. The default is a minute. */
   readonly deadlineMs?: number;
+  /** The pause between two probes. By default it doubles after three seconds, because probes take processor time from the cluster. */
   readonly everyMs?: number;
 };
 
@@ -21,8 +22,9 @@ export const notYet = (why: string): never => {
  * @throws after the deadline, with `what` and the last reason
  */
 export const eventually = async <T>(what: string, probe: () => Promise<T> | T, patience: Patience = {}): Promise<T> => {
-  const { deadlineMs = 60_000, everyMs = 250 } = patience;
-  const giveUp = performance.now() + deadlineMs;
+  const { deadlineMs = 60_000, everyMs } = patience;
+  const began = performance.now();
+  const giveUp = began + deadlineMs;
   for (;;) {
     try {
       return await probe();
@@ -32,7 +34,7 @@ export const eventually = async <T>(what: string, probe: () => Promise<T> | T, p
         throw new Error(`not so after ${Math.round(deadlineMs / 1000)} s: ${what}; at last: ${why}`, { cause: error });
       }
     }
-    await pause(everyMs);
+    await pause(everyMs ?? (performance.now() - began < 3_000 ? 250 : 500));
   }
 };
 
