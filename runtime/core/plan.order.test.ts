@@ -143,7 +143,7 @@ const ORDER: Readonly<Record<string, Order>> = {
       claim: known({ exists: false }),
       early: {
         volumes: [],
-        placeholders: [{ name: 'demo-4-eeeee-placeholder', uid: 'p', member: 'demo-4', incarnation: 'eeeee' }],
+        placeholders: [{ name: 'demo-4-eeeee-placeholder', uid: 'p', incarnation: 'eeeee' }],
         failed: [],
       },
     }),

@@ -6,9 +6,7 @@ import { UNUSED } from '../../core/pods/placeholder.ts';
 import type { KubeObject, Stored } from '../../ports/kube.ts';
 import { type ClusterName, clusterKey, type World } from '../world.ts';
 import { isDeleting } from './metadata.ts';
-
-/** The scheduler writes this on a PersistentVolumeClaim. From then on the provisioner needs no Pod. */
-const SELECTED_NODE = 'volume.kubernetes.io/selected-node';
+import { SELECTED_NODE } from './nodes.ts';
 
 /** After a failure, the runtime leaves an object alone for this time. */
 const REST_MS = 60_000;
@@ -32,7 +30,6 @@ export const isEarlyVolume = ({ caches }: World, { metadata }: Stored<Persistent
 const identified = ({ metadata: { name, uid, labels } }: Stored<KubeObject>): SeenPlaceholder => ({
   name,
   uid,
-  member: labels?.[LABELS.member] ?? '',
   incarnation: labels?.[LABELS.incarnation] ?? '',
 });
 

@@ -13,7 +13,7 @@ import type { World } from '../world.ts';
 export type NodeWorld = Pick<World, 'kube'> & { readonly caches: Pick<World['caches'], 'nodes'> };
 
 /** The scheduler writes this annotation on a volume before it is provisioned: it names the node where the Pod must run. */
-const SELECTED_NODE = 'volume.kubernetes.io/selected-node';
+export const SELECTED_NODE = 'volume.kubernetes.io/selected-node';
 const OUT_OF_SERVICE = 'node.kubernetes.io/out-of-service';
 
 /** Removes from a Node what the runtime does not read. The status of a Node may list fifty images. */

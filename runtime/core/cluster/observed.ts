@@ -160,11 +160,10 @@ export type SeenVolume = {
   readonly home?: Fact<SeenHome> | undefined;
 };
 
-/** A Pod for which the scheduler chooses the node of an early volume. Both have the same member and incarnation. */
+/** A Pod for which the scheduler chooses the node of an early volume. Both have the same incarnation. */
 export type SeenPlaceholder = {
   readonly name: string;
   readonly uid: string;
-  readonly member: string;
   readonly incarnation: string;
 };
 
