@@ -55,8 +55,17 @@ const STEP_MS = 60_000;
 /** etcd does not answer before it has rewritten its whole database, so this step has a limit of its own. */
 const LONG_STEPS: readonly Step['do'][] = ['Defragment', 'DefragmentAsked'];
 
+/** How long the plan knows that the step of a rule has failed. */
+const FAILED_MS = 60_000;
+
 /** What earlier passes over the cluster have done. */
-type Memory = Recorded & { lastStep: string; repeats: number; leader: string | undefined };
+type Memory = Recorded & {
+  lastStep: string;
+  repeats: number;
+  leader: string | undefined;
+  /** When the step of each rule last failed. */
+  readonly failedAt: Map<string, number>;
+};
 
 /** A pass that has its plan. */
 type Planned = {
@@ -134,15 +143,20 @@ const noteStep = ({ world, decision, memory, fields }: Planned): void => {
 };
 
 /** Takes the step. A refusal that would come again is an outcome; other errors end the pass. */
-const attempt = async ({ world, decision, signal }: Planned): Promise<Outcome | 'stale'> => {
+const attempt = async ({ world, decision, memory, signal, fields }: Planned): Promise<Outcome | 'plan again'> => {
   try {
     if (LONG_STEPS.includes(decision.step.do)) return await act(world, decision, signal);
     return await withLimit(world.clock, STEP_MS, signal, (limited) => act(world, decision, limited));
   } catch (error) {
-    if (isFault(error, ...STALE)) return 'stale';
+    if (isFault(error, ...STALE)) return 'plan again';
+    const othersGoFirst = decision.canWait === true && !memory.failedAt.has(decision.rule);
+    memory.failedAt.set(decision.rule, world.clock.elapsed());
     if (!(error instanceof KubeFault || error instanceof EtcdFault)) throw error;
     if (signal.aborted || !isFault(error, ...REFUSALS)) throw error;
-    return { was: 'refused', fault: { reason: 'WriteRefused', message: error.message } };
+    if (!othersGoFirst) return { was: 'refused', fault: { reason: 'WriteRefused', message: error.message } };
+    // In the status, this refusal would replace what a lower rule reports, such as the advice for a lost quorum.
+    world.log.warn({ ...fields, message: error.message }, 'step refused, and other rules go first');
+    return 'plan again';
   }
 };
 
@@ -152,7 +166,7 @@ const carryOut = async (planned: Planned): Promise<PassResult> => {
   const { step } = decision;
   noteStep(planned);
   const outcome = await attempt(planned);
-  if (outcome === 'stale') return { decision, outcome: 'early', againMs: STALE_MS };
+  if (outcome === 'plan again') return { decision, outcome: 'early', againMs: STALE_MS };
   if (WRITING.includes(step.do)) memory.lastWritten = world.clock.elapsed();
   if (outcome.was === 'done') {
     // Otherwise each drain, rollout and defragmentation would count as an unstable leader, and a schedule for many clusters would alarm.
@@ -201,6 +215,7 @@ export const createPasses = (world: World, settledMs: () => number, listeners: P
       announced: new Set(),
       worries: new Set(),
       leader: undefined,
+      failedAt: new Map(),
     };
     memories.set(key, fresh);
     return fresh;
@@ -235,7 +250,9 @@ export const createPasses = (world: World, settledMs: () => number, listeners: P
   };
 
   const run = async (cluster: ClusterName, signal: AbortSignal): Promise<PassResult> => {
-    const decision = plan(await observe(world, cluster, signal));
+    const { failedAt } = memoryOf(clusterKey(cluster));
+    for (const [rule, at] of failedAt) if (world.clock.elapsed() - at >= FAILED_MS) failedAt.delete(rule);
+    const decision = plan(await observe(world, cluster, signal), [...failedAt.keys()]);
     const since = { now: world.clock.now(), elapsed: world.clock.elapsed() };
     const nowMs = (): number => since.now + world.clock.elapsed() - since.elapsed;
     const calls: FinishedSpan[] = [];

@@ -194,7 +194,7 @@ export type World = {
    * unchanged. A rollout would then see all members serving, and restart the next one too early.
    */
   readonly deleted: Set<string>;
-  /** When the runtime last failed to make the early volume of this EtcdMember, or to delete this early volume or placeholder. */
+  /** When the runtime last failed to make the early volume of this EtcdMember. */
   readonly failedEarly: WeakMap<Stored<KubeObject>, number>;
   /**
    * Called before a member is defragmented for an EtcdDefrag. Returns a function to call at the end, or undefined if enough other

@@ -204,36 +204,43 @@ export const PHASES: readonly Phase[] = [
   }),
 ];
 
-type Answer = { readonly rule: string; readonly about?: Topic; readonly step: Step };
+type Answer = { readonly rule: string; readonly about?: Topic; readonly step: Step; readonly canWait?: boolean };
 
 export type Decision = Answer & { readonly sketch: string; readonly situation: Situation };
 
 const SETTLED: Answer = { rule: 'settled', step: { do: 'Settled' } };
 
-const firstAnswer = (s: Situation): Answer => {
+/** A rule that has failed and can wait gets its turn last. So the claim still reports the failure when nothing else is to do. */
+const firstAnswer = (s: Situation, failedRules: readonly string[]): Answer => {
+  let waiting: Answer | undefined;
   for (const { applies, rules } of PHASES) {
     if (!applies(s)) continue;
-    for (const [rule, { about, answer }] of rules) {
+    for (const [rule, { about, answer, canWait }] of rules) {
       const step = answer(s);
-      if (step !== undefined) return { rule, step, ...present({ about }) };
+      if (step === undefined) continue;
+      const found = { rule, step, ...present({ about, canWait: canWait?.(s) }) };
+      if (found.canWait !== true || !failedRules.includes(rule)) return found;
+      waiting ??= found;
     }
   }
-  return SETTLED;
+  return waiting ?? SETTLED;
 };
 
 /**
  * Writes the end of one membership change and the beginning of the next together, because each write costs the claim tokens of
  * Crossplane's circuit breaker. If the disruption budget has to change in between, that step comes first.
  */
-const withWhatFollows = (s: Situation, answer: Answer): Answer => {
+const withWhatFollows = (s: Situation, failedRules: readonly string[]): Answer => {
+  const answer = firstAnswer(s, failedRules);
   const { step } = answer;
   if (step.do !== 'EndOperation') return answer;
-  const following = firstAnswer(classify(afterEnd(s.seen, step)));
+  const following = firstAnswer(classify(afterEnd(s.seen, step)), failedRules);
   if (following.step.do === 'SetBudget') return following;
   return following.step.do === 'BeginOperation' ? { ...answer, step: { ...step, next: following.step } } : answer;
 };
 
-export const plan = (seen: Observed): Decision => {
+/** `failedRules` names the rules whose steps have failed a moment ago. */
+export const plan = (seen: Observed, failedRules: readonly string[] = []): Decision => {
   const situation = classify(seen);
-  return { ...withWhatFollows(situation, firstAnswer(situation)), sketch: sketch(situation), situation };
+  return { ...withWhatFollows(situation, failedRules), sketch: sketch(situation), situation };
 };

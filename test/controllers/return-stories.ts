@@ -1,7 +1,7 @@
 /** Stories in which a deleted cluster comes back on its volumes, or in which these volumes are deleted in the end. */
 import assert from 'node:assert/strict';
 import { LABELS } from '../../api/names.ts';
-import { resources } from '../../runtime/ports/kube.ts';
+import { KubeFault, resources } from '../../runtime/ports/kube.ts';
 import type { Obj } from '../fakes/fake-kube-store.ts';
 import { canaryLives, formedWith } from './canary.ts';
 import { assertGone } from './ending.ts';
@@ -47,6 +47,24 @@ const allIsBack = async (stage: Stage): Promise<void> => {
     [],
     'every volume belongs to a member again',
   );
+};
+
+/** Forms a cluster in memory, which cannot use the volume of the deleted one. Returns a function that ends the protection. */
+const withProtectedExpiredVolume = async (stage: Stage): Promise<() => void> => {
+  await deleted(stage, 1);
+  await stage.pass(3 * DAY - 60_000);
+  let isRefused = true;
+  stage.between(async (call, happen) => {
+    if (isRefused && call.what.startsWith('delete persistentvolumeclaims'))
+      throw new KubeFault('Forbidden', 'volumes are protected', { status: 403 });
+    return happen();
+  });
+  stage.apply({ replicas: 3, storage: { medium: 'Memory', size: '1Gi' } });
+  await stage.settled();
+  await stage.pass(120_000);
+  return () => {
+    isRefused = false;
+  };
 };
 
 export const returnStories: readonly Story[] = [
@@ -190,5 +208,35 @@ export const returnStories: readonly Story[] = [
       await stage.pass(DAY);
     },
     ends: assertGone,
+  },
+  {
+    name: 'repairs a new cluster while Kubernetes refuses to delete the expired volumes of the one before',
+    before: formedWith({ replicas: 1, storage: { size: '1Gi' } }),
+    play: async (stage) => {
+      await withProtectedExpiredVolume(stage);
+      assert.match(JSON.stringify(stage.quorum?.status?.conditions), /volumes are protected/);
+      const lost = stage.podOf(1).metadata;
+      stage.remove(resources.pods, lost.name);
+      await stage.pass(60_000);
+      assert.notEqual(stage.podOf(1).metadata.uid, lost.uid);
+      assert.equal(stage.volumes.length, 1);
+    },
+    immortal: true,
+  },
+  {
+    name: 'still reports a lost quorum while Kubernetes refuses to delete expired volumes, and deletes them later',
+    before: formedWith({ replicas: 1, storage: { size: '1Gi' } }),
+    play: async (stage) => {
+      const allow = await withProtectedExpiredVolume(stage);
+      for (const ordinal of [0, 1]) stage.remove(resources.pods, stage.podOf(ordinal).metadata.name);
+      await stage.until(({ quorum }) => quorum?.status?.phase === 'QuorumLost', 'the loss is reported');
+      for (let seconds = 0; seconds < 150; seconds += 1) {
+        await stage.pass(1_000);
+        assert.equal(stage.quorum?.status?.phase, 'QuorumLost');
+      }
+      allow();
+      await stage.until(({ volumes }) => volumes.length === 0, 'the volume is deleted');
+    },
+    immortal: true,
   },
 ];

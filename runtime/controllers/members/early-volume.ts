@@ -37,16 +37,7 @@ export const takeEarlyVolume = async (scene: Scene, name: string): Promise<boole
 };
 
 export const deleteEarly = async (scene: Scene, step: StepOf<'DeleteEarly'>): Promise<Outcome> => {
-  try {
-    await deleteAll(scene, resources.pods, step.pods);
-    await deleteAll(scene, resources.persistentvolumeclaims, step.volumes);
-  } catch (error) {
-    const { caches, failedEarly, clock } = scene.world;
-    for (const { name } of [...step.pods, ...step.volumes]) {
-      const object = caches.pods.get(scene.seen.namespace, name) ?? caches.volumes.get(scene.seen.namespace, name);
-      if (object !== undefined) failedEarly.set(object, clock.now());
-    }
-    throw error;
-  }
+  await deleteAll(scene, resources.pods, step.pods);
+  await deleteAll(scene, resources.persistentvolumeclaims, step.volumes);
   return DONE;
 };

@@ -8,7 +8,7 @@ import { type ClusterName, clusterKey, type World } from '../world.ts';
 import { isDeleting } from './metadata.ts';
 import { SELECTED_NODE } from './nodes.ts';
 
-/** After a failure, the runtime leaves an object alone for this time. */
+/** After a failure, the runtime makes no early volume for that member for this time. */
 const REST_MS = 60_000;
 
 /** The name counts too, because a label can be put on the Pod of a member. */
@@ -48,8 +48,9 @@ export const seenEarly = (world: World, cluster: ClusterName): NonNullable<Obser
         isPlaced: volume.status?.phase === 'Bound' || volume.metadata.annotations?.[SELECTED_NODE] !== undefined,
       }))
       .toSorted((a, b) => (a.name < b.name ? -1 : 1)),
-    failed: [...members.byIndex(key), ...pods.byIndex(key), ...volumes.byIndex(key)]
-      .filter((object) => world.clock.now() - (world.failedEarly.get(object) ?? Number.NEGATIVE_INFINITY) < REST_MS)
+    failed: members
+      .byIndex(key)
+      .filter((member) => world.clock.now() - (world.failedEarly.get(member) ?? Number.NEGATIVE_INFINITY) < REST_MS)
       .map(({ metadata }) => metadata.name),
   };
 };

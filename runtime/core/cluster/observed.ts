@@ -390,7 +390,7 @@ export type Observed = {
     /** Sorted by name. */
     readonly volumes: readonly SeenEarlyVolume[];
     readonly placeholders: readonly SeenPlaceholder[];
-    /** Names of EtcdMembers whose early volume could not be made a moment ago, and of objects that could not be deleted. */
+    /** Names of EtcdMembers whose early volume could not be made a moment ago. */
     readonly failed: readonly string[];
   };
   /** Sorted by kind and name. */

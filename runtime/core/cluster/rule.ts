@@ -22,6 +22,8 @@ export type Topic =
 export type Rule<S extends Situation = Situation> = {
   readonly about?: Topic;
   readonly answer: (s: S) => Step | undefined;
+  /** Whether the rules below may go first after this rule's step has failed. Otherwise a refused clean-up would hold up repairs. */
+  readonly canWait?: (s: S) => boolean;
 };
 
 export const STARTING_RECHECK_MS = 500;

@@ -54,18 +54,15 @@ export const deleteUnusedEarly: Rule = {
     const next = nextVolume(s);
     const isBeingAdded = (volume: SeenEarlyVolume): boolean =>
       mayHaveEarlyVolume(s) && s.occupied.some(({ incarnation }) => incarnation === volume.incarnation);
-    // This is the first rule. If Kubernetes refuses the deletion, the rules that repair the cluster must still get their turn.
-    const isDue = ({ name }: { readonly name: string }): boolean =>
-      !early.failed.includes(name) || s.slots.every(({ member }) => member.deleting);
-    const volumes = early.volumes.filter(isDue).filter((volume) => volume !== next && !isBeingAdded(volume));
+    const volumes = early.volumes.filter((volume) => volume !== next && !isBeingAdded(volume));
     // A placeholder must be gone before its member starts, or it could take that member's room on the node.
-    const pods = early.placeholders
-      .filter(isDue)
-      .filter(({ incarnation }) => incarnation !== next?.incarnation || next.isPlaced);
+    const pods = early.placeholders.filter(({ incarnation }) => incarnation !== next?.incarnation || next.isPlaced);
     return pods.length + volumes.length === 0
       ? undefined
       : { do: 'DeleteEarly', pods: pods.map(named), volumes: volumes.map(named) };
   },
+  // After a deleted cluster has lost its last finalizer, the runtime would not try again.
+  canWait: ({ slots }) => slots.some(({ member }) => !member.deleting),
 };
 
 /** Whether a learner cannot get to its early volume. Other Pods may have filled that node since the scheduler chose it. */

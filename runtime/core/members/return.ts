@@ -159,4 +159,5 @@ export const deleteExpired: Rule = {
       Math.max(RETRY_MS, Math.min(LONGEST_REST_MS, next - now)),
     );
   },
+  canWait: ({ quorum }) => quorum !== undefined,
 };

@@ -294,4 +294,5 @@ export const deleteLostVolumes: Rule<Listed> = {
       ? { do: 'RetireLost', volumes }
       : undefined;
   },
+  canWait: () => true,
 };
