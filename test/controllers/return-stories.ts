@@ -230,10 +230,10 @@ export const returnStories: readonly Story[] = [
       const allow = await withProtectedExpiredVolume(stage);
       for (const ordinal of [0, 1]) stage.remove(resources.pods, stage.podOf(ordinal).metadata.name);
       await stage.until(({ quorum }) => quorum?.status?.phase === 'QuorumLost', 'the loss is reported');
-      for (let seconds = 0; seconds < 150; seconds += 1) {
-        await stage.pass(1_000);
-        assert.equal(stage.quorum?.status?.phase, 'QuorumLost');
-      }
+      const phases = new Set<string | undefined>();
+      stage.store.onChange(() => void phases.add(stage.quorum?.status?.phase));
+      await stage.pass(150_000);
+      assert.deepEqual([...phases.add(stage.quorum?.status?.phase)], ['QuorumLost']);
       allow();
       await stage.until(({ volumes }) => volumes.length === 0, 'the volume is deleted');
     },
