@@ -233,7 +233,8 @@ async function recipe(build: GoBuild): Promise<string> {
 const sourceFolder = join(import.meta.dirname, 'go');
 
 /**
- * Builds those of `wanted` that are missing, one after the other, because one Go build already uses all processors.
+ * Builds those of `wanted` that are missing, in two lanes. The graph of the cluster first waits for many downloads, and the other
+ * builds use the processors meanwhile.
  * @throws if Go is missing or too old, or if a build fails
  */
 export async function ensureBuilds(wanted: readonly GoBuild[], progress: Progress = toStderr): Promise<void> {
@@ -244,13 +245,15 @@ export async function ensureBuilds(wanted: readonly GoBuild[], progress: Progres
     const stillMissing = await absent(wanted);
     if (stillMissing.length === 0) return;
     await requireGo();
-    for (const [index, build] of stillMissing.entries()) {
-      const started = performance.now();
-      const title = `${build.name} ${build.version}`;
-      progress(`building ${title} (${index + 1} of ${stillMissing.length})`);
-      await buildNow(build, progress);
-      progress(`built ${title} in ${secondsSince(started)}`);
-    }
+    progress(`programs to build: ${stillMissing.map(({ name }) => name).join(', ')}`);
+    const lanes = [...Map.groupBy(stillMissing, ({ graph }) => graph === clusterGraph).values()];
+    // Both lanes have to end before the lock is released.
+    const ended = await Promise.allSettled(
+      lanes.map(async (lane) => {
+        for (const build of lane) await buildNow(build, progress);
+      }),
+    );
+    for (const lane of ended) if (lane.status === 'rejected') throw lane.reason;
   });
 }
 
@@ -290,21 +293,26 @@ async function requireGo(): Promise<void> {
 }
 
 async function buildNow(build: GoBuild, progress: Progress): Promise<void> {
+  const started = performance.now();
+  const title = `${build.name} ${build.version}`;
+  progress(`building ${title}`);
+  const detail: Progress = (line) => progress(`  ${build.name}: ${line}`);
   const folder = buildFolder(build);
   // Build in another folder and rename it at the end. Otherwise the incomplete files of an interrupted build could be used.
   const scratch = `${folder}.building`;
   await rm(scratch, { recursive: true, force: true });
   await mkdir(scratch, { recursive: true });
   try {
-    if (!(await download(build.published ?? [], scratch, progress))) await compileInto(scratch, build, progress);
+    if (!(await download(build.published ?? [], scratch, detail))) await compileInto(scratch, build, detail);
     await copyAssets(scratch, build);
   } catch (error) {
     if (!(error instanceof CommandFailed)) throw error;
-    throw new Error(`${build.name} ${build.version} could not be built. ${error.message}`, { cause: error });
+    throw new Error(`${title} could not be built. ${error.message}`, { cause: error });
   }
   await writeFile(join(scratch, recipeFile), await recipe(build));
   await rm(folder, { recursive: true, force: true });
   await rename(scratch, folder);
+  progress(`built ${title} in ${secondsSince(started)}`);
 }
 
 async function compileInto(folder: string, build: GoBuild, progress: Progress): Promise<void> {

@@ -13,7 +13,7 @@ export async function compile(go: Go, args: readonly string[], timeoutMs: number
   const started = performance.now();
   let compiled = 0;
   const timer = setInterval(() => {
-    progress(`  ${howFar(compiled, wanted, performance.now() - started)}`);
+    progress(howFar(compiled, wanted, performance.now() - started));
   }, EVERY_MS);
   try {
     // With -v, Go prints the name of each package that it compiles.

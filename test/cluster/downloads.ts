@@ -45,7 +45,7 @@ export async function download(
   } catch (error) {
     if (!(error instanceof Unavailable)) throw error;
     isOffline = error.isUnreachable;
-    progress(`  ${error.message}; building from source instead`);
+    progress(`${error.message}; building from source instead`);
     return false;
   }
 }
@@ -68,7 +68,7 @@ async function fetchOne(
   const name = url.slice(url.lastIndexOf('/') + 1);
   const wanted = digestFor(name, await (await get(sha256, mirror, FIRST_ANSWER_MS)).text());
   if (wanted === undefined) throw new Unavailable(`${sha256} has no SHA-256 of ${name}`);
-  progress(`  downloading ${url}`);
+  progress(`downloading ${url}`);
   const path = join(folder, `${name}.download`);
   const found = await save(await get(url, mirror, WHOLE_FILE_MS), path, url);
   if (found !== wanted) {
