@@ -4,7 +4,7 @@ import { BUDGET_OF_ALL, besideBudget, budgets } from './budgets.ts';
 
 test('the parts together keep the whole budget, if each keeps its own', () => {
   const { check, unit, bundles, e2e, faults, contract, schema, golden } = budgets;
-  const together = check + unit + bundles + e2e + Math.max(faults, contract + schema + golden);
+  const together = check + unit + e2e + Math.max(faults, contract + schema + golden + bundles);
   assert.ok(together <= BUDGET_OF_ALL, `${together} s`);
 });
 

@@ -1,15 +1,15 @@
 /**
  * How many seconds each part of `npm test` may take on two processors, if all programs are built: a little more than it needed last.
- * `check` and `unit` are quicker alone, but here the cluster starts beside them. `contract`, `schema` and `golden` run one after the
- * other while `faults` runs, so they add nothing.
+ * `check` and `unit` are quicker alone, but here the cluster starts beside them. `contract`, `schema`, `golden` and `bundles` run one
+ * after the other while `faults` runs, so they add nothing.
  */
 export const budgets = {
   check: 45,
   unit: 90,
   bundles: 30,
-  schema: 250,
-  golden: 35,
-  e2e: 1_070,
+  schema: 200,
+  golden: 65,
+  e2e: 1_100,
   contract: 570,
   faults: 860,
 } as const;

@@ -139,7 +139,7 @@ async function tests(
 /** If more files fail, the cause is no accident, and none of them runs again. */
 const MOST_ACCIDENTS = 3;
 
-/** Files of which `atOnce` run at the same time. If they are `harmless`, the cluster needs no repair between them. */
+/** Files of which `atOnce` run at the same time. If they are `harmless`, the cluster is repaired once, not before each file. */
 type Group = { readonly files: readonly string[]; readonly atOnce: number; readonly harmless?: true };
 
 /**
@@ -151,6 +151,7 @@ async function testsOfRealThings(...groups: readonly Group[]): Promise<Found> {
   const first = { passed: 0, failed: 0 };
   const failedFiles = new Map<string, Counts>();
   for (const { files, atOnce, harmless = false } of groups) {
+    if (harmless) await connect({ progress: () => undefined });
     const found = await tests(files, atOnce, { env: { ...process.env, [CHECKED]: String(harmless) } });
     first.passed += found.passed;
     first.failed += found.failed;
@@ -199,7 +200,11 @@ const long = ['test/controllers/{bad-days,many}.test.ts', 'test/{model,scenarios
 const contractsOnCluster = ['test/contract/{kube,retention,snapshot-store}.test.ts'];
 
 /** A file whose tests are all variants has another ending. Without a test in it, the file itself would count as one that passed. */
-const e2eFiles = (): string[] => [`test/e2e/**/*.${process.env[VARIANTS] === 'true' ? '{test,variant}' : 'test'}.ts`];
+const filesIn = (folder: string): string =>
+  `${folder}/**/*.${process.env[VARIANTS] === 'true' ? '{test,variant}' : 'test'}.ts`;
+
+/** These tests stop nodes or the API server. The cluster is checked and repaired after each of them. */
+const machineFaults = ['test/e2e/faults/{control-plane,node-loss,restore-kills}.test.ts'];
 
 /** Their faults hurt no other test in this list. So these files run at the same time, and fill each other's waits. */
 const narrowFaults = ['test/e2e/faults/{cert-manager,drain,snapshot-kills}.test.ts'];
@@ -221,18 +226,12 @@ const parts: readonly Part[] = [
     },
   },
   {
-    name: 'bundles',
-    what: 'the programs of the project, bundled and started',
-    needs: 'nothing',
-    run: async () => tests(await testFiles(wholePrograms), 2),
-  },
-  {
     name: 'e2e',
     what: 'claims and repairs on the real cluster, and the contracts of its servers',
     needs: 'operator',
     run: async () =>
       testsOfRealThings({
-        files: await testFiles([...contractsOnCluster, ...e2eFiles()], ['test/e2e/faults/**']),
+        files: await testFiles([...contractsOnCluster, filesIn('test/e2e')], ['test/e2e/faults/**']),
         atOnce: 3,
         harmless: true,
       }),
@@ -258,7 +257,7 @@ const parts: readonly Part[] = [
     besideFaults: true,
     run: async () =>
       testsOfRealThings({
-        files: await testFiles(['test/schema/{with,without}-policies.ts', 'test/{chart,release}/*.test.ts']),
+        files: await testFiles(['test/schema/{with,without}-policies.ts', filesIn('test/{chart,release}')]),
         atOnce: 2,
       }),
   },
@@ -270,15 +269,25 @@ const parts: readonly Part[] = [
     run: async () => testsOfRealThings({ files: await testFiles(['test/golden/**/*.test.ts']), atOnce: 2 }),
   },
   {
+    name: 'bundles',
+    what: 'the programs of the project, bundled and started',
+    needs: 'nothing',
+    besideFaults: true,
+    run: async () => tests(await testFiles(wholePrograms), 2),
+  },
+  {
     name: 'faults',
     what: 'nodes, links and processes that fail',
     needs: 'operator',
-    run: async () =>
-      testsOfRealThings(
-        { files: await testFiles(['test/e2e/faults/**/*.test.ts'], narrowFaults), atOnce: 1 },
+    run: async () => {
+      const others = await testFiles([filesIn('test/e2e/faults')], [...machineFaults, ...narrowFaults]);
+      return testsOfRealThings(
+        { files: await testFiles(machineFaults), atOnce: 1 },
+        { files: others, atOnce: 1, harmless: true },
         // At the end, since the parts that run beside this one then leave the processors free.
-        { files: await testFiles(narrowFaults), atOnce: 3 },
-      ),
+        { files: await testFiles(narrowFaults), atOnce: 3, harmless: true },
+      );
+    },
   },
 ];
 
