@@ -12,15 +12,29 @@ import { claim, podsOf, ready, uidsOf } from '../e2e/claim.ts';
 import { etcdctl } from '../e2e/client.ts';
 import { eventually } from '../e2e/eventually.ts';
 import { explained, type Place, refusal } from '../e2e/place.ts';
+import { stepsOf } from '../e2e/reader.ts';
 import { freshCluster, onlyLocal, patience, publishThisCommit, releaseFolder } from './releases.ts';
 
 const page = await readFile(join(root, 'docs/install.md'), 'utf8');
 
-/** Runs the first commands that the page shows after these words. */
-async function follow({ cluster }: Place, words: string): Promise<void> {
+/** Runs the first commands that the page shows after these words. `more` is added to the last one. */
+async function follow({ cluster }: Place, words: string, more = ''): Promise<void> {
   const [, commands] = /```console\n(.*?)```/s.exec(page.split(words)[1] ?? '') ?? [];
   assert.ok(commands, `docs/install.md has commands after "${words}"`);
-  await run(['sh', '-ec', commands], { cwd: releaseFolder, env: cluster.env, ...patience });
+  await run(['sh', '-ec', `${commands.trimEnd()} ${more}`], { cwd: releaseFolder, env: cluster.env, ...patience });
+}
+
+/** The runbooks lead a person through this. It must keep the values of the installation. */
+async function installsAgainWithHelm(place: Place): Promise<void> {
+  await follow(place, '## With Helm', "--set 'runtime.args={--workers=32}'");
+  const [saveValues] = await stepsOf('alerts.md', 'Install the operator again');
+  await run(['sh', '-ec', saveValues], { cwd: releaseFolder, env: place.cluster.env });
+  await place.cluster.kubectl(['-n', systemNamespace, 'delete', 'deployments', '--all']);
+  await follow(place, '## With Helm', '-f values.yaml');
+  assert.match(
+    await place.cluster.kubectl(['-n', systemNamespace, 'get', 'deployments', '-o', 'yaml']),
+    /--workers=32/,
+  );
 }
 
 const check = ({ cluster }: Place, ...args: string[]): Promise<string> =>
@@ -79,6 +93,7 @@ describe('on a new cluster', onlyLocal, () => {
         assert.match(refused, /every EtcdCluster would be deleted/);
       }
       await explained(place, stopsAndGoesOn(place, `## ${way}`, `**${way}:**`));
+      if (way === 'With Helm') await installsAgainWithHelm(place);
       if (hasPackage) await bringsItsFunction(place);
     });
   }
