@@ -50,12 +50,12 @@ describe('the free pages of a full database', () => {
     assert.deepEqual(await look(), [0n, 0n, 0n]);
   });
 
-  test('are read from the status if it reports many of them, since that is enough to defragment', async () => {
+  test('are read again even if the status reports some of them, since etcd may have counted only a part', async () => {
     const { etcd, look, alarm, asked } = await stage();
     for (const disk of ['m0', 'm1', 'm2']) etcd.fragment(disk, 2n * GIB);
     alarm();
-    assert.deepEqual(await look(), [0n, 0n, 0n]);
-    assert.equal(asked(), 0);
+    await look();
+    assert.ok(asked() > 0);
   });
 
   test('are read again once a minute', async () => {

@@ -18,14 +18,11 @@ export const tellsOfCorruption = ({ etcd }: SeenPod): boolean =>
   etcd.known && alarmsOf(etcd.value).some(({ alarm }) => alarm === 'CORRUPT');
 
 /**
- * Whether a voter at its quota may have more free pages than it reports. It reports that more than three quarters of its file are
- * in use, but etcd may not have counted pages yet that were freed last.
+ * Whether a voter may have more free pages than it reports, because etcd refuses writes. The reported size does not tell: etcd may
+ * have counted some of the pages that a compaction has freed, and not the rest.
  */
 export const mayHideFreePages = ({ etcd }: SeenPod): boolean =>
-  etcd.known &&
-  !etcd.value.isLearner &&
-  etcd.value.dbSizeInUse * 4n > etcd.value.dbSize * 3n &&
-  alarmsOf(etcd.value).some(({ alarm }) => alarm === 'NOSPACE');
+  etcd.known && !etcd.value.isLearner && alarmsOf(etcd.value).some(({ alarm }) => alarm === 'NOSPACE');
 
 /** The alarms as the most up-to-date member reports them. Alarms reach a member through etcd's log, as keys do. */
 export const alarmsIn = ({ occupied, clusterID }: Situation): readonly EtcdAlarm[] => {
