@@ -4,14 +4,14 @@
  * after the other while `faults` runs, so they add nothing.
  */
 export const budgets = {
-  check: 45,
-  unit: 90,
+  check: 50,
+  unit: 95,
   bundles: 30,
-  schema: 200,
-  golden: 65,
+  schema: 215,
+  golden: 35,
   e2e: 1_100,
   contract: 570,
-  faults: 860,
+  faults: 850,
 } as const;
 
 /** The seconds for all parts together. What the parts leave is room for new tests. */
