@@ -54,7 +54,7 @@ describe('the free pages of a full database', () => {
     const { etcd, look, alarm, asked } = await stage();
     for (const disk of ['m0', 'm1', 'm2']) etcd.fragment(disk, 2n * GIB);
     alarm();
-    await look();
+    assert.deepEqual(await look(), [0n, 0n, 0n]);
     assert.ok(asked() > 0);
   });
 
