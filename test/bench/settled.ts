@@ -2,6 +2,7 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { functionName, runtimeName } from '../../deploy/names.ts';
 import { BREAKER_OPEN_MS, CALM_SECONDS, SETTLED_SECONDS } from '../../functions/composing/settling.ts';
+import type { KubeObject, Stored } from '../../runtime/ports/kube.ts';
 import { claim, ready } from '../e2e/claim.ts';
 import { type Place, seenKinds } from '../e2e/place.ts';
 import { versionsIn } from '../e2e/traffic.ts';
@@ -10,6 +11,7 @@ import type { Measurement } from './function.ts';
 
 const CLAIMS = Number(process.env.ETCD_OPERATOR_BENCH_CLAIMS ?? 100);
 const AT_ONCE = 10;
+const CLAIM_RECONCILES = /^controller_runtime_reconcile_total\{controller="composite\/etcdclusters\..*\} (\S+)$/gm;
 
 const programs = [
   { what: 'the function', pods: new RegExp(`^${functionName}-`), budget: 0.5 },
@@ -36,6 +38,29 @@ const sumOf = (seconds: ReadonlyMap<string, number>, pods: RegExp): number => {
   return found.reduce((sum, [, used]) => sum + used, 0);
 };
 
+/** How often Crossplane has computed a claim so far, by its own metrics. */
+const computations = async ({ cluster }: Place): Promise<number> => {
+  const pods = ['get', 'pods', '--all-namespaces', '--selector=app=crossplane', '--output=json'];
+  const { items } = JSON.parse(await cluster.kubectl(pods)) as { items: Stored<KubeObject>[] };
+  const counts: number[] = [];
+  for (const { metadata } of items) {
+    const path = `/api/v1/namespaces/${metadata.namespace}/pods/${metadata.name}:8080/proxy/metrics`;
+    const metrics = await cluster.kubectl(['get', '--raw', path]);
+    counts.push(...Array.from(metrics.matchAll(CLAIM_RECONCILES), ([, count]) => Number(count)));
+  }
+  if (counts.length === 0) throw new Error("Crossplane's metrics count no reconciles of EtcdClusters");
+  return counts.reduce((sum, count) => sum + count);
+};
+
+const reading = async (place: Place) => {
+  const [versions, seconds, computed] = await Promise.all([
+    versionsIn(place),
+    processorSeconds(place),
+    computations(place),
+  ]);
+  return { versions, seconds, computed };
+};
+
 const bringUp = async (place: Place): Promise<void> => {
   const all = Array.from({ length: CLAIMS }, (_, n) => `bench-${n}`);
   for (let from = 0; from < CLAIMS; from += AT_ONCE) {
@@ -53,19 +78,20 @@ export const benchSettled = (): Promise<Measurement[]> =>
     const calmMs = BREAKER_OPEN_MS + (SETTLED_SECONDS + CALM_SECONDS / 10) * 1_000;
     console.log(`${CLAIMS} clusters are ready; the result comes in ${calmMs / 60_000 + CALM_SECONDS / 60} minutes`);
     await pause(calmMs);
-    const [versions, before] = await Promise.all([versionsIn(place), processorSeconds(place)]);
+    const before = await reading(place);
     await pause(CALM_SECONDS * 1_000);
-    const [later, after] = await Promise.all([versionsIn(place), processorSeconds(place)]);
-    const names = new Set([...versions.keys(), ...later.keys()]);
-    const written = [...names].filter((name) => versions.get(name) !== later.get(name));
+    const after = await reading(place);
+    const names = new Set([...before.versions.keys(), ...after.versions.keys()]);
+    const written = [...names].filter((name) => before.versions.get(name) !== after.versions.get(name));
     if (written.length > 0) console.log(`written: ${written.join(', ')}`);
     return [
       ...programs.map(({ what, pods, ...budget }) => ({
         what: `${CLAIMS} settled claims: ${what}, part of a processor`,
-        value: ((sumOf(after, pods) - sumOf(before, pods)) / CALM_SECONDS) * 100,
+        value: ((sumOf(after.seconds, pods) - sumOf(before.seconds, pods)) / CALM_SECONDS) * 100,
         unit: '%',
         ...budget,
       })),
+      { what: 'computations of each claim in that time', value: (after.computed - before.computed) / CLAIMS, unit: '' },
       { what: `objects written in ${CALM_SECONDS / 60} minutes`, value: written.length, unit: '', budget: 0 },
     ];
   });
