@@ -1,11 +1,16 @@
-/** Causes each fault of docs/faults on the local cluster. Prints what `kubectl etcd explain` says about it, for a reader to judge. */
+/**
+ * Causes each fault of docs/faults on the local cluster, and checks that an alert would notice it. Prints what `kubectl etcd explain`
+ * says about it, for a reader to judge.
+ */
 
 import assert from 'node:assert/strict';
 import { glob, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, test } from 'node:test';
 import { eventually } from '../e2e/eventually.ts';
-import { inNamespace } from '../e2e/place.ts';
+import { follow } from '../e2e/history.ts';
+import { inNamespace, seenKinds } from '../e2e/place.ts';
+import { hasAlarmed } from './plugin/faults/alarms.ts';
 import { briefOfData, ofData } from './plugin/faults/data.ts';
 import { ofMembers } from './plugin/faults/members.ts';
 import { ofNodes } from './plugin/faults/nodes.ts';
@@ -32,6 +37,7 @@ const play = ([name, fault]: readonly [string, Fault]): void => {
     name,
     inNamespace('explain', async (place, t) => {
       const terminal = await openTerminal(place, t);
+      await using history = await follow(place.kube, seenKinds.etcdquorums, place);
       let said = '';
       const explain = async (says: RegExp): Promise<void> => {
         ({ said } = await terminal.run('kubectl etcd explain demo'));
@@ -45,6 +51,7 @@ const play = ([name, fault]: readonly [string, Fault]): void => {
           eventually(`explain says ${says}`, () => explain(says), { ...PATIENCE, everyMs: 4_000, ...patience }),
       });
       console.log(`=== ${name}\n${said}`);
+      t.diagnostic(await hasAlarmed(name, history));
     }),
   );
 };
