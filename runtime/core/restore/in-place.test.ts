@@ -2,7 +2,14 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { EtcdQuorumStatus } from '../../../api/etcdquorum.gen.ts';
 import { observed } from '../../../test/scenarios/world.ts';
-import { known, type Observed, type SeenMember, type SeenNode, type SeenRestore } from '../cluster/observed.ts';
+import {
+  known,
+  type Observed,
+  type SeenMember,
+  type SeenNode,
+  type SeenRestore,
+  unknown,
+} from '../cluster/observed.ts';
 import { classify } from '../cluster/situation.ts';
 import type { Step } from '../cluster/steps.ts';
 import { brokenInvariant } from '../invariants.ts';
@@ -287,6 +294,19 @@ describe('a restore in place', () => {
     const answer = step({ status, member: onNode(silent, (name) => name === 'demo-1-bbbbb', { report }), now: 30_000 });
     assert.notEqual(answer.do, 'BeginCutOver');
     assert.equal(step({ status, member: beside({ report }) }).do, 'BeginCutOver');
+  });
+
+  it('does not stop a cluster with a silent member until Kubernetes calls its Pod not ready', () => {
+    const withSilentPod = (ready: boolean): Change => ({
+      status: { restoring: restoring({ verified }) },
+      member: (one) => {
+        const all = { ...one, ...beside({ report })(one) };
+        const silence = { ready, etcd: unknown('no answer') };
+        return { ...all, pods: all.pods.map((pod) => (pod.name === 'demo-1-bbbbb' ? { ...pod, ...silence } : pod)) };
+      },
+    });
+    assert.notEqual(step(withSilentPod(true)).do, 'BeginCutOver');
+    assert.equal(step(withSilentPod(false)).do, 'BeginCutOver', 'a restore may be the cure for this member');
   });
 
   it('goes back if the node of a member goes away while that member ends', () => {

@@ -334,6 +334,8 @@ export const prepareRestore: Rule<Listed> = {
     // Wait while a member is on an unavailable node. The runtime could not tell whether it has stopped, and the cluster would
     // stay down.
     if (membersPods(s).some(({ host }) => isAway(host))) return undefined;
+    // Kubernetes needs most of a minute to notice a lost node. Until then its Pods stay ready, and only their silence shows it.
+    if (s.occupied.some(({ pod }) => pod?.ready === true && !pod.etcd.known)) return undefined;
     if (reached(s) + HEADROOM > BigInt(restoring.verified.revision) + BigInt(restoring.bump)) {
       return giveUp(s, restoring, {
         reason: 'RestoreFailed',
