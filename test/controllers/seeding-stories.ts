@@ -15,6 +15,8 @@ export const MEMBERS = /^demo-\d-[a-z0-9]{5}$/;
 
 const said = ({ quorum }: Stage): string =>
   (quorum?.status?.conditions ?? []).map(({ reason, message }) => `${reason}: ${message}`).join('\n');
+const degraded = ({ quorum }: Stage): string | undefined =>
+  quorum?.status?.conditions?.find(({ type, status }) => type === 'Degraded' && status === 'True')?.reason;
 const restoreSays = (stage: Stage): string =>
   stage.restores[0]?.status?.conditions?.map(({ reason, message }) => `${reason}: ${message}`).join('\n') ?? '';
 
@@ -111,6 +113,7 @@ export const seedingStories: readonly Story[] = [
       const away = loseSeed(stage);
       await stage.until((now) => said(now).includes(`NodeLost: node ${away} has not been ready since`), 'it is told');
       assert.match(said(stage), /begins again on another node from .*Z on, unless the node returns/);
+      await stage.until((now) => degraded(now) === 'NodeLost', 'an alert would notice it', MINUTE / 2);
       stage.kubelet.hold(undefined);
       await stage.settled();
       assert.notEqual(
@@ -131,7 +134,9 @@ export const seedingStories: readonly Story[] = [
       const [first] = stage.volumes;
       const away = loseSeed(stage);
       await stage.pass(MINUTE / 2);
+      assert.equal(degraded(stage), 'NodeLost');
       stage.kubelet.restoreNode(away);
+      await stage.until((now) => degraded(now) === undefined, 'the same Pod goes on, so the trouble is over', MINUTE);
       stage.kubelet.hold(undefined);
       await stage.settled();
       assert.ok(stage.volumes.some(({ metadata }) => metadata.uid === first?.metadata.uid));
@@ -185,10 +190,16 @@ export const seedingStories: readonly Story[] = [
       const { uid, name } = seed(stage)?.metadata ?? {};
       stage.remove(resources.pods, name ?? '');
       await stage.until((now) => seed(now) !== undefined && seed(now)?.metadata.uid !== uid, 'another one fills it');
+      await stage.pass(MINUTE / 4);
+      assert.equal(degraded(stage), undefined, 'a restore that goes on is no trouble');
       stage.kubelet.evict(seed(stage)?.metadata.name ?? '');
-      await stage.until((now) => said(now).includes('SeedingFailed'), 'it is told');
+      await stage.until((now) => degraded(now) === 'SeedingFailed', 'it is told');
+      await stage.pass(MINUTE);
+      assert.equal(seed(stage)?.status?.phase === 'Failed', false, 'the next try runs');
+      assert.equal(degraded(stage), 'SeedingFailed', 'an alert stays on during the next try');
       stage.kubelet.hold(undefined);
       await stage.settled();
+      assert.equal(degraded(stage), undefined);
     },
     ends: hasBegun(3),
     immortal: true,

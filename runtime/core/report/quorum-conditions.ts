@@ -1,16 +1,20 @@
 /** Makes the conditions of an EtcdQuorum, one function for each type. */
 
+import type { Reason } from '../../../api/reasons.ts';
 import { caChangeMessage, caChangeOf } from '../certificates/ca-change.ts';
 import { alarmsIn } from '../cluster/alarms.ts';
 import type { Said } from '../cluster/conditions.ts';
 import { hasOldMembers } from '../cluster/old-members.ts';
 import { majority } from '../cluster/situation.ts';
 import { anotherDatabase, isServedByOthers } from '../members/foreign-members.ts';
-import { REFUSALS } from '../members/standing.ts';
+import { allPods, isTerminal, REFUSALS } from '../members/standing.ts';
 import { type Cause, DATA_ELSEWHERE, type Picture, sentence } from './picture.ts';
 import { type Progress, progressOf } from './waiting.ts';
 
 type State = Picture & Progress;
+
+/** The Pod that fills a volume may wait this long for a node and for that volume. */
+const RESTORE_PATIENCE_MS = 10_000;
 
 const available = (state: State): Said => {
   const { s, decision, phase, replicas, serving, voters, whole, underway, waiting } = state;
@@ -106,13 +110,28 @@ const dangerBeside = ({ s, serving, voters }: Picture): Cause | undefined => {
     : undefined;
 };
 
+/** Why the restore with which a new cluster begins does not go on. No member exists yet that could report it. */
+const failingRestore = ({ s, decision: { step } }: Picture): Cause | undefined => {
+  const { operation, conditions = [] } = s.quorum?.status ?? {};
+  if (operation?.kind !== 'Restore') return undefined;
+  const began = Date.parse(operation.since);
+  if (s.seen.now - began < RESTORE_PATIENCE_MS) return undefined;
+  if (step.do === 'Wait' && step.reason !== 'Restoring') return step;
+  // Each new try looks good at first. If the condition became False for it, an alert would begin to count anew and never fire.
+  const before = conditions.find(({ type, status }) => type === 'Degraded' && status === 'True');
+  if (before === undefined || operation.step !== 'filling') return undefined;
+  const failedAt = Date.parse(before.lastTransitionTime);
+  const isNewTry = allPods(s).every((pod) => pod.deleting || isTerminal(pod) || pod.createdAt >= failedAt);
+  return failedAt > began && isNewTry ? { reason: before.reason as Reason, message: before.message ?? '' } : undefined;
+};
+
 const degraded = (state: State): Said => {
   const { fault, phase, troubles, waiting } = state;
   const [trouble] = troubles;
   if (trouble !== undefined) return { status: 'True', reason: trouble.said.reason, message: sentence(state) };
   if (fault !== undefined) return { ...fault, status: 'True' };
   if (phase === 'QuorumLost' || phase === 'Degraded') return { ...waiting, status: 'True' };
-  const danger = dangerBeside(state);
+  const danger = failingRestore(state) ?? dangerBeside(state);
   if (danger !== undefined) return { ...danger, status: 'True' };
   return { status: 'False', reason: phase === 'Paused' ? 'Paused' : 'Settled', message: 'no member is in trouble' };
 };
