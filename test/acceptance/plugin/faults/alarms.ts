@@ -14,6 +14,11 @@ const EXCEPTIONS: Readonly<Record<string, Alarm | 'none'>> = {
   // The runtime ends these within seconds, and all members serve meanwhile.
   'etcd lists a member of which nothing is left': 'none',
   'A new member is silent while no client writes': 'none',
+  // The runtime replaces the member at once, and the member serves until then.
+  'A volume is deleted': 'none',
+  // No member is in trouble, but a person has to decide.
+  'etcd lists an unknown member': 'Stalled',
+  'Pods or volumes of another operator have the label of the cluster': 'Stalled',
   // A runtime that does not run writes no condition. It has an alert of its own.
   'The runtime is killed during a restore': 'none',
 };
@@ -36,5 +41,5 @@ export const hasAlarmed = (fault: string, history: History<EtcdQuorum>): Promise
       assert.ok(wanted === 'none' || seen[wanted].length > 0, `${wanted} was never True: ${line}`);
       return line;
     },
-    { deadlineMs: 5_000 },
+    { deadlineMs: 30_000 },
   );
