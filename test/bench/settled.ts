@@ -82,7 +82,11 @@ export const benchSettled = (): Promise<Measurement[]> =>
     await pause(CALM_SECONDS * 1_000);
     const after = await reading(place);
     const names = new Set([...before.versions.keys(), ...after.versions.keys()]);
-    const written = [...names].filter((name) => before.versions.get(name) !== after.versions.get(name));
+    // The API server deletes each Event after an hour, so those from the start of the clusters are gone by now.
+    const hasExpired = (name: string): boolean => name.startsWith('Event ') && !after.versions.has(name);
+    const written = [...names].filter(
+      (name) => before.versions.get(name) !== after.versions.get(name) && !hasExpired(name),
+    );
     if (written.length > 0) console.log(`written: ${written.join(', ')}`);
     return [
       ...programs.map(({ what, pods, ...budget }) => ({
