@@ -573,8 +573,10 @@ spec:
                     CPU and memory of each member's etcd container, as in a Pod. When absent, the operator requests 100m
                     CPU and 128Mi memory and sets no limits.
                   x-kubernetes-validations:
+                    # Before Kubernetes 1.34, a rule over all keys of the map exceeds the CEL cost budget.
                     - rule: >-
-                        !has(self.limits) || !has(self.requests) || self.requests.all(name, !(name in self.limits) ||
+                        !has(self.limits) || !has(self.requests) ||
+                        ['cpu', 'memory', 'ephemeral-storage'].all(name, !(name in self.requests) || !(name in self.limits) ||
                         quantity(string(self.requests[name])).compareTo(quantity(string(self.limits[name]))) <= 0)
                       message: >-
                         spec.resources.requests must not be above spec.resources.limits for the same resource; lower the
@@ -1620,7 +1622,11 @@ spec:
                                 maxLength: 45
                                 description: 'An IPv4 or IPv6 address.'
                                 x-kubernetes-validations:
-                                  - rule: isIP(self)
+                                  # Kubernetes 1.30 has neither isIP nor isCIDR. The last line limits the groups around "::".
+                                  - rule: >-
+                                      self.matches(r'^((25[0-5]|(2[0-4]|1\d|[1-9]?)\d)\.){3}(25[0-5]|(2[0-4]|1\d|[1-9]?)\d)$') ||
+                                      self.matches(r'(?i)^([\da-f]{1,4}(:[\da-f]{1,4}){5}:([\da-f]{1,4}:[\da-f]{1,4}|\d{1,3}(\.\d{1,3}){3})|([\da-f]{1,4}(:[\da-f]{1,4})*)?::(([\da-f]{1,4}:)*([\da-f]{1,4}|\d{1,3}(\.\d{1,3}){3}))?)$') &&
+                                      !(self.contains('::') && self.matches('^:*([^:]+:+){7}[^:/]'))
                                     message: >-
                                       spec.tls.client.certManager.ipAddresses has a value that is no IP address; write
                                       one such as 203.0.113.7, and names under dnsNames
@@ -1933,7 +1939,11 @@ spec:
                                 maxLength: 49
                                 description: 'The addresses, such as 192.0.2.0/24.'
                                 x-kubernetes-validations:
-                                  - rule: isCIDR(self)
+                                  # Kubernetes 1.30 has neither isIP nor isCIDR. The last line limits the groups around "::".
+                                  - rule: >-
+                                      self.matches(r'^((25[0-5]|(2[0-4]|1\d|[1-9]?)\d)\.){3}(25[0-5]|(2[0-4]|1\d|[1-9]?)\d)/(3[0-2]|[12]?\d)$') ||
+                                      self.matches(r'(?i)^([\da-f]{1,4}(:[\da-f]{1,4}){5}:([\da-f]{1,4}:[\da-f]{1,4}|\d{1,3}(\.\d{1,3}){3})|([\da-f]{1,4}(:[\da-f]{1,4})*)?::(([\da-f]{1,4}:)*([\da-f]{1,4}|\d{1,3}(\.\d{1,3}){3}))?)/(12[0-8]|(1[01]|[1-9]?)\d)$') &&
+                                      !(self.contains('::') && self.matches('^:*([^:]+:+){7}[^:/]'))
                                     message: spec.networkPolicy.clients has a cidr that is none; write one such as 192.0.2.0/24
                               except:
                                 type: array
@@ -2030,7 +2040,11 @@ spec:
                                 maxLength: 49
                                 description: 'The addresses, such as 192.0.2.0/24.'
                                 x-kubernetes-validations:
-                                  - rule: isCIDR(self)
+                                  # Kubernetes 1.30 has neither isIP nor isCIDR. The last line limits the groups around "::".
+                                  - rule: >-
+                                      self.matches(r'^((25[0-5]|(2[0-4]|1\d|[1-9]?)\d)\.){3}(25[0-5]|(2[0-4]|1\d|[1-9]?)\d)/(3[0-2]|[12]?\d)$') ||
+                                      self.matches(r'(?i)^([\da-f]{1,4}(:[\da-f]{1,4}){5}:([\da-f]{1,4}:[\da-f]{1,4}|\d{1,3}(\.\d{1,3}){3})|([\da-f]{1,4}(:[\da-f]{1,4})*)?::(([\da-f]{1,4}:)*([\da-f]{1,4}|\d{1,3}(\.\d{1,3}){3}))?)/(12[0-8]|(1[01]|[1-9]?)\d)$') &&
+                                      !(self.contains('::') && self.matches('^:*([^:]+:+){7}[^:/]'))
                                     message: spec.networkPolicy.metrics has a cidr that is none; write one such as 192.0.2.0/24
                               except:
                                 type: array
