@@ -109,6 +109,10 @@ export const REASONS = {
     "The Secret has a certificate of a CA that running members do not trust. Members cannot keep the one that they show: it has expired, or the Secret with the runtime's copy was deleted. Put a certificate of the former CA into the Secret, with both CAs in ca.crt; the runtime then finishes the change. Or delete all Pods at once and accept the interruption.",
   SecretTaken:
     'The runtime needs the name of this Secret for its own copy, and did not make this one. Find out who made it, then delete it.',
+  TLSHandshakeFailed:
+    'A new TLS connection to a member fails, so new clients cannot connect either. The message quotes the TLS error. Correct the certificate, its chain or ca.crt in the Secret.',
+  AuthNotEnforced:
+    'spec.auth asks for passwords, but etcd still accepts clients without one. If this lasts, the condition Degraded names the cause.',
   SanMissing: 'The certificate lacks names that members or clients use. Issue it with the names in the message.',
   UsageMissing: 'The certificate does not allow this use. Issue it with the extended key usages in the message.',
 

@@ -283,7 +283,14 @@ export const GROUPS: readonly Group[] = [
 
   // Certificates and passwords
   {
-    reasons: ['CertificateExpiring', 'CertificateExpired', 'CertificateNotYetValid', 'SanMissing', 'UsageMissing'],
+    reasons: [
+      'CertificateExpiring',
+      'CertificateExpired',
+      'CertificateNotYetValid',
+      'SanMissing',
+      'UsageMissing',
+      'TLSHandshakeFailed',
+    ],
     offer: all(issuance, secrets),
     page: SECRETS,
   },
@@ -304,6 +311,7 @@ export const GROUPS: readonly Group[] = [
     offer: secrets,
     page: SECRETS,
   },
+  { reasons: ['AuthNotEnforced'], offer: all(watch, secrets), page: SECRETS },
   { reasons: ['SecretUnread'], offer: all(secrets, runtime), page: SECRETS },
   { reasons: ['AuthRequiredNotConfigured'], offer: edit('spec.auth'), page: SECRETS },
 ];
