@@ -36,7 +36,7 @@ test('with a mirror, the first run downloads all programs that are published', o
   await using mirror = await startMirror(neededBuilds([], []));
   const printed = await firstRun(t, mirror.url);
   assert.match(printed, /downloading \S+kube-apiserver/);
-  assert.doesNotMatch(printed, /building from source instead/);
+  assert.doesNotMatch(printed, /not downloaded: /);
 });
 
 test('from source, the first run says how far it is', onlyLocal, async (t) => {

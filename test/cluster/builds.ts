@@ -5,6 +5,7 @@ import { architecture } from '../../deploy/image-archive.ts';
 import { cacheFolder } from './cache.ts';
 import { CommandFailed, run } from './command.ts';
 import { compile } from './compiling.ts';
+import { installFromConda } from './conda.ts';
 import { download, type Published } from './downloads.ts';
 import { withLock } from './lock.ts';
 import { digest, ensureModule, graphFolder, type ModuleGraph, minimumGo } from './modules.ts';
@@ -23,6 +24,8 @@ export type GoBuild = {
   readonly ldflags?: string;
   /** The same programs as their project publishes them, if it does. They are downloaded instead of built, where that is possible. */
   readonly published?: readonly Published[];
+  /** The conda-forge packages that have the same programs in the same version. They are the second choice. */
+  readonly conda?: readonly string[];
 };
 
 /**
@@ -54,23 +57,13 @@ const kubernetesPrograms = [
   'kube-proxy',
   'kubectl',
 ];
-const helmArchive = `https://get.helm.sh/helm-v${versions.helm}-linux-${architecture}.tar.gz`;
 const corednsRelease = `https://github.com/coredns/coredns/releases/download/v${versions.coredns}`;
 
 const argocdModule = 'github.com/argoproj/argo-cd/v3';
 
 export const builds = {
   pause: { name: 'pause', version: '1', graph: { name: 'pause', modules: [] }, programs: { pause: './pause' } },
-  kubernetes: {
-    name: 'kubernetes',
-    version: versions.kubernetes,
-    graph: clusterGraph,
-    programs: Object.fromEntries(kubernetesPrograms.map((program) => [program, `k8s.io/kubernetes/cmd/${program}`])),
-    ldflags: kubernetesVersionFlags(versions.kubernetes),
-    published: kubernetesPrograms.map((program) =>
-      publishedAt(`https://dl.k8s.io/release/v${versions.kubernetes}/bin/linux/${architecture}/${program}`, program),
-    ),
-  },
+  kubernetes: kubernetesBuild(versions.kubernetes),
   crossplane: {
     name: 'crossplane',
     version: versions.crossplane,
@@ -102,15 +95,7 @@ export const builds = {
       ),
     ],
   },
-  helm: {
-    name: 'helm',
-    version: versions.helm,
-    graph: clusterGraph,
-    programs: { helm: 'helm.sh/helm/v3/cmd/helm' },
-    published: [
-      { url: helmArchive, sha256: `${helmArchive}.sha256sum`, holds: { helm: `linux-${architecture}/helm` } },
-    ],
-  },
+  helm: helmBuild(versions.helm),
   coredns: {
     name: 'coredns',
     version: versions.coredns,
@@ -160,6 +145,40 @@ export const builds = {
     },
   },
 } as const satisfies Record<string, GoBuild>;
+
+/** The control plane, the node programs and kubectl in one version. */
+export function kubernetesBuild(version: string): GoBuild {
+  return {
+    name: 'kubernetes',
+    version,
+    graph:
+      version === versions.kubernetes
+        ? clusterGraph
+        : { name: `kubernetes-${version}`, kubernetes: version, modules: [] },
+    programs: Object.fromEntries(kubernetesPrograms.map((program) => [program, `k8s.io/kubernetes/cmd/${program}`])),
+    ldflags: kubernetesVersionFlags(version),
+    published: kubernetesPrograms.map((program) =>
+      publishedAt(`https://dl.k8s.io/release/v${version}/bin/linux/${architecture}/${program}`, program),
+    ),
+    conda: ['kubernetes-server', 'kubernetes-node', 'kubernetes-client'],
+  };
+}
+
+export function helmBuild(version: string): GoBuild {
+  const module = `helm.sh/helm/v${version.split('.')[0]}`;
+  const archive = `https://get.helm.sh/helm-v${version}-linux-${architecture}.tar.gz`;
+  const isDefault = version === versions.helm;
+  return {
+    name: 'helm',
+    version,
+    graph: isDefault ? clusterGraph : { name: `helm-${version}`, modules: [`${module}@v${version}`] },
+    programs: { helm: `${module}/cmd/helm` },
+    // Without this flag Helm reports only its minor version, and the chart checks the patch release of the oldest one.
+    ...(isDefault ? {} : { ldflags: `-X ${module}/internal/version.version=v${version}` }),
+    published: [{ url: archive, sha256: `${archive}.sha256sum`, holds: { helm: `linux-${architecture}/helm` } }],
+    conda: ['kubernetes-helm'],
+  };
+}
 
 /** The build of etcd's server and both tools in one version, with exactly the libraries of that release. */
 export function etcdBuild(version: string): GoBuild {
@@ -303,7 +322,11 @@ async function buildNow(build: GoBuild, progress: Progress): Promise<void> {
   await rm(scratch, { recursive: true, force: true });
   await mkdir(scratch, { recursive: true });
   try {
-    if (!(await download(build.published ?? [], scratch, detail))) await compileInto(scratch, build, detail);
+    const packages = (build.conda ?? []).map((name) => `${name}==${build.version}`);
+    const isInstalled =
+      (await download(build.published ?? [], scratch, detail)) ||
+      (await installFromConda(packages, Object.keys(build.programs), scratch, detail));
+    if (!isInstalled) await compileInto(scratch, build, detail);
     await copyAssets(scratch, build);
   } catch (error) {
     if (!(error instanceof CommandFailed)) throw error;
@@ -316,6 +339,7 @@ async function buildNow(build: GoBuild, progress: Progress): Promise<void> {
 }
 
 async function compileInto(folder: string, build: GoBuild, progress: Progress): Promise<void> {
+  progress('compiling from source');
   const go = await ensureModule(build.graph);
   const ldflags = `-s -w ${build.ldflags ?? ''}`.trim();
   const packages = Object.entries(build.programs);

@@ -9,6 +9,7 @@ import { installOperator } from './install.ts';
 import { down, requireCapableMachine, status, up } from './lifecycle.ts';
 import { adminKubeconfig, isNodeName, type NodeName, nodeNames, registryAddress } from './places.ts';
 import { secondsSince } from './progress.ts';
+import { resolveKubernetes, versions } from './versions.ts';
 
 const program = new Command('cluster').description(
   'A real three-node Kubernetes with Crossplane on this machine, for tests.',
@@ -38,9 +39,14 @@ program
   .command('up')
   .description('build what is missing and bring the cluster up; repairs one that is half up')
   .option('--with <addons>', `also install, comma-separated: ${optionalAddons.join(', ')}`, parseAddons, [])
-  .action(async (options: { with: OptionalAddon[] }) => {
+  .option(
+    '--kubernetes <version>',
+    `such as 1.30 or 1.30.3; replaces a cluster of another version (defaults to ETCD_OPERATOR_KUBERNETES, the running version, or ${versions.kubernetes})`,
+    resolveKubernetes,
+  )
+  .action(async (options: { with: OptionalAddon[]; kubernetes?: string }) => {
     refuseOtherCluster();
-    await up({ addons: options.with });
+    await up({ addons: options.with, kubernetes: options.kubernetes });
   });
 
 program
@@ -66,6 +72,7 @@ program
       console.log(`${node.node.padEnd(32)}${state}`);
     }
     for (const [a, b] of await cutPairs()) console.log(`${`${a} - ${b}`.padEnd(32)}cut`);
+    console.log(`${'Kubernetes'.padEnd(32)}${now.kubernetes}`);
     console.log(`${'registry address'.padEnd(32)}${registryAddress}`);
     console.log(`${'add-ons'.padEnd(32)}${now.addons.join(', ') || 'none'}`);
     console.log(`${'kubeconfig'.padEnd(32)}${adminKubeconfig}`);

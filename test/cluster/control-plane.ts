@@ -2,10 +2,11 @@ import { readFile } from 'node:fs/promises';
 import { request } from 'node:https';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
-import { builds, etcdBuild, programPath } from './builds.ts';
+import { etcdBuild, programPath } from './builds.ts';
 import { kubeconfigOf, pkiFile } from './pki.ts';
 import { apiServerPort, daemon, hostAddress, serviceNetwork, stateFolder } from './places.ts';
 import { findDaemon, lastWords, PATIENCE_MS, startDaemon } from './processes.ts';
+import { clusterProgram } from './record.ts';
 import { versions } from './versions.ts';
 
 /** The programs of the control plane, in the order in which they start. */
@@ -15,7 +16,7 @@ export type ControlPlaneProgram = (typeof controlPlanePrograms)[number];
 const etcdClient = 'http://127.0.0.1:12379';
 const etcdPeer = 'http://127.0.0.1:12380';
 
-function command(program: ControlPlaneProgram): string[] {
+async function command(program: ControlPlaneProgram): Promise<string[]> {
   switch (program) {
     case 'etcd':
       return [
@@ -31,7 +32,7 @@ function command(program: ControlPlaneProgram): string[] {
       ];
     case 'kube-apiserver':
       return [
-        programPath(builds.kubernetes, program),
+        await clusterProgram(program),
         `--etcd-servers=${etcdClient}`,
         `--advertise-address=${hostAddress}`,
         `--bind-address=${hostAddress}`,
@@ -62,7 +63,7 @@ function command(program: ControlPlaneProgram): string[] {
       ];
     case 'kube-controller-manager':
       return [
-        programPath(builds.kubernetes, program),
+        await clusterProgram(program),
         `--kubeconfig=${kubeconfigOf('controller-manager')}`,
         `--service-account-private-key-file=${pkiFile('sa.key')}`,
         `--root-ca-file=${pkiFile('ca.crt')}`,
@@ -79,7 +80,7 @@ function command(program: ControlPlaneProgram): string[] {
       ];
     case 'kube-scheduler':
       return [
-        programPath(builds.kubernetes, program),
+        await clusterProgram(program),
         `--kubeconfig=${kubeconfigOf('scheduler')}`,
         '--leader-elect=false',
         '--secure-port=0',
@@ -91,7 +92,7 @@ function command(program: ControlPlaneProgram): string[] {
 export async function startControlPlane(): Promise<void> {
   for (const program of controlPlanePrograms) {
     const isNew = (await findDaemon(daemon(program))) === undefined;
-    if (isNew) await startDaemon(daemon(program), command(program));
+    if (isNew) await startDaemon(daemon(program), await command(program));
     // Without the API server the next programs would fail at first, and then wait before they try again.
     if (program === 'kube-apiserver') await apiServerReady();
   }

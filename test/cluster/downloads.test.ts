@@ -74,18 +74,18 @@ describe('download', async () => {
     files.set('/example.org/v1/tool', 'changed').set('/example.org/v1/tool.sha256', digestOf('program'));
     assert.equal(await fetched(tool), false);
     assert.deepEqual(await readdir(into), []);
-    assert.match(said.join(), /tool has the SHA-256 .+ instead of the published .+; building from source instead/);
+    assert.match(said.join(), /not downloaded: .*tool has the SHA-256 .+ instead of the published .+/);
   });
 
   test('says which file is missing', async () => {
     assert.equal(await fetched(tool), false);
-    assert.match(said.join(), /example\.org\/v1\/tool\.sha256 answered 404; building from source instead/);
+    assert.match(said.join(), /example\.org\/v1\/tool\.sha256 answered 404/);
   });
 
   test('asks no other host after one could not be reached', async () => {
     const gone = 'http://127.0.0.1:1';
     assert.equal(await download([tool], into, (line) => said.push(line), gone), false);
-    assert.match(said.join(), /127\.0\.0\.1:1 cannot be reached \(.+\); building from source instead/);
+    assert.match(said.join(), /127\.0\.0\.1:1 cannot be reached \(.+\)/);
     files.set('/example.org/v1/tool', 'program').set('/example.org/v1/tool.sha256', digestOf('program'));
     assert.equal(await fetched(tool), false);
     assert.equal(said.length, 1);

@@ -30,7 +30,7 @@ let isOffline = false;
 
 /**
  * Downloads the files into the folder.
- * @returns false if that is not possible. `progress` then gets the reason, and the caller has to build the programs.
+ * @returns false if that is not possible. `progress` then gets the reason, and the caller has to get the programs in another way.
  */
 export async function download(
   files: readonly Published[],
@@ -45,7 +45,7 @@ export async function download(
   } catch (error) {
     if (!(error instanceof Unavailable)) throw error;
     isOffline = error.isUnreachable;
-    progress(`${error.message}; building from source instead`);
+    progress(`not downloaded: ${error.message}`);
     return false;
   }
 }

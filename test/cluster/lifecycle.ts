@@ -1,6 +1,5 @@
 import { existsSync } from 'node:fs';
-import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
+import { mkdir, rm } from 'node:fs/promises';
 import {
   addonWorkloads,
   applyAddon,
@@ -15,7 +14,7 @@ import {
   waitForWorkloads,
 } from './addons.ts';
 import { argocdPrograms, startArgocd } from './argocd.ts';
-import { builds, ensureBuilds, etcdBuild, type GoBuild } from './builds.ts';
+import { builds, ensureBuilds, etcdBuild, type GoBuild, kubernetesBuild } from './builds.ts';
 import { succeeds } from './command.ts';
 import { processesInGroups, removeGroups } from './control-groups.ts';
 import { answersReady, controlPlanePrograms, startControlPlane } from './control-plane.ts';
@@ -23,7 +22,7 @@ import { ensurePackages } from './debian.ts';
 import { localFaults } from './faults.ts';
 import { certManager, ensureImages, etcdImage, s3Server, systemImages } from './images.ts';
 import { withLock } from './lock.ts';
-import { makeBridge, removeBridge } from './network.ts';
+import { blockServiceNetwork, makeBridge, removeBridge } from './network.ts';
 import {
   bootNode,
   importImages,
@@ -37,19 +36,9 @@ import { makePki } from './pki.ts';
 import { adminKubeconfig, daemon, nodeNames, stateFolder } from './places.ts';
 import { findDaemon, identify, type ProcessIdentity, stopDaemon, stopProcesses } from './processes.ts';
 import { type Progress, secondsSince, toStderr } from './progress.ts';
-import { memberEtcdVersions, versions } from './versions.ts';
+import { type ClusterRecord, readRecord, writeRecord } from './record.ts';
+import { memberEtcdVersions, requestedKubernetes, versions } from './versions.ts';
 
-/** Facts about the local cluster that `up` stores in a file. */
-type ClusterRecord = {
-  /** The machine's settings before `up`. `down` restores them. */
-  readonly before: { readonly forwarding: string };
-  /** The add-ons that are installed completely. `base` stands for the parts that every cluster has. */
-  readonly applied: readonly ('base' | OptionalAddon)[];
-  /** The etcd versions whose images are on the nodes. */
-  readonly etcdVersions: readonly string[];
-};
-
-const recordFile = join(stateFolder, 'record.json');
 const lockFile = `${stateFolder}.lock`;
 
 const daemonNames = [
@@ -82,6 +71,8 @@ export type UpOptions = {
   readonly addons?: readonly OptionalAddon[];
   /** The etcd versions that members can run. By default all that the tests use. */
   readonly etcdVersions?: readonly string[];
+  /** The full Kubernetes version. Defaults to `ETCD_OPERATOR_KUBERNETES`, and without it to that of the existing cluster. */
+  readonly kubernetes?: string | undefined;
   readonly progress?: Progress;
 };
 
@@ -89,10 +80,12 @@ export type UpOptions = {
 export function neededBuilds(
   addons: readonly OptionalAddon[],
   etcdVersions: readonly string[] = memberEtcdVersions,
+  kubernetes: string = versions.kubernetes,
 ): GoBuild[] {
   return [
     builds.pause,
-    builds.kubernetes,
+    // Tests use the kubectl of the default version with every cluster.
+    ...[...new Set([versions.kubernetes, kubernetes])].map(kubernetesBuild),
     // The API server needs one, too.
     ...[...new Set([versions.etcd, ...etcdVersions])].map(etcdBuild),
     builds.crossplane,
@@ -108,15 +101,17 @@ export function neededBuilds(
 /**
  * Starts the local cluster, or repairs it. If its etcd still runs, the cluster keeps its objects, and all injected faults are
  * undone. Otherwise everything is removed and made again. Its etcd does not sync to disk, so its data may be damaged after a
- * crash.
+ * crash. A cluster of another Kubernetes version than the requested one is replaced, too.
  */
 export async function up(options: UpOptions = {}): Promise<void> {
   const progress = options.progress ?? toStderr;
   const { addons = [], etcdVersions = memberEtcdVersions } = options;
   requireCapableMachine();
   const started = performance.now();
+  const kubernetes =
+    options.kubernetes ?? requestedKubernetes() ?? (await readRecord())?.kubernetes ?? versions.kubernetes;
   await ensurePackages(addons, progress);
-  await ensureBuilds(neededBuilds(addons, etcdVersions), progress);
+  await ensureBuilds(neededBuilds(addons, etcdVersions, kubernetes), progress);
   const system = await ensureImages(systemImages, progress);
   const members = await ensureImages(etcdVersions.map(etcdImage), progress);
   const extra = await ensureImages(addonImages(addons), progress);
@@ -124,14 +119,16 @@ export async function up(options: UpOptions = {}): Promise<void> {
     const record = await readRecord();
     // After an interrupted start, any part may be incomplete. Only a new cluster is sure to work then.
     const complete = record?.applied.includes('base') === true;
-    if (complete && (await findDaemon(daemon('etcd'))) !== undefined) {
+    if (complete && record.kubernetes === kubernetes && (await findDaemon(daemon('etcd'))) !== undefined) {
       await repair(record, { system, members, extra, addons, etcdVersions, progress });
     } else {
       await clear(progress);
-      await startFresh({ system, members, extra, addons, etcdVersions, progress });
+      await startFresh(kubernetes, { system, members, extra, addons, etcdVersions, progress });
     }
   });
-  progress(`cluster is up after ${secondsSince(started)}; its kubeconfig is ${adminKubeconfig}`);
+  progress(
+    `cluster is up after ${secondsSince(started)}; it runs Kubernetes ${kubernetes}, and its kubeconfig is ${adminKubeconfig}`,
+  );
 }
 
 type Parts = {
@@ -148,13 +145,13 @@ function addonImages(addons: readonly OptionalAddon[]) {
   return [...(addons.includes('cert-manager') ? [certManager] : []), ...(addons.includes('s3') ? [s3Server] : [])];
 }
 
-async function startFresh(parts: Parts): Promise<void> {
+async function startFresh(kubernetes: string, parts: Parts): Promise<void> {
   const { progress } = parts;
   const step = stopwatch(progress);
   await mkdir(stateFolder, { recursive: true, mode: 0o755 });
   for (const module of ['br_netfilter', 'overlay']) await succeeds(['modprobe', module]);
   const [before] = await Promise.all([makeBridge(), makePki()]);
-  await writeRecord({ before, applied: [], etcdVersions: [] });
+  await writeRecord({ before, applied: [], etcdVersions: [], kubernetes });
   step('certificates and network');
 
   const controlPlane = startControlPlane().then(() => step('control plane'));
@@ -171,10 +168,11 @@ async function startFresh(parts: Parts): Promise<void> {
   ).then(() => step('nodes and their images'));
   const base = controlPlane.then(() => applyBase()).then(() => step('DNS, volumes, registry and Crossplane applied'));
   await allSettledOrFirstError([controlPlane, nodes, base]);
-  await settle(parts, { before, applied: [], etcdVersions: parts.etcdVersions });
+  await settle(parts, { before, applied: [], etcdVersions: parts.etcdVersions, kubernetes });
 }
 
 async function repair(record: ClusterRecord, parts: Parts): Promise<void> {
+  await blockServiceNetwork();
   await startControlPlane();
   await Promise.all([startRegistry(), startProvisioner()]);
   for (const { node, powered, programs } of await Promise.all(nodeNames.map(nodeState))) {
@@ -204,7 +202,7 @@ async function settle(parts: Parts, record: ClusterRecord): Promise<void> {
   await waitForNodes();
   if (!record.applied.includes('base')) await waitForWorkloads(baseWorkloads);
   await waitForWorkloads(missing.flatMap((addon) => addonWorkloads[addon]));
-  const applied = [...new Set([...record.applied, 'base' as const, ...missing])];
+  const applied = [...new Set([...record.applied, 'base', ...missing])];
   if (applied.includes('argocd')) await startArgocd();
   if (applied.length !== record.applied.length) {
     await writeRecord({ ...record, applied });
@@ -222,20 +220,6 @@ async function allSettledOrFirstError(work: readonly Promise<unknown>[]): Promis
 function stopwatch(progress: Progress): (what: string) => void {
   const started = performance.now();
   return (what) => progress(`  ${secondsSince(started).padStart(6)}  ${what}`);
-}
-
-async function readRecord(): Promise<ClusterRecord | undefined> {
-  try {
-    const record = JSON.parse(await readFile(recordFile, 'utf8')) as ClusterRecord;
-    // A cluster of an earlier commit has no such list.
-    return { ...record, etcdVersions: record.etcdVersions ?? [] };
-  } catch {
-    return undefined;
-  }
-}
-
-async function writeRecord(record: ClusterRecord): Promise<void> {
-  await writeFile(recordFile, JSON.stringify(record));
 }
 
 /** Ends all processes that `up` has started, and removes everything that it has made, except the cache. */
@@ -269,6 +253,7 @@ async function clear(progress: Progress): Promise<void> {
 }
 
 export type ClusterStatus = {
+  readonly kubernetes: string;
   readonly controlPlane: readonly { readonly program: string; readonly pid: number | undefined }[];
   readonly nodes: readonly NodeState[];
   readonly addons: readonly string[];
@@ -296,5 +281,6 @@ export async function status(): Promise<ClusterStatus | undefined> {
     controlPlane.every(({ pid }) => pid !== undefined) &&
     nodes.every((node) => node.powered && node.plugged && node.programs.length === nodePrograms.length) &&
     (await answersReady());
-  return { controlPlane, nodes, addons: record.applied.filter((name) => name !== 'base'), ready };
+  const addons = record.applied.filter((name) => name !== 'base');
+  return { kubernetes: record.kubernetes, controlPlane, nodes, addons, ready };
 }

@@ -1,5 +1,14 @@
 import { run, succeeds } from './command.ts';
-import { bridge, cableName, hostAddress, type NodeName, nodeAddress, nodeNames, podSubnet } from './places.ts';
+import {
+  bridge,
+  cableName,
+  hostAddress,
+  type NodeName,
+  nodeAddress,
+  nodeNames,
+  podSubnet,
+  serviceNetwork,
+} from './places.ts';
 
 /** The comment of our iptables rules on the host. With it we find them again, and only them. */
 const mark = 'etcd-operator-cluster';
@@ -29,7 +38,13 @@ export async function makeBridge(): Promise<{ forwarding: string }> {
   for (const rule of forwardRules) {
     if (!(await succeeds(['iptables', '-w', '-C', ...rule]))) await run(['iptables', '-w', '-I', ...rule]);
   }
+  await blockServiceNetwork();
   return { forwarding };
+}
+
+/** The host forwards what no kube-proxy has translated. Without this route, such packets would leave by its default route. */
+export async function blockServiceNetwork(): Promise<void> {
+  await run(['ip', 'route', 'replace', 'unreachable', serviceNetwork]);
 }
 
 export async function removeBridge(before: { forwarding: string } | undefined): Promise<void> {
@@ -40,7 +55,8 @@ export async function removeBridge(before: { forwarding: string } | undefined): 
     if (await succeeds(['ip', 'link', 'show', 'dev', cableName(node)]))
       await run(['ip', 'link', 'del', cableName(node)]);
   }
-  // The kernel removes the routes together with the bridge.
+  await succeeds(['ip', 'route', 'del', 'unreachable', serviceNetwork]);
+  // The kernel removes the other routes together with the bridge.
   if (await bridgeExists()) await run(['ip', 'link', 'del', bridge]);
   if (before !== undefined) await run(['sysctl', '-qw', `net.ipv4.ip_forward=${before.forwarding}`]);
 }

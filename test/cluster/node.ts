@@ -39,6 +39,7 @@ import {
   startDaemon,
   stopProcesses,
 } from './processes.ts';
+import { clusterProgram } from './record.ts';
 
 /** The programs of a node, with the names that the kernel shows. */
 export type NodeProgram = 'containerd' | 'kubelet' | 'kube-proxy';
@@ -164,7 +165,7 @@ export async function startNodePrograms(node: NodeName): Promise<void> {
     await startDaemon(
       daemon(`${node}-kubelet`),
       inNode(init, [
-        programPath(builds.kubernetes, 'kubelet'),
+        await clusterProgram('kubelet'),
         `--config=${join(diskInNode, 'kubelet.json')}`,
         `--kubeconfig=${kubeconfigOf(node)}`,
         `--hostname-override=${node}`,
@@ -180,7 +181,7 @@ export async function startNodePrograms(node: NodeName): Promise<void> {
     await startDaemon(
       daemon(`${node}-kube-proxy`),
       inNode(init, [
-        programPath(builds.kubernetes, 'kube-proxy'),
+        await clusterProgram('kube-proxy'),
         `--kubeconfig=${kubeconfigOf('proxy')}`,
         `--hostname-override=${node}`,
         '--proxy-mode=iptables',

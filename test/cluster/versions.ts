@@ -18,5 +18,34 @@ export const versions = {
   fluxRuntime: '0.117.0',
 } as const;
 
+/** The oldest supported version of Kubernetes. `npm test` runs the schema and chart tests against its API server, too. */
+export const oldestKubernetes = '1.30.3';
+
+/** The patch release that tests use for each supported minor version of Kubernetes, oldest first. */
+export const kubernetesVersions = [oldestKubernetes, '1.31.4', '1.32.3', '1.33.4', '1.34.3', versions.kubernetes];
+
+/** The Helm versions with which the chart is tested: the oldest supported one, the default, and Helm 4. */
+export const helmVersions = { oldest: '3.18.5', default: versions.helm, newest: '4.2.0' } as const;
+
+/**
+ * Resolves a minor version such as `1.30` to its patch release in {@link kubernetesVersions}. A full version is returned as it is.
+ * @throws for any other text
+ */
+export function resolveKubernetes(text: string): string {
+  const version = text.replace(/^v/, '');
+  if (/^1\.\d+\.\d+$/.test(version)) return version;
+  const found = kubernetesVersions.find((known) => known.replace(/\.\d+$/, '') === version);
+  if (found !== undefined) return found;
+  throw new Error(
+    `"${text}" is not a known Kubernetes version; use a full version, or the minor version of one of ${kubernetesVersions.join(', ')}.`,
+  );
+}
+
+/** The Kubernetes version that `ETCD_OPERATOR_KUBERNETES` requests for the local cluster and for the API servers of tests. */
+export function requestedKubernetes(env: NodeJS.ProcessEnv = process.env): string | undefined {
+  const text = env.ETCD_OPERATOR_KUBERNETES;
+  return text === undefined || text === '' ? undefined : resolveKubernetes(text);
+}
+
 /** The etcd versions whose images are on every node: the newest patch of each minor version between which tests upgrade. */
 export const memberEtcdVersions = ['3.5.35', '3.6.16'] as const;

@@ -1,0 +1,44 @@
+import assert from 'node:assert/strict';
+import { mkdir, mkdtempDisposable, readdir, readFile, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { installFromConda } from './conda.ts';
+
+/** Knows only `tool==1.0`, which has the programs `tool` and `other`. */
+const MICROMAMBA = `#!/bin/sh
+PATH=/usr/bin:/bin
+while [ "$1" != --prefix ]; do shift; done
+mkdir -p "$2/bin"
+[ "$3" = tool==1.0 ] || exit 1
+echo program | tee "$2/bin/tool" > "$2/bin/other"
+`;
+
+async function install(spec: string, env: NodeJS.ProcessEnv = {}) {
+  await using scratch = await mkdtempDisposable(join(tmpdir(), 'conda-'));
+  await writeFile(join(scratch.path, 'micromamba'), MICROMAMBA, { mode: 0o755 });
+  const folder = join(scratch.path, 'programs');
+  await mkdir(folder);
+  const log: string[] = [];
+  const progress = (line: string): void => void log.push(line);
+  const installed = await installFromConda([spec], ['tool'], folder, progress, { PATH: scratch.path, ...env });
+  const files: Record<string, string> = {};
+  for (const name of await readdir(folder)) files[name] = await readFile(join(folder, name), 'utf8');
+  return { installed, files, log };
+}
+
+test('only the requested programs are kept', async () => {
+  const { installed, files } = await install('tool==1.0');
+  assert.deepEqual({ installed, files }, { installed: true, files: { tool: 'program\n' } });
+});
+
+test('a version that conda-forge lacks is reported and leaves no files', async () => {
+  const log = ['micromamba could not install tool==2.0'];
+  assert.deepEqual(await install('tool==2.0'), { installed: false, files: {}, log });
+});
+
+test('conda-forge is skipped without micromamba, and when downloads are off', async () => {
+  for (const env of [{ PATH: '/nonexistent' }, { ETCD_OPERATOR_DOWNLOADS: 'off' }]) {
+    assert.deepEqual(await install('tool==1.0', env), { installed: false, files: {}, log: [] });
+  }
+});

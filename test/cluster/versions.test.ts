@@ -1,0 +1,31 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { minorOf, NEEDED } from '../../kubectl/core/versions.ts';
+import { kubernetesVersions, oldestKubernetes, requestedKubernetes, resolveKubernetes } from './versions.ts';
+
+test('a minor version of Kubernetes resolves to the tested patch release, and a full version to itself', () => {
+  assert.deepEqual(['1.30', 'v1.30', '1.30.14', 'v1.36.0'].map(resolveKubernetes), [
+    '1.30.3',
+    '1.30.3',
+    '1.30.14',
+    '1.36.0',
+  ]);
+  for (const text of ['1.3', '1', '1.29', 'latest', '1.30.3/..']) {
+    assert.throws(() => resolveKubernetes(text), /is not a known Kubernetes version/);
+  }
+});
+
+test('an unset or empty ETCD_OPERATOR_KUBERNETES requests no version', () => {
+  assert.equal(requestedKubernetes({}), undefined);
+  assert.equal(requestedKubernetes({ ETCD_OPERATOR_KUBERNETES: '' }), undefined);
+  assert.equal(requestedKubernetes({ ETCD_OPERATOR_KUBERNETES: '1.30' }), oldestKubernetes);
+});
+
+test('tests run every minor version of Kubernetes from the oldest supported one on', () => {
+  const minors = kubernetesVersions.map((version) => Number(version.split('.')[1]));
+  assert.equal(minorOf(oldestKubernetes), NEEDED.kubernetes);
+  assert.deepEqual(
+    minors,
+    minors.map((_, index) => Number(minors[0]) + index),
+  );
+});
