@@ -48,4 +48,4 @@ export function requestedKubernetes(env: NodeJS.ProcessEnv = process.env): strin
 }
 
 /** The etcd versions whose images are on every node: the newest patch of each minor version between which tests upgrade. */
-export const memberEtcdVersions = ['3.5.35', '3.6.16'] as const;
+export const memberEtcdVersions = ['3.5.35', '3.6.16', '3.7.3'] as const;
