@@ -152,6 +152,13 @@ describe('client certificates', () => {
     assert.ok(answer.includes(Buffer.from('t')));
   });
 
+  test('the server accepts a client of an intermediate CA that is alone in ca.crt', async (t) => {
+    const intermediate = issue({ subject: 'team', issuer: ca, authority: true });
+    const other = await start(filesOf(intermediate, functionServer(ca)));
+    t.after(() => other.stop());
+    await callOnce(other.listener.port, { identity: crossplaneClient(intermediate), trusts: ca });
+  });
+
   test('the server also answers v1beta1, which Crossplane calls if v1 is missing', async () => {
     assert.ok((await callOnce(listener.port, { identity: crossplaneClient(ca), trusts: ca }, 'v1beta1')).length > 0);
   });

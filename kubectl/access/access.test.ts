@@ -14,7 +14,9 @@ import { createKube } from '../../runtime/adapters/kube/kube-client.ts';
 import { resources } from '../../runtime/ports/kube.ts';
 import { connect, readKubeconfigs } from './access.ts';
 
-const ca = issue({ subject: 'kubernetes', authority: true });
+const root = issue({ subject: 'company', authority: true });
+/** An intermediate CA. As for kubectl, the kubeconfig need not contain the root. */
+const ca = issue({ subject: 'kubernetes', issuer: root, authority: true });
 const served = issue({ subject: 'api', issuer: ca, usages: [SERVER_AUTH], dnsNames: ['api.internal'] });
 const person = issue({ subject: 'people', commonName: 'alice', issuer: ca, usages: [CLIENT_AUTH] });
 
@@ -30,7 +32,13 @@ const apiServer = (t: TestContext): Promise<number> =>
   listen(
     t,
     createServer(
-      { cert: served.certificate, key: served.key, ca: ca.certificate, requestCert: true, rejectUnauthorized: true },
+      {
+        cert: served.certificate,
+        key: served.key,
+        ca: ca.certificate + root.certificate,
+        requestCert: true,
+        rejectUnauthorized: true,
+      },
       ({ socket, headers }, response) => {
         const { subject } = (socket as TLSSocket).getPeerCertificate();
         const name = [subject.CN, headers.authorization, headers['impersonate-user']].join('|');

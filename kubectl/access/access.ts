@@ -81,6 +81,8 @@ const credentialsFor = async (login: Login, env: NodeJS.ProcessEnv, canAsk: bool
     cert: (await pemText(login.certificate)) ?? plugin.certificate,
     key: (await pemText(login.key)) ?? plugin.key,
     servername: login.serverName,
+    // kubectl also trusts an intermediate CA without its root.
+    allowPartialTrustChain: true,
   });
   return {
     headers: present({ authorization, 'impersonate-user': login.impersonate }),

@@ -4,6 +4,7 @@ import { readFile } from 'node:fs/promises';
 import { isIP } from 'node:net';
 import { checkServerIdentity, connect } from 'node:tls';
 import type { Peers } from '../ports/peers.ts';
+import { contextOptions } from './tls-context.ts';
 
 const codeOf = (error: unknown): string => (error instanceof Error && 'code' in error ? String(error.code) : '');
 
@@ -40,12 +41,11 @@ const isNameMissing: Peers['isNameMissing'] = async (host, namespace, signal) =>
 /** If the runtime closed at once, a peer that closes too would reset the connection, and its refusal could be lost. */
 const LISTEN_MS = 500;
 
-const greet: Peers['greet'] = async (address, { ca, certificate, key, serverName = address.host }, signal) => {
+const greet: Peers['greet'] = async (address, tls, signal) => {
+  const { serverName = address.host } = tls;
   const socket = connect({
     ...address,
-    ca: Buffer.from(ca),
-    cert: certificate && Buffer.from(certificate),
-    key: key && Buffer.from(key),
+    ...contextOptions(tls),
     rejectUnauthorized: false,
     checkServerIdentity: (_, shown) => checkServerIdentity(serverName, shown),
   });

@@ -24,6 +24,7 @@ const openBucket = async (location: LocationOf<'s3'>): Promise<SnapshotStore> =>
     region,
     forcePathStyle,
     checksums,
+    hasCustomCA: process.env.NODE_EXTRA_CA_CERTS !== undefined,
     ...present({ encryption: serverSideEncryption }),
   });
 };

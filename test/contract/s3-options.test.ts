@@ -174,8 +174,9 @@ describe('the agent of the image', () => {
     assert.deepEqual(seen, []);
   });
 
-  test('trusts the server only if it was given the CA of its certificate', async () => {
-    const issuer = issue({ subject: 'store authority', authority: true });
+  test('trusts the server only if it was given the CA of its certificate, which may be an intermediate CA', async () => {
+    const root = issue({ subject: 'company', authority: true });
+    const issuer = issue({ subject: 'store authority', issuer: root, authority: true });
     const server = issue({ subject: 'store', issuer, usages: [SERVER_AUTH], dnsNames: ['localhost'] });
     const { port, seen } = await recorder((listener) =>
       createTlsServer({ cert: server.certificate, key: server.key }, listener),

@@ -1,6 +1,7 @@
 /** Issuers of cert-manager for tests. */
 import type { EtcdClusterSpec } from '../../api/etcdcluster.gen.ts';
 import type { KubeObject } from '../../runtime/ports/kube.ts';
+import { intermediateAuthority, tlsSecret } from './own-secrets.ts';
 
 /** A CA in this namespace and an issuer that uses it, as in cert-manager's documentation. */
 export const issuers = (name: string): KubeObject[] =>
@@ -18,6 +19,18 @@ export const issuers = (name: string): KubeObject[] =>
         issuerRef: { name: `${name}-self` },
       },
     },
+    {
+      apiVersion: 'cert-manager.io/v1',
+      kind: 'Issuer',
+      metadata: { name },
+      spec: { ca: { secretName: `${name}-ca` } },
+    },
+  ] as unknown as KubeObject[];
+
+/** An issuer with an intermediate CA. cert-manager does not know the root, so it writes only the intermediate CA into `ca.crt`. */
+export const intermediateIssuer = (name: string): KubeObject[] =>
+  [
+    tlsSecret(`${name}-ca`, intermediateAuthority(name), undefined),
     {
       apiVersion: 'cert-manager.io/v1',
       kind: 'Issuer',

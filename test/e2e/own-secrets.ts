@@ -13,6 +13,10 @@ const DAY = 24 * 3_600_000;
 
 export const authority = (subject: string): Authority => issue({ subject, authority: true, notAfter: 3650 * DAY });
 
+/** A CA whose root is kept offline, so that no Secret has it. */
+export const intermediateAuthority = (subject: string): Authority =>
+  issue({ subject, issuer: authority(`root of ${subject}`), authority: true, notAfter: 3650 * DAY });
+
 export type Names = { readonly cluster: string; readonly namespace: string };
 
 export const serverNames = ({ cluster, namespace }: Names): string[] => [

@@ -7,6 +7,7 @@
  * by a name that does not exist.
  */
 
+import { createSecureContext } from 'node:tls';
 import {
   Channel,
   type ChannelCredentials,
@@ -18,6 +19,7 @@ import {
 import { Etcd3 } from 'etcd3';
 import { plainText } from '../../../api/plain-text.ts';
 import type { EtcdEndpoint, EtcdTls } from '../../ports/etcd.ts';
+import { contextOptions } from '../tls-context.ts';
 import type { GrpcFailure } from './faults.ts';
 import { type MessageFields, messageFields } from './message-fields.ts';
 
@@ -65,8 +67,7 @@ const neverAborted = new AbortController().signal;
 /** Uses TLS if it is configured, even for an `http:` URL. A typing error must not send a password without encryption. */
 const channelCredentials = (url: string, tls: EtcdTls | undefined): ChannelCredentials => {
   if (tls === undefined) return url.startsWith('https:') ? credentials.createSsl() : credentials.createInsecure();
-  const pem = (bytes: Uint8Array | undefined) => (bytes === undefined ? null : Buffer.from(bytes));
-  return credentials.createSsl(Buffer.from(tls.ca), pem(tls.key), pem(tls.certificate));
+  return credentials.createFromSecureContext(createSecureContext(contextOptions(tls)));
 };
 
 /** One HTTP/2 connection to one member. */

@@ -60,6 +60,9 @@ const KEEP_ALIVE: AgentOptions = {
   scheduling: 'lifo',
 };
 
+/** As client-go does, trust every certificate of the CA bundle, also an intermediate CA without its root. */
+const TRUST = { allowPartialTrustChain: true } as const;
+
 const closeIdle = (agent: HttpAgent | undefined): void => {
   // agent.destroy() would also cut watches that still run.
   for (const sockets of Object.values(agent?.freeSockets ?? {})) for (const socket of sockets ?? []) socket.destroy();
@@ -95,9 +98,10 @@ const renewing = (
       certificates = seen;
       agent =
         server.protocol === 'https:'
-          ? new HttpsAgent({ ...KEEP_ALIVE, ...identity.tls })
+          ? new HttpsAgent({ ...KEEP_ALIVE, ...TRUST, ...identity.tls })
           : new HttpAgent({ ...KEEP_ALIVE });
-      shared = server.protocol === 'https:' ? createSharedConnections(server, identity.tls) : undefined;
+      shared =
+        server.protocol === 'https:' ? createSharedConnections(server, { ...TRUST, ...identity.tls }) : undefined;
     }
     return { headers: identity.headers, agent, shared };
   };
@@ -193,6 +197,9 @@ export const kubeconfigAccess = async (
     }
     // The agent of client-node keeps no connection open. So it is used only for a proxy, which it can connect through.
     const agent = cluster.proxyUrl !== undefined && found.agent instanceof HttpAgent ? found.agent : undefined;
+    // client-node passes only the TLS options that it knows to its agent.
+    if (agent !== undefined && 'options' in agent)
+      Object.assign(agent, { options: { ...(agent.options as AgentOptions), ...TRUST } });
     return { headers, tls, agent };
   };
   return renewing(new URL(cluster.server), config.getContextObject(config.getCurrentContext())?.namespace, read, clock);

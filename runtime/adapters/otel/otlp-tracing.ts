@@ -2,6 +2,8 @@
  * Sends traces over OTLP/HTTP with OpenTelemetry's SDK. Its standard environment variables set the endpoint, headers,
  * certificates, resource, sampler, batching and limits.
  */
+import { readFileSync } from 'node:fs';
+import type { AgentOptions } from 'node:https';
 import {
   type Attributes,
   DiagLogLevel,
@@ -46,6 +48,29 @@ const failed = (span: Span, error: string | undefined): void => {
   span.setStatus({ code: SpanStatusCode.ERROR });
 };
 
+/**
+ * The SDK has no setting to trust an intermediate CA without its root, and with agent options it no longer reads the variables for
+ * certificates itself.
+ */
+const agentOptions = (trouble: (message: string) => void): AgentOptions => {
+  const file = (name: string): Buffer | undefined => {
+    const path = process.env[`OTEL_EXPORTER_OTLP_TRACES_${name}`] || process.env[`OTEL_EXPORTER_OTLP_${name}`];
+    try {
+      return path ? readFileSync(path) : undefined;
+    } catch (error) {
+      trouble(`cannot read the file for OTEL_EXPORTER_OTLP_${name}: ${String(error)}`);
+      return undefined;
+    }
+  };
+  return {
+    keepAlive: true,
+    allowPartialTrustChain: true,
+    ca: file('CERTIFICATE'),
+    cert: file('CLIENT_CERTIFICATE'),
+    key: file('CLIENT_KEY'),
+  };
+};
+
 export const otlpTracing = ({ resource, version, onTrouble }: OtlpSettings): Tracing => {
   let lastTrouble = '';
   const trouble = (message: string): void => {
@@ -82,7 +107,7 @@ export const otlpTracing = ({ resource, version, onTrouble }: OtlpSettings): Tra
       generateTraceId: () => wanted?.traceId ?? random.generateTraceId(),
       generateSpanId: () => wanted?.spanId ?? random.generateSpanId(),
     },
-    spanProcessors: [new BatchSpanProcessor(new OTLPTraceExporter())],
+    spanProcessors: [new BatchSpanProcessor(new OTLPTraceExporter({ httpAgentOptions: agentOptions(trouble) }))],
   });
   const tracer = provider.getTracer('etcd-operator-runtime', version);
 

@@ -1,5 +1,6 @@
 /** Stores snapshots as objects in a bucket, over the S3 protocol and with regard to the differences between S3 servers. */
 
+import { Agent } from 'node:https';
 import {
   DeleteObjectCommand,
   HeadObjectCommand,
@@ -18,6 +19,8 @@ export type S3Destination = {
   readonly bucket: string;
   readonly region?: string | undefined;
   readonly forcePathStyle?: boolean | undefined;
+  /** The process trusts a CA bundle of the user, which may have an intermediate CA without its root. */
+  readonly hasCustomCA?: boolean | undefined;
   /** If absent, the SDK looks for credentials itself (workload identity, environment). */
   readonly credentials?:
     | { readonly accessKeyId: string; readonly secretAccessKey: string; readonly sessionToken?: string | undefined }
@@ -38,6 +41,14 @@ const COMPLETE_ATTEMPTS = 3;
 /** Reasons that a refused HEAD request can have. Its answer has no body with details. */
 const WORDLESS: readonly StoreFaultReason[] = ['AccessDenied', 'Refused'];
 
+const requestHandler = (to: S3Destination, socketTimeout: number): NonNullable<S3ClientConfig['requestHandler']> => ({
+  // By default the SDK waits for ever. Its option `requestTimeout` would only log a warning.
+  connectionTimeout: 5_000,
+  socketTimeout,
+  // An agent, and not only its options: the SDK would drop those for each body of 2 MiB or more.
+  ...(to.hasCustomCA === true ? { httpsAgent: new Agent({ keepAlive: true, allowPartialTrustChain: true }) } : {}),
+});
+
 const openBucket = (to: S3Destination, silenceMs: number, maxAttempts: number): Bucket => {
   const checksums = to.checksums === 'WhenSupported' ? 'WHEN_SUPPORTED' : 'WHEN_REQUIRED';
   const config: S3ClientConfig = {
@@ -47,8 +58,7 @@ const openBucket = (to: S3Destination, silenceMs: number, maxAttempts: number): 
     maxAttempts,
     requestChecksumCalculation: checksums,
     responseChecksumValidation: checksums,
-    // By default the SDK waits for ever. Its option `requestTimeout` would only log a warning.
-    requestHandler: { connectionTimeout: 5_000, socketTimeout: silenceMs },
+    requestHandler: requestHandler(to, silenceMs),
     ...(to.credentials === undefined
       ? {}
       : {
@@ -63,7 +73,7 @@ const openBucket = (to: S3Destination, silenceMs: number, maxAttempts: number): 
   const patient = new S3Client({
     ...config,
     maxAttempts: Math.min(maxAttempts, COMPLETE_ATTEMPTS),
-    requestHandler: { connectionTimeout: 5_000, socketTimeout: Math.max(silenceMs, COMPLETE_SILENCE_MS) },
+    requestHandler: requestHandler(to, Math.max(silenceMs, COMPLETE_SILENCE_MS)),
   });
   return {
     name: to.bucket,

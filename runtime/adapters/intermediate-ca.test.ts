@@ -1,0 +1,153 @@
+/**
+ * etcd, kubectl and other Go programs trust every certificate in a CA bundle. OpenSSL by default requires a self-signed root, which
+ * the bundle lacks if an organization keeps its root CA offline. Each TLS client of the runtime must follow Go's rule.
+ */
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { createServer as createHttpServer } from 'node:http';
+import { createSecureServer } from 'node:http2';
+import { type AddressInfo, connect, type Server } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { Readable } from 'node:stream';
+import { describe, type TestContext, test } from 'node:test';
+import { getCACertificates, setDefaultCACertificates } from 'node:tls';
+import { issue, SERVER_AUTH } from '../../functions/server/certificates.fixture.ts';
+import { resources } from '../ports/kube.ts';
+import { createMemberClient } from './etcd/member-client.ts';
+import { header, Stub } from './etcd/stub-member.fixture.ts';
+import { type KubeAccess, kubeconfigAccess, podAccess } from './kube/kube-access.ts';
+import { createKube } from './kube/kube-client.ts';
+import { otlpTracing } from './otel/otlp-tracing.ts';
+import { peers } from './peers.ts';
+import { createS3Store } from './s3/s3-store.ts';
+
+const root = issue({ subject: 'root', authority: true });
+const intermediate = issue({ subject: 'team', issuer: root, authority: true });
+const sibling = issue({ subject: 'other team', issuer: root, authority: true });
+const leaf = issue({
+  subject: 'server',
+  issuer: intermediate,
+  usages: [SERVER_AUTH],
+  dnsNames: ['localhost', '127.0.0.1'],
+});
+const served = { cert: leaf.certificate + intermediate.certificate, key: leaf.key };
+
+const listen = async (t: TestContext, server: Server): Promise<number> => {
+  server.on('connection', (socket) => t.after(() => socket.destroy()));
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  t.after(() => server.close());
+  return (server.address() as AddressInfo).port;
+};
+
+const httpsServer = (t: TestContext, onRequest: () => void = () => {}): Promise<number> =>
+  listen(
+    t,
+    createSecureServer({ ...served, allowHTTP1: true }, (request, response) => {
+      onRequest();
+      const object = JSON.stringify({ metadata: { name: 'x', uid: '1', resourceVersion: '1' } });
+      if (request.url.startsWith('/bucket')) response.statusCode = request.method === 'PUT' ? 200 : 404;
+      request.resume().on('end', () => response.end(request.url.startsWith('/bucket') ? '' : object));
+    }),
+  );
+
+const directoryWith = async (t: TestContext, files: Readonly<Record<string, string>>): Promise<string> => {
+  const directory = await mkdtemp(join(tmpdir(), 'intermediate-ca-'));
+  t.after(() => rm(directory, { recursive: true }));
+  for (const [name, text] of Object.entries(files)) await writeFile(join(directory, name), text);
+  return directory;
+};
+
+const accessInPod = async (t: TestContext, ca: string): Promise<KubeAccess> =>
+  podAccess(
+    { KUBERNETES_SERVICE_HOST: '127.0.0.1', KUBERNETES_SERVICE_PORT: String(await httpsServer(t)) },
+    await directoryWith(t, { namespace: 'x', token: 'x', 'ca.crt': ca }),
+  );
+
+const accessByKubeconfig = async (t: TestContext, ca: string, port: number, more = {}): Promise<KubeAccess> => {
+  const cluster = { server: `https://127.0.0.1:${port}`, 'certificate-authority-data': btoa(ca), ...more };
+  const config = JSON.stringify({
+    'current-context': 'x',
+    contexts: [{ name: 'x', context: { cluster: 'x', user: 'x' } }],
+    clusters: [{ name: 'x', cluster }],
+    users: [{ name: 'x', user: { token: 'x' } }],
+  });
+  return kubeconfigAccess({ file: join(await directoryWith(t, { config }), 'config') });
+};
+
+const read = (access: KubeAccess): Promise<unknown> =>
+  createKube({ access }).get({ resource: resources.namespaces, name: 'x' });
+
+/** Each client rejects if it does not trust the server. */
+const CLIENTS: Readonly<Record<string, (t: TestContext, ca: string) => Promise<unknown>>> = {
+  'the etcd client': async (t, ca) => {
+    await using stub = await Stub.listen('127.0.0.1', served);
+    stub.answer = () => ({ grpcStatus: 0, body: header });
+    const client = createMemberClient({ url: stub.url, tls: { ca: Buffer.from(ca), serverName: 'localhost' } });
+    t.after(() => client.close());
+    await client.alarms({ deadlineMs: 60_000 });
+  },
+  'the check of the peers of a takeover': async (t, ca) => {
+    const address = { host: '127.0.0.1', port: await httpsServer(t) };
+    const { distrusted } = await peers.greet(address, { ca: Buffer.from(ca) }, AbortSignal.timeout(60_000));
+    if (distrusted !== undefined) throw new Error(distrusted);
+  },
+  'the Kubernetes client in a Pod': async (t, ca) => read(await accessInPod(t, ca)),
+  'the HTTP/2 connection for watches': async (t, ca) => {
+    const { shared } = await (await accessInPod(t, ca)).credentials();
+    assert.equal((await (await shared?.get('/', {}))?.answer)?.statusCode, 200);
+  },
+  'the Kubernetes client with a kubeconfig': async (t, ca) =>
+    read(await accessByKubeconfig(t, ca, await httpsServer(t))),
+  'the Kubernetes client behind a proxy': async (t, ca) => {
+    const port = await httpsServer(t);
+    const proxy = createHttpServer().on('connect', (_, client) => {
+      const server = connect(port, '127.0.0.1', () => {
+        client.write('HTTP/1.1 200 OK\r\n\r\n');
+        server.pipe(client).pipe(server);
+      });
+      for (const socket of [server, client]) socket.on('error', () => {});
+    });
+    return read(await accessByKubeconfig(t, ca, port, { 'proxy-url': `http://127.0.0.1:${await listen(t, proxy)}` }));
+  },
+  // The SDK opens another connection for a body of 2 MiB or more.
+  'the upload of a large snapshot to S3': async (t, ca) => {
+    const before = getCACertificates();
+    setDefaultCACertificates([ca]);
+    t.after(() => setDefaultCACertificates(before));
+    const endpoint = `https://127.0.0.1:${await httpsServer(t)}`;
+    const credentials = { accessKeyId: 'KEY', secretAccessKey: 'secret' };
+    const store = createS3Store({ endpoint, bucket: 'bucket', credentials, hasCustomCA: true }, { maxAttempts: 1 });
+    await store.put('x', Readable.from([Buffer.alloc(3 * 1024 * 1024)]), { owner: 'x' });
+  },
+  'the OTLP exporter': async (t, ca) => {
+    let requests = 0;
+    const env = {
+      OTEL_EXPORTER_OTLP_ENDPOINT: `https://127.0.0.1:${await httpsServer(t, () => requests++)}`,
+      OTEL_EXPORTER_OTLP_CERTIFICATE: join(await directoryWith(t, { ca }), 'ca'),
+    };
+    Object.assign(process.env, env);
+    t.after(() => {
+      for (const name of Object.keys(env)) delete process.env[name];
+    });
+    const troubles: string[] = [];
+    const tracing = otlpTracing({ resource: {}, version: '1', onTrouble: (message) => troubles.push(message) });
+    const ids = { traceId: '4bf92f3577b34da6a3ce929d0e0e4736', spanId: '00f067aa0ba902b7' };
+    tracing.open({ ...ids, name: 'AddMember', startMs: 1, attributes: {} }).end(2, {});
+    await tracing.close();
+    if (requests === 0) throw new Error(troubles.join('; '));
+  },
+};
+
+for (const [name, call] of Object.entries(CLIENTS)) {
+  describe(name, () => {
+    test('trusts an intermediate CA without its root', async (t) => {
+      await call(t, intermediate.certificate);
+    });
+
+    test('does not trust another intermediate CA of the same root', async (t) => {
+      await assert.rejects(call(t, sibling.certificate), /issuer/i);
+    });
+  });
+}
