@@ -128,8 +128,9 @@ export const REASONS = {
     'The scheduler finds no node for the Pod. Free resources, or change resources, affinity, tolerations or nodeSelector in the claim.',
   VolumeNotProvisioned:
     'Kubernetes cannot make the volume. Check storage.storageClassName and the provisioner; the message quotes the cause.',
+  VolumeGrowing: 'Kubernetes is expanding the volumes while the members run. Wait.',
   VolumeNotGrown:
-    'Kubernetes cannot enlarge the volume; the members keep running. Allow expansion in the StorageClass.',
+    'A volume is smaller than storage.size, because its expansion was refused, failed or has not finished in five minutes. The members keep running. The message names the cause; check that the StorageClass allows expansion and that its driver works.',
   VolumeLost: 'The volume no longer exists. Find out who deleted it.',
   ImagePullFailed:
     'The kubelet cannot pull the image. Check version, image.repository and imagePullSecrets in the claim.',

@@ -77,6 +77,7 @@ export const GROUPS: readonly Group[] = [
       'Replacing',
       'Leaving',
       'RollingOut',
+      'VolumeGrowing',
       'Adopting',
       'Returning',
       'Deleting',
