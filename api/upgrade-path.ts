@@ -10,18 +10,29 @@ const parse = (text: string): Version | undefined => {
 const compare = (a: Version, b: Version): number => a[0] - b[0] || a[1] - b[1] || a[2] - b[2];
 
 /**
- * The lowest patch of each minor that may be followed by the next minor. Before 3.5.20, etcd did not write promotions of
- * learners where 3.6 reads them. Up to 3.5.23 a rebuilt member can still have such data (etcd issues 19557 and 20793). A 3.6
- * member that reads it stops with "too many learners".
+ * The lowest patch of the older minor version in a change between two minors. `toBegin` follows etcd's upgrade guides. `toContinue`
+ * applies once members run both minors: refusing then would strand the cluster, so it excludes only patches that crash a member.
  */
-const upgradeFloors: Readonly<Record<string, number>> = { '3.5': 24 };
+type Floor = { readonly toBegin: number; readonly toContinue: number };
 
 /**
- * The lowest patch of each minor to which the next minor may be downgraded. etcd cannot be downgraded to a minor that is not
- * listed: the server of 3.5 and before has the call for it, and does not write its storage back. 3.5 has the same floor as
- * above, so that an upgrade can follow. Before 3.6.11, a 3.6 member stops on data that 3.7 wrote.
+ * By the minor that runs. Up to 3.5.23, a member can have a record of learners that stops 3.6 with "too many learners" (etcd issues
+ * 19557 and 20793). Up to 3.5.25, removed members can remain in the database, and 3.6 lists them again.
  */
-const downgradeFloors: Readonly<Record<string, number>> = { '3.5': 24, '3.6': 11 };
+const upgradeFloors: Readonly<Record<string, Floor>> = {
+  '3.5': { toBegin: 32, toContinue: 24 },
+  '3.6': { toBegin: 11, toContinue: 0 },
+};
+
+/**
+ * By the minor that is wanted. etcd cannot be downgraded to a minor that is not listed: the server of 3.5 and before has the call
+ * for it, and does not write its storage back. 3.5 has the same floor as above, so that an upgrade can follow. Before 3.6.11, a 3.6
+ * member stops on data that 3.7 wrote.
+ */
+const downgradeFloors: Readonly<Record<string, Floor>> = {
+  '3.5': { toBegin: 32, toContinue: 24 },
+  '3.6': { toBegin: 11, toContinue: 11 },
+};
 
 /**
  * Why a cluster that runs `running` may not go to `wanted`, or undefined if it may.
@@ -39,6 +50,7 @@ export const upgradeRefusal = (running: string | undefined, wanted: string): str
     .flatMap((version, i, all) => (i === 0 || i === all.length - 1 ? [version] : []));
   if (lowest === undefined) return undefined;
   const top = highest ?? lowest;
+  const stage = lowest[1] < top[1] ? 'toContinue' : 'toBegin';
   const asked = `etcd ${running} runs and the claim asks for ${wanted}`;
   if (to[0] !== top[0]) {
     return `${asked}: etcd cannot change its major version; set version back to ${running}`;
@@ -51,8 +63,8 @@ export const upgradeRefusal = (running: string | undefined, wanted: string): str
     if (floor === undefined) {
       return `${asked}: etcd ${top[0]}.${top[1]} cannot rewrite its data for ${to[0]}.${to[1]}; set version to ${top[0]}.${top[1]}.x`;
     }
-    if (to[2] < floor) {
-      return `${asked}: etcd ${top[0]}.${top[1]} can only go back to ${to[0]}.${to[1]}.${floor} or later; set version to that`;
+    if (to[2] < floor[stage]) {
+      return `${asked}: etcd ${top[0]}.${top[1]} can only go back to ${to[0]}.${to[1]}.${floor.toBegin} or later; set version to that`;
     }
     // While members differ, a member that runs the wanted minor never left it, or has come back to it already.
     return lowest[1] < to[1]
@@ -63,8 +75,8 @@ export const upgradeRefusal = (running: string | undefined, wanted: string): str
     return `${asked}: minor versions go up one at a time; set version to ${lowest[0]}.${lowest[1] + 1}.x first`;
   }
   const floor = upgradeFloors[`${lowest[0]}.${lowest[1]}`];
-  if (to[1] > lowest[1] && floor !== undefined && lowest[2] < floor) {
-    return `${asked}: ${to[0]}.${to[1]} can only follow ${lowest[0]}.${lowest[1]}.${floor} or later; set version to that first`;
+  if (to[1] > lowest[1] && floor !== undefined && lowest[2] < floor[stage]) {
+    return `${asked}: ${to[0]}.${to[1]} can only follow ${lowest[0]}.${lowest[1]}.${floor.toBegin} or later; set version to that first`;
   }
   return undefined;
 };

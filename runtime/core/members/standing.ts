@@ -6,7 +6,7 @@
 import { ANNOTATIONS, hasPeerURL, incarnationName } from '../../../api/names.ts';
 import { present } from '../../../api/present.ts';
 import type { Reason } from '../../../api/reasons.ts';
-import { upgradeRefusal } from '../../../api/upgrade-path.ts';
+import { minorOf, upgradeRefusal } from '../../../api/upgrade-path.ts';
 import type { SeenMember, SeenPod, SeenVolume } from '../cluster/observed.ts';
 import { answersOfOld, isHealthy, oldMembersIn } from '../cluster/old-members.ts';
 import { named, RETRY_MS, wait } from '../cluster/rule.ts';
@@ -203,7 +203,16 @@ export const untilOldMembersAnswer = (s: Situation): Step | undefined => {
 
 /** Answers if this member would end the old members of a takeover, because its version is too high for them. */
 export const refusedBesideOld = (s: Situation, { member }: Slot): Step | undefined => {
-  const [message] = answersOfOld(s).flatMap(({ answer }) => upgradeRefusal(answer?.version, member.spec.version) ?? []);
+  const { version } = member.spec;
+  // Once a member of the wanted minor version has joined, the upgrade is under way and has to be finished.
+  const hasJoined = s.occupied.some(
+    ({ pod }) => pod?.etcd.known === true && minorOf(pod.etcd.value.version) === minorOf(version),
+  );
+  const [message] = answersOfOld(s).flatMap(({ answer }) =>
+    answer === undefined
+      ? []
+      : (upgradeRefusal(hasJoined ? `${answer.version}-${version}` : answer.version, version) ?? []),
+  );
   return message === undefined ? undefined : { do: 'AskHuman', reason: 'UpgradeRefused', message };
 };
 
