@@ -157,7 +157,9 @@ const optionsOf = ({ fields, warn }: Subject, { storage, limited }: Storage): Et
   const flags: Record<string, unknown> = {
     ...(room === undefined ? {} : { 'quota-backend-bytes': Math.floor(room * QUOTA) }),
     // In this mode etcd would read the five minutes as a number of revisions.
-    ...(given['auto-compaction-mode'] === 'revision' ? { 'snapshot-count': '10000' } : ALWAYS_SET),
+    ...(given['auto-compaction-mode'] === 'revision'
+      ? { 'snapshot-count': '10000' }
+      : { 'auto-compaction-mode': 'periodic', ...ALWAYS_SET }),
     ...given,
   };
   const options: Record<string, string | number> = {};

@@ -78,6 +78,14 @@ describe('the configuration file', () => {
     assert.match(text, /^strict-reconfig-check: true$/m);
   });
 
+  test('has the mode periodic if a retention has no mode', () => {
+    const file = (options: EtcdConfig['options']) => etcdConfigFile(config({ minor: '3.5', options }));
+    assert.equal(
+      file({ autoCompactionRetention: '5m' }),
+      file({ autoCompactionRetention: '5m', autoCompactionMode: 'periodic' }),
+    );
+  });
+
   const corruptCheck: [EtcdMinor, string, unknown][] = [
     ['3.5', 'experimental-initial-corrupt-check', true],
     ['3.6', 'feature-gates', 'InitialCorruptCheck=true'],

@@ -124,8 +124,14 @@ const transportSecurity = (files: EtcdTlsFiles): Value => ({
 const initialCorruptCheck = (minor: EtcdMinor): Record<string, Value> =>
   minor === '3.5' ? { 'experimental-initial-corrupt-check': true } : { 'feature-gates': 'InitialCorruptCheck=true' };
 
+/** etcd 3.5 defaults the mode only for its flag. With a configuration file and no mode, it exits or never compacts. */
+const withCompactionMode = (options: EtcdMemberOptions = {}): EtcdMemberOptions =>
+  options.autoCompactionRetention === undefined
+    ? options
+    : { ...options, autoCompactionMode: options.autoCompactionMode ?? 'periodic' };
+
 const entries = (config: EtcdConfig): Record<string, Value> => {
-  const options = givenOptions(config.options).map(({ option, value }) => [option.key, value]);
+  const options = givenOptions(withCompactionMode(config.options)).map(({ option, value }) => [option.key, value]);
   return {
     name: config.name,
     'data-dir': config.dataDir,

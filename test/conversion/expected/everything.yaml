@@ -22,6 +22,7 @@ spec:
   storage:
     size: 4Gi
   options:
+    autoCompactionMode: periodic
     autoCompactionRetention: 5m
     snapshotCount: 50000
     electionTimeoutMilliseconds: 2000

@@ -14,5 +14,6 @@ spec:
     size: 1Gi
   options:
     quotaBackendBytes: 1020054732
+    autoCompactionMode: periodic
     autoCompactionRetention: 5m
     snapshotCount: 10000

@@ -14,6 +14,7 @@ spec:
     size: 4Gi
   options:
     quotaBackendBytes: 4080218931
+    autoCompactionMode: periodic
     autoCompactionRetention: 5m
     snapshotCount: 10000
   imagePullSecrets:

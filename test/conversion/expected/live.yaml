@@ -13,5 +13,6 @@ spec:
     size: 512Mi
   options:
     quotaBackendBytes: 510027366
+    autoCompactionMode: periodic
     autoCompactionRetention: 5m
     snapshotCount: 10000

@@ -12,5 +12,6 @@ spec:
     medium: Memory
     size: 4Gi
   options:
+    autoCompactionMode: periodic
     autoCompactionRetention: 5m
     snapshotCount: 10000

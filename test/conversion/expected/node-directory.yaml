@@ -12,5 +12,6 @@ spec:
     size: 2Gi
   options:
     quotaBackendBytes: 2040109465
+    autoCompactionMode: periodic
     autoCompactionRetention: 5m
     snapshotCount: 10000

@@ -20,9 +20,9 @@ spec:
     storageClassName: replicated
   options:
     quotaBackendBytes: 4080218931
+    autoCompactionMode: periodic
     autoCompactionRetention: 5m
     snapshotCount: 10000
-    autoCompactionMode: periodic
   topologySpreadConstraints:
     - maxSkew: 1
       topologyKey: kubernetes.io/hostname

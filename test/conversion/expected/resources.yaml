@@ -18,5 +18,6 @@ spec:
       memory: 512Mi
   options:
     quotaBackendBytes: 4080218931
+    autoCompactionMode: periodic
     autoCompactionRetention: 5m
     snapshotCount: 10000

@@ -11,5 +11,6 @@ spec:
     size: 4Gi
   options:
     quotaBackendBytes: 4080218931
+    autoCompactionMode: periodic
     autoCompactionRetention: 5m
     snapshotCount: 10000

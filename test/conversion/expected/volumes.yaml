@@ -15,5 +15,6 @@ spec:
     storageClassName: fast
   options:
     quotaBackendBytes: 8160437862
+    autoCompactionMode: periodic
     autoCompactionRetention: 5m
     snapshotCount: 10000
