@@ -1,0 +1,27 @@
+/** The default of `options.quotaBackendBytes` for a cluster that starts empty. */
+
+const MIB = 1 << 20;
+
+/** The quota that etcd uses when none is set. */
+export const ETCD_DEFAULT_QUOTA = 2048 * MIB;
+
+const WAL_SEGMENT = 64_000_000;
+
+/**
+ * The largest quota at which etcd raises its NOSPACE alarm before a volume of this size is full, at most etcd's own default. The
+ * volume also holds a second copy of the database (during a defragmentation, or as a snapshot from the leader) and the write-ahead
+ * log. The log keeps five segments and preallocates a sixth. Between two raft snapshots it is never truncated, so it grows as fast
+ * as a database that is being filled.
+ */
+export const quotaForVolume = (volumeBytes: number): number => {
+  // File systems keep about 5 % for themselves.
+  const usable = volumeBytes * 0.95;
+  const fitting = Math.min((usable - 6 * WAL_SEGMENT) / 2, (usable - 2 * WAL_SEGMENT) / 3);
+  // The log alone can fill a volume below 400 MB, whatever the quota. Such clusters are short-lived, and must still take writes.
+  const quota = Math.max(fitting, volumeBytes / 10, MIB);
+  return Math.min(Math.floor(quota / MIB) * MIB, ETCD_DEFAULT_QUOTA);
+};
+
+/** Whether a restored snapshot leaves a fifth of the quota free, which is where `SpaceLow` begins. False if its size is unknown. */
+export const fitsQuota = (snapshotBytes: number | undefined, quota: number): boolean =>
+  snapshotBytes !== undefined && snapshotBytes * 5 < quota * 4;
