@@ -16,6 +16,10 @@ export const POLICY_VERDICT = `${GROUP}/policy`;
 
 /** What a policy refuses. The claim keeps what was accepted before. */
 export type PolicyVerdict = {
+  /** Crossplane has not yet delivered everything that the evaluation needs. */
+  readonly pending?: true;
+  /** The refused cluster is new, so there is no accepted spec to render instead. */
+  readonly blocked?: true;
   readonly refusal?: { readonly reason: Reason; readonly message: string };
   readonly accepted?: NonNullable<EtcdQuorum['spec']['policy']>;
 };
@@ -71,15 +75,20 @@ const checkLength = (spec: { readonly [key: string]: unknown }): void => {
 
 /** The claim as the steps render it. Throws {@link Unrenderable} and {@link NotBegun}. */
 export const claimOf = (request: RunFunctionRequest): Claim => {
+  // An empty response would make Crossplane delete the objects of a running cluster. A fatal result changes nothing.
+  if (policyVerdict(request).pending === true) {
+    throw new Unrenderable(
+      'the spec has not been evaluated against the EtcdPolicies, because the step Policy did not get the resources that it requires; use Crossplane 2.4 or later',
+    );
+  }
   if (isNotBegun(request)) throw new NotBegun();
   return claimWith(request, effectiveSpec(request));
 };
 
 const effectiveSpec = (request: RunFunctionRequest): unknown => record(request.context?.[EFFECTIVE_CLAIM]).spec;
 
-/** Whether a policy refuses a new cluster. */
-export const isNotBegun = (request: RunFunctionRequest): boolean =>
-  effectiveSpec(request) === undefined && policyVerdict(request).refusal !== undefined;
+/** Whether a policy refuses a new cluster. An effective spec that a custom function supplies does not override this. */
+export const isNotBegun = (request: RunFunctionRequest): boolean => policyVerdict(request).blocked === true;
 
 /** The claim without what policies gave it. Throws {@link Unrenderable}. */
 export const claimAsWritten = (request: RunFunctionRequest): Claim => claimWith(request, undefined);

@@ -57,6 +57,10 @@ export const slotsOf = (request: RunFunctionRequest, claim: Claim): Slot[] => {
   }));
 };
 
+/** Whether this EtcdCluster has composed any EtcdMember. */
+export const hasMembers = (request: RunFunctionRequest, claim: Claim): boolean =>
+  slotsOf(request, claim).some(({ observed }) => observed !== undefined);
+
 const copies = ({ observed, required }: Slot): EtcdMember[] =>
   [observed, required].filter((member) => member !== undefined);
 

@@ -1,21 +1,230 @@
+/** The policies fail closed. These tests run the whole pipeline, with Crossplane's repeated calls of each step. */
 import assert from 'node:assert/strict';
-import { test } from 'node:test';
-import type { EtcdPolicy } from '../../api/etcdpolicy.gen.ts';
-import { INPUT_API_VERSION } from '../composing/step-input.ts';
-import { compose } from '../steps.ts';
-import { REQUIRED } from './compose.ts';
-import { claimSpec, policy } from './policy.fixture.ts';
+import { describe, test } from 'node:test';
+import type { EtcdClusterSpec } from '../../api/etcdcluster.gen.ts';
+import type { EtcdMember } from '../../api/etcdmember.gen.ts';
+import type { EtcdPolicy, EtcdPolicyPatchTarget } from '../../api/etcdpolicy.gen.ts';
+import type { EtcdQuorum } from '../../api/etcdquorum.gen.ts';
+import { EFFECTIVE_CLAIM } from '../composing/claim.ts';
+import type { Compose, Resource } from '../composing/exchange.ts';
+import type { PipelineResult } from '../run-pipeline.ts';
+import { compose, stepOf } from '../steps.ts';
+import { POLICY_CRD } from './pipeline.ts';
+import { claimSpec, namespaceWith, policy, reconcile } from './policy.fixture.ts';
 
-test('a refused claim is judged again after a minute, since Crossplane 2.3 does not notice that a policy has changed', () => {
-  const ttlWith = (...policies: EtcdPolicy[]) =>
-    compose({
-      input: { apiVersion: INPUT_API_VERSION, kind: 'Policy' },
-      observed: { composite: { resource: { metadata: { name: 'demo', namespace: 'shop' }, spec: claimSpec() } } },
-      requiredResources: {
-        [REQUIRED.definition]: [{ resource: { status: { conditions: [{ type: 'Established', status: 'True' }] } } }],
-        [REQUIRED.policies]: policies.map((resource) => ({ resource })),
-      },
-    }).ttlSeconds;
-  assert.equal(ttlWith(policy('free', { limits: { replicas: [0, 1] } })), 60);
-  assert.equal(ttlWith(policy('gold', { limits: { replicas: [3] } })), undefined);
+type Resources = Record<string, Resource>;
+
+const keys = ({ desired }: PipelineResult): string[] => Object.keys(desired.resources ?? {}).sort();
+const condition = ({ conditions }: PipelineResult, type = 'Accepted'): string => {
+  const found = conditions.find((one) => one.type === type);
+  return `${found?.status} ${found?.reason}`;
+};
+const memberSpec = (resources: Resources | undefined, ordinal = 0): EtcdMember['spec'] | undefined =>
+  (resources?.[`member-${ordinal}`]?.resource as EtcdMember | undefined)?.spec;
+const quorumIn = (resources: Resources | undefined): EtcdQuorum => resources?.quorum?.resource as EtcdQuorum;
+const without = (resources: Resources, pattern: RegExp): Resources =>
+  Object.fromEntries(Object.entries(resources).filter(([key]) => !pattern.test(key)));
+
+const RUNNING = { phase: 'Running', clusterID: 'c1' };
+
+/** The objects of a cluster that was created under these policies. */
+const created = (claim: EtcdClusterSpec, policies: EtcdPolicy[], status: object = RUNNING): Resources => {
+  const { resources } = reconcile({ claim, policies }).desired;
+  return { ...resources, quorum: { resource: { ...quorumIn(resources), status } } };
+};
+
+const needsTls = policy('bank', { limits: { required: ['tls.client'] } });
+const tls = { client: { serverSecretRef: { name: 'server' } } };
+const store = { s3: { endpoint: 'https://s3.example.org', bucket: 'b', key: 'k' } };
+const backup = { schedule: '0 * * * *', destination: store };
+const memory = { defaults: { resources: { limits: { memory: '777Mi' } } } };
+const brokenPatch = (target: EtcdPolicyPatchTarget, more: Partial<EtcdPolicy['spec']> = {}) =>
+  policy('house', { patches: [{ target, operations: [{ op: 'remove', path: '/spec/nothing' }] }], ...more });
+
+/** Uses every step that creates objects. */
+const full = claimSpec({
+  backup,
+  networkPolicy: {},
+  defragmentation: { schedule: '0 3 * * *' },
+  tls: { peer: { certManager: { issuerRef: { name: 'ca' } } } },
+});
+
+describe('a new cluster', () => {
+  const refusals: readonly (readonly [string, EtcdPolicy, string])[] = [
+    ['a limit', policy('free', { limits: { replicas: [1] } }), 'PolicyRefused'],
+    ['a required field', needsTls, 'PolicyRefused'],
+    ...(['EtcdCluster', 'EtcdMember', 'Service', 'EtcdSnapshotSchedule'] as const).map(
+      (target) => [`a broken patch of ${target}`, brokenPatch(target), 'PolicyBroken'] as const,
+    ),
+  ];
+  const claims = [
+    full,
+    { ...full, bootstrap: { restore: { source: store } } },
+    { ...full, takeover: { service: 'old' } },
+  ] as EtcdClusterSpec[];
+  for (const [why, refusing, reason] of refusals) {
+    test(`gets no object because of ${why}, also for a restore or takeover`, () => {
+      for (const claim of claims) {
+        const first = reconcile({ claim, policies: [refusing] });
+        for (const result of [first, reconcile({ claim, policies: [refusing], after: first })]) {
+          assert.deepEqual(keys(result), []);
+          assert.deepEqual([condition(result), condition(result, 'Stalled')], [`False ${reason}`, `True ${reason}`]);
+        }
+      }
+    });
+  }
+
+  test('is evaluated again after a minute while it is refused, and starts when the spec or the policy is corrected', () => {
+    const after = reconcile({ claim: claimSpec(), policies: [needsTls] });
+    assert.equal(after.ttlSeconds, 60);
+    for (const result of [
+      reconcile({ claim: claimSpec({ tls }), policies: [needsTls], after }),
+      reconcile({ claim: claimSpec(), policies: [policy('bank', { ...needsTls.spec, defaults: { tls } })], after }),
+    ]) {
+      assert.equal(condition(result), 'True Accepted');
+      assert.equal(memberSpec(result.desired.resources)?.tls?.client?.secretName, 'server');
+    }
+  });
+
+  test('has the defaults in its first EtcdMember, and records them in its first EtcdQuorum', () => {
+    const { resources } = reconcile({ claim: claimSpec(), policies: [policy('gold', memory)] }).desired;
+    assert.equal(memberSpec(resources)?.template.spec.containers[0]?.resources?.limits?.memory, '777Mi');
+    assert.equal(quorumIn(resources).spec.policy?.given?.[0]?.name, 'gold');
+  });
+
+  test('starts if the installation has no policy, or no EtcdPolicy CRD', () => {
+    for (const others of [[POLICY_CRD, namespaceWith()], []]) {
+      const result = reconcile({ claim: claimSpec(), policies: [], others });
+      assert.ok(keys(result).includes('member-0'));
+      assert.equal(condition(result, 'PolicyCompliant'), 'Unknown PolicyMissing');
+    }
+  });
+
+  test('stays refused when a custom function replaces the effective spec and adds an object', () => {
+    const custom: Compose = (request) =>
+      compose(
+        stepOf(request) === 'Members'
+          ? {
+              ...request,
+              context: { ...request.context, [EFFECTIVE_CLAIM]: { spec: claimSpec() } },
+              desired: { ...request.desired, resources: { custom: { resource: { kind: 'ConfigMap' } } } },
+            }
+          : request,
+      );
+    const result = reconcile({ claim: claimSpec(), policies: [needsTls] }, custom);
+    assert.deepEqual([keys(result), condition(result)], [[], 'False PolicyRefused']);
+  });
+
+  test('is not accepted by an EtcdQuorum that has neither spec.policy nor members', () => {
+    const observed = without(created(claimSpec(), [], { phase: 'Pending' }), /^member/);
+    const result = reconcile({ claim: claimSpec(), policies: [needsTls], observed });
+    assert.deepEqual([keys(result), condition(result)], [[], 'False PolicyRefused']);
+  });
+
+  const old = quorumIn(created(claimSpec(), [policy('any')]));
+  const leftovers = {
+    'is being deleted': { deletionTimestamp: '2030-01-01T00:00:00Z' },
+    'awaits garbage collection': { ownerReferences: [{ uid: 'deleted', controller: true }] },
+  };
+  for (const [state, metadata] of Object.entries(leftovers)) {
+    test(`is not accepted by the EtcdQuorum of a deleted cluster that ${state}`, () => {
+      const others = [POLICY_CRD, namespaceWith(), { ...old, metadata: { ...old.metadata, ...metadata } }];
+      const result = reconcile({ claim: claimSpec(), policies: [needsTls], others });
+      assert.deepEqual([keys(result), condition(result)], [[], 'False PolicyRefused']);
+    });
+  }
+
+  test('gets no EtcdMember when it returns on retained volumes while a patch is broken', () => {
+    const returning = { clusterID: 'c1', phase: 'Resuming', returning: { members: ['demo-0'] } };
+    const observed = without(created(claimSpec(), [policy('any')], returning), /^member/);
+    const policies = [brokenPatch('EtcdMember', { existing: 'Change' })];
+    assert.deepEqual(keys(reconcile({ claim: claimSpec(), policies, observed })), Object.keys(observed).sort());
+  });
+});
+
+describe('nothing is created or deleted', () => {
+  for (const name of ['policy-definition', 'policies', 'namespace', 'quorum']) {
+    test(`if the requirement ${name} is never delivered`, () => {
+      const withholding: Compose = (request) => {
+        const { [name]: _, ...requiredResources } = request.requiredResources ?? {};
+        return compose({ ...request, requiredResources });
+      };
+      const { fatal } = reconcile({ claim: claimSpec(), policies: [policy('any')] }, withholding);
+      assert.match(fatal ?? '', /has not been evaluated against the EtcdPolicies/);
+    });
+  }
+
+  test('while the Namespace is not found and a policy selects namespaces by label', () => {
+    const match = { namespaces: { matchLabels: { plan: 'bank' } } };
+    const run = { claim: claimSpec(), others: [POLICY_CRD] };
+    const { fatal } = reconcile({ ...run, policies: [policy('bank', { ...needsTls.spec, match })] });
+    assert.match(fatal ?? '', /Namespace "shop" was not found/);
+    assert.equal(condition(reconcile({ ...run, policies: [policy('any')] })), 'True Accepted');
+  });
+
+  test('if a refused cluster has members but no EtcdQuorum and no known cluster ID', () => {
+    const observed = without(created(claimSpec(), []), /^quorum/);
+    const result = reconcile({ claim: claimSpec(), policies: [needsTls], observed });
+    assert.match(result.fatal ?? '', /spec\.tls\.client missing/);
+    assert.equal(condition(result), 'False PolicyRefused');
+  });
+});
+
+describe('a running cluster that a policy would refuse keeps its objects', () => {
+  const policies = [needsTls, policy('gold', memory)];
+  const unrecorded = created(claimSpec(), []);
+  const recorded = created(claimSpec(), [policy('any')]);
+  const member = unrecorded['member-0']?.resource;
+  const cases: Record<string, Partial<Parameters<typeof reconcile>[0]>> = {
+    'if its EtcdQuorum has no spec.policy': { observed: unrecorded },
+    'if its EtcdQuorum records the violating spec': { observed: recorded },
+    'if its EtcdQuorum has lost its status': { observed: created(claimSpec(), [], {}) },
+    'if it was orphaned and is applied again': { others: [POLICY_CRD, namespaceWith(), quorumIn(unrecorded)] },
+    'if its EtcdQuorum is lost': { observed: without(recorded, /^quorum/), status: RUNNING, policies: [needsTls] },
+    'if only a member knows the cluster ID': {
+      observed: { ...without(recorded, /^quorum/), 'member-0': { resource: { ...member, status: RUNNING } } },
+      policies: [needsTls],
+    },
+  };
+  for (const [when, run] of Object.entries(cases)) {
+    test(when, () => {
+      const result = reconcile({ claim: claimSpec(), policies, ...run });
+      assert.deepEqual(keys(result), Object.keys(unrecorded).sort());
+      assert.deepEqual(memberSpec(result.desired.resources), memberSpec(unrecorded));
+      assert.equal(condition(result, 'PolicyCompliant'), 'False PolicyViolated');
+    });
+  }
+});
+
+test('a running cluster keeps a required default that a policy with existing: Change no longer provides', () => {
+  const observed = created(claimSpec(), [needsTls, policy('gold', { defaults: { backup, tls } })]);
+  const policies = [policy('bank', { limits: { required: ['backup'] } }), policy('gold', { existing: 'Change' })];
+  const result = reconcile({ claim: claimSpec(), policies, observed });
+  assert.deepEqual([keys(result), condition(result)], [Object.keys(observed).sort(), 'False PolicyRefused']);
+});
+
+describe('while a patch is broken, a running cluster', () => {
+  const sandbox = { op: 'add', path: '/spec/template/spec/runtimeClassName', value: 'gvisor' } as const;
+  const working = policy('sandbox', { patches: [{ target: 'EtcdMember', operations: [sandbox] }] });
+  const observed = created(claimSpec(), [working]);
+
+  test('gets replaced and added members with the spec of its other members', () => {
+    const policies = [working, brokenPatch('EtcdMember', { existing: 'Change' })];
+    const claim = claimSpec({ replicas: 5 });
+    const { resources } = reconcile({ claim, policies, observed: without(observed, /member-0/) }).desired;
+    const expected = created(claim, [working]);
+    for (const ordinal of [0, 1, 4]) assert.deepEqual(memberSpec(resources, ordinal), memberSpec(expected, ordinal));
+  });
+
+  test('gets no unpatched backup schedule', () => {
+    const policies = [working, brokenPatch('EtcdSnapshotSchedule')];
+    const result = reconcile({ claim: claimSpec({ backup }), policies, observed });
+    assert.deepEqual([keys(result), condition(result)], [Object.keys(observed).sort(), 'False PolicyBroken']);
+  });
+
+  test('gets a deleted Service back, because it cannot serve without it', () => {
+    const policies = [working, brokenPatch('Service', { existing: 'Change' })];
+    const result = reconcile({ claim: claimSpec(), policies, observed: without(observed, /peer-service/) });
+    assert.deepEqual(keys(result), Object.keys(observed).sort());
+  });
 });

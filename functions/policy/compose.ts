@@ -4,12 +4,21 @@ import type { EtcdPolicy } from '../../api/etcdpolicy.gen.ts';
 import type { EtcdQuorum } from '../../api/etcdquorum.gen.ts';
 import { API_VERSION, GROUP } from '../../api/names.ts';
 import { present } from '../../api/present.ts';
-import { type Claim, claimAsWritten, EFFECTIVE_CLAIM, POLICY_VERDICT, record } from '../composing/claim.ts';
+import {
+  type Claim,
+  claimAsWritten,
+  EFFECTIVE_CLAIM,
+  POLICY_VERDICT,
+  type PolicyVerdict,
+  quoted,
+  record,
+  Unrenderable,
+} from '../composing/claim.ts';
 import { conditionOf } from '../composing/conditions.ts';
-import type { Compose, ResourceSelector, RunFunctionRequest } from '../composing/exchange.ts';
-import { renderable, respond } from '../composing/response.ts';
-import { hasExisted, hasFormed, quorumOf } from '../composing/settling.ts';
-import { isDeleting } from '../composing/slots.ts';
+import type { Compose, ResourceSelector, RunFunctionRequest, Struct } from '../composing/exchange.ts';
+import { refuse, renderable, respond } from '../composing/response.ts';
+import { hasFormed, isText, quorumOf } from '../composing/settling.ts';
+import { hasMembers, isDeleting } from '../composing/slots.ts';
 import { renderVersionOf } from '../composing/step-input.ts';
 import { type Accepted, decide } from './decide.ts';
 import type { Gift } from './effective.ts';
@@ -25,16 +34,30 @@ export const REQUIRED = {
 export const composePolicy: Compose = renderable((request) => {
   renderVersionOf(request);
   const claim = claimAsWritten(request);
+  const resources = requirements(request, claim);
+  // Crossplane calls this step again with what it requires. Until then, an absent list is not an empty one.
+  if (Object.keys(resources).some((name) => request.requiredResources?.[name] === undefined)) {
+    return { ...respond(request, { requirements: { resources } }), context: contextWith(request, { pending: true }) };
+  }
+  const formed = hasFormed(request, claim);
   const policies = isServed(request) ? (found(request, REQUIRED.policies) as EtcdPolicy[]) : [];
   const { spec, ...verdict } = decide({
     claim: withoutCrossplane(claim.spec),
     namespace: claim.namespace,
-    namespaceLabels: labelsOf(found(request, REQUIRED.namespace)[0]),
+    namespaceLabels: namespaceLabels(request, claim, policies),
     policies,
     accepted: acceptedBefore(request, claim),
-    exists: hasExisted(quorumOf(request), claim),
-    unformed: hasFormed(request, claim) === 'no',
+    exists: formed === 'yes',
+    unformed: formed === 'no',
   });
+  // Crossplane would delete members that are not rendered, and they may have data although no cluster ID is known.
+  if (spec === undefined && verdict.refusal !== undefined && hasMembers(request, claim)) {
+    const { reason, message } = verdict.refusal;
+    return {
+      ...refuse(request, reason, message),
+      conditions: [{ type: 'Accepted', status: 'False', reason, message }],
+    };
+  }
   // Without policies there is nothing to remember. A new field would be a needless write of every EtcdQuorum.
   const isRemembered = policies.length > 0 || recordOf(request, claim)?.spec.policy !== undefined;
   const { type, status, reason, message } = { type: 'PolicyCompliant', ...verdict.compliance };
@@ -50,17 +73,27 @@ export const composePolicy: Compose = renderable((request) => {
         },
       },
       conditions: [{ type, status, reason, ...present({ message }) }],
-      requirements: { resources: requirements(request, claim) },
-      // Crossplane 2.3 does not notice a changed EtcdPolicy. A person who waits for other limits should not wait for an hour.
+      requirements: { resources },
+      // Crossplane watches the EtcdPolicies, but its circuit breaker may drop the event of a correction.
       ...present({ ttlSeconds: verdict.refusal === undefined ? undefined : 60 }),
     }),
-    context: {
-      ...request.context,
-      ...(spec === undefined ? {} : { [EFFECTIVE_CLAIM]: { spec } }),
-      [POLICY_VERDICT]: present({ refusal: verdict.refusal, accepted: isRemembered ? verdict.accepted : undefined }),
-    },
+    context: contextWith(
+      request,
+      present({
+        blocked: spec === undefined ? (true as const) : undefined,
+        refusal: verdict.refusal,
+        accepted: isRemembered ? (verdict.accepted as PolicyVerdict['accepted']) : undefined,
+      }),
+      spec,
+    ),
   };
 });
+
+/** Replaces both entries of this step, because Crossplane passes the context of one call on to the next call of the same step. */
+const contextWith = (request: RunFunctionRequest, verdict: PolicyVerdict, spec?: EtcdClusterSpec): Struct => {
+  const { [EFFECTIVE_CLAIM]: _, ...others } = request.context ?? {};
+  return { ...others, ...(spec === undefined ? {} : { [EFFECTIVE_CLAIM]: { spec } }), [POLICY_VERDICT]: verdict };
+};
 
 /** Crossplane writes into `spec.crossplane`, so a change of it is no edit by a user. */
 const withoutCrossplane = ({ crossplane: _, ...spec }: EtcdCluster['spec']): EtcdClusterSpec => spec;
@@ -70,8 +103,24 @@ const isEmpty = (object: object): boolean => Object.keys(object).length === 0;
 const found = (request: RunFunctionRequest, name: string): object[] =>
   (request.requiredResources?.[name] ?? []).flatMap(({ resource }) => resource ?? []);
 
-const labelsOf = (object: object | undefined): Record<string, string> =>
-  record(record(record(object).metadata).labels) as Record<string, string>;
+/**
+ * Throws {@link Unrenderable} if a policy needs the labels and they are unknown: Crossplane's cache may not have a new Namespace
+ * yet. Crossplane then changes nothing and retries.
+ */
+const namespaceLabels = (
+  request: RunFunctionRequest,
+  claim: Claim,
+  policies: readonly EtcdPolicy[],
+): Record<string, string> => {
+  const [namespace] = found(request, REQUIRED.namespace);
+  const selecting = policies.find(({ spec }) => !isEmpty(spec.match?.namespaces ?? {}));
+  if (namespace === undefined && selecting !== undefined) {
+    throw new Unrenderable(
+      `Namespace ${quoted(claim.namespace)} was not found, so it is unknown whether EtcdPolicy ${selecting.metadata.name} applies. Crossplane retries; for crossplane composition render, add the Namespace to --required-resources`,
+    );
+  }
+  return record(record(record(namespace).metadata).labels) as Record<string, string>;
+};
 
 /**
  * Whether the API server knows EtcdPolicies. If Crossplane were asked for a kind that does not exist, its pass would end with an
@@ -107,14 +156,24 @@ const requirements = (request: RunFunctionRequest, claim: Claim): Record<string,
 const recordOf = (request: RunFunctionRequest, claim: Claim): EtcdQuorum | undefined => {
   const quorum = quorumOf(request) ?? (found(request, REQUIRED.quorum)[0] as EtcdQuorum | undefined);
   // The record of an earlier cluster of this name says nothing about the new one.
-  return isDeleting(quorum) || record(quorum?.metadata).name !== claim.name ? undefined : quorum;
+  const isOthers = isDeleting(quorum) || isControlledByAnother(quorum, claim);
+  return isOthers || record(quorum?.metadata).name !== claim.name ? undefined : quorum;
 };
 
-/** What was last accepted. A cluster that is older than this step has what its claim says. */
+/** True for the EtcdQuorum of a deleted EtcdCluster until the garbage collector gets to it. An orphaned one has no controller. */
+const isControlledByAnother = (quorum: EtcdQuorum | undefined, { uid }: Claim): boolean => {
+  const owners = record(quorum?.metadata).ownerReferences;
+  return (
+    uid !== '' && Array.isArray(owners) && owners.map(record).some((one) => one.controller === true && one.uid !== uid)
+  );
+};
+
+/** What was last accepted. A cluster that started before there were policies has what its spec says. */
 const acceptedBefore = (request: RunFunctionRequest, claim: Claim): Accepted | undefined => {
   const quorum = recordOf(request, claim);
   if (quorum === undefined) return undefined;
   const { policy } = quorum.spec;
-  if (policy === undefined) return { claim: withoutCrossplane(claim.spec), given: [] };
-  return { claim: policy.claim as EtcdClusterSpec, given: (policy.given ?? []) as Gift[] };
+  if (policy !== undefined) return { claim: policy.claim as EtcdClusterSpec, given: (policy.given ?? []) as Gift[] };
+  const hasStarted = hasMembers(request, claim) || isText(quorum.status?.clusterID) || isText(claim.status.clusterID);
+  return hasStarted ? { claim: withoutCrossplane(claim.spec), given: [] } : undefined;
 };

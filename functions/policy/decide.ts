@@ -110,8 +110,10 @@ const keepingVolumes = (before: Accepted, after: Accepted): Shape => {
 
 /** The shape of a cluster whose present claim is refused. */
 const lastShape = (situation: Situation, accepted: Accepted, enforced: readonly EtcdPolicy[]): Shape => {
-  const changed = shape({ ...situation, claim: accepted.claim }, enforced);
-  return changed.effective.problem === undefined ? changed : shapeOf(accepted);
+  const unedited = { ...situation, claim: accepted.claim };
+  const changed = shape(unedited, enforced);
+  // The change of a policy can itself be what is refused, for example if it withdraws the default for a required field.
+  return refusalOf(unedited, enforced, changed) === undefined ? changed : shapeOf(accepted);
 };
 
 const refusalOf = (

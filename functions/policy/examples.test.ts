@@ -8,11 +8,11 @@ import { decide } from './decide.ts';
 import { judge } from './judge.ts';
 import { LIMITS } from './limits.ts';
 import { examplesInPage, limitsInPage, page, policiesOf } from './page.fixture.ts';
-import { claimSpec, runPipeline } from './policy.fixture.ts';
+import { claimSpec, reconcile } from './policy.fixture.ts';
 
 /** What the operator makes of a claim, by kind. */
 const made = (policies: readonly EtcdPolicy[], claim: Partial<EtcdClusterSpec>, namespaceLabels = {}) => {
-  const { desired, conditions } = runPipeline({ claim, policies, namespaceLabels });
+  const { desired, conditions } = reconcile({ claim, policies, namespaceLabels });
   const objects = Object.values(desired?.resources ?? {}).map(({ resource }) => record(resource));
   return {
     conditions,
@@ -87,7 +87,7 @@ test('a paid cluster gets more memory when its wave begins, and does not restart
 
 test('in the small team, the smallest claim gets fast volumes and nightly backups', async () => {
   const { specs, conditions } = made(await policiesOf('small-team.yaml'), smallest);
-  assert.deepEqual(conditions, []);
+  assert.equal(conditions.find(({ type }) => type === 'Accepted')?.status, 'True');
   assert.match(JSON.stringify(specs('EtcdMember')[0]), /"storageClassName":"fast"/);
   assert.equal(specs('EtcdSnapshotSchedule')[0]?.schedule, '30 2 * * *');
 });

@@ -3,17 +3,20 @@ import { test } from 'node:test';
 import type { EtcdMember } from '../../api/etcdmember.gen.ts';
 import type { EtcdPolicy, EtcdPolicyPatchOperation, EtcdPolicyPatchTarget } from '../../api/etcdpolicy.gen.ts';
 import { API_VERSION } from '../../api/names.ts';
-import type { Resource, RunFunctionResponse } from '../composing/exchange.ts';
-import { policy, runPipeline } from './policy.fixture.ts';
+import type { Resource } from '../composing/exchange.ts';
+import type { PipelineResult } from '../run-pipeline.ts';
+import { policy, reconcile } from './policy.fixture.ts';
 
-const pipeline = (policies: EtcdPolicy[], observed: Record<string, Resource> = {}): RunFunctionResponse =>
-  runPipeline({ claim: { version: '3.6.16', replicas: 1 }, policies, observed });
+const pipeline = (policies: EtcdPolicy[], observed: Record<string, Resource> = {}): PipelineResult =>
+  reconcile({ claim: { version: '3.6.16', replicas: 1 }, policies, observed });
 
 const patching = (target: EtcdPolicyPatchTarget, ...operations: EtcdPolicyPatchOperation[]) =>
   policy('house', { patches: [{ target, operations }] });
 
-const memberOf = (response: RunFunctionResponse): EtcdMember | undefined =>
+const memberOf = (response: PipelineResult): EtcdMember | undefined =>
   response.desired?.resources?.['member-0']?.resource as EtcdMember | undefined;
+
+const accepted = ({ conditions }: PipelineResult) => conditions.find(({ type }) => type === 'Accepted');
 
 const runtimeClass = { op: 'add', path: '/spec/template/spec/runtimeClassName', value: 'gvisor' } as const;
 
@@ -30,7 +33,7 @@ test('a policy patches what the operator makes of a claim', () => {
     services.filter(({ kind }) => (kind as string) === 'Service').map(({ metadata }) => metadata.annotations),
     [{ a: 'b' }, { a: 'b' }],
   );
-  assert.deepEqual(response.conditions, []);
+  assert.equal(accepted(response)?.status, 'True');
 });
 
 test('a patch that replaces all annotations of an EtcdMember keeps those of the operator', () => {
@@ -51,8 +54,8 @@ const refused: readonly (readonly [EtcdPolicyPatchTarget, EtcdPolicyPatchOperati
 for (const [target, operation, message] of refused) {
   test(`a patch may not ${operation.op} ${operation.path} of ${target}`, () => {
     const response = pipeline([patching(target, operation)]);
-    assert.equal(response.conditions?.[0]?.reason, 'PolicyBroken');
-    assert.match(response.conditions?.[0]?.message ?? '', message);
+    assert.equal(accepted(response)?.reason, 'PolicyBroken');
+    assert.match(accepted(response)?.message ?? '', message);
   });
 }
 
@@ -82,5 +85,5 @@ test('members that exist stay as they are while a patch does not apply', () => {
     'member-0': { resource: observed as object },
   });
   assert.equal(memberOf(response)?.spec.template.spec.runtimeClassName, 'gvisor');
-  assert.equal(response.conditions?.[0]?.reason, 'PolicyBroken');
+  assert.equal(accepted(response)?.reason, 'PolicyBroken');
 });

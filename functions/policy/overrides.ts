@@ -1,35 +1,46 @@
 /** The step `Overrides` applies the patches of policies to the objects that the steps before it have made. */
 import type { EtcdMember } from '../../api/etcdmember.gen.ts';
 import type { EtcdPolicyPatch, EtcdPolicyPatchTarget } from '../../api/etcdpolicy.gen.ts';
-import { CONTAINER, GROUP } from '../../api/names.ts';
-import type { Reason } from '../../api/reasons.ts';
-import { claimAsWritten, policyVerdict, record } from '../composing/claim.ts';
-import type { Compose, Condition, Resource, RunFunctionRequest } from '../composing/exchange.ts';
+import { CONTAINER, GROUP, LABELS } from '../../api/names.ts';
+import type { Refusal } from '../composing/accepted.ts';
+import { claimAsWritten, isNotBegun, policyVerdict, record } from '../composing/claim.ts';
+import type { Compose, Resource, RunFunctionRequest, RunFunctionResponse } from '../composing/exchange.ts';
 import { renderable, respond } from '../composing/response.ts';
 import { hasExisted, quorumOf } from '../composing/settling.ts';
+import { hasMembers, slotsOf } from '../composing/slots.ts';
 import { renderVersionOf } from '../composing/step-input.ts';
+import { notBegun } from '../status/compose.ts';
 import type { Gift } from './effective.ts';
 import { type Patched, type Protected, patched } from './patches.ts';
 
 export const composeOverrides: Compose = renderable((request) => {
   renderVersionOf(request);
+  // Custom functions may have added objects.
+  if (isNotBegun(request)) return withResources(respond(request, {}), []);
   const gifts = (policyVerdict(request).accepted?.given ?? []) as Gift[];
   const results = Object.entries(request.desired?.resources ?? {}).map(([key, resource]) => {
     const { resource: changed, problem } = overridden(resource, gifts);
     return { key, problem, resource: problem === undefined ? changed : asItRuns(request, key, resource) };
   });
-  const made = results.flatMap(({ key, resource }) => (resource === undefined ? [] : [[key, resource] as const]));
   const problem = results.find((result) => result.problem !== undefined)?.problem;
-  const response = respond(request, { conditions: problem === undefined ? [] : [broken(problem)] });
-  return { ...response, desired: { ...response.desired, resources: Object.fromEntries(made) } };
+  if (problem === undefined) return withResources(respond(request, { conditions: [] }), results);
+  const claim = claimAsWritten(request);
+  const refusal: Refusal = { reason: 'PolicyBroken', message: problem };
+  const refused = respond(request, { conditions: [{ type: 'Accepted', status: 'False', ...refusal }] });
+  if (hasExisted(quorumOf(request), claim)) return withResources(refused, results);
+  // A new cluster gets no object at all, whichever kind the patch is for, since the patch may be there to confine it.
+  const existing = results.filter(({ key }) => request.observed?.resources?.[key] !== undefined);
+  return withResources(hasMembers(request, claim) ? refused : notBegun(request, refusal), existing);
 });
 
-const broken = (message: string): Condition => ({
-  type: 'Accepted',
-  status: 'False',
-  reason: 'PolicyBroken' satisfies Reason,
-  message,
-});
+/** Replaces the desired objects of a response. */
+const withResources = (
+  response: RunFunctionResponse,
+  results: readonly { readonly key: string; readonly resource: Resource | undefined }[],
+): RunFunctionResponse => {
+  const entries = results.flatMap(({ key, resource }) => (resource === undefined ? [] : [[key, resource] as const]));
+  return { ...response, desired: { ...response.desired, resources: Object.fromEntries(entries) } };
+};
 
 /** What a patch may not change: by it the operator finds its objects, or etcd finds its data. */
 const PROTECTED: { readonly [Kind in Exclude<EtcdPolicyPatchTarget, 'EtcdCluster'>]: Protected<object> } = {
@@ -99,17 +110,24 @@ const withAnnotations = (object: object, annotations: object): object => {
 };
 
 /**
- * What becomes of an object while a patch for it does not apply. An object that exists stays as it is. A running cluster gets its
- * missing objects without the patch, since it would not be repaired otherwise. A new cluster waits, since the patch may be there to
- * confine it.
+ * What becomes of an object while a patch for it does not apply. An object that exists stays as it is. Of the missing ones, only
+ * those that a running cluster needs for repairs are created: a Service without the patch, and a member as a copy of another one.
  */
 const asItRuns = (request: RunFunctionRequest, key: string, rendered: Resource): Resource | undefined => {
+  const { kind, metadata } = record(rendered.resource);
   const observed = request.observed?.resources?.[key]?.resource;
-  if (observed === undefined) {
-    return hasExisted(quorumOf(request), claimAsWritten(request)) ? rendered : undefined;
-  }
-  const now = record(record(observed).spec);
+  if (observed !== undefined) return withSpec(rendered, record(observed).spec);
+  if (kind === 'Service') return rendered;
+  if (kind !== 'EtcdMember') return undefined;
+  const sibling = slotsOf(request, claimAsWritten(request)).find((slot) => slot.observed !== undefined)?.observed;
+  if (sibling === undefined) return undefined;
+  // The specs of members differ only in the label that has the member's name.
+  const renamed = (field: string, value: unknown): unknown => (field === LABELS.member ? record(metadata).name : value);
+  return withSpec(rendered, JSON.parse(JSON.stringify(record(sibling.spec), renamed)));
+};
+
+const withSpec = (rendered: Resource, running: unknown): Resource => {
   const spec = record(record(rendered.resource).spec);
-  const kept = Object.fromEntries(Object.keys(spec).map((name) => [name, now[name] ?? spec[name]]));
+  const kept = Object.fromEntries(Object.keys(spec).map((name) => [name, record(running)[name] ?? spec[name]]));
   return { ...rendered, resource: { ...rendered.resource, spec: kept } };
 };

@@ -1,12 +1,12 @@
 /** Runs the steps of the Composition for one claim, as Crossplane does. So a preview has the objects that a cluster would get. */
 import type { EtcdClusterSpec } from '../../api/etcdcluster.gen.ts';
 import type { EtcdPolicy } from '../../api/etcdpolicy.gen.ts';
-import { API_VERSION } from '../../api/names.ts';
+import { API_VERSION, GROUP } from '../../api/names.ts';
 import type { Reason } from '../../api/reasons.ts';
 import { EFFECTIVE_CLAIM, record } from '../composing/claim.ts';
-import type { Resource, RunFunctionRequest, RunFunctionResponse, Struct } from '../composing/exchange.ts';
+import type { Resource, Struct } from '../composing/exchange.ts';
+import { type Fetch, runPipeline, select } from '../run-pipeline.ts';
 import { compose } from '../steps.ts';
-import { REQUIRED } from './compose.ts';
 
 export type ClaimInNamespace = {
   readonly name: string;
@@ -34,44 +34,42 @@ export const render = (
   policies: readonly EtcdPolicy[],
   observed: Rendered['objects'] = {},
 ): Rendered => {
-  let request: RunFunctionRequest = {
+  const { fatal, desired, context, conditions } = runPipeline(compose, {
+    steps,
     observed: {
       composite: { resource: { apiVersion: API_VERSION, kind: 'EtcdCluster', metadata: { name, namespace }, spec } },
       resources: Object.fromEntries(Object.entries(observed).map(([key, resource]) => [key, { resource }])),
     },
-    requiredResources: {
-      [REQUIRED.definition]: [{ resource: { status: { conditions: [{ type: 'Established', status: 'True' }] } } }],
-      [REQUIRED.policies]: policies.map((resource) => ({ resource })),
-      [REQUIRED.namespace]: [{ resource: { metadata: { labels: namespaceLabels } } }],
-    },
-  };
-  const problems = new Set<string>();
-  let refusal: Rendered['refusal'];
-  for (const input of steps) {
-    const { desired = {}, context = {}, ...response } = compose({ ...request, input });
-    for (const problem of problemsOf(response)) problems.add(problem);
-    refusal = refusalIn(response) ?? refusal;
-    request = { ...request, desired, context };
-  }
+    fetch: fetchFrom(policies, [
+      POLICY_CRD,
+      { kind: 'Namespace', metadata: { name: namespace, labels: namespaceLabels } },
+      ...Object.values(observed),
+    ]),
+  });
+  const refused = conditions.find(({ type, status }) => type === 'Accepted' && status === 'False');
+  const refusal = refused && { reason: refused.reason, message: refused.message ?? '' };
+  const problem = fatal ?? (refusal?.reason === ('PolicyBroken' satisfies Reason) ? refusal.message : undefined);
+  const objects = objectsOf(desired.resources ?? {});
   return {
-    spec: record(request.context?.[EFFECTIVE_CLAIM]).spec as EtcdClusterSpec | undefined,
-    objects: objectsOf(request.desired?.resources ?? {}),
-    problems: [...problems],
+    spec: Object.keys(objects).length === 0 ? undefined : (record(context[EFFECTIVE_CLAIM]).spec as EtcdClusterSpec),
+    objects,
+    problems: problem === undefined ? [] : [problem],
     refusal,
   };
 };
 
-const refusalIn = ({ conditions = [] }: RunFunctionResponse): Rendered['refusal'] =>
-  conditions
-    .filter(({ type, status }) => type === 'Accepted' && status === 'False')
-    .map(({ reason, message = '' }) => ({ reason, message }))[0];
+/** The part of the EtcdPolicy CRD that tells the step `Policy` that policies can be listed. */
+export const POLICY_CRD = {
+  kind: 'CustomResourceDefinition',
+  metadata: { name: `etcdpolicies.${GROUP}` },
+  status: { conditions: [{ type: 'Established', status: 'True' }] },
+};
 
-const problemsOf = ({ results = [], conditions = [] }: RunFunctionResponse): string[] => [
-  ...results.filter(({ severity }) => severity === 'Fatal').map(({ message }) => message),
-  ...conditions
-    .filter(({ reason }) => reason === ('PolicyBroken' satisfies Reason))
-    .flatMap(({ message }) => message ?? []),
-];
+/** Policies are not selected by their `kind` field: the items of a list from the API server need not have one. */
+const fetchFrom =
+  (policies: readonly EtcdPolicy[], others: readonly object[]): Fetch =>
+  (selector) =>
+    selector.kind === 'EtcdPolicy' ? policies : select(others, selector);
 
 const objectsOf = (resources: { readonly [key: string]: Resource }): Rendered['objects'] =>
   Object.fromEntries(

@@ -1,10 +1,11 @@
 import type { EtcdClusterSpec } from '../../api/etcdcluster.gen.ts';
 import type { EtcdPolicy } from '../../api/etcdpolicy.gen.ts';
 import { API_VERSION } from '../../api/names.ts';
-import type { Resource, RunFunctionRequest, RunFunctionResponse } from '../composing/exchange.ts';
+import type { Resource } from '../composing/exchange.ts';
 import { INPUT_API_VERSION } from '../composing/step-input.ts';
+import { type PipelineResult, runPipeline, select } from '../run-pipeline.ts';
 import { compose, type StepName } from '../steps.ts';
-import { REQUIRED } from './compose.ts';
+import { POLICY_CRD } from './pipeline.ts';
 
 export const policy = (name: string, spec: Partial<EtcdPolicy['spec']> = {}): EtcdPolicy => ({
   apiVersion: API_VERSION,
@@ -26,29 +27,33 @@ type Run = {
   readonly policies: readonly EtcdPolicy[];
   readonly namespaceLabels?: { readonly [key: string]: string };
   readonly observed?: Record<string, Resource>;
+  readonly status?: object;
+  /** What else the API server has. Defaults to the EtcdPolicy CRD and the namespace. */
+  readonly others?: readonly object[];
+  /** The previous reconcile, if Crossplane has not restarted since. */
+  readonly after?: PipelineResult;
 };
 
 const STEPS: readonly StepName[] = ['Policy', 'Members', 'Network', 'Tls', 'Backup', 'Status', 'Overrides'];
 
-/** Runs the pipeline of the Composition for the claim `demo`, as Crossplane does. Returns the last response. */
-export const runPipeline = ({ claim, policies, namespaceLabels = {}, observed = {} }: Run): RunFunctionResponse => {
-  const definition = { metadata: {}, status: { conditions: [{ type: 'Established', status: 'True' }] } };
-  const namespace = { metadata: { name: 'shop', labels: namespaceLabels } };
-  let request: RunFunctionRequest = {
+export const namespaceWith = (labels: object = {}): object => ({
+  kind: 'Namespace',
+  metadata: { name: 'shop', labels },
+});
+
+/** Runs the pipeline of the Composition for the EtcdCluster `shop/demo`. `run` can stand in for other functions. */
+export const reconcile = (
+  { claim, policies, namespaceLabels, observed = {}, status = {}, others, after }: Run,
+  run = compose,
+): PipelineResult => {
+  const objects = [...policies, ...(others ?? [POLICY_CRD, namespaceWith(namespaceLabels)])];
+  return runPipeline(run, {
+    steps: STEPS.map((kind) => ({ apiVersion: INPUT_API_VERSION, kind })),
     observed: {
-      composite: { resource: { metadata: { name: 'demo', namespace: 'shop', uid: 'u' }, spec: claim } },
+      composite: { resource: { metadata: { name: 'demo', namespace: 'shop', uid: 'u' }, spec: claim, status } },
       resources: observed,
     },
-    requiredResources: {
-      [REQUIRED.definition]: [{ resource: definition }],
-      [REQUIRED.namespace]: [{ resource: namespace }],
-      [REQUIRED.policies]: policies.map((resource) => ({ resource })),
-    },
-  };
-  let response: RunFunctionResponse = {};
-  for (const kind of STEPS) {
-    response = compose({ ...request, input: { apiVersion: INPUT_API_VERSION, kind } });
-    request = { ...request, ...(response.desired && { desired: response.desired }), context: response.context ?? {} };
-  }
-  return response;
+    fetch: (selector) => select(objects, selector),
+    previous: after?.requirements ?? [],
+  });
 };

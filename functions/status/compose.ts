@@ -20,7 +20,7 @@ type ProjectedStatus = Omit<EtcdClusterStatus, 'conditions'>;
 
 export const composeStatus: Compose = renderable((request) => {
   renderVersionOf(request);
-  if (isNotBegun(request)) return notBegun(request);
+  if (isNotBegun(request)) return notBegun(request, policyVerdict(request).refusal);
   const { claim, refusal } = accepted(request, claimOf(request));
   const quorum = quorumOf(request);
   const { observedGeneration, ...projected } = projectedStatus(request, claim);
@@ -63,9 +63,8 @@ const claimWith = ({ observed, desired }: RunFunctionRequest, status: ProjectedS
 };
 
 /** The status of a new cluster that a policy refuses. No other step has made anything for it. */
-const notBegun = (request: RunFunctionRequest): RunFunctionResponse => {
+export const notBegun = (request: RunFunctionRequest, refusal: Refusal | undefined): RunFunctionResponse => {
   const claim = claimAsWritten(request);
-  const refusal = policyVerdict(request).refusal;
   const { reason = 'PolicyRefused', message = '' } = refusal ?? {};
   const no = (type: string): Condition => ({ type, status: 'False', reason, message });
   return respond(request, {
@@ -83,7 +82,7 @@ const notBegun = (request: RunFunctionRequest): RunFunctionResponse => {
       no('Degraded'),
       { ...no('Stalled'), status: 'True' },
     ],
-    // Crossplane 2.3 does not notice a change of an EtcdPolicy by itself.
+    // Crossplane watches the EtcdPolicies, but its circuit breaker may drop the event of a correction.
     ttlSeconds: 60,
   });
 };

@@ -13,6 +13,7 @@ import { parse } from 'yaml';
 import { API_VERSION } from '../../api/names.ts';
 import { bundle, bundleEntry, programs, root } from '../../deploy/bundle.ts';
 import { INPUT_API_VERSION } from '../../functions/composing/step-input.ts';
+import { REQUIRED } from '../../functions/policy/compose.ts';
 import { crossplaneAuthority, crossplaneClient, functionServer } from '../../functions/server/certificates.fixture.ts';
 import { compose, type StepName, stepNames } from '../../functions/steps.ts';
 
@@ -249,7 +250,12 @@ const settledRequests = (): Map<StepName, Buffer> => {
         input: input(kind),
         observed: { composite: { resource: claim }, resources: stored },
         desired: kind === 'Members' ? {} : { resources: wanted },
-        requiredResources: kind === 'Members' ? { members: { items: members.map((key) => stored[key]) } } : {},
+        requiredResources:
+          kind === 'Members'
+            ? { members: { items: members.map((key) => stored[key]) } }
+            : kind === 'Policy'
+              ? { [REQUIRED.definition]: { items: [] }, [REQUIRED.namespace]: { items: [] } }
+              : {},
       });
       return [kind, Buffer.from(RunFunctionRequest.encode(request).finish())];
     }),

@@ -143,6 +143,7 @@ const benchStep = (): Measurement[] => {
       observed: { composite: { resource: claim('demo') }, resources: Object.fromEntries(observed) },
       requiredResources: {
         [REQUIRED.definition]: items({ status: { conditions: [{ type: 'Established', status: 'True' }] } }),
+        [REQUIRED.namespace]: items({ metadata: { name: 'default' } }),
         [REQUIRED.policies]: items(...policies),
       },
     });

@@ -4,17 +4,10 @@
  */
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
-import { isDeepStrictEqual } from 'node:util';
 import { parse } from 'yaml';
 import { GROUP, VERSION } from '../../api/names.ts';
-import { present } from '../../api/present.ts';
-import type {
-  Condition,
-  RunFunctionRequest,
-  RunFunctionResponse,
-  State,
-  Struct,
-} from '../../functions/composing/exchange.ts';
+import type { Condition, Requirements } from '../../functions/composing/exchange.ts';
+import { type PipelineResult, runPipeline, select } from '../../functions/run-pipeline.ts';
 import { compose } from '../../functions/steps.ts';
 import { type Resource, resources } from '../../runtime/ports/kube.ts';
 import { copyJson, type JsonObject } from './fake-kube-schema.ts';
@@ -70,8 +63,6 @@ export type FakeCrossplane = {
   readonly events: readonly string[];
 };
 
-type Required = NonNullable<RunFunctionResponse['requirements']>['resources'];
-
 type Ref = { readonly apiVersion: string; readonly kind: string; readonly name: string };
 
 export const createFakeCrossplane = (
@@ -100,6 +91,8 @@ export const createFakeCrossplane = (
   };
 
   store.onChange((change) => {
+    // Crossplane also watches the resources that a step requires.
+    if (change.object.kind === 'EtcdPolicy') dirty = true;
     if (!isWatched(change.object)) return;
     dirty = true;
     if (change.object.metadata.deletionTimestamp !== undefined) return;
@@ -112,58 +105,23 @@ export const createFakeCrossplane = (
       (owner) => owner.controller === true,
     )?.uid;
 
-  /** What each step required at the last time. */
-  const requirements = new Map<string, Required>();
+  /** What each step required in the previous reconcile. */
+  let previous: readonly Requirements[] = [];
 
-  const found = (required: Required): RunFunctionRequest['requiredResources'] =>
-    required === undefined
-      ? undefined
-      : Object.fromEntries(
-          Object.entries(required).map(([name, selector]) => [
-            name,
-            store
-              .list(resourceOf(selector), selector.namespace)
-              .filter(({ metadata }) =>
-                Object.entries(selector.matchLabels ?? {}).every(
-                  ([label, value]) => metadata.labels?.[label] === value,
-                ),
-              )
-              .map((resource) => ({ resource })),
-          ]),
-        );
-
-  const run = (composite: Obj, observed: Map<string, Obj>): { desired: State; conditions: Condition[] } => {
-    let desired: State = {};
-    let context: Struct = {};
-    const conditions: Condition[] = [];
-    const ttls: number[] = [];
-    for (const { input, step } of pipeline) {
-      const request: RunFunctionRequest = {
-        observed: {
-          composite: { resource: composite },
-          resources: Object.fromEntries([...observed].map(([name, resource]) => [name, { resource }])),
-        },
-        desired,
-        context,
-        input,
-      };
-      // Crossplane calls a step again with what it required. The step requires the same each time, so it gets that at once.
-      let required = requirements.get(step);
-      let response = compose({ ...request, ...present({ requiredResources: found(required) }) });
-      while (!isDeepStrictEqual(response.requirements?.resources, required)) {
-        required = response.requirements?.resources;
-        response = compose({ ...request, ...present({ requiredResources: found(required) }) });
-      }
-      requirements.set(step, required);
-      const fatal = response.results?.find(({ severity }) => severity === 'Fatal');
-      if (fatal !== undefined) throw new Error(`step ${step}: ${fatal.message}`);
-      desired = response.desired ?? {};
-      context = response.context ?? {};
-      conditions.push(...(response.conditions ?? []));
-      if (response.ttlSeconds !== undefined) ttls.push(response.ttlSeconds);
-    }
-    ttl = Math.min(...ttls);
-    return { desired, conditions };
+  const run = (composite: Obj, observed: Map<string, Obj>): PipelineResult => {
+    const result = runPipeline(compose, {
+      steps: pipeline.map(({ input }) => input),
+      observed: {
+        composite: { resource: composite },
+        resources: Object.fromEntries([...observed].map(([name, resource]) => [name, { resource }])),
+      },
+      fetch: (selector) => select(store.list(resourceOf(selector), selector.namespace), selector),
+      previous,
+    });
+    if (result.fatal !== undefined) throw new Error(`the pipeline returned a fatal result: ${result.fatal}`);
+    previous = result.requirements;
+    ttl = result.ttlSeconds ?? Number.POSITIVE_INFINITY;
+    return result;
   };
 
   const reconcileClaim = (): void => {
@@ -302,6 +260,7 @@ export const createFakeCrossplane = (
     start: () => {
       stopped = false;
       dirty = true;
+      previous = [];
     },
     get tokens() {
       return tokens;

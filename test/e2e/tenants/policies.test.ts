@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { EtcdClusterSpec } from '../../../api/etcdcluster.gen.ts';
-import { API_VERSION } from '../../../api/names.ts';
-import type { KubeObject } from '../../../runtime/ports/kube.ts';
+import { API_VERSION, LABELS } from '../../../api/names.ts';
+import { type KubeObject, resources } from '../../../runtime/ports/kube.ts';
 import { bucketIn } from '../bucket.ts';
 import { claim, claimIn, condition, podsOf, ready, uidsOf, VERSION } from '../claim.ts';
 import { eventually, notYet } from '../eventually.ts';
@@ -108,6 +108,49 @@ test(
       );
       assert.match(await refusal(place.apply(claim('another'))), /spec\.replicas 3 \(allowed/);
       assert.equal((await ready(place, 'demo')).status?.members, '3/3');
+    }),
+  ),
+);
+
+test(
+  'a new cluster that a policy refuses gets no object, and starts when its spec or the policy is corrected',
+  inNamespace(
+    'refused',
+    withPolicies(async (place) => {
+      const names = ['by-spec', 'by-policy'];
+      const defaults = { resources: { limits: { memory: '500Mi' } } };
+      const assertRefused = async (name: string, reason: 'PolicyRefused' | 'PolicyBroken'): Promise<void> => {
+        const accepted = await condition(() => claimIn(place, name), 'Accepted', { reason });
+        assert.equal(accepted.status, 'False');
+        const kinds = 'etcdquorums,etcdmembers,services,configmaps,pods,persistentvolumeclaims';
+        assert.equal((await place.kubectl(['get', kinds, '-l', `${LABELS.cluster}=${name}`, '-o', 'name'])).trim(), '');
+      };
+
+      // The API server cannot check `required`, so only the function stands between these specs and their members.
+      const limits = { required: ['nodeSelector'] };
+      await applyPolicy(place, { defaults, limits });
+      await place.apply(...names.map((name) => claim(name, { replicas: 1, resources: {} })));
+      for (const name of names) await assertRefused(name, 'PolicyRefused');
+
+      const nodeSelector = { 'kubernetes.io/os': 'linux' };
+      await place.apply(claim('by-spec', { replicas: 1, resources: {}, nodeSelector }));
+      await ready(place, 'by-spec');
+      const running = uidsOf(await podsOf(place, 'by-spec'));
+      await assertRefused('by-policy', 'PolicyRefused');
+
+      const corrected = { defaults: { ...defaults, nodeSelector }, limits };
+      const operations = [{ op: 'remove' as const, path: '/spec/nothing' }];
+      await applyPolicy(place, { ...corrected, patches: [{ target: 'Service', operations }] });
+      await assertRefused('by-policy', 'PolicyBroken');
+
+      await applyPolicy(place, corrected);
+      await ready(place, 'by-policy');
+      for (const name of names) {
+        const member = await place.get(resources.etcdmembers, `${name}-0`);
+        assert.equal(member?.spec.template.spec.containers[0]?.resources?.limits?.memory, '500Mi');
+        assert.equal(member?.metadata.generation, 1, 'the member had the default from the start');
+      }
+      assert.deepEqual(uidsOf(await podsOf(place, 'by-spec')), running);
     }),
   ),
 );
