@@ -199,6 +199,10 @@ export interface EtcdMemberSpec {
    */
   options?: EtcdMemberOptions;
   /**
+   * True if options.quotaBackendBytes was derived from the size of the volume because the EtcdCluster sets none. Such a quota is lifted before the member starts on existing data that may exceed it.
+   */
+  derivedQuota?: boolean;
+  /**
    * The Secrets whose certificates the member uses. The template mounts them.
    */
   tls?: EtcdMemberTls;

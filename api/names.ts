@@ -102,6 +102,10 @@ export const ANNOTATIONS = {
    * the last change of the claim.
    */
   asked: `${GROUP}/asked`,
+  /** On an EtcdQuorum and its EtcdMembers: which rendering of the members the cluster has, as JSON. The function writes and reads it. */
+  rendering: `${GROUP}/rendering`,
+  /** On an EtcdCluster, by the user: each new value requests a rolling restart. */
+  restartedAt: `${GROUP}/restarted-at`,
   /** On an EtcdSnapshot: asks for a proof that it can be restored. Each new value asks for another proof. */
   prove: `${GROUP}/prove`,
   /** On an EtcdCluster, by a person: it may be deleted although that deletes members which another operator made. */

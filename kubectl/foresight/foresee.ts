@@ -141,8 +141,14 @@ export const foresee = (
 ): Foreseen => {
   const { steps, policies, namespaceLabels } = installed;
   const { name, namespace } = live;
+  // The function reads the cluster's rendering from an annotation of the EtcdQuorum, and the copy has no annotations.
+  const annotated = (objects: Objects): Objects => {
+    const quorum = objects[QUORUM_KEY] as EtcdQuorum;
+    const metadata = { ...quorum.metadata, ...present({ annotations: live.quorum.metadata.annotations }) };
+    return { ...objects, [QUORUM_KEY]: { ...quorum, metadata } };
+  };
   const rendered = (spec: EtcdClusterSpec, objects: Objects): Rendered =>
-    render(steps, { name, namespace, namespaceLabels, spec }, policies, objects);
+    render(steps, { name, namespace, namespaceLabels, spec }, policies, annotated(objects));
   const copy = copyOf(live, hashes);
   const { operation, ...status } = copy.quorum?.status ?? {};
   // A change of members that is under way ends before the next one begins.

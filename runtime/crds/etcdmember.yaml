@@ -174,6 +174,11 @@ spec:
                       maximum: 100000
                       description: Most operations in one transaction. 128 when absent. A large transaction delays all
                         other requests.
+                derivedQuota:
+                  type: boolean
+                  description: >-
+                    True if options.quotaBackendBytes was derived from the size of the volume because the EtcdCluster
+                    sets none. Such a quota is lifted before the member starts on existing data that may exceed it.
                 tls:
                   type: object
                   description: The Secrets whose certificates the member uses. The template mounts them.

@@ -6,6 +6,7 @@
  * restored one. Until the restored member answers, the cluster can go back to its own data: the old members have lost their
  * Pods, but no volume.
  */
+import { fitsQuota } from '../../../api/default-quota.ts';
 import { incarnationName } from '../../../api/names.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import type { RestoreSource, SeenPod } from '../cluster/observed.ts';
@@ -325,6 +326,11 @@ export const prepareRestore: Rule<Listed> = {
     const volume = targetOf(s, restoring)?.prepared.volumes[0];
     if (volume === undefined || volume.deleting) {
       return giveUp(s, restoring, { reason: 'VolumeLost', why: 'the volume with the restored data was lost' });
+    }
+    // The function lifts a derived quota that is too small for the snapshot. Started before that, the member would refuse writes.
+    const { derivedQuota, options } = targetOf(s, restoring)?.member.spec ?? {};
+    if (derivedQuota === true && !fitsQuota(restoring.verified.sizeBytes, options?.quotaBackendBytes ?? 0)) {
+      return undefined;
     }
     const loss = preparedLoss(s, restoring);
     if (loss !== undefined) {
