@@ -1365,7 +1365,7 @@ export interface EtcdQuorumStatus {
    */
   observedGeneration?: number;
   /**
-   * Ready and Synced, and Available, Progressing, Degraded and Stalled, which the claim repeats.
+   * Ready and Synced; Available, Progressing, Degraded and Stalled, which the EtcdCluster repeats; with TLS or authentication also CertificatesValid and SecurityEnforced.
    */
   conditions?: EtcdQuorumCondition[];
 }

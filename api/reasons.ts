@@ -84,13 +84,14 @@ export const REASONS = {
     'A certificate ends soon and was not renewed; the message has its name and the date. Renew the Secret, or find out why cert-manager does not.',
   CertificateExpired: 'A certificate has expired. Put a new one into the Secret; nothing needs to be restarted.',
   CertificateNotYetValid: 'A certificate is not valid yet. Check the clocks, or issue the certificate again.',
-  CertificateUnreadable: 'The Secret does not hold a certificate or key in PEM. Put the right one in.',
+  CertificateUnreadable:
+    'etcd cannot use a certificate or key in the Secret. The message says why. Put a correct one in.',
   SecretMissing:
     'A Secret is missing that the claim names, or that cert-manager should make. Create it, or look at the Certificate that should fill it.',
   SecretUnread: 'The runtime cannot read a Secret. The message says why; the runtime may lack the right to read it.',
   SecretWrongType: 'The Secret has the wrong type. Delete it and create it again with a type that the message names.',
   SecretTooLarge:
-    'A Secret has more or larger certificates, keys or passwords than the operator reads, since they would hold up its work for all clusters. The message says what is allowed.',
+    'A Secret has a password longer than the 72 bytes that etcd accepts, or more or larger certificates and keys than the operator reads. The message says what is allowed.',
   SecretIncomplete: 'The Secret lacks a key. Add the key that the message names.',
   ConfiguringAuth: 'The runtime is turning authentication on or off. Wait.',
   AuthEnabled: 'etcd asks for passwords from now on. Nothing to do.',
@@ -113,6 +114,8 @@ export const REASONS = {
     'A new TLS connection to a member fails, so new clients cannot connect either. The message quotes the TLS error. Correct the certificate, its chain or ca.crt in the Secret.',
   AuthNotEnforced:
     'spec.auth asks for passwords, but etcd still accepts clients without one. If this lasts, the condition Degraded names the cause.',
+  TLSNotEnforced:
+    'The spec asks for TLS or for client certificates, but a member still accepts connections without them. Wait for the rollout, or see why it does not continue.',
   SanMissing: 'The certificate lacks names that members or clients use. Issue it with the names in the message.',
   UsageMissing: 'The certificate does not allow this use. Issue it with the extended key usages in the message.',
 

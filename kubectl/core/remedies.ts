@@ -312,7 +312,7 @@ export const GROUPS: readonly Group[] = [
     offer: secrets,
     page: SECRETS,
   },
-  { reasons: ['AuthNotEnforced'], offer: all(watch, secrets), page: SECRETS },
+  { reasons: ['AuthNotEnforced', 'TLSNotEnforced'], offer: all(watch, secrets), page: SECRETS },
   { reasons: ['SecretUnread'], offer: all(secrets, runtime), page: SECRETS },
   { reasons: ['AuthRequiredNotConfigured'], offer: edit('spec.auth'), page: SECRETS },
 ];

@@ -591,7 +591,7 @@ spec:
                 observedGeneration: {type: integer, format: int64, description: The metadata.generation that this status describes.}
                 conditions:
                   type: array
-                  description: Ready and Synced, and Available, Progressing, Degraded and Stalled, which the claim repeats.
+                  description: Ready and Synced; Available, Progressing, Degraded and Stalled, which the EtcdCluster repeats; with TLS or authentication also CertificatesValid and SecurityEnforced.
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys: [type]
                   items:

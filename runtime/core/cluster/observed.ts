@@ -131,6 +131,8 @@ export type SeenPod = {
   readonly entries?: WrittenEntries | undefined;
   /** What etcd answered at this Pod's address. Unknown also while no etcd runs there. */
   readonly etcd: Fact<EtcdAnswer>;
+  /** Why a new TLS connection to its client port fails. `etcd` may still be known, from a connection that was open before. */
+  readonly tlsFailure?: string | undefined;
   /** The hash of its data. etcd reads all its data for that, so the runtime asks only if the data may be wrong. */
   readonly hash?: Fact<EtcdHashKv> | undefined;
 };
@@ -259,7 +261,11 @@ export type Patience = {
 export type SeenAuth = {
   /** Whether the Secret has root's password, and if not, why. */
   readonly password:
-    | { readonly known: true }
+    | {
+        readonly known: true;
+        /** Why etcd would refuse to set it. It may still log in. */
+        readonly tooLong?: string | undefined;
+      }
     | {
         readonly known: false;
         readonly reason: 'SecretMissing' | 'SecretUnread' | 'SecretIncomplete' | 'SecretWrongType' | 'SecretTooLarge';

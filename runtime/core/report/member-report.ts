@@ -272,6 +272,15 @@ export const memberReport = (s: Situation, slot: Slot): MemberReport => {
   if (s.clusterID !== undefined && begun && !memory && (volume === undefined || volume.deleting)) {
     return report('Failed', 'VolumeLost', `volume ${incarnationName(member.name, incarnation)} is gone`, true);
   }
+  if (pod?.tlsFailure !== undefined) {
+    const phase = slot.serving ? 'Voter' : slot.volume?.memberID === undefined ? 'Provisioning' : 'Restarting';
+    return report(
+      phase,
+      'TLSHandshakeFailed',
+      `a new TLS connection to Pod ${pod.name} fails: ${pod.tlsFailure}`,
+      true,
+    );
+  }
   const alarmed = alarmReport(s, slot);
   if (alarmed !== undefined) return alarmed;
   if (slot.serving) return report('Voter', 'Serving', 'it serves clients');
@@ -291,6 +300,7 @@ const TROUBLE = new Set<string>([
   'OtherContainerFails',
   'NodeLost',
   'NotAnswering',
+  'TLSHandshakeFailed',
   'OptionsRefused',
   'OutOfMemory',
   'VolumeEmpty',
@@ -314,7 +324,7 @@ export const memberStatus = (s: Situation, slot: Slot): EtcdMemberStatus | undef
   const { member, pod, incarnation } = slot;
   const before = member.status;
   const said = memberReport(s, slot);
-  const ready = slot.serving;
+  const ready = slot.serving && pod?.tlsFailure === undefined;
   const old = before.conditions?.find(({ type }) => type === 'Ready');
   if (incarnation === undefined && before.phase === undefined && said.phase !== 'Removed') return undefined;
   // While a member starts or restarts, only trouble is worth a write.
