@@ -89,13 +89,15 @@ const played = (from: Observed, others: Objects, renderFrom: (objects: Objects) 
   let seen = from;
   let objects = others;
   let before = '';
+  let formerLeader: string | undefined;
   for (let turn = 0; turn < MOST_TURNS; turn += 1) {
     objects = renderFrom(objectsIn(seen, otherObjects(objects)));
     seen = applied({ ...seen, now: seen.now + TURN_MS }, objects, hashes);
     const decision = plan(seen);
     const { step } = decision;
     seen = reported(seen, decision);
-    steps.push(...toldOf(seen, step));
+    steps.push(...toldOf(seen, step, formerLeader));
+    formerLeader = step.do === 'MoveLeader' && decision.rule === 'rollOut' ? step.from : undefined;
     const next = carriedOut(seen, step);
     const cause = causeOf(step);
     if (next !== undefined) seen = next;

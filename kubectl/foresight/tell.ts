@@ -19,24 +19,27 @@ const isOwn = (object: object): boolean => isMember(object) || kindOf(object) ==
 export const otherObjects = (objects: Objects): Objects =>
   Object.fromEntries(Object.entries(objects).filter(([, object]) => !isOwn(object)));
 
-const leading = (seen: Observed, memberID: string | undefined): { readonly leads?: true } =>
-  memberID === leaderIn(seen) ? { leads: true } : {};
+const leading = (leader: string | undefined, memberID: string | undefined): { readonly leads?: true } =>
+  memberID === leader ? { leads: true } : {};
 
-const withPods = (seen: Observed, uids: readonly string[], what: ForeseenStep['do']): ForeseenStep[] =>
+const withPods = (seen: Observed, uids: readonly string[], what: ForeseenStep['do'], leader?: string): ForeseenStep[] =>
   seen.members
     .filter(({ pods, volumes }) => [...pods, ...volumes].some(({ uid }) => uids.includes(uid)))
     .map(({ name, status }) => ({
       do: what,
       member: name,
-      ...(what === 'RestartMember' ? leading(seen, status.memberID) : {}),
+      ...(what === 'RestartMember' ? leading(leader, status.memberID) : {}),
     }));
 
-/** A step in the words of the answer. None if it changes nothing that a person sees. */
-export const toldOf = (seen: Observed, step: Step): ForeseenStep[] => {
+/**
+ * A step in the words of the answer. None if it changes nothing that a person sees. `leader` is given if the step before has
+ * transferred leadership away from it, which counts as part of its restart.
+ */
+export const toldOf = (seen: Observed, step: Step, leader: string = leaderIn(seen)): ForeseenStep[] => {
   switch (step.do) {
     case 'DeletePods': {
       const uids = step.pods.map(({ uid }) => uid);
-      return withPods(seen, uids, step.reason === 'Paused' ? 'StopMember' : 'RestartMember');
+      return withPods(seen, uids, step.reason === 'Paused' ? 'StopMember' : 'RestartMember', leader);
     }
     case 'BringUp':
       return step.places.map(({ member }) => ({ do: 'StartMember', member: member.name }));
@@ -44,7 +47,7 @@ export const toldOf = (seen: Observed, step: Step): ForeseenStep[] => {
       const { kind, target } = step;
       if (kind !== 'AddMember' && kind !== 'RemoveMember' && kind !== 'ReplaceMember') return [];
       const { memberID } = seen.members.find(({ name }) => name === target)?.status ?? {};
-      return [{ do: kind, member: target, ...(kind === 'AddMember' ? {} : leading(seen, memberID)) }];
+      return [{ do: kind, member: target, ...(kind === 'AddMember' ? {} : leading(leader, memberID)) }];
     }
     case 'GrowVolumes':
       return withPods(

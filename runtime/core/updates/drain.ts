@@ -20,8 +20,8 @@ const successor = (s: Situation): Slot | undefined => {
 };
 
 /**
- * Does nothing if the leader's Pod is ending already, since etcd then hands its leadership over by itself. If no other member
- * can lead, the leader stays.
+ * Does nothing if the leader's Pod is terminating already: its etcd accepts no more calls, and transfers leadership itself once
+ * its client streams are closed. If no other member can lead, the leader stays.
  */
 export const moveLeaderOffNode: Rule<Listed> = {
   answer: (s) => {

@@ -130,7 +130,7 @@ export const outdatedIdle = (s: Situation): Step | undefined => {
 
 /**
  * The next member to restart in a rollout: first those that await a correction, then the followers from the highest ordinal
- * down, and last the leader. An etcd that ends hands its leadership over by itself, faster than a call of the runtime could.
+ * down, and last the leader.
  *
  * Crossplane changes one EtcdMember after another. No member restarts before all have the same template. Otherwise the order would
  * depend on which EtcdMember changed first, and `kubectl etcd plan` could not foretell it.
