@@ -138,7 +138,7 @@ export const REASONS = {
   ImagePullFailed:
     'The kubelet cannot pull the image. Check version, image.repository and imagePullSecrets in the claim.',
   PodRefused:
-    'The API server refuses the Pod or volume, because of a quota, an admission webhook or a policy. Read the message.',
+    'The API server refuses the Pod or volume, because of a ResourceQuota, a LimitRange, an admission webhook or a policy. Read the message.',
   WriteRefused: 'The API server refuses a write of the runtime. Read the message; the runtime may lack a right.',
   NodeLost:
     'The node of this member, or of the volume that is being filled for it, is unavailable. Bring it back. Delete its Node object only if the machine is off for good.',
@@ -205,7 +205,7 @@ export const REASONS = {
     'Fewer than a majority of the voters answer. Bring the others back if you can; the runtime does not touch the data meanwhile.',
   Recovering: 'The runtime recovers the cluster from the survivor or the snapshot that the claim names. Wait.',
   RecoveryRefused:
-    'The runtime does not follow the consent in spec.recovery. The message says why; correct or remove the consent.',
+    'The runtime does not follow the consent in spec.recovery. The message says why: remove that cause, or correct or remove the consent.',
   RecoveryBlocked:
     'The recovery waits for Pods on nodes that do not answer. They belong to the lost cluster, and could still take writes, or to the recovery itself. Make sure that their nodes are off, then act as the message says.',
   SeedingFailed:

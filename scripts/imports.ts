@@ -12,6 +12,7 @@ const ROOMS: Readonly<Record<string, readonly string[]>> = {
   'runtime/': ['main.ts', 'agent', 'controllers', 'adapters', 'core', 'ports', 'crds'],
   'runtime/core/': [
     'report',
+    'successors.ts',
     'plan.ts',
     'invariants.ts',
     'invariants',
@@ -33,6 +34,7 @@ const ROOMS: Readonly<Record<string, readonly string[]>> = {
     'wakes.ts',
     'watches.ts',
     'pass.ts',
+    'preflight.ts',
     'record.ts',
     'act.ts',
     'change-trail.ts',
@@ -84,8 +86,10 @@ const APART: Readonly<Record<string, readonly string[]>> = {
 const LATE: Readonly<Record<string, readonly string[]>> = {
   'kubectl/foresight/': ['functions/', 'runtime/core/', 'runtime/ports/'],
   'kubectl/rules.ts': [
+    'runtime/controllers/preflight.ts',
     'runtime/controllers/template-hash.ts',
     'runtime/core/snapshots/download-pod.ts',
+    'runtime/core/successors.ts',
     'runtime/agent/verified-database.ts',
   ],
   'kubectl/browser.ts': [],

@@ -11,14 +11,15 @@ import { CONTAINER } from '../../api/names.ts';
 import { present } from '../../api/present.ts';
 import { isFault, resources, type Stored } from '../../runtime/ports/kube.ts';
 import { keeperOf } from '../core/explain.ts';
-import { type ClusterForecast, FORECAST_CODES, type Foreseen, type Installed } from '../core/forecast.ts';
+import { type ClusterForecast, FORECAST_CODES, type Foreseen, INTERRUPTING, type Installed } from '../core/forecast.ts';
 import { forecastText } from '../core/forecast-text.ts';
-import { ifKnown, missingIn, type SeenCluster } from '../core/seen.ts';
+import { ifKnown, missingIn, type NotShown, type SeenCluster } from '../core/seen.ts';
 import { OUTPUT_VERSION } from '../core/status.ts';
+import type { Successors } from '../rules.ts';
 import { type Command, type Given, reporting, type Surroundings } from '../shell/command.ts';
 import { editOf, judge } from '../shell/dry-run.ts';
 import { Problem } from '../shell/problem.ts';
-import { type Reader, readCluster, readerOf } from '../shell/read.ts';
+import { attempt, type Reader, readCluster, readerOf } from '../shell/read.ts';
 import { readCordoned, readInstalled } from '../shell/read-installed.ts';
 
 const outcomeOf = ({ refusal, stops, waitsFor, steps, objects }: Foreseen): ClusterForecast['outcome'] => {
@@ -102,6 +103,34 @@ const aboutNew = async (
   };
 };
 
+/** Runs the operator's own preflight checks, and ends the steps before the first member whose replacement could not start. */
+const withPreflight = async (
+  foreseen: Foreseen,
+  all: readonly Successors[],
+  { kube, signal }: Reader,
+): Promise<Foreseen & Pick<Answer, 'notShown'>> => {
+  const { checkAdmission, checkPlacement, heldMessage } = await import('../rules.ts');
+  const notShown = new Map<string, NotShown>();
+  const checks = [
+    [checkAdmission, 'whether the namespace accepts the new Pods', 'create and get Pods and volumes'],
+    [checkPlacement, 'whether the new Pods may run where their volumes are', 'read volumes and nodes'],
+  ] as const;
+  for (const successors of all) {
+    for (const [check, what, permission] of checks) {
+      if (notShown.has(what)) continue;
+      const read = await attempt(what, permission, check(kube, successors, signal));
+      const refusal = ifKnown(read);
+      if (!read.known) notShown.set(what, read.missing);
+      if (refusal === undefined) continue;
+      const { member } = successors;
+      const stopped = foreseen.steps.findIndex((step) => step.member === member && INTERRUPTING.includes(step.do));
+      const stops = { reason: refusal.reason, message: heldMessage(member, refusal) };
+      return { ...foreseen, steps: foreseen.steps.slice(0, stopped), stops, notShown: [...notShown.values()] };
+    }
+  }
+  return { ...foreseen, notShown: [...notShown.values()] };
+};
+
 const aboutEdit = async (
   { claim, seen, quorum, members }: Running,
   asked: EtcdClusterSpec,
@@ -117,13 +146,14 @@ const aboutEdit = async (
     cordoned: ifKnown(cordoned) ?? new Set<string>(),
   };
   try {
-    const foreseen = foresee(live, installed, written(claim), asked, hashes);
+    const { successors, ...simulated } = foresee(live, installed, written(claim), asked, hashes);
+    const foreseen = await withPreflight(simulated, successors, reader);
     const isLeft = foreseen.steps.some((step) => step.do === 'RemoveMember');
     return {
       outcome: outcomeOf(foreseen),
       ...foreseen,
       remarks: remarksOn(foreseen, claim, asked, members.length),
-      notShown: missingIn([seen.pods, ...(isLeft ? [cordoned] : [])]),
+      notShown: [...missingIn([seen.pods, ...(isLeft ? [cordoned] : [])]), ...foreseen.notShown],
     };
   } catch (error) {
     if (!(error instanceof Misfit)) throw error;

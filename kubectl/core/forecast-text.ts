@@ -1,7 +1,7 @@
 /** Writes the answer of `plan` for people. */
 
 import { indented } from './explain-text.ts';
-import type { ClusterForecast, ForeseenStep } from './forecast.ts';
+import { type ClusterForecast, type ForeseenStep, INTERRUPTING } from './forecast.ts';
 import type { Cause } from './judge.ts';
 import { labelled, type Page, paint, sections, wrap } from './page.ts';
 import { notShownText } from './status-text.ts';
@@ -25,8 +25,6 @@ const WORDS: Readonly<Record<ForeseenStep['do'], (member: string) => string>> = 
 const stepText = ({ do: what, member = '', leads, unsure }: ForeseenStep): string =>
   `${WORDS[what](unsure === true ? `${member}, or another member,` : member)}${leads === true ? '. It leads, so it comes last' : ''}${unsure === true ? '. etcd elects another leader before this, and the leader comes last' : ''}`;
 
-const INTERRUPTING: readonly ForeseenStep['do'][] = ['RestartMember', 'ReplaceMember'];
-
 const headOf = ({ name, outcome, steps, makes, refusal }: ClusterForecast): string => {
   if (outcome === 'Nothing') return `Nothing happens to ${name}: no member and no other object of it changes.`;
   if (makes !== undefined && outcome !== 'Refused') {
@@ -40,6 +38,8 @@ const headOf = ({ name, outcome, steps, makes, refusal }: ClusterForecast): stri
       ? `This edit of ${name} is refused. No member changes.`
       : `A part of this edit of ${name} is refused. The operator carries out the rest.`;
   }
+  if (outcome === 'Stops' && steps.length === 0)
+    return `The operator would hold this edit of ${name}. No member changes.`;
   if (steps.some((step) => step.do === 'StopMember')) {
     return `This edit pauses ${name}: all members stop, and clients are not served.`;
   }

@@ -35,6 +35,9 @@ export type ForeseenStep = {
   readonly unsure?: true;
 };
 
+/** The steps that stop a member which has to come back. */
+export const INTERRUPTING: readonly ForeseenStep['do'][] = ['RestartMember', 'ReplaceMember'];
+
 export type ForeseenObject = {
   readonly change: 'Created' | 'Changed' | 'Deleted';
   readonly kind: string;

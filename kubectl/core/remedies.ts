@@ -158,7 +158,11 @@ export const GROUPS: readonly Group[] = [
   { reasons: ['ImagePullFailed'], offer: all(image, describe) },
   {
     reasons: ['PodRefused'],
-    offer: (_, kubectl) => [{ purpose: 'see whether a quota is used up', command: kubectl('describe resourcequotas') }],
+    offer: (_, kubectl) => [
+      { purpose: 'see whether a quota is used up', command: kubectl('describe resourcequotas') },
+      { purpose: 'see what the namespace allows for one Pod', command: kubectl('describe limitranges') },
+    ],
+    page: `${CHANGES}#checks-before-a-member-stops`,
   },
   { reasons: ['NodeLost'], offer: nodeAway, page: 'docs/faults/nodes.md' },
   {

@@ -16,6 +16,8 @@ import { type Decision, plan } from '../../runtime/core/plan.ts';
 import { restartPart } from '../../runtime/core/pods/template-metadata.ts';
 import { memberStatus } from '../../runtime/core/report/member-report.ts';
 import { quorumStatus } from '../../runtime/core/report/report.ts';
+import { DEFAULT_INSTALLATION } from '../../runtime/core/store/installation.ts';
+import { type Successors, successorsOf } from '../../runtime/core/successors.ts';
 import type { Foreseen, ForeseenStep, Installed } from '../core/forecast.ts';
 import type { Cause } from '../core/judge.ts';
 import { carriedOut, changed } from './carry-out.ts';
@@ -80,12 +82,16 @@ const TURN_MS = 10_000;
 /** Nine members, each replaced and restarted twice, need less. */
 const MOST_TURNS = 300;
 
-type Course = Pick<Foreseen, 'waitsFor' | 'steps' | 'stops'>;
+/** What the operator submits in a dry run before it stops each member, in the order of the steps. */
+type Preflights = { readonly successors: readonly Successors[] };
+
+type Course = Pick<Foreseen, 'waitsFor' | 'steps' | 'stops'> & Preflights;
 
 /** Lets functions and runtime take turns until neither changes anything. */
 const played = (from: Observed, others: Objects, renderFrom: (objects: Objects) => Objects, hashes: Hashes): Course => {
   const steps: ForeseenStep[] = [];
   const waitsFor: Cause[] = [];
+  const successors: Successors[] = [];
   let seen = from;
   let objects = others;
   let before = '';
@@ -98,6 +104,8 @@ const played = (from: Observed, others: Objects, renderFrom: (objects: Objects) 
     seen = reported(seen, decision);
     steps.push(...toldOf(seen, step, formerLeader));
     formerLeader = step.do === 'MoveLeader' && decision.rule === 'rollOut' ? step.from : undefined;
+    const needed = successorsOf(decision.situation, step, DEFAULT_INSTALLATION);
+    if (needed !== undefined) successors.push(needed);
     const next = carriedOut(seen, step);
     const cause = causeOf(step);
     if (next !== undefined) seen = next;
@@ -107,12 +115,12 @@ const played = (from: Observed, others: Objects, renderFrom: (objects: Objects) 
     } else {
       // The functions may answer to what the runtime has just written.
       const now = JSON.stringify([cause?.reason, objects]);
-      if (now === before) return { waitsFor, steps: inWhole(steps), ...present({ stops: cause }) };
+      if (now === before) return { waitsFor, successors, steps: inWhole(steps), ...present({ stops: cause }) };
       before = now;
     }
   }
   const message = 'the operator would not come to an end with this change';
-  return { waitsFor, steps: inWhole(steps), stops: { reason: 'InvariantBroken', message } };
+  return { waitsFor, successors, steps: inWhole(steps), stops: { reason: 'InvariantBroken', message } };
 };
 
 /** For the claim as it is, this program makes other members than the operator has made. So it would foretell wrong things. */
@@ -140,7 +148,7 @@ export const foresee = (
   was: EtcdClusterSpec,
   asked: EtcdClusterSpec,
   hashes: Hashes,
-): Foreseen => {
+): Foreseen & Preflights => {
   const { steps, policies, namespaceLabels } = installed;
   const { name, namespace } = live;
   // The function reads the cluster's rendering from an annotation of the EtcdQuorum, and the copy has no annotations.

@@ -160,7 +160,11 @@ export type ApplyOptions = CallOptions & {
 
 export type PatchOptions = CallOptions & { subresource?: string | undefined; fieldManager?: string | undefined };
 
-export type CreateOptions = CallOptions & { fieldManager?: string | undefined };
+export type CreateOptions = CallOptions & {
+  fieldManager?: string | undefined;
+  /** The server runs admission and validation and answers as usual, but stores nothing. */
+  dryRun?: boolean | undefined;
+};
 
 export type DeleteOptions = CallOptions & {
   /** The server refuses (`conflict`) if the object with this name has another UID. */
@@ -358,3 +362,11 @@ export class KubeFault extends Error {
 /** True if `error` is a KubeFault with one of these reasons, or with any reason if none is given. */
 export const isFault = (error: unknown, ...reasons: KubeFaultReason[]): error is KubeFault =>
   error instanceof KubeFault && (reasons.length === 0 || reasons.includes(error.reason));
+
+/**
+ * Whether the API server has certainly not stored the object, and will refuse it again until someone acts. That includes an admission
+ * webhook that fails closed and is down, which differs from other internal errors only by its message.
+ */
+export const isRejection = (error: unknown): error is KubeFault =>
+  isFault(error, 'Invalid', 'Forbidden', 'BadRequest') ||
+  (isFault(error, 'Unavailable') && error.message.includes('failed calling webhook'));

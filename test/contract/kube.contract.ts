@@ -74,6 +74,13 @@ export const kubeContract = (
       assert.equal((await kube.get(at('once')))?.metadata.uid, made.metadata.uid);
     });
 
+    test('a dry run of create stores nothing, and fails as the real call would', async () => {
+      await kube.create(configmaps, configMap('dry', {}), { dryRun: true });
+      assert.equal(await kube.get(at('dry')), undefined);
+      await kube.create(configmaps, configMap('dry', {}));
+      assert.equal(await faultOf(kube.create(configmaps, configMap('dry', {}), { dryRun: true })), 'AlreadyExists');
+    });
+
     test('create fails with NotFound in a missing namespace', async () => {
       const lost = { metadata: { name: 'lost', namespace: `${namespace}-not` } };
       assert.equal(await faultOf(kube.create(configmaps, lost)), 'NotFound');

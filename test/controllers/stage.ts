@@ -361,8 +361,12 @@ export const openStage = ({ tracing, ...more }: Pick<World, 'tracing' | 'takeDef
       list: (resource, o) =>
         through({ what: `list ${resource.plural}`, writes: false }, () => direct.list(resource, o)),
       create: (resource, object, o) =>
-        through({ what: name('create', { resource, name: object.metadata?.name ?? '' }), writes: true }, () =>
-          direct.create(resource, object, o),
+        through(
+          {
+            what: name(o?.dryRun ? 'dry-run' : 'create', { resource, name: object.metadata?.name ?? '' }),
+            writes: !o?.dryRun,
+          },
+          () => direct.create(resource, object, o),
         ),
       apply: (resource, object, o) =>
         through(

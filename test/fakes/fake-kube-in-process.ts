@@ -140,7 +140,7 @@ export const kubeInProcess = (store: Store): InProcessKube => {
       const { name = '', namespace } = object.metadata ?? {};
       const ref = { resource, name, ...present({ namespace }) };
       return call(nameOf('create', ref), options, () =>
-        read(store.create(resource, typed(resource, object), options?.fieldManager ?? 'unknown')),
+        read(store.create(resource, typed(resource, object), options?.fieldManager ?? 'unknown', options?.dryRun)),
       );
     },
 

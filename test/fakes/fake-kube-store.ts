@@ -146,7 +146,9 @@ export type Store = {
   readonly version: bigint;
   get(key: Key): Obj | undefined;
   list(resource: Resource, namespace?: string): Obj[];
-  create(resource: Resource, body: JsonObject, manager: string): Obj;
+  create(resource: Resource, body: JsonObject, manager: string, dryRun?: boolean): Obj;
+  /** Stands for admission control: `check` sees each object that is created, and throws a `Refusal` to reject it. */
+  admitBy(check: ((object: Obj) => void) | undefined): void;
   write(key: Key, write: Write, subresource?: string): { object: Obj; created: boolean };
   delete(key: Key, request?: DeleteRequest): Obj;
   /** Creates or replaces the whole object with its status, without any check. */
@@ -177,6 +179,7 @@ export const fakeKubeStore = (options: StoreOptions = {}): Store => {
   const lists = new Map<string, readonly Obj[]>();
   const dead = new Set<string>();
   const listeners = new Set<(change: Change) => void>();
+  let admission: ((object: Obj) => void) | undefined;
   let history: Change[] = [];
   let compactedAt = 0n;
   let version = 100n;
@@ -577,15 +580,21 @@ export const fakeKubeStore = (options: StoreOptions = {}): Store => {
     list: (resource, namespace) =>
       sorted(resource).filter(({ metadata }) => namespace === undefined || metadata.namespace === namespace),
 
-    create: (resource, body, manager) => {
+    admitBy: (check) => {
+      admission = check;
+    },
+
+    create: (resource, body, manager, dryRun = false) => {
       const made = make(resource, body, false);
       const { name, namespace } = made.metadata;
       admitNamespace(resource, namespace, name);
+      admission?.(made);
       const key = { resource, namespace, name };
       if (entries.has(place(key))) {
         throw new Refusal(409, 'AlreadyExists', `${groupResource(resource)} "${name}" already exists`);
       }
       const object = admit(resource, made);
+      if (dryRun) return object;
       const owners: Owners = new Map();
       take({}, object, owners, `${manager}/Update`, typesOf(resource));
       const created = commit(undefined, resource, object, owners);

@@ -349,7 +349,7 @@ export const startFakeKube = async (options: FakeKubeOptions = {}): Promise<Fake
         if (!isObject(body ?? null)) throw new Refusal(400, 'BadRequest', 'the body is no object');
         const object = structuredClone(body as JsonObject);
         object.metadata = { ...(object.metadata as JsonObject), ...present({ namespace }) };
-        return reply(201, store.create(resource, object, manager));
+        return reply(201, store.create(resource, object, manager, query.get('dryRun') === 'All'));
       }
       throw new Refusal(405, 'MethodNotAllowed', 'the server does not allow this method on the requested resource');
     }

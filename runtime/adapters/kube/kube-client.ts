@@ -74,7 +74,7 @@ export const createKube = (config: KubeClientConfig): Kube => {
           method: 'POST',
           resource: of,
           namespace: object.metadata?.namespace,
-          query: { fieldManager: options.fieldManager },
+          query: { fieldManager: options.fieldManager, dryRun: options.dryRun === true ? 'All' : undefined },
           body: typed(of, object),
         },
         options,

@@ -6,7 +6,7 @@ import { type Incarnation, incarnationRefs, memberPod, memberVolume } from '../.
 import type { Cause } from '../../core/report/picture.ts';
 import { memoryFill } from '../../core/restore/seeding.ts';
 import { agentImageUnknown } from '../../core/store/agent-image.ts';
-import { isFault, resources } from '../../ports/kube.ts';
+import { isRejection, resources } from '../../ports/kube.ts';
 import { restartHash, templateHash } from '../template-hash.ts';
 import {
   ASKED_TO_GO,
@@ -16,7 +16,6 @@ import {
   DONE,
   deletePods,
   type Outcome,
-  REFUSALS,
   raiseFloor,
   type Scene,
 } from '../writes.ts';
@@ -61,7 +60,7 @@ const startMember = async (scene: Scene, place: Placement): Promise<Cause | unde
     }
     await createOnce(scene, resources.pods, world.caches.pods, memberPod(of));
   } catch (error) {
-    if (!isFault(error, ...REFUSALS)) throw error;
+    if (!isRejection(error)) throw error;
     // The EtcdMember already names a volume that was never created. The next pass would take that volume for lost and give the
     // attempt up, so remove the names.
     const nothingMade = place.makeVolume ? !volumeMade : member.spec.storage.medium === 'Memory';

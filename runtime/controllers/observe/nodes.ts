@@ -7,7 +7,8 @@ import type {
   PersistentVolumeClaim,
 } from 'kubernetes-types/core/v1.js';
 import { type Fact, known, type SeenHome, type SeenNode, unknown, unknownBy } from '../../core/cluster/observed.ts';
-import { resources, type Stored } from '../../ports/kube.ts';
+import { isAreaKey, type VolumeNodes } from '../../core/pods/scheduling.ts';
+import { type Kube, resources, type Stored } from '../../ports/kube.ts';
 import type { World } from '../world.ts';
 
 export type NodeWorld = Pick<World, 'kube'> & { readonly caches: Pick<World['caches'], 'nodes'> };
@@ -77,8 +78,6 @@ type Selection = {
   readonly isArea: boolean;
 };
 
-const AREA = /zone|region/i;
-
 /** The term as selectors for a list call; undefined if the API server cannot select by it. */
 const selectionOf = ({ matchExpressions = [], matchFields = [] }: NodeSelectorTerm): Selection | undefined => {
   // A term without any requirement matches no node.
@@ -93,7 +92,7 @@ const selectionOf = ({ matchExpressions = [], matchFields = [] }: NodeSelectorTe
     ...(words.length === 0 ? {} : { labelSelector: words.join(',') }),
     ...(fields.length === 0 ? {} : { fieldSelector: fields.map((one) => `${one?.key}=${one?.values?.[0]}`).join(',') }),
     name: names.length === 0 ? words.join(',') : names.join(', '),
-    isArea: matchFields.length === 0 && matchExpressions.every(({ key }) => AREA.test(key)),
+    isArea: matchFields.length === 0 && matchExpressions.every(({ key }) => isAreaKey(key)),
   };
 };
 
@@ -107,8 +106,32 @@ const best = (nodes: readonly SeenNode[]): SeenNode =>
   nodes.find(({ is }) => is === 'outOfService') ?? { is: 'gone' };
 
 /**
+ * Lists the nodes that can mount this PersistentVolume; undefined if every node can. It names them by their labels, which the cache
+ * does not keep, so the API server selects them. `names` is for messages.
+ */
+export const nodesOfVolume = async (
+  kube: Kube,
+  name: string,
+  signal: AbortSignal,
+): Promise<Fact<(VolumeNodes & { readonly names: string }) | undefined>> => {
+  const volume = await kube.get<PersistentVolume>({ resource: resources.persistentvolumes, name }, { signal });
+  if (volume === undefined) return unknown(`PersistentVolume ${name} does not exist`);
+  const selections = volume.spec?.nodeAffinity?.required?.nodeSelectorTerms.map(selectionOf);
+  if (selections === undefined) return known(undefined);
+  const nodes: Node[] = [];
+  for (const selection of selections) {
+    if (selection === undefined)
+      return unknown(`the runtime cannot read the node affinity of PersistentVolume ${name}`);
+    const { labelSelector, fieldSelector } = selection;
+    nodes.push(...(await kube.list<Node>(resources.nodes, { labelSelector, fieldSelector, signal })).items);
+  }
+  const names = selections.map((one) => one?.name).join(', ');
+  return known({ nodes, names, isArea: selections.some((one) => one?.isArea === true) });
+};
+
+/**
  * Finds the node that can mount this volume. It asks the API server and no cache, because the runtime may give the volume up
- * after the answer. A PersistentVolume names its nodes by their labels, so the API server selects them.
+ * after the answer.
  */
 export const homeOf = async (
   world: World,
@@ -122,29 +145,17 @@ export const homeOf = async (
     return node === undefined ? undefined : known({ name: `node ${selected}`, node });
   }
   try {
-    const volume = await world.kube.get<PersistentVolume>({ resource: resources.persistentvolumes, name }, { signal });
-    if (volume === undefined) return unknown(`PersistentVolume ${name} does not exist`);
-    const terms = volume.spec?.nodeAffinity?.required?.nodeSelectorTerms;
-    if (terms === undefined) return known({ name: 'any node', node: { is: 'ready' } });
-    const selections = terms.map(selectionOf);
-    const nodes: SeenNode[] = [];
-    for (const selection of selections) {
-      if (selection === undefined)
-        return unknown(`the runtime cannot read the node affinity of PersistentVolume ${name}`);
-      const { labelSelector, fieldSelector } = selection;
-      const { items } = await world.kube.list<Node>(resources.nodes, { labelSelector, fieldSelector, signal });
-      for (const node of items) {
-        const seen = seenNode(node);
-        if (seen === undefined) return unknown(`node ${node.metadata.name} has not reported yet`);
-        nodes.push(seen);
-      }
-    }
-    const names = selections.map((one) => one?.name).join(', ');
+    const found = await nodesOfVolume(world.kube, name, signal);
+    if (!found.known) return found;
+    if (found.value === undefined) return known({ name: 'any node', node: { is: 'ready' } });
+    const { nodes, isArea, names } = found.value;
+    const silent = nodes.find((node) => seenNode(node) === undefined);
+    if (silent !== undefined) return unknown(`node ${silent.metadata?.name} has not reported yet`);
     // The only node of a zone may be in the middle of an exchange. The volume still exists, and the next node can mount it.
-    if (nodes.length === 0 && selections.some((one) => one?.isArea === true)) {
+    if (nodes.length === 0 && isArea) {
       return unknown(`no node is in ${names}, where PersistentVolume ${name} can be mounted`);
     }
-    return known({ name: `node ${names}`, node: best(nodes) });
+    return known({ name: `node ${names}`, node: best(nodes.flatMap((node) => seenNode(node) ?? [])) });
   } catch (error) {
     return unknownBy(error);
   }

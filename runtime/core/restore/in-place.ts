@@ -351,3 +351,9 @@ export const prepareRestore: Rule<Listed> = {
     return { do: 'BeginCutOver', target: restoring.target, incarnation: restoring.incarnation };
   },
 };
+
+/** Fails a verified restore instead of stopping the cluster for it. Waiting would hold up the repairs that come after this rule. */
+export const refuseCutOver = (s: Situation, reason: Reason, why: string): Step => {
+  const restoring = s.quorum?.status.restoring;
+  return (restoring === undefined ? undefined : giveUp(s, restoring, { reason, why })) ?? wait(reason, why, RETRY_MS);
+};

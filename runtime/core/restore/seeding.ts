@@ -19,9 +19,11 @@ import {
   seedOf,
 } from '../../../api/names.ts';
 import { present } from '../../../api/present.ts';
+import { compare } from '../../../api/quantity.ts';
 import type { MemoryFill, SeedSource } from '../cluster/steps.ts';
 import { controlledBy } from '../pods/member-pod.ts';
 import { PRIVATE_CLIENT, privateEtcdCommand, restoreCommand } from '../pods/private-etcd.ts';
+import { seedAffinity } from '../pods/scheduling.ts';
 import { type Installation, trustedEtcdImage } from '../store/installation.ts';
 import type { StoreLocation } from '../store/location.ts';
 import { storeAccess, storeOf } from '../store/stores.ts';
@@ -91,10 +93,18 @@ const WORK = `${DATA_MOUNT}/recovery`;
 const SOURCE_MOUNT = '/source';
 const SOURCE_VOLUME = 'source';
 
-const AGENT_RESOURCES: ResourceRequirements = {
+const AGENT_RESOURCES = {
   requests: { cpu: '50m', memory: '64Mi' },
   // Measured: 170 MiB with a database of any size, encrypted or not, since buffers wait for garbage collection.
   limits: { memory: '512Mi' },
+} as const;
+
+/** A ResourceQuota on `limits.cpu` refuses a Pod in which any container lacks that limit, so the agent gets the one of etcd. */
+const agentResourcesFor = ({ template }: EtcdMemberSpec): ResourceRequirements => {
+  const cpu = template.spec.containers.find(({ name }) => name === CONTAINER)?.resources?.limits?.cpu;
+  if (cpu === undefined) return AGENT_RESOURCES;
+  const { requests, limits } = AGENT_RESOURCES;
+  return { requests: compare(cpu, requests.cpu) < 0 ? { ...requests, cpu } : requests, limits: { ...limits, cpu } };
 };
 
 type Agent = (step: string, args: readonly string[], mounts: Container['volumeMounts']) => Container;
@@ -265,7 +275,7 @@ export const seedPod = (of: Seeding): Pod => {
   const name = incarnationName(member, token);
   const serviceAccountName = accountOf(of);
   const trustedImage = serviceAccountName === undefined ? undefined : trustedEtcdImage(of.installation, spec.version);
-  const { agent, server } = builders(of, AGENT_RESOURCES, trustedImage);
+  const { agent, server } = builders(of, agentResourcesFor(spec), trustedImage);
   const filled =
     source.from === 'survivor'
       ? fromSurvivor(of, source, { agent, server })
@@ -302,6 +312,7 @@ export const seedPod = (of: Seeding): Pod => {
       ...present({
         securityContext: pod.securityContext,
         nodeSelector: pod.nodeSelector,
+        affinity: seedAffinity(spec.template),
         tolerations: pod.tolerations,
         priorityClassName: pod.priorityClassName,
         imagePullSecrets: pod.imagePullSecrets,

@@ -1,0 +1,81 @@
+/** The scheduler's hard constraints, as far as they tie a Pod to the nodes that can mount its volume. */
+import type { Affinity, Node, PodAffinityTerm, PodSpec, Taint } from 'kubernetes-types/core/v1.js';
+import type { EtcdMemberTemplate } from '../../../api/etcdmember.gen.ts';
+import { LABELS, ROLE_VOTER } from '../../../api/names.ts';
+import { present } from '../../../api/present.ts';
+import { matchesSelector, meetsRequirement, type Requirement, requirementsOf } from '../../../api/selectors.ts';
+
+/** Whether a node label names a zone or region, in which an autoscaler may add nodes at any time. */
+export const isAreaKey = (key: string): boolean => /zone|region/i.test(key);
+
+/** The nodes that match the node affinity of a PersistentVolume. */
+export type VolumeNodes = {
+  readonly nodes: readonly Node[];
+  /** The affinity selects by zone or region only. */
+  readonly isArea: boolean;
+};
+
+const isTolerated = ({ tolerations = [] }: PodSpec, taint: Taint): boolean =>
+  tolerations.some(
+    ({ key = '', operator = 'Equal', value = '', effect = '' }) =>
+      (key === '' || key === taint.key) &&
+      (effect === '' || effect === taint.effect) &&
+      (operator !== 'Equal' || value === (taint.value ?? '')),
+  );
+
+/** Kubernetes sets and removes these taints itself, for a cordon or a node condition. */
+const isTransient = ({ key }: Taint): boolean => key.startsWith('node.kubernetes.io/');
+
+/** The field of the Pod that excludes this node. Requirements whose key does not `count` are treated as met. */
+const excludingField = (pod: PodSpec, { metadata }: Node, counts: (key: string) => boolean): string | undefined => {
+  const meets = (labels: Readonly<Record<string, string>>, requirements: readonly Requirement[] = []): boolean =>
+    requirements.every((requirement) => !counts(requirement.key) || meetsRequirement(labels, requirement));
+  const { labels = {}, name = '' } = metadata ?? {};
+  if (!meets(labels, requirementsOf({ matchLabels: pod.nodeSelector }))) return 'nodeSelector';
+  const terms = pod.affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution?.nodeSelectorTerms;
+  const isAllowed = terms?.some(
+    ({ matchExpressions, matchFields }) =>
+      meets(labels, matchExpressions) && meets({ 'metadata.name': name }, matchFields),
+  );
+  return isAllowed === false ? 'node affinity' : undefined;
+};
+
+/**
+ * Why the Pod can never run where its volume is. Undefined if it can, or might: where the volume is not local to one node, an
+ * autoscaler may add a node with other labels and taints, so only the zone and region count there.
+ */
+export const placementConflict = (pod: PodSpec, { nodes, isArea }: VolumeNodes): string | undefined => {
+  const [first, second] = nodes;
+  if (first === undefined) return undefined;
+  if (isArea || second !== undefined) {
+    const fields = nodes.map((node) => excludingField(pod, node, isAreaKey));
+    return fields.includes(undefined) ? undefined : `is in a zone that the ${fields[0]} of the Pod excludes`;
+  }
+  const place = `is on node ${first.metadata?.name}`;
+  const field = excludingField(pod, first, () => true);
+  if (field !== undefined) return `${place}, which the ${field} of the Pod excludes`;
+  const taint = first.spec?.taints?.find(
+    (one) => one.effect !== 'PreferNoSchedule' && !isTransient(one) && !isTolerated(pod, one),
+  );
+  return taint === undefined ? undefined : `${place}, whose taint ${taint.key} the Pod does not tolerate`;
+};
+
+/**
+ * The affinity for a Pod that fills a member's volume. With `WaitForFirstConsumer` that Pod decides where the volume is created, so
+ * it must obey the member's constraints. Terms about the cluster's own members are left out: those still run while the volume is
+ * filled, and are gone when its member starts.
+ */
+export const seedAffinity = ({ metadata, spec }: EtcdMemberTemplate): Affinity | undefined => {
+  const { nodeAffinity, podAffinity, podAntiAffinity } = spec.affinity ?? {};
+  const memberLabels = { ...metadata.labels, [LABELS.role]: ROLE_VOTER };
+  const aboutOthers = (terms: readonly PodAffinityTerm[] = []) => {
+    const kept = terms.filter(({ labelSelector = {} }) => !matchesSelector(memberLabels, labelSelector));
+    return kept.length === 0 ? undefined : { requiredDuringSchedulingIgnoredDuringExecution: kept };
+  };
+  const affinity = present({
+    nodeAffinity,
+    podAffinity: aboutOthers(podAffinity?.requiredDuringSchedulingIgnoredDuringExecution),
+    podAntiAffinity: aboutOthers(podAntiAffinity?.requiredDuringSchedulingIgnoredDuringExecution),
+  });
+  return Object.keys(affinity).length === 0 ? undefined : affinity;
+};

@@ -1,0 +1,143 @@
+/**
+ * Lists the objects that have to be created after a step has stopped healthy members. The controller submits them in a server-side dry
+ * run before it takes the step, so a namespace that would refuse them costs no member.
+ */
+import type { PersistentVolumeClaim, Pod } from 'kubernetes-types/core/v1.js';
+import type { Reason } from '../../api/reasons.ts';
+import type { Situation, Slot } from './cluster/situation.ts';
+import type { Step, StepOf } from './cluster/steps.ts';
+import { allPods } from './members/standing.ts';
+import { settledConfig } from './pods/member-config.ts';
+import { memberPod, memberVolume, type VolumeOf } from './pods/member-pod.ts';
+import { refuseCutOver } from './restore/in-place.ts';
+import { REVISION_BUMP, seedPod } from './restore/seeding.ts';
+import type { Installation } from './store/installation.ts';
+
+export type Successors = {
+  readonly namespace: string;
+  /** Name of the EtcdMember that gets them. */
+  readonly member: string;
+  readonly pods: readonly Pod[];
+  readonly volumes: readonly PersistentVolumeClaim[];
+  /** Names of the objects that are gone by then, and no longer count against a ResourceQuota. */
+  readonly replaced: { readonly pods: readonly string[]; readonly volumes: readonly string[] };
+};
+
+export type Refusal = { readonly reason: Extract<Reason, 'PodRefused' | 'Unschedulable'>; readonly message: string };
+
+/** Stands in for the token that the operation draws when it begins. */
+const FUTURE_TOKEN = '00000';
+
+const names = (objects: readonly { readonly name: string }[]): readonly string[] => objects.map(({ name }) => name);
+
+const incarnation = ({ seen, quorum }: Situation, { member }: Slot, token: string): VolumeOf => ({
+  namespace: seen.namespace,
+  member: member.name,
+  spec: member.spec,
+  token,
+  clusterUID: quorum?.controllerUID,
+});
+
+/** The member's Pod for this token, with its volume if the token is new. */
+const startOf = (s: Situation, slot: Slot, token: string, replaced: Successors['replaced']): Successors => {
+  const of = incarnation(s, slot, token);
+  const { templateHash, restartHash } = slot.member;
+  const { text = '', trust } = settledConfig(s, slot, token) ?? {};
+  const volume = token === FUTURE_TOKEN ? memberVolume(of) : undefined;
+  return {
+    namespace: of.namespace,
+    member: of.member,
+    pods: [memberPod({ ...of, templateHash, restartHash, config: text, trust })],
+    volumes: volume === undefined ? [] : [volume],
+    replaced,
+  };
+};
+
+const slotNamed = (s: Situation, name: string | undefined): Slot | undefined =>
+  s.slots.find(({ member }) => member.name === name);
+
+/** A restore or recovery starts one member after all others have stopped. Their volumes are kept. */
+const inPlaceOfAll = (s: Situation, target: string | undefined, token: string | undefined): Successors | undefined => {
+  const slot = slotNamed(s, target);
+  const replaced = { pods: names(allPods(s)), volumes: [] };
+  return slot === undefined || token === undefined ? undefined : startOf(s, slot, token, replaced);
+};
+
+const restart = (s: Situation, { reason, pods }: StepOf<'DeletePods'>): Successors | undefined => {
+  const slot = s.occupied.find(({ pod }) => pod !== undefined && pod.uid === pods[0]?.uid);
+  return reason !== 'RollingOut' || slot?.incarnation === undefined
+    ? undefined
+    : startOf(s, slot, slot.incarnation, { pods: names(pods), volumes: [] });
+};
+
+/** A repair is not checked: its member is of no use, and removing it from etcd helps the quorum even without a successor. */
+const replacement = (s: Situation, { kind, target, cause }: StepOf<'BeginOperation'>): Successors | undefined => {
+  const slot = slotNamed(s, target);
+  return kind !== 'ReplaceMember' || cause !== undefined || slot?.serving !== true
+    ? undefined
+    : startOf(s, slot, FUTURE_TOKEN, { pods: names(slot.member.pods), volumes: names(slot.member.volumes) });
+};
+
+/** The survivor has to stop before the Pod that copies its data can be created. */
+const fromSurvivor = (s: Situation, step: StepOf<'BeginRecovery'>, installation: Installation) => {
+  const slot = slotNamed(s, step.target);
+  const start = inPlaceOfAll(s, step.target, FUTURE_TOKEN);
+  if (slot === undefined || start === undefined) return undefined;
+  const seed = seedPod({
+    ...incarnation(s, slot, FUTURE_TOKEN),
+    source: { from: 'survivor', volume: step.source, clusterID: step.clusterID },
+    clusterToken: step.clusterID,
+    bump: REVISION_BUMP,
+    credentials: undefined,
+    agentImage: s.seen.agentImage ?? '',
+    installation,
+  });
+  return { ...start, pods: [seed, ...start.pods] };
+};
+
+/** Undefined if the step stops no healthy member. */
+export const successorsOf = (s: Situation, step: Step, installation: Installation): Successors | undefined => {
+  const operation = s.quorum?.status.operation;
+  switch (step.do) {
+    case 'DeletePods':
+      return restart(s, step);
+    case 'BeginOperation':
+      return replacement(s, step);
+    case 'EndOperation':
+      return step.next === undefined ? undefined : replacement(s, step.next);
+    case 'BeginRecovery':
+      return step.stored === undefined ? fromSurvivor(s, step, installation) : undefined;
+    case 'AdvanceRecovery':
+      return step.to === 'fencing' ? inPlaceOfAll(s, operation?.target, operation?.incarnation) : undefined;
+    case 'BeginCutOver':
+      return inPlaceOfAll(s, step.target, step.incarnation);
+    default:
+      return undefined;
+  }
+};
+
+/** What a rollout or replacement reports while it is held. */
+export const heldMessage = (member: string, { reason, message }: Refusal): string =>
+  `${member} keeps running, because its replacement could not start: ${message}${
+    reason === 'Unschedulable' ? `. Undo the change, or delete EtcdMember ${member} to replace it on another node` : ''
+  }`;
+
+/** The step to take in place of one whose successors were refused. */
+export const stepAfterRefusal = (s: Situation, step: Step, { member }: Successors, refusal: Refusal): Step => {
+  switch (step.do) {
+    case 'EndOperation': {
+      // The next reconcile plans the refused operation on its own, and reports the refusal.
+      const { next: _, ...end } = step;
+      return end;
+    }
+    case 'BeginRecovery':
+    case 'AdvanceRecovery': {
+      const message = `the recovery has stopped no member, and continues once its Pods can start: ${refusal.message}`;
+      return { do: 'AskHuman', reason: 'RecoveryRefused', message };
+    }
+    case 'BeginCutOver':
+      return refuseCutOver(s, refusal.reason, `the restored member could not start: ${refusal.message}`);
+    default:
+      return { do: 'AskHuman', reason: refusal.reason, message: heldMessage(member, refusal) };
+  }
+};
