@@ -1,4 +1,4 @@
-/** One pass over one cluster: observe, plan, veto, act, record. */
+/** One pass over one cluster: observe, plan, preflight, veto, act, record. */
 import type { Reason } from '../../api/reasons.ts';
 import type { Step } from '../core/cluster/steps.ts';
 import { brokenInvariant } from '../core/invariants.ts';
@@ -12,6 +12,7 @@ import { act } from './act.ts';
 import { createSecretOwnership } from './certificates/issued-secrets.ts';
 import { type ChangeEnd, createChangeTrail } from './change-trail.ts';
 import { observe } from './observe/observe.ts';
+import { preflight } from './preflight.ts';
 import { claimOf, type Recorded, record, STALE, STALE_MS } from './record.ts';
 import { errorType, recordingCalls } from './recorded-calls.ts';
 import { type ClusterName, clusterKey, type World } from './world.ts';
@@ -252,7 +253,8 @@ export const createPasses = (world: World, settledMs: () => number, listeners: P
   const run = async (cluster: ClusterName, signal: AbortSignal): Promise<PassResult> => {
     const { failedAt } = memoryOf(clusterKey(cluster));
     for (const [rule, at] of failedAt) if (world.clock.elapsed() - at >= FAILED_MS) failedAt.delete(rule);
-    const decision = plan(await observe(world, cluster, signal), [...failedAt.keys()]);
+    const planned = plan(await observe(world, cluster, signal), [...failedAt.keys()]);
+    const decision = await preflight(world, planned, signal);
     const since = { now: world.clock.now(), elapsed: world.clock.elapsed() };
     const nowMs = (): number => since.now + world.clock.elapsed() - since.elapsed;
     const calls: FinishedSpan[] = [];
