@@ -1,19 +1,19 @@
-/** Reads the objects that `npm run policy` judges from YAML files, and completes and checks them as the API server would. */
-import { readdir, readFile } from 'node:fs/promises';
+/** Reads the objects that `npm run policy` judges from YAML and JSON files, and completes and checks them as the API server would. */
+import { readdir, readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Ajv, type ErrorObject, type ValidateFunction } from 'ajv';
-import { parseAllDocuments } from 'yaml';
 import type { EtcdPolicy } from '../api/etcdpolicy.gen.ts';
 import { API_VERSION, GROUP } from '../api/names.ts';
 import type { LimitedKind } from '../functions/policy/limits.ts';
-import { definitions, kindsOf, type Schema } from './schema.ts';
+import { decodeText, parseDocuments } from './kubectl-yaml.ts';
+import { definitions, type Kind, kindsOf, type Schema } from './schema.ts';
 
 type Written = {
   readonly apiVersion?: unknown;
   readonly kind?: unknown;
-  readonly metadata?: { name?: string; namespace?: string; labels?: Record<string, string> };
+  readonly metadata?: { name?: string; namespace?: string; labels?: Record<string, string> } | null;
   readonly spec?: { crossplane?: unknown };
-  readonly items?: readonly (Written | null)[];
+  readonly items?: unknown;
 };
 
 /** An object that policies judge. */
@@ -30,9 +30,11 @@ export type Judged = {
 export type Files = {
   readonly judged: readonly Judged[];
   readonly policies: readonly EtcdPolicy[];
+  /** Objects of our API group whose kind does not exist. They may be a mistyped EtcdCluster or EtcdPolicy. */
+  readonly unknown: readonly Judged[];
   /** The labels of each namespace that has a Namespace object. */
   readonly namespaces: ReadonlyMap<string, Record<string, string>>;
-  /** Files that may have objects of ours, but are no YAML. */
+  /** Files that may have objects of ours, but are no YAML, and Namespaces whose labels cannot be used. */
   readonly unreadable: readonly string[];
   /** Why the API server would refuse policies. */
   readonly wrongPolicies: readonly string[];
@@ -40,64 +42,104 @@ export type Files = {
 
 const JUDGED: readonly unknown[] = ['EtcdCluster', 'EtcdSnapshot', 'EtcdSnapshotSchedule', 'EtcdRestore'];
 
-/** Reads all YAML files below a folder. Throws if the folder cannot be read. */
+/** Reads all YAML and JSON files below a folder. Throws if the folder cannot be read. */
 export const readFiles = async (folder: string, check: Check): Promise<Files> => {
   const judged: Judged[] = [];
+  const unknown: Judged[] = [];
   const policies = new Map<string, EtcdPolicy>();
   const namespaces = new Map<string, Record<string, string>>();
   const unreadable: string[] = [];
   const wrongPolicies: string[] = [];
-  const names = (await readdir(folder, { recursive: true })).filter((name) => /\.ya?ml$/.test(name)).sort();
+  const names = (await readdir(folder, { recursive: true })).filter((name) => /\.(ya?ml|json)$/i.test(name)).sort();
   for (const file of names.map((name) => join(folder, name))) {
-    const { objects, problem } = documentsOf(await readFile(file, 'utf8'));
+    if ((await stat(file)).isDirectory()) continue;
+    const { objects, problem } = documentsOf(decodeText(await readFile(file)));
     if (problem !== undefined) unreadable.push(`${file}: ${problem}`);
     for (const object of objects) {
-      const { kind, metadata: { name = '', namespace = 'default', labels = {} } = {} } = object;
-      if (kind === 'Namespace' && object.apiVersion === 'v1') namespaces.set(name, labels);
-      if (!String(object.apiVersion).startsWith(`${GROUP}/`)) continue;
+      const { kind } = object;
+      const name = object.metadata?.name ?? '';
+      const namespace = object.metadata?.namespace ?? 'default';
+      if (kind === 'Namespace' && object.apiVersion === 'v1') {
+        const labels = object.metadata?.labels ?? {};
+        namespaces.set(name, labels);
+        unreadable.push(...labelMistakes(labels).map((mistake) => `${file}: Namespace ${name}: ${mistake}`));
+      }
+      if (String(object.apiVersion).split('/')[0] !== GROUP) continue;
       if (kind === 'EtcdPolicy') {
         const found = check(kind, object);
         if (policies.has(name)) found.push('another file has a policy of this name; give only one of them');
         wrongPolicies.push(...found.map((mistake) => `${file}: EtcdPolicy ${name}: ${mistake}`));
         policies.set(name, object as EtcdPolicy);
-      } else if (JUDGED.includes(kind)) {
-        const found = check(kind as Judged['kind'], object);
-        judged.push({ kind: kind as Judged['kind'], name, namespace, spec: object.spec ?? {}, file, mistakes: found });
+        continue;
       }
+      const isJudged = JUDGED.includes(kind);
+      if (!isJudged && check.hasKind(kind)) continue;
+      dropNulls(object.spec);
+      const mistakes = isJudged ? check(String(kind), object) : [`${GROUP} has no kind ${quoted(kind ?? '')}`];
+      const found = { kind: String(kind) as Judged['kind'], name, namespace, spec: object.spec ?? {}, file, mistakes };
+      judged.push(found);
+      if (!isJudged) unknown.push(found);
     }
   }
-  return { judged, policies: [...policies.values()], namespaces, unreadable, wrongPolicies };
+  return { judged, unknown, policies: [...policies.values()], namespaces, unreadable, wrongPolicies };
 };
 
-/** The objects in a file, also those in a List, which `kubectl get -o yaml` writes. */
+/** An unquoted `yes` or `1` would match no selector, so the namespace would escape its policies. */
+const labelMistakes = (labels: object): string[] =>
+  Object.entries(labels)
+    .filter(([, value]) => typeof value !== 'string' && value !== null)
+    .map(([key]) => `the value of label ${quoted(key)} must be a string; put it in quotes`);
+
+/** The API server treats a field without a value as absent. */
+const dropNulls = (value: unknown): void => {
+  if (typeof value !== 'object' || value === null) return;
+  for (const [key, inner] of Object.entries(value)) {
+    if (inner === null && !Array.isArray(value)) Reflect.deleteProperty(value, key);
+    else dropNulls(inner);
+  }
+};
+
+/** The objects in a file. */
 const documentsOf = (text: string): { readonly objects: readonly Written[]; readonly problem?: string } => {
   const isOurs = text.includes(GROUP);
   if (!isOurs && !text.includes('Namespace')) return { objects: [] };
-  const documents = parseAllDocuments(text);
-  const [error] = documents.flatMap(({ errors }) => errors);
-  // Folders may have templates of other programs, which are no YAML. They matter only if they have objects of ours.
-  if (error !== undefined) {
-    return isOurs ? { objects: [], problem: `not YAML: ${error.message.split('\n')[0]}` } : { objects: [] };
+  try {
+    return { objects: parseDocuments(text).flatMap(flattenLists) };
+  } catch (error) {
+    // Folders may have templates of other programs, which are no YAML. They matter only if they have objects of ours.
+    return isOurs ? { objects: [], problem: `not YAML: ${(error as Error).message.split('\n')[0]}` } : { objects: [] };
   }
-  const written = documents.map((document) => document.toJS() as Written | null);
-  const objects = written.flatMap((object) => (object?.kind === 'List' ? (object.items ?? []) : [object]));
-  return { objects: objects.filter((object) => typeof object === 'object' && object !== null) };
+};
+
+/** Like kubectl, takes every object with `items` for a list: `List` from `kubectl get`, and `EtcdClusterList` from the API server. */
+const flattenLists = (document: unknown): Written[] => {
+  if (Array.isArray(document)) return document.flatMap(flattenLists);
+  if (typeof document !== 'object' || document === null) return [];
+  const { items } = document as Written;
+  return Array.isArray(items) ? flattenLists(items) : [document];
 };
 
 /** Adds the defaults of the schema to an object, and returns why the API server would refuse it. */
-export type Check = (kind: string, object: object) => string[];
+export type Check = ((kind: string, object: object) => string[]) & {
+  /** Whether our API group has this kind. */
+  hasKind(kind: unknown): boolean;
+};
 
 /** Checks by the schemas of our definitions. Their rules in CEL are not run: only the API server can do that. */
 export const createCheck = async (root: string): Promise<Check> => {
   const texts = [...(await definitions(root))];
   /** Reads only the definition of this kind, since reading all of them takes a second. */
-  const schemaOf = (kind: string): Schema => {
-    const [found] = kindsOf(new Map(texts.filter(([path]) => path.endsWith(`/${kind.toLowerCase()}.yaml`))));
-    return found?.schema.properties?.spec ?? {};
+  const definitionOf = (kind: string): Kind | undefined =>
+    kindsOf(new Map(texts.filter(([path]) => path.endsWith(`/${kind.toLowerCase()}.yaml`))))[0];
+  const schemaOf = (kind: string): Schema => definitionOf(kind)?.schema.properties?.spec ?? {};
+  const known = new Set<unknown>();
+  const hasKind = (kind: unknown): boolean => {
+    if (!known.has(kind) && definitionOf(String(kind))?.kind === String(kind)) known.add(kind);
+    return known.has(kind);
   };
   const ajv = new Ajv({ strict: false, allErrors: true, useDefaults: true, validateFormats: false, logger: false });
   const compiled = new Map<string, ValidateFunction>();
-  return (kind, object) => {
+  const check = (kind: string, object: object): string[] => {
     const validate = compiled.get(kind) ?? ajv.compile(objectSchema(schemaOf(kind)));
     compiled.set(kind, validate);
     const { spec } = object as Written;
@@ -105,6 +147,7 @@ export const createCheck = async (root: string): Promise<Check> => {
     if (spec !== undefined && spec !== null) delete spec.crossplane;
     return validate(object) ? [] : (validate.errors ?? []).map(mistakeOf);
   };
+  return Object.assign(check, { hasKind });
 };
 
 const objectSchema = (spec: Schema): object => ({

@@ -4,7 +4,9 @@ import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { after, before, test } from 'node:test';
+import { parse } from 'yaml';
 import { createCheck, readFiles } from './policy-files.ts';
+import type { Report } from './policy-report.ts';
 
 const root = join(import.meta.dirname, '..');
 
@@ -13,7 +15,30 @@ const ours = (kind: string, name: string, spec: string, namespace = 'shop'): str
 
 const memory = (amount: string): string => `defaults: {resources: {limits: {memory: ${amount}}}}`;
 
+const asJson = (name: string): string => JSON.stringify(parse(ours('EtcdCluster', name, '{version: 3.6.16}')));
+
 const FILES = {
+  'formats/namespace.yaml':
+    'apiVersion: v1\nkind: Namespace\nmetadata: {name: shop, annotations: &plan {plan: free}, labels: {<<: *plan}}',
+  'formats/a.json': asJson('json'),
+  'formats/b.json': `${asJson('stream-1')}\n${asJson('stream-2')}`,
+  'formats/c.yaml': Buffer.from(`\ufeff${ours('EtcdCluster', 'utf16', '{version: 3.6.16}')}`, 'utf16le'),
+  'formats/d.json': `{"apiVersion": "etcd-operator.cozystack.io/v1alpha2", "kind": "EtcdClusterList", "items": [${asJson('listed')}]}`,
+  'formats/e.yaml/inner.yaml': ours(
+    'EtcdCluster',
+    'yaml-1-1',
+    '{<<: {version: 3.6.16}, tolerations: , defragmentation: {schedule: "0 3 * * *", suspend: yes}}',
+  ),
+  'mistyped/a.yaml': [
+    ours('Etcdcluster', 'kind', '{version: 3.6.16}'),
+    ours('EtcdCluster', 'version', '{version: 3.6.16}').replace('/v1alpha2', ''),
+    ours('EtcdDefrag', 'not-limited', '{clusterRef: {name: demo}}'),
+    'apiVersion: etcd-operator.cozystack.io/v1alpha2\nkind: EtcdCluster\nmetadata:\nspec: {version: 3.6.16}\n',
+  ].join('---\n'),
+  'mistyped-policy/a.yaml': `${ours('EtcdPolicy', 'any', '{mode: Enforce}')}---\n${ours('ETCDPolicy', 'strict', '{mode: Enforce}')}`,
+  'empty/all.yaml': '',
+  'boolean-label/a.yaml': 'apiVersion: v1\nkind: Namespace\nmetadata: {name: shop, labels: {paid: yes}}',
+  'no-anchor/a.yaml': ours('EtcdCluster', 'demo', '*spec'),
   'claims/shop/all.yaml': [
     'apiVersion: v1\nkind: Namespace\nmetadata: {name: shop, labels: {plan: free}}\n',
     'apiVersion: v1\nkind: ConfigMap\nmetadata: {name: etcd-operator.cozystack.io}\n',
@@ -123,14 +148,51 @@ test('the exit code is 2 for a folder without policies, and for a missing option
   assert.match(missing.stderr, /--policies/);
 });
 
+test('every file that kubectl would apply is evaluated, with the values that kubectl reads', () => {
+  const { status, stdout } = run('--claims', 'formats', '--policies', 'next', '-o', 'json');
+  assert.deepEqual(
+    (JSON.parse(stdout) as Report).objects.map(({ name, refused, broken }) => [name, Object.keys(refused), broken]),
+    ['json', 'stream-1', 'stream-2', 'utf16', 'listed', 'yaml-1-1'].map((name) => [name, ['free'], []]),
+  );
+  assert.equal(status, 1);
+});
+
+test('an object of our API group with a mistyped kind or version is broken, and among the policies it is an error', () => {
+  const claims = run('--claims', 'mistyped', '--policies', 'harmless', '-o', 'json');
+  assert.deepEqual(
+    (JSON.parse(claims.stdout) as Report).objects.map(({ broken }) => broken),
+    [
+      ['etcd-operator.cozystack.io has no kind "Etcdcluster"'],
+      ['apiVersion must be one of "etcd-operator.cozystack.io/v1alpha2"'],
+      ['metadata must be object'],
+    ],
+  );
+  assert.equal(claims.status, 1);
+  const policies = run('--claims', 'claims', '--policies', 'mistyped-policy');
+  assert.equal(policies.status, 2);
+  assert.match(policies.stderr, /^mistyped-policy\/a\.yaml: .* has no kind "ETCDPolicy"/);
+});
+
+test('the exit code is 2 if there is nothing to evaluate', () => {
+  const { status, stderr } = run('--claims', 'empty', '--policies', 'harmless');
+  assert.equal(status, 2);
+  assert.match(stderr, /^empty: no EtcdCluster/);
+});
+
 const check = await createCheck(root);
 
 test('a file that is no YAML and policies of one name are mistakes, but a template for other objects is none', async () => {
   const { unreadable } = await readFiles(join(folder, 'unreadable'), check);
   assert.match(unreadable.join(), /unreadable\/a\.yaml: not YAML: /);
+  assert.match((await readFiles(join(folder, 'no-anchor'), check)).unreadable.join(), /no-anchor\/a\.yaml: not YAML: /);
   const { wrongPolicies } = await readFiles(join(folder, 'twice'), check);
   assert.match(wrongPolicies.join(), /twice\/b\.yaml: EtcdPolicy any: another file has a policy of this name/);
   assert.deepEqual((await readFiles(join(folder, 'claims'), check)).unreadable, []);
+});
+
+test('a Namespace with a label that is not a string is an error, because no policy would match it', async () => {
+  const { unreadable } = await readFiles(join(folder, 'boolean-label'), check);
+  assert.match(unreadable.join(), /a\.yaml: Namespace shop: the value of label "paid" must be a string/);
 });
 
 test('a mistake in a claim is kept with the claim, so that the others are still judged', async () => {

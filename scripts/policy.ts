@@ -46,7 +46,12 @@ const readInput = async ({ claims, policies, was }: Options): Promise<Input> => 
   const mistakes = new Set([
     ...asked.unreadable,
     ...[next, before].flatMap((files) => [...(files?.unreadable ?? []), ...(files?.wrongPolicies ?? [])]),
+    ...[...next.unknown, ...(before?.unknown ?? [])].map(({ file, mistakes }) => `${file}: ${mistakes.join('; ')}`),
   ]);
+  // A failed export leaves an empty file, which must not pass for a folder without violations.
+  if (asked.judged.length + asked.unreadable.length === 0) {
+    mistakes.add(`${claims}: no EtcdCluster or other object that policies limit, in any .yaml, .yml or .json file`);
+  }
   if (next.policies.length === 0) mistakes.add(`${policies}: no EtcdPolicy; name the folder that has them`);
   if (mistakes.size > 0) throw new Error([...mistakes].join('\n'));
   const composition = parse(await readFile(join(root, 'compositions/etcdcluster.yaml'), 'utf8'));
