@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import type { EtcdCluster } from '../../api/etcdcluster.gen.ts';
-import { resources } from '../../runtime/ports/kube.ts';
+import { KubeFault, resources } from '../../runtime/ports/kube.ts';
 import { CLUSTER, openStage, type Stage } from '../../test/controllers/stage.ts';
 import { merged, type Patch } from '../core/edit.ts';
 import { type Person, runAs } from './person.fixture.ts';
@@ -114,6 +114,21 @@ describe('kubectl etcd plan', () => {
     const file = fileWith('other', { version: '3.6.16', replicas: 0 });
     const { said } = await runAs(stage, plan, { options: { filename: 'claim.yaml' } }, { asked: dryRun, file });
     assert.match(said, /^This makes a new cluster other without members, since replicas is 0\./);
+  });
+
+  it('predicts no new cluster without permission to read the policies, but still an edit', async () => {
+    const { kube } = stage.server;
+    const list: typeof kube.list = (resource, options) =>
+      resource.kind === 'EtcdPolicy' ? Promise.reject(new KubeFault('Forbidden', 'no')) : kube.list(resource, options);
+    const tenant = { server: { ...stage.server, kube: { ...kube, list } } };
+    const file = fileWith('other', { version: '3.6.16' });
+    await assert.rejects(
+      runAs(tenant, plan, { options: { filename: 'claim.yaml' } }, { asked: dryRun, file }),
+      /not known whether the EtcdPolicies accept this new cluster.*list etcdpolicies/,
+    );
+    const { code, said } = await runAs(tenant, plan, { name: CLUSTER, rest: ['replicas=4'] }, { asked: dryRun });
+    assert.equal(code, 0);
+    assert.match(said, /Not shown .*list etcdpolicies/);
   });
 
   it('says how to name an edit', async () => {

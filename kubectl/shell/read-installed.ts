@@ -3,6 +3,7 @@ import type { EtcdCluster } from '../../api/etcdcluster.gen.ts';
 import { type KubeObject, type Resource, resources } from '../../runtime/ports/kube.ts';
 import type { Installed } from '../core/forecast.ts';
 import { ifKnown, missingIn, type NotShown, type Read } from '../core/seen.ts';
+import { Problem } from './problem.ts';
 import { attempt, type Reader } from './read.ts';
 
 export type Composition = KubeObject & {
@@ -35,6 +36,7 @@ const usualSteps = (image: string | undefined): Installed['steps'] =>
 export const stepsOf = ({ spec }: Composition): Installed['steps'] | undefined =>
   spec.pipeline?.flatMap(({ input }) => (input?.apiVersion === INPUTS ? [input] : []));
 
+/** Throws if the policies cannot be read and the cluster is new: unlike a running one, it has no record of what they gave it. */
 export const readInstalled = async (
   { kube, signal, deadlineMs }: Reader,
   namespace: string,
@@ -62,6 +64,11 @@ export const readInstalled = async (
   const composition = all.find(({ metadata }) => metadata.name === named) ?? all[0];
   const steps = composition === undefined ? undefined : stepsOf(composition);
   const missing = missingIn([policies, place]).slice(0, 1);
+  if (missing[0] !== undefined && claim?.status?.clusterID === undefined) {
+    throw new Problem(
+      `It is not known whether the EtcdPolicies accept this new cluster, or which defaults they give it: ${missing[0].why}. Ask an administrator to run this command, or apply the EtcdCluster and check its condition Accepted.`,
+    );
+  }
   return {
     installed: {
       steps: steps ?? usualSteps(image),
