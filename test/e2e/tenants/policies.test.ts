@@ -125,6 +125,14 @@ test(
         const kinds = 'etcdquorums,etcdmembers,services,configmaps,pods,persistentvolumeclaims';
         assert.equal((await place.kubectl(['get', kinds, '-l', `${LABELS.cluster}=${name}`, '-o', 'name'])).trim(), '');
       };
+      const assertStarts = async (name: string): Promise<void> => {
+        const first = await eventually(
+          'the first member exists',
+          async () => (await place.get(resources.etcdmembers, `${name}-0`)) ?? notYet('no EtcdMember'),
+        );
+        assert.equal(first.spec.template.spec.containers[0]?.resources?.limits?.memory, '500Mi');
+        await ready(place, name);
+      };
 
       // The API server cannot check `required`, so only the function stands between these specs and their members.
       const limits = { required: ['nodeSelector'] };
@@ -134,7 +142,7 @@ test(
 
       const nodeSelector = { 'kubernetes.io/os': 'linux' };
       await place.apply(claim('by-spec', { replicas: 1, resources: {}, nodeSelector }));
-      await ready(place, 'by-spec');
+      await assertStarts('by-spec');
       const running = uidsOf(await podsOf(place, 'by-spec'));
       await assertRefused('by-policy', 'PolicyRefused');
 
@@ -144,12 +152,7 @@ test(
       await assertRefused('by-policy', 'PolicyBroken');
 
       await applyPolicy(place, corrected);
-      await ready(place, 'by-policy');
-      for (const name of names) {
-        const member = await place.get(resources.etcdmembers, `${name}-0`);
-        assert.equal(member?.spec.template.spec.containers[0]?.resources?.limits?.memory, '500Mi');
-        assert.equal(member?.metadata.generation, 1, 'the member had the default from the start');
-      }
+      await assertStarts('by-policy');
       assert.deepEqual(uidsOf(await podsOf(place, 'by-spec')), running);
     }),
   ),
