@@ -1625,8 +1625,8 @@ spec:
                                   # Kubernetes 1.30 has neither isIP nor isCIDR. The last line limits the groups around "::".
                                   - rule: >-
                                       self.matches(r'^((25[0-5]|(2[0-4]|1\d|[1-9]?)\d)\.){3}(25[0-5]|(2[0-4]|1\d|[1-9]?)\d)$') ||
-                                      self.matches(r'(?i)^([\da-f]{1,4}(:[\da-f]{1,4}){5}:([\da-f]{1,4}:[\da-f]{1,4}|\d{1,3}(\.\d{1,3}){3})|([\da-f]{1,4}(:[\da-f]{1,4})*)?::(([\da-f]{1,4}:)*([\da-f]{1,4}|\d{1,3}(\.\d{1,3}){3}))?)$') &&
-                                      !(self.contains('::') && self.matches('^:*([^:]+:+){7}[^:/]'))
+                                      self.matches(r'(?i)^([\da-f]{1,4}(:[\da-f]{1,4}){5}:([\da-f]{1,4}:[\da-f]{1,4}|((25[0-5]|(2[0-4]|1\d|[1-9]?)\d)\.){3}(25[0-5]|(2[0-4]|1\d|[1-9]?)\d))|([\da-f]{1,4}(:[\da-f]{1,4})*)?::(([\da-f]{1,4}:)*([\da-f]{1,4}|((25[0-5]|(2[0-4]|1\d|[1-9]?)\d)\.){3}(25[0-5]|(2[0-4]|1\d|[1-9]?)\d)))?)$') &&
+                                      !(self.contains('::') && self.matches(r'^:*([^:]+:+){6}([^:]+:+[^:/]|\d+\.)'))
                                     message: >-
                                       spec.tls.client.certManager.ipAddresses has a value that is no IP address; write
                                       one such as 203.0.113.7, and names under dnsNames
@@ -1942,8 +1942,8 @@ spec:
                                   # Kubernetes 1.30 has neither isIP nor isCIDR. The last line limits the groups around "::".
                                   - rule: >-
                                       self.matches(r'^((25[0-5]|(2[0-4]|1\d|[1-9]?)\d)\.){3}(25[0-5]|(2[0-4]|1\d|[1-9]?)\d)/(3[0-2]|[12]?\d)$') ||
-                                      self.matches(r'(?i)^([\da-f]{1,4}(:[\da-f]{1,4}){5}:([\da-f]{1,4}:[\da-f]{1,4}|\d{1,3}(\.\d{1,3}){3})|([\da-f]{1,4}(:[\da-f]{1,4})*)?::(([\da-f]{1,4}:)*([\da-f]{1,4}|\d{1,3}(\.\d{1,3}){3}))?)/(12[0-8]|(1[01]|[1-9]?)\d)$') &&
-                                      !(self.contains('::') && self.matches('^:*([^:]+:+){7}[^:/]'))
+                                      self.matches(r'(?i)^([\da-f]{1,4}(:[\da-f]{1,4}){5}:([\da-f]{1,4}:[\da-f]{1,4}|((25[0-5]|(2[0-4]|1\d|[1-9]?)\d)\.){3}(25[0-5]|(2[0-4]|1\d|[1-9]?)\d))|([\da-f]{1,4}(:[\da-f]{1,4})*)?::(([\da-f]{1,4}:)*([\da-f]{1,4}|((25[0-5]|(2[0-4]|1\d|[1-9]?)\d)\.){3}(25[0-5]|(2[0-4]|1\d|[1-9]?)\d)))?)/(12[0-8]|(1[01]|[1-9]?)\d)$') &&
+                                      !(self.contains('::') && self.matches(r'^:*([^:]+:+){6}([^:]+:+[^:/]|\d+\.)'))
                                     message: spec.networkPolicy.clients has a cidr that is none; write one such as 192.0.2.0/24
                               except:
                                 type: array
@@ -2043,8 +2043,8 @@ spec:
                                   # Kubernetes 1.30 has neither isIP nor isCIDR. The last line limits the groups around "::".
                                   - rule: >-
                                       self.matches(r'^((25[0-5]|(2[0-4]|1\d|[1-9]?)\d)\.){3}(25[0-5]|(2[0-4]|1\d|[1-9]?)\d)/(3[0-2]|[12]?\d)$') ||
-                                      self.matches(r'(?i)^([\da-f]{1,4}(:[\da-f]{1,4}){5}:([\da-f]{1,4}:[\da-f]{1,4}|\d{1,3}(\.\d{1,3}){3})|([\da-f]{1,4}(:[\da-f]{1,4})*)?::(([\da-f]{1,4}:)*([\da-f]{1,4}|\d{1,3}(\.\d{1,3}){3}))?)/(12[0-8]|(1[01]|[1-9]?)\d)$') &&
-                                      !(self.contains('::') && self.matches('^:*([^:]+:+){7}[^:/]'))
+                                      self.matches(r'(?i)^([\da-f]{1,4}(:[\da-f]{1,4}){5}:([\da-f]{1,4}:[\da-f]{1,4}|((25[0-5]|(2[0-4]|1\d|[1-9]?)\d)\.){3}(25[0-5]|(2[0-4]|1\d|[1-9]?)\d))|([\da-f]{1,4}(:[\da-f]{1,4})*)?::(([\da-f]{1,4}:)*([\da-f]{1,4}|((25[0-5]|(2[0-4]|1\d|[1-9]?)\d)\.){3}(25[0-5]|(2[0-4]|1\d|[1-9]?)\d)))?)/(12[0-8]|(1[01]|[1-9]?)\d)$') &&
+                                      !(self.contains('::') && self.matches(r'^:*([^:]+:+){6}([^:]+:+[^:/]|\d+\.)'))
                                     message: spec.networkPolicy.metrics has a cidr that is none; write one such as 192.0.2.0/24
                               except:
                                 type: array
