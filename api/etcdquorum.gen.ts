@@ -44,9 +44,9 @@ export type EtcdQuorumPhase =
  */
 export type EtcdQuorumPastRestoreOutcome = 'Complete' | 'Failed';
 /**
- * Where the revision was read: at the client port, or at the metrics port if the member has restarted since.
+ * Where the revision was read: at the client port; at the metrics port if the member has restarted since; or, as a lower bound, from the annotation of a volume that was copied from another namespace.
  */
-export type EtcdQuorumSurvivorSource = 'status' | 'metrics';
+export type EtcdQuorumSurvivorSource = 'status' | 'metrics' | 'volume';
 /**
  * Whether it is a member or a stored snapshot.
  */
@@ -908,7 +908,7 @@ export interface EtcdQuorumSurvivor {
    */
   revision: string;
   /**
-   * Where the revision was read: at the client port, or at the metrics port if the member has restarted since.
+   * Where the revision was read: at the client port; at the metrics port if the member has restarted since; or, as a lower bound, from the annotation of a volume that was copied from another namespace.
    */
   source: EtcdQuorumSurvivorSource;
   /**

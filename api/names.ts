@@ -85,6 +85,8 @@ export const ANNOTATIONS = {
   clusterUID: `${GROUP}/cluster-uid`,
   /** On a volume: etcd's cluster ID, hex. It is one of four records which show that this cluster has formed. */
   clusterID: `${GROUP}/cluster-id`,
+  /** On a volume: the namespace in which its member runs. A backup tool copies it, so it tells a copy from the original. */
+  namespace: `${GROUP}/namespace`,
   /** On a volume: the class and size that it was made with. Until the cluster has formed, a change makes another volume. */
   volume: `${GROUP}/volume`,
   /** On a volume: the runtime made it while the member before it was added. `unused` until its own member gets it. */

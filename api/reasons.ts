@@ -190,6 +190,8 @@ export const REASONS = {
   ForeignData: `The data belongs to another cluster. ${REFUSED_DATA}`,
   ForeignIdentity: `The data belongs to another member. ${REFUSED_DATA}`,
   RevisionTooLow: `The data is older than what this member has acknowledged. ${REFUSED_DATA}`,
+  VolumeCopied:
+    'The volume was copied from another namespace. A member on it would have the IDs of the original and disrupt that cluster, so none starts. Recover from the copy, which gives it a cluster ID of its own.',
   OperationUnknown:
     'A newer runtime has begun something that this one does not know. Install the newer runtime again, or report this.',
   MemberListUnknownMember: 'etcd lists a member that has no EtcdMember. Find out who added it.',

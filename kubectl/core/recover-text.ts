@@ -1,8 +1,17 @@
 /** Writes the answer of `recover` for people: first how nothing is lost, and last how to give data up. */
+import type { Reason } from '../../api/reasons.ts';
 import { commandsText, indented } from './explain-text.ts';
 import { ago, type Page, paint, sections, table, wrap } from './page.ts';
 import type { ClusterRecovery, DataLeft } from './recover.ts';
 import { becauseText, headText, inFull, notShownText } from './status-text.ts';
+
+const COPIED: Reason = 'VolumeCopied';
+
+/** Members of a copy cannot come back, and its recovery gives no data up. */
+const isCopy = ({ troubles }: ClusterRecovery): boolean =>
+  troubles.length > 0 && troubles.every(({ reason }) => reason === COPIED);
+
+const COPY_NOTE = '1. The original cluster is not affected by a recovery of its copy';
 
 const returnText = (page: Page, { actions, troubles, stage }: ClusterRecovery, now: number): string[] => [
   paint(page, 'bold', '1. Bring the other members back if you can. Then nothing is lost'),
@@ -35,7 +44,8 @@ const dataText = (page: Page, { data }: ClusterRecovery, now: number): string[] 
 const WHAT_FOLLOWS =
   'The operator makes a new cluster from a copy of this data, and keeps the old volumes until all members serve. Cluster ID and revisions change, so clients have to begin their watches anew. The line can stay afterwards: it counts only once. More: docs/quorum-loss.md';
 
-const consentText = (page: Page, { consents, keptBy, unheard }: ClusterRecovery): string[] => {
+const consentText = (page: Page, recovery: ClusterRecovery): string[] => {
+  const { consents, keptBy, unheard } = recovery;
   if (consents.length === 0) return [];
   if (unheard.length > 0) {
     return [
@@ -51,7 +61,9 @@ const consentText = (page: Page, { consents, keptBy, unheard }: ClusterRecovery)
       ? 'Add this line to spec of the EtcdCluster. At a terminal, or with --yes, this program does it for you:'
       : `${keptBy} manages this claim, so add this line to spec of the EtcdCluster in Git:`;
   return [
-    paint(page, 'bad', '3. Only if their data is lost for good: consent to that'),
+    isCopy(recovery)
+      ? paint(page, 'bold', '3. Give the copy its own cluster ID')
+      : paint(page, 'bad', '3. Only if their data is lost for good: consent to that'),
     ...indented(page, WHAT_FOLLOWS),
     ...indented(page, where),
     ...consents.map(
@@ -79,7 +91,7 @@ export const recoveryText = (page: Page, recovery: ClusterRecovery): string => {
     ...(isOpen
       ? [
           becauseText(page, recovery),
-          returnText(page, recovery, now),
+          isCopy(recovery) ? [paint(page, 'bold', COPY_NOTE)] : returnText(page, recovery, now),
           dataText(page, recovery, now),
           consentText(page, recovery),
         ]

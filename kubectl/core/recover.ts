@@ -92,13 +92,21 @@ const dataIn = (
     name,
     loses: 'not known: it runs and does not answer now. It may have the most data',
   })),
+  // The revision noted on a copied volume is only a lower bound.
+  ...survivors
+    .filter(({ source }) => source === 'volume')
+    .map(({ member }) => ({ kind: 'Member' as const, name: member, loses: 'writes after this volume was backed up' })),
   ...[
-    ...survivors.map(({ member, revision, learner }) => ({
-      kind: 'Member' as const,
-      name: member,
-      revision,
-      loses: learner ? 'the cluster cannot continue with it: it is a learner' : lossAfter(revision, loss?.lastRevision),
-    })),
+    ...survivors
+      .filter(({ source }) => source !== 'volume')
+      .map(({ member, revision, learner }) => ({
+        kind: 'Member' as const,
+        name: member,
+        revision,
+        loses: learner
+          ? 'the cluster cannot continue with it: it is a learner'
+          : lossAfter(revision, loss?.lastRevision),
+      })),
     ...snapshots.map(({ name, revision, takenAt }) => ({
       kind: 'Snapshot' as const,
       name,

@@ -218,6 +218,7 @@ export const GROUPS: readonly Group[] = [
 
   // The quorum is lost. The message says how to consent to a loss of data, and the page what it means.
   { reasons: ['QuorumLost', 'RecoveryBlocked'], offer: all(mayReturn, nodesBack, recovery), page: QUORUM_LOSS },
+  { reasons: ['VolumeCopied'], offer: recovery, page: `${QUORUM_LOSS}#volumes-copied-from-another-namespace` },
   { reasons: ['AllDataLost'], offer: all(snapshots, recovery), page: QUORUM_LOSS },
   { reasons: ['SeedingFailed'], offer: all(watch, seeding), page: 'docs/faults/restores.md' },
   { reasons: ['Recovering'], offer: watch, page: QUORUM_LOSS },

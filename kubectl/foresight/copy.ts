@@ -112,6 +112,7 @@ export const volumeFor = (seen: Observed, member: SeenMember, incarnation: strin
         clusterID: seen.quorum?.status.clusterID,
         memberID: undefined,
         revisionFloor: undefined,
+        namespace: seen.namespace,
         requested: volumeClaimTemplate?.spec.resources?.requests?.storage,
         metadata: metadataRecord(volumeClaimTemplate?.metadata ?? {}),
         trouble: undefined,

@@ -447,7 +447,7 @@ spec:
                     properties:
                       member: {type: string, description: Name of the EtcdMember.}
                       revision: {type: string, description: The last revision of its data.}
-                      source: {type: string, enum: [status, metrics], description: 'Where the revision was read: at the client port, or at the metrics port if the member has restarted since.'}
+                      source: {type: string, enum: [status, metrics, volume], description: 'Where the revision was read: at the client port; at the metrics port if the member has restarted since; or, as a lower bound, from the annotation of a volume that was copied from another namespace.'}
                       readable: {type: boolean, description: 'Whether clients can read its data now, by serializable reads.'}
                       learner: {type: boolean, description: Whether it is a learner. A cluster cannot be recovered from a learner.}
                 snapshots:

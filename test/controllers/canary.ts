@@ -1,6 +1,7 @@
 /** A key that is written before a story begins, and must still be there at its end. */
 import assert from 'node:assert/strict';
-import type { Stage } from './stage.ts';
+import { assertSound } from './ending.ts';
+import { openStage, type Stage } from './stage.ts';
 
 /** Applies a claim, waits until its cluster serves, and writes the key. */
 export const formed = async (stage: Stage, spec: Record<string, unknown> = {}): Promise<void> => {
@@ -17,3 +18,18 @@ export const formedWith =
 export const canaryLives = async (stage: Stage): Promise<void> => {
   assert.equal(await stage.read('canary'), 'alive', 'what was written is still there');
 };
+
+/** A test that gets a running cluster with the key. `prepare` runs before the EtcdCluster is applied. */
+export const withCluster =
+  (spec: Record<string, unknown>, test: (stage: Stage) => Promise<void>, prepare?: (stage: Stage) => void) =>
+  async (): Promise<void> => {
+    const stage = openStage();
+    try {
+      prepare?.(stage);
+      await formed(stage, spec);
+      await test(stage);
+      assertSound(stage);
+    } finally {
+      stage.close();
+    }
+  };

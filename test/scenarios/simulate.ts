@@ -868,6 +868,7 @@ const seenVolume = (w: World, volume: SimVolume): SeenVolume => ({
   clusterID: volume.clusterID,
   memberID: volume.memberID,
   revisionFloor: volume.floor,
+  namespace: NAMESPACE,
   metadata: volume.metadata,
   trouble: volume.bound ? undefined : w.unprovisioned,
 });

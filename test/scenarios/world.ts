@@ -266,6 +266,7 @@ const seenVolume = (member: string, text: string, shape: Shape): SeenVolume => {
     clusterID: words.get('cluster'),
     memberID: words.get('id'),
     revisionFloor: floor === undefined ? undefined : BigInt(floor),
+    namespace: words.get('namespace') ?? NAMESPACE,
     metadata: appliedMetadata(shape),
     trouble: words.get('trouble'),
     home: words.has('home') ? known({ name: 'node n1', node: nodeState(words.get('home') ?? '') }) : undefined,

@@ -66,6 +66,7 @@ export const seenVolume = async (
     clusterID: note(ANNOTATIONS.clusterID),
     memberID: note(ANNOTATIONS.memberID),
     revisionFloor: readFloor(note(ANNOTATIONS.revisionFloor)),
+    namespace: note(ANNOTATIONS.namespace),
     requested: spec?.resources?.requests?.storage,
     madeWith: note(ANNOTATIONS.volume),
     madeEarly: note(ANNOTATIONS.madeEarly) !== undefined,

@@ -1,5 +1,6 @@
 /** Creates the volume of a new incarnation and the Pod that fills it, from a snapshot or from a survivor's data. */
 import type { EtcdMemberResourceRef } from '../../../api/etcdmember.gen.ts';
+import type { SeenQuorum } from '../../core/cluster/observed.ts';
 import type { ObjectName, SeedSource } from '../../core/cluster/steps.ts';
 import { incarnationRefs, memberVolume } from '../../core/pods/member-pod.ts';
 import { restoreRecord, seedPod, seedPodName } from '../../core/restore/seeding.ts';
@@ -17,6 +18,12 @@ export type SeedOf = {
   /** Pod and volume of the member that still runs in this slot. The EtcdMember goes on naming them. */
   readonly beside?: readonly EtcdMemberResourceRef[];
 };
+
+/** A copied cluster has no record of whether its data requires passwords. A login does no harm if it does not. */
+const withAssumedAuth = ({ spec, status }: SeenQuorum): Pick<SeenQuorum, 'spec' | 'status'> => ({
+  spec,
+  status: { authEnabled: status.authEnabled ?? spec.auth !== undefined },
+});
 
 /** Writes the names into the EtcdMember, then makes the volume, then the Pod that fills it. So no object exists without a record. */
 export const seed = async (scene: Scene, step: SeedOf): Promise<Outcome> => {
@@ -55,7 +62,7 @@ export const seed = async (scene: Scene, step: SeedOf): Promise<Outcome> => {
       credentials:
         quorum === undefined
           ? undefined
-          : rootSecretOf(world.secrets, { namespace: seen.namespace, name: seen.cluster }, quorum),
+          : rootSecretOf(world.secrets, { namespace: seen.namespace, name: seen.cluster }, withAssumedAuth(quorum)),
       agentImage,
       installation: world.installation,
       clusterUID,

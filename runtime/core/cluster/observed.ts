@@ -148,6 +148,8 @@ export type SeenVolume = {
   readonly clusterID: string | undefined;
   readonly memberID: string | undefined;
   readonly revisionFloor: bigint | undefined;
+  /** The namespace noted on it. Undefined on a volume of an older runtime, until its member serves. */
+  readonly namespace: string | undefined;
   /** The size that the PersistentVolumeClaim requests, as written: `10Gi`. */
   readonly requested?: string | undefined;
   /** The class and size that it was made with. Absent on volumes of an older runtime. */

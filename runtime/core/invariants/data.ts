@@ -1,4 +1,5 @@
 /** What must hold before clients reach the data of a member, or before etcd opens it with another version. */
+import { incarnationName } from '../../../api/names.ts';
 import { isHealthyVoter, type Situation, type Slot } from '../cluster/situation.ts';
 import type { StepOf } from '../cluster/steps.ts';
 import { isLocked } from '../pods/member-config.ts';
@@ -11,6 +12,13 @@ export const provenBeforeServing: Invariant = {
       const slot = s.occupied.find(({ member }) => member.name === target);
       if (slot?.identity.is !== 'proven' || slot.memberID !== memberID) return `${target} is not proven`;
       return slot.pod?.config !== undefined && isLocked(slot.pod.config) ? undefined : `${target} is not locked`;
+    },
+    BringUp: (s, { places }) => {
+      const copy = s.slots
+        .flatMap(({ member }) => member.volumes)
+        .filter(({ name }) => places.some((place) => name === incarnationName(place.member.name, place.incarnation)))
+        .find(({ namespace }) => namespace !== undefined && namespace !== s.seen.namespace);
+      return copy === undefined ? undefined : `${copy.name} was copied from namespace ${copy.namespace}`;
     },
     StopWrongData: (s, step) => {
       const pod = s.occupied.find((slot) => slot.pod?.uid === step.pod.uid)?.pod;

@@ -6,10 +6,11 @@
 import { incarnationName } from '../../../api/names.ts';
 import { named, type Rule, wait } from '../cluster/rule.ts';
 import type { Formed, Situation, Slot } from '../cluster/situation.ts';
-import type { ObjectName } from '../cluster/steps.ts';
+import type { ObjectName, Step } from '../cluster/steps.ts';
 import { optionProblems } from '../pods/etcd-config.ts';
 import { blackoutConfig, isLocked, nextConfig, relocked } from '../pods/member-config.ts';
 import { isOutdated } from '../pods/outdated.ts';
+import { copiedFrom, copyWarning } from './copied-volumes.ts';
 import { allPods, allVolumes, isProvenStart, isStanding } from './standing.ts';
 
 /** Takes a Pod out of the client Service when its etcd restarts, until its identity is proven again. */
@@ -34,8 +35,25 @@ export const closeToClients: Rule = {
   },
 };
 
+/**
+ * Stops a Pod that a backup tool has restored together with its volume. It waits until etcd has started there, because the tool may
+ * fill the volume from an init container of that Pod.
+ */
+const stopCopy = (s: Situation): Step | undefined => {
+  for (const slot of s.occupied) {
+    const { member, pod } = slot;
+    const origin = copiedFrom(s, slot);
+    if (origin === undefined || pod?.container.id === undefined || pod.deleting) continue;
+    const why = `volume ${pod.name} was ${copyWarning(origin)}`;
+    return { do: 'StopWrongData', member: named(member), pod: named(pod), reason: 'VolumeCopied', why };
+  }
+  return undefined;
+};
+
 export const stopWrongData: Rule<Formed> = {
   answer: (s) => {
+    const copy = stopCopy(s);
+    if (copy !== undefined) return copy;
     const foreign = s.occupied.flatMap(({ member, pod, identity, entry }) =>
       identity.is === 'foreign' && pod !== undefined && !pod.deleting ? [{ member, pod, identity, entry }] : [],
     );

@@ -6,6 +6,7 @@ import { named, RETRY_MS, type Rule, wait } from '../cluster/rule.ts';
 import type { Formed } from '../cluster/situation.ts';
 import type { Placement } from '../cluster/steps.ts';
 import { blackoutConfig, nextConfig } from '../pods/member-config.ts';
+import { copiedFrom } from './copied-volumes.ts';
 import { allPods, isPodless, isRefused, isTerminal, placement, refusedSpec } from './standing.ts';
 
 /**
@@ -78,7 +79,7 @@ export const recreatePods: Rule<Formed> = {
       const { incarnation, pod, volume, memory } = slot;
       if (pod !== undefined || memory || incarnation === undefined || volume === undefined || volume.deleting)
         return [];
-      if (isRefused(slot) || refusedSpec([slot]) !== undefined) return [];
+      if (isRefused(slot) || copiedFrom(s, slot) !== undefined || refusedSpec([slot]) !== undefined) return [];
       const config = (s.seen.membership.known ? nextConfig : blackoutConfig)(s, slot, incarnation);
       return config === undefined ? [] : [placement(slot, incarnation, config, false)];
     });

@@ -155,6 +155,7 @@ export const memberVolume = (of: VolumeOf): PersistentVolumeClaim | undefined =>
       annotations: {
         ...metadata.annotations,
         [ANNOTATIONS.metadata]: metadataRecord(metadata),
+        [ANNOTATIONS.namespace]: of.namespace,
         ...present({ [ANNOTATIONS.volume]: volumeRecord(of.spec) }),
         ...(of.clusterUID === undefined ? {} : { [ANNOTATIONS.clusterUID]: of.clusterUID }),
       },

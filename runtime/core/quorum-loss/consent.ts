@@ -25,6 +25,7 @@ const listed = ({ slot, revision, source, isLearner }: Survivor): string => {
   const notes = [
     ...(isLearner ? ['learner'] : []),
     ...(source === 'metrics' ? ['restarted, serves no reads'] : []),
+    ...(source === 'volume' ? ['or later: a copied volume'] : []),
     ...(slot.volatile ? ['in memory: its data ends with its Pod'] : []),
   ];
   return `${slot.member.name} at revision ${revision}${notes.length === 0 ? '' : ` (${notes.join(', ')})`}`;
@@ -76,6 +77,12 @@ export const advice = (s: Situation): string | undefined => {
     ...more,
     `if the members' data is lost for good, consent to going back to that snapshot (${lossSentence({ ...snapshot, last: lastSeenOf(s) })}) by ${ADD} ${toSnapshot(s, snapshot)}${best === undefined ? '' : `; or, if the snapshot turns out to be unusable, ${toSurvivor(s, best)}`}`,
   ].join('; ');
+};
+
+/** How to turn copied volumes into a cluster of their own. Undefined while a backup tool may still be filling all of them. */
+export const adviceOnCopy = (s: Situation): string | undefined => {
+  const [best] = ableSurvivors(s);
+  return best === undefined ? undefined : `give the copy a cluster ID of its own by ${ADD} ${toSurvivor(s, best)}`;
 };
 
 const SOME_PLACE = '{s3: {endpoint: URL, bucket: BUCKET, key: KEY, credentialsSecretRef: {name: SECRET}}}';
@@ -131,7 +138,7 @@ const toSurvivorNamed = (s: Situation, name: string): Consent => {
       `spec.recovery.survivor is ${name}, which does not answer${best === undefined ? '' : `; a valid consent is ${toSurvivor(s, best)}`}`,
     );
   }
-  const { slot, isLearner, revision } = named;
+  const { slot, isLearner, revision, source } = named;
   if (slot.volatile) {
     return refused(
       `${name} keeps its data in memory and loses it with its Pod: save the data with "etcdctl snapshot save" against that Pod, put the file where spec.recovery.source can name it, and recover from that file`,
@@ -144,7 +151,8 @@ const toSurvivorNamed = (s: Situation, name: string): Consent => {
   }
   if (isLearner) return refused(`${name} is a learner, and a cluster cannot be recovered from a learner`);
   // A snapshot with more data does not rule a survivor out: until it is fetched, the runtime cannot know whether it is usable.
-  if (best !== undefined && revision < best.revision) {
+  // Nor do the notes on copied volumes, which are only lower bounds.
+  if (best !== undefined && revision < best.revision && source !== 'volume') {
     return refused(
       `${name} has data up to revision ${revision}, and ${best.slot.member.name} up to ${best.revision}, so more would be lost than necessary; a valid consent is ${toSurvivor(s, best)}`,
     );

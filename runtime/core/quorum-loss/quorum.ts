@@ -5,10 +5,11 @@ import { hasOldMembers } from '../cluster/old-members.ts';
 import { RETRY_MS, type Rule, STARTING_RECHECK_MS, wait } from '../cluster/rule.ts';
 import { type Formed, type Listed, majority, type Situation, type Slot, type Unlisted } from '../cluster/situation.ts';
 import type { Step } from '../cluster/steps.ts';
+import { copiedFrom, copyWarning } from '../members/copied-volumes.ts';
 import { foreignSaid } from '../members/foreign-members.ts';
 import { allPods, allVolumes, isDataless, refusedSpec } from '../members/standing.ts';
 import { metadataRecord } from '../pods/template-metadata.ts';
-import { advice, adviceOnPlace, type Consent, consentOf, whatIsLeft } from './consent.ts';
+import { advice, adviceOnCopy, adviceOnPlace, type Consent, consentOf, whatIsLeft } from './consent.ts';
 import { lostWithOldMembers } from './old-members.ts';
 import { lastSeenOf } from './survivors.ts';
 
@@ -85,6 +86,17 @@ const mayEndByItself = (s: Situation, voters: number): boolean => {
   return s.occupied.filter((slot) => !isDataless(slot) && isVoter(s, slot)).length >= majority(voters);
 };
 
+/** Copied volumes never regain a quorum by themselves, so the recovery is offered at once. */
+const copiedCluster = (s: Situation, consent: Consent): Step | undefined => {
+  const [origin] = s.occupied.flatMap((slot) => copiedFrom(s, slot) ?? []);
+  if (origin === undefined) return undefined;
+  const cause = `no member starts, because the volumes were ${copyWarning(origin)}`;
+  if (consent.is === 'refused')
+    return { do: 'AskHuman', reason: 'RecoveryRefused', message: `${cause}; ${consent.why}` };
+  const way = adviceOnCopy(s) ?? 'a recovery is offered once the restored Pods have ended';
+  return { do: 'AskHuman', reason: 'VolumeCopied', message: `${cause}; ${way}` };
+};
+
 export const quorumLost: Rule<Unlisted> = {
   about: 'QuorumLost',
   answer: (s) => {
@@ -106,6 +118,8 @@ export const quorumLost: Rule<Unlisted> = {
     const consent = consentOf(s);
     const begin = consent.is === 'given' && foreign === undefined ? beginning(s, consent) : undefined;
     if (begin !== undefined) return begin;
+    const copied = foreign === undefined ? copiedCluster(s, consent) : undefined;
+    if (copied !== undefined) return copied;
     const missing = [
       ...s.occupied.filter((slot) => !answering.includes(slot)).map(({ member }) => member.name),
       ...old.map(({ name }) => name),

@@ -4,13 +4,17 @@
  */
 import { present } from '../../../api/present.ts';
 import type { Situation, Slot } from '../cluster/situation.ts';
+import { copiedFrom } from '../members/copied-volumes.ts';
 import { byRevision, type KnownSnapshot } from '../store/known-snapshots.ts';
 
 export type Survivor = {
   readonly slot: Slot;
   readonly revision: bigint;
-  /** `metrics`: the member has restarted and serves no clients, but its metrics port still tells the revision of its data. */
-  readonly source: 'status' | 'metrics';
+  /**
+   * `metrics`: the member has restarted and serves no clients, but its metrics port still tells the revision of its data. `volume`: no
+   * member may start on a copied volume, so the revision is the one noted there, and the data may go further.
+   */
+  readonly source: 'status' | 'metrics' | 'volume';
   readonly isLearner: boolean;
 };
 
@@ -21,13 +25,16 @@ const isStillEmpty = ({ quorum }: Situation, { slot: { member }, revision }: Sur
   quorum?.status.operation?.kind === 'AddMember' && quorum.status.operation.target === member.name && revision <= 1n;
 
 /**
- * Members that still answer, highest revision first. Leaves out Pods that are ending, and members with another cluster's data or
- * none.
+ * Members that still answer and copied volumes, highest revision first. Leaves out Pods that are ending, and members with another
+ * cluster's data or none.
  */
 export const survivorsOf = (s: Situation): readonly Survivor[] =>
   s.occupied
     .flatMap((slot): Survivor[] => {
-      const { pod, member } = slot;
+      const { pod, member, volume } = slot;
+      if (pod === undefined && copiedFrom(s, slot) !== undefined && volume?.clusterID === s.clusterID) {
+        return [{ slot, revision: volume?.revisionFloor ?? 0n, source: 'volume', isLearner: false }];
+      }
       if (pod === undefined || pod.deleting || pod.container.state !== 'running') return [];
       if (pod.etcd.known) {
         const { clusterId, revision, isLearner } = pod.etcd.value;

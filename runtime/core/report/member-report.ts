@@ -11,6 +11,7 @@ import { conditions, truth } from '../cluster/conditions.ts';
 import type { SeenPod } from '../cluster/observed.ts';
 import { isPaused } from '../cluster/old-members.ts';
 import { isLeader, type Situation, type Slot } from '../cluster/situation.ts';
+import { copiedFrom, copyWarning } from '../members/copied-volumes.ts';
 import { fillingLoss, nodeLoss } from '../members/lost-nodes.ts';
 import { isPodless, isProvenStart, isSpare, refusalOf, refusalRemedy } from '../members/standing.ts';
 import { isFailing } from '../pods/crash-loop.ts';
@@ -239,6 +240,11 @@ export const memberReport = (s: Situation, slot: Slot): MemberReport => {
       'it serves the recovered data, and the runtime records the new cluster ID',
     );
   }
+  const origin = operation?.kind === 'RecoverQuorum' ? undefined : copiedFrom(s, slot);
+  if (origin !== undefined) {
+    const then = s.seen.membership.known ? `: delete EtcdMember ${member.name} to replace it` : '';
+    return report('Failed', 'VolumeCopied', `its volume was ${copyWarning(origin)}${then}`, true);
+  }
   const isReplaced = isOfReplacedCluster(s, slot) && !slot.serving;
   if (identity.is === 'foreign' && !(isReplaced && pod?.deleting === true)) {
     const then = memory
@@ -317,6 +323,7 @@ const TROUBLE = new Set<string>([
   'RevisionTooLow',
   'MemoryLost',
   'VolumeLost',
+  'VolumeCopied',
 ] satisfies Reason[]);
 
 /** The status to write, or undefined if the present one can stay. */

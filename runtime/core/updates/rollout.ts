@@ -27,8 +27,8 @@ export const trustsOthers = (s: Situation, slot: Slot): boolean => {
 };
 
 /**
- * Writes changed labels and annotations to Pods and volumes in place. Also writes the hashes that an older runtime did not put
- * on a Pod which is up to date.
+ * Writes changed labels and annotations to Pods and volumes in place. Also writes what an older runtime left out: the hashes of
+ * a Pod that is up to date, and the namespace of a volume whose member serves.
  */
 export const metadataToWrite = (s: Situation): Step | undefined => {
   const changes = (record: string | undefined, wanted: Metadata): boolean => record !== metadataRecord(wanted);
@@ -42,11 +42,14 @@ export const metadataToWrite = (s: Situation): Step | undefined => {
     const hashes = { [ANNOTATIONS.template]: member.templateHash, [ANNOTATIONS.restart]: member.restartHash };
     return [{ name: pod.name, uid: pod.uid, labels, annotations: { ...annotations, ...hashes } }];
   });
-  const volumes = s.occupied.flatMap(({ volume, member }) => {
+  const volumes = s.occupied.flatMap(({ volume, member, serving }) => {
     const wanted = member.spec.volumeClaimTemplate?.metadata;
-    return volume === undefined || volume.deleting || wanted === undefined || !changes(volume.metadata, wanted)
-      ? []
-      : [{ name: volume.name, uid: volume.uid, ...metadataPatch(volume.metadata, wanted) }];
+    if (volume === undefined || volume.deleting || wanted === undefined) return [];
+    const lacksNamespace = volume.namespace === undefined && serving;
+    if (!lacksNamespace && !changes(volume.metadata, wanted)) return [];
+    const { labels, annotations } = metadataPatch(volume.metadata, wanted);
+    const note = lacksNamespace ? { [ANNOTATIONS.namespace]: s.seen.namespace } : {};
+    return [{ name: volume.name, uid: volume.uid, labels, annotations: { ...annotations, ...note } }];
   });
   return pods.length + volumes.length === 0 ? undefined : { do: 'WriteMetadata', pods, volumes };
 };

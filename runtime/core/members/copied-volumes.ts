@@ -1,0 +1,13 @@
+/**
+ * Recognises volumes that a backup tool has restored into another namespace. Their data still lists the peers of the original
+ * cluster, so a member started on one would connect to those peers under the ID of a member that is running there.
+ */
+import type { Situation, Slot } from '../cluster/situation.ts';
+import { isProvenStart } from './standing.ts';
+
+/** The namespace of the original. Undefined if the volume is no copy; a changed annotation does not stop a member that serves. */
+export const copiedFrom = ({ seen }: Situation, { volume, pod }: Slot): string | undefined =>
+  volume?.namespace === seen.namespace || (pod !== undefined && isProvenStart(pod)) ? undefined : volume?.namespace;
+
+export const copyWarning = (namespace: string): string =>
+  `copied from namespace ${namespace}, and a member on a copy would disrupt the original cluster`;
