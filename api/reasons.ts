@@ -279,6 +279,8 @@ export const REASONS = {
   LastSnapshotTaken:
     'The data of the deleted EtcdCluster is in the snapshot that the message names. To use it, name it in bootstrap.restore of a new EtcdCluster.',
   BackupFresh: 'The last good snapshot is recent enough. Nothing to do.',
+  BackupNotConfigured:
+    'spec.backup was removed, so the operator takes no more snapshots for this EtcdCluster. Nothing to do.',
   BackupPending: 'The runtime has not taken a snapshot yet. Wait; if this lasts, see the condition Active.',
   BackupFailed:
     'The last snapshot failed. Read the message and remove the cause; the runtime takes the next snapshot at its time.',

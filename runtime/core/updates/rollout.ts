@@ -7,6 +7,7 @@ import { compareMinors, compareVersions, upgradeRefusal } from '../../../api/upg
 import { answersOfOld } from '../cluster/old-members.ts';
 import { isLeader, type Situation, type Slot } from '../cluster/situation.ts';
 import type { Step } from '../cluster/steps.ts';
+import { isFailing } from '../pods/crash-loop.ts';
 import { trustOf } from '../pods/member-config.ts';
 import { awaitsCorrection, isOutdated } from '../pods/outdated.ts';
 import { type Metadata, metadataPatch, metadataRecord } from '../pods/template-metadata.ts';
@@ -117,10 +118,11 @@ export const isMigrating = (s: Situation, version: string): boolean =>
  */
 export const outdatedIdle = (s: Situation): Step | undefined => {
   const pods = s.occupied.flatMap((slot) =>
-    isOutdated(slot) &&
+    slot.pod !== undefined &&
+    // The CAs of a Pod are fixed, so a member that crashes on one of them needs a new Pod too.
+    (isOutdated(slot) || (trustsOthers(s, slot) && isFailing(slot.pod.container))) &&
     !slot.volatile &&
     !slot.memory &&
-    slot.pod !== undefined &&
     slot.pod.container.state !== 'running' &&
     slot.volume?.deleting !== true
       ? [{ name: slot.pod.name, uid: slot.pod.uid }]
