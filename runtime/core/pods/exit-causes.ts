@@ -180,7 +180,7 @@ const words: readonly (readonly [RegExp, ExitCause])[] = [
   [/permanently removed from (?:the )?cluster|server is stopping|removed all voters/, 'RemovedMember'],
   [/data inconsistency with peers|checkInitialHashKV/, 'DataDiffers'],
   [/incompatible with current running cluster|server version is lower than|invalid downgrade/, 'VersionTooOld'],
-  [/cannot downgrade|cluster cannot be downgraded/, 'VersionTooOld'],
+  [/cannot downgrade|cluster cannot be downgraded|version \\?"[\d.]+\\?" is not supported/, 'VersionTooOld'],
   [
     /cannot access data directory|cannot write to (?:member|WAL) directory|cannot write to directory/,
     'DataDirUnusable',
