@@ -23,6 +23,8 @@ export const trustsOthers = (s: Situation, slot: Slot): boolean => {
   const wanted = trustOf(s, slot);
   // The old members of a takeover have left, for whose sake this member checks less.
   if (pod.trust?.unchecked !== undefined && wanted?.unchecked === undefined) return true;
+  // Mutual TLS was turned off. etcd requires client certificates until it restarts.
+  if (pod.trust?.client !== undefined && slot.member.spec.tls?.client?.mutual === false) return true;
   const differs = (has: string | undefined, needs: string | undefined): boolean => needs !== undefined && has !== needs;
   return differs(pod.trust?.client, wanted?.client) || differs(pod.trust?.peer, wanted?.peer);
 };
