@@ -47,6 +47,19 @@ describe('the step Backup', () => {
     assert.deepEqual(response.conditions ?? [], []);
   });
 
+  test('does not leave BackupHealthy True after spec.backup was removed', () => {
+    const { resource } = observedClaim({});
+    const status = { conditions: [{ type: 'BackupHealthy', status: 'True', reason: 'BackupFresh' }] };
+    const { conditions = [] } = composeBackup({
+      input: { apiVersion: INPUT_API_VERSION, kind: 'Backup' },
+      observed: { composite: { resource: { ...resource, status } } },
+    });
+    assert.deepEqual(
+      conditions.map((one) => `${one.type} ${one.status} ${one.reason}`),
+      ['BackupHealthy Unknown BackupNotConfigured'],
+    );
+  });
+
   test('is ready when the schedule exists: a store that is down makes no cluster unready', () => {
     const readiness = (observed?: object) => composed({ backup }, observed).desired?.resources?.[SCHEDULE_KEY]?.ready;
     assert.equal(readiness(), 'False');

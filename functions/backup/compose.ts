@@ -16,7 +16,14 @@ export const SCHEDULE_KEY = 'backup';
 export const composeBackup: Compose = renderable((request) => {
   renderVersionOf(request);
   const claim = claimOf(request);
-  if (claim.spec.backup === undefined) return respond(request, { ttlSeconds: ttlSeconds(request, claim) });
+  if (claim.spec.backup === undefined) {
+    // Crossplane keeps a condition that no step returns any more, so the last verdict would stay for ever.
+    const hadBackups = conditionOf(request.observed?.composite?.resource, BACKUP_HEALTHY) !== undefined;
+    return respond(request, {
+      ...(hadBackups ? { conditions: [NOT_CONFIGURED] } : {}),
+      ttlSeconds: ttlSeconds(request, claim),
+    });
+  }
   return respond(request, {
     composite: withBackups(request),
     resources: { [SCHEDULE_KEY]: schedule(request, claim, claim.spec.backup) },
@@ -69,6 +76,13 @@ const withBackups = (request: RunFunctionRequest): Resource => {
 };
 
 const BACKUP_HEALTHY = 'BackupHealthy';
+
+const NOT_CONFIGURED: Condition = {
+  type: BACKUP_HEALTHY,
+  status: 'Unknown',
+  reason: 'BackupNotConfigured' satisfies Reason,
+  message: 'spec.backup was removed.',
+};
 
 const backupHealthy = (request: RunFunctionRequest): Condition =>
   conditionOf(observedSchedule(request), BACKUP_HEALTHY) ?? {

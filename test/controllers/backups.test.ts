@@ -37,7 +37,7 @@ describe('a schedule of snapshots', () => {
     stage.apply({ schedule: '0 3 * * *', timeZone: 'Asia/Tokyo', suspend: true });
     await stage.pass(72 * HOUR);
     assert.equal(stage.snapshots.length, 2);
-    assert.equal(healthOf(stage), 'BackupFresh', 'a suspended schedule is not overdue');
+    assert.equal(healthOf(stage), 'ScheduleSuspended', 'a suspended schedule is not overdue');
   });
 
   test('takes one snapshot for all missed times, unless the last of them is too long ago', async () => {

@@ -58,6 +58,7 @@ const observeSchedule = (world: ScheduleWorld, schedule: Stored<EtcdSnapshotSche
           : cluster.clusterID === undefined || cluster.sources.length === 0
             ? 'silent'
             : 'serves',
+    clusterID: cluster?.clusterID,
     snapshots: snapshots.map(
       (one): ScheduledSnapshot => ({
         name: one.metadata.name,

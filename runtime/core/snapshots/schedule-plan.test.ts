@@ -116,7 +116,7 @@ describe('a schedule', () => {
     const good = [snapshot('nightly-2', 'Complete', '12:00:00')];
     assert.equal(said({ times: { invalid: 'field 2' }, snapshots: good }, 'BackupHealthy'), 'ScheduleInvalid');
     const spec = { ...seen().spec, suspend: true };
-    assert.equal(said({ times: { invalid: 'field 2' }, snapshots: good, spec }, 'BackupHealthy'), 'BackupFresh');
+    assert.equal(said({ times: { invalid: 'field 2' }, snapshots: good, spec }, 'BackupHealthy'), 'ScheduleSuspended');
     assert.equal(said({ cluster: 'absent' }, 'Active'), 'ClusterNotFound');
     assert.equal(said({ cluster: 'paused' }, 'Active'), 'ClusterPaused');
     assert.equal(said({ cluster: 'silent' }, 'Active'), 'Scheduled');
@@ -357,5 +357,30 @@ describe('the proofs of a schedule', () => {
       'BackupFresh',
       'the spec no longer asks for proofs',
     );
+  });
+});
+
+describe('BackupHealthy is not True', () => {
+  const health = (change: Partial<ScheduleObserved>): string => {
+    const status = { lastScheduleTime: '2026-11-30T12:00:00.000Z' };
+    const found = planSchedule(seen({ status, ...change })).status?.conditions?.find(
+      ({ type }) => type === 'BackupHealthy',
+    );
+    return `${found?.status} ${found?.reason}`;
+  };
+
+  test('if the last snapshot is of a former cluster of this name', () => {
+    const taken = snapshot('a', 'Complete', '12:00:05');
+    const snapshots = [{ ...taken, status: { ...taken.status, clusterID: 'c1' } }];
+    assert.equal(health({ snapshots, clusterID: 'c1' }), 'True BackupFresh');
+    assert.equal(health({ snapshots, clusterID: 'c2' }), 'Unknown BackupPending');
+  });
+
+  test('if a suspended schedule has missed two times while the cluster ran', () => {
+    const spec = { ...seen().spec, suspend: true };
+    const snapshots = [snapshot('a', 'Complete', '09:00:05')];
+    assert.equal(health({ spec, snapshots }), 'Unknown ScheduleSuspended');
+    assert.equal(health({ spec, snapshots, cluster: 'paused' }), 'True BackupFresh');
+    assert.equal(health({ spec, snapshots: [snapshot('b', 'Complete', '11:00:05')] }), 'True BackupFresh');
   });
 });

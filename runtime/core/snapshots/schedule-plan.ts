@@ -36,6 +36,8 @@ export type ScheduleObserved = {
   readonly times: Times;
   /** The state of the cluster. No snapshot is begun for a paused or deleted cluster. */
   readonly cluster: 'serves' | 'silent' | 'paused' | 'absent';
+  /** etcd's cluster ID. It changes with a restore, a recovery, and when the EtcdCluster is created again. */
+  readonly clusterID?: string | undefined;
   /** The EtcdSnapshots that this schedule has made, in any order. */
   readonly snapshots: readonly ScheduledSnapshot[];
   /** Names of EtcdSnapshots whose stored data the last retention has deleted. */
@@ -204,6 +206,16 @@ const healthOf = (seen: ScheduleObserved, newest: ScheduledSnapshot | undefined)
   }
   if (newest === undefined) {
     return { status: 'Unknown', reason: 'BackupPending', message: 'the runtime has not taken a snapshot yet' };
+  }
+  const { clusterID = newest.status.clusterID, times, spec, cluster } = seen;
+  if (newest.status.clusterID !== undefined && newest.status.clusterID !== clusterID) {
+    const message = `the last good snapshot, ${newest.name}, is of cluster ${newest.status.clusterID}; none of cluster ${clusterID} has been taken yet`;
+    return { status: 'Unknown', reason: 'BackupPending', message };
+  }
+  // The user has suspended the schedule, so this is no fault. But the data may have changed since, unless the cluster is paused.
+  if (spec.suspend === true && cluster !== 'paused' && ('invalid' in times || takenAt(newest) < (times.before ?? 0))) {
+    const message = `spec.suspend is true; the last good snapshot is ${newest.name}, taken at ${newest.status.completionTime}`;
+    return { status: 'Unknown', reason: 'ScheduleSuspended', message };
   }
   const proof = lastProofOf(seen);
   const proven = proof === undefined ? '' : `; ${proof.snapshot} was proven at ${proof.time}`;
