@@ -2,16 +2,16 @@
  * Makes X.509 certificates for tests, because Node cannot make them. Tests also need wrong certificates: expired, or for
  * another usage. And they need certificates like Crossplane's: with the subject of their issuer, and no key identifiers.
  */
-import { generateKeyPairSync, type KeyObject, randomBytes, sign } from 'node:crypto';
+import { createPublicKey, generateKeyPairSync, type KeyObject, randomBytes, sign } from 'node:crypto';
 import { isIPv4 } from 'node:net';
 
-const tlv = (tag: number, ...content: Uint8Array[]): Buffer => {
+export const tlv = (tag: number, ...content: Uint8Array[]): Buffer => {
   const body = Buffer.concat(content);
   if (body.length < 128) return Buffer.concat([Buffer.from([tag, body.length]), body]);
   const length = body.length < 256 ? [0x81, body.length] : [0x82, body.length >> 8, body.length & 255];
   return Buffer.concat([Buffer.from([tag, ...length]), body]);
 };
-const sequence = (...content: Uint8Array[]): Buffer => tlv(0x30, ...content);
+export const sequence = (...content: Uint8Array[]): Buffer => tlv(0x30, ...content);
 const oid = (dotted: string): Buffer => {
   const [first = 0, second = 0, ...rest] = dotted.split('.').map(Number);
   const bytes = [first * 40 + second];
@@ -30,10 +30,11 @@ const name = (organization: string, commonName?: string): Buffer =>
     ...(organization === '' ? [] : [tlv(0x31, sequence(oid('2.5.4.10'), tlv(0x0c, Buffer.from(organization))))]),
     ...(commonName === undefined ? [] : [tlv(0x31, sequence(oid('2.5.4.3'), tlv(0x0c, Buffer.from(commonName))))]),
   );
-const extension = (id: string, critical: boolean, value: Buffer): Buffer =>
+export const extension = (id: string, critical: boolean, value: Buffer): Buffer =>
   sequence(oid(id), ...(critical ? [tlv(0x01, Buffer.from([255]))] : []), tlv(0x04, value));
 
 const ECDSA_SHA256 = sequence(oid('1.2.840.10045.4.3.2'));
+const ECDSA_SHA1 = sequence(oid('1.2.840.10045.4.1'));
 const RSA_SHA256 = sequence(oid('1.2.840.113549.1.1.11'), tlv(0x05));
 
 /** An RSA key whose private half does not exist. Its exponent decides how long the check of a signature takes. */
@@ -78,20 +79,33 @@ export type Wish = {
   authority?: boolean;
   /** The certificate gets such a key, and a signature that only looks like one of such a key. */
   rsa?: PublicRsa;
+  /** The most CAs that may follow this one in a chain. */
+  pathLength?: number;
+  /** Further extensions, in DER. */
+  extensions?: Buffer[];
+  negativeSerial?: boolean;
+  sha1?: boolean;
+  /** By default the certificate gets a new P-256 key. */
+  privateKey?: KeyObject;
 };
 
 export const issue = (wish: Wish): Authority => {
-  const { privateKey, publicKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
+  const { privateKey = generateKeyPairSync('ec', { namedCurve: 'P-256' }).privateKey } = wish;
+  const publicKey = createPublicKey(privateKey);
+  const pathLength = wish.pathLength === undefined ? [] : [tlv(0x02, Buffer.from([wish.pathLength]))];
   const extensions = [
-    ...(wish.authority === true ? [extension('2.5.29.19', true, sequence(tlv(0x01, Buffer.from([255]))))] : []),
+    ...(wish.authority === true
+      ? [extension('2.5.29.19', true, sequence(tlv(0x01, Buffer.from([255])), ...pathLength))]
+      : []),
+    ...(wish.extensions ?? []),
     ...(wish.usages === undefined ? [] : [extension('2.5.29.37', false, sequence(...wish.usages.map(oid)))]),
     ...(wish.dnsNames === undefined ? [] : [extension('2.5.29.17', false, sequence(...wish.dnsNames.map(altName)))]),
   ];
   const now = Date.now();
-  const algorithm = wish.rsa === undefined ? ECDSA_SHA256 : RSA_SHA256;
+  const algorithm = wish.rsa !== undefined ? RSA_SHA256 : wish.sha1 === true ? ECDSA_SHA1 : ECDSA_SHA256;
   const unsigned = sequence(
     tlv(0xa0, tlv(0x02, Buffer.from([2]))),
-    tlv(0x02, Buffer.concat([Buffer.from([1]), randomBytes(8)])),
+    tlv(0x02, Buffer.concat([Buffer.from([wish.negativeSerial === true ? 0x81 : 1]), randomBytes(8)])),
     algorithm,
     name(wish.issuer?.subject ?? wish.subject),
     sequence(time(now + (wish.notBefore ?? -HOUR)), time(now + (wish.notAfter ?? HOUR))),
@@ -101,7 +115,7 @@ export const issue = (wish: Wish): Authority => {
   );
   const signature =
     wish.rsa === undefined
-      ? sign('sha256', unsigned, wish.issuer?.privateKey ?? privateKey)
+      ? sign(wish.sha1 === true ? 'sha1' : 'sha256', unsigned, wish.issuer?.privateKey ?? privateKey)
       : Buffer.concat([Buffer.from([1]), randomBytes(wish.rsa.bits / 8 - 1)]);
   // The text may not end with an empty line, even if its last line is full: readers of PEM take all before an empty line for
   // headers.

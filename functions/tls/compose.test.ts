@@ -6,6 +6,7 @@ import { present } from '../../api/present.ts';
 import { record } from '../composing/claim.ts';
 import type { RunFunctionRequest, RunFunctionResponse } from '../composing/exchange.ts';
 import { observedClaim } from '../composing/observed-claim.fixture.ts';
+import { QUORUM_KEY } from '../composing/settling.ts';
 import { INPUT_API_VERSION } from '../composing/step-input.ts';
 import { CERT_MANAGER_REQUIRED } from './cert-manager.ts';
 import { composeTls } from './compose.ts';
@@ -290,10 +291,11 @@ describe('what an EtcdCertificateSet may ask for, also if a person wrote it', ()
 });
 
 describe('the condition Exposed of a claim', () => {
-  const said = (spec: Partial<EtcdClusterSpec>): string => {
+  const said = (spec: Partial<EtcdClusterSpec>, status?: object): string => {
+    const resources = status === undefined ? {} : { [QUORUM_KEY]: { resource: { status } } };
     const response = composeTls({
       input: { apiVersion: INPUT_API_VERSION, kind: 'Tls' },
-      observed: { composite: observedClaim(spec) },
+      observed: { composite: observedClaim(spec), resources },
     });
     const found = response.conditions?.find(({ type }) => type === 'Exposed');
     return found === undefined ? 'none' : `${found.status} ${found.reason} ${found.message ?? ''}`.trim();
@@ -307,8 +309,23 @@ describe('the condition Exposed of a claim', () => {
 
   test('is True if clients need passwords but members use no TLS, and says how to correct that', () => {
     assert.match(said({ tls: OWN, auth }), /^True PeersUnprotected .*port 2380.*Add spec\.tls\.peer$/);
-    assert.equal(said({ tls: { ...OWN, peer: { secretRef: { name: 'peer' } } }, auth }), 'False NothingExposed');
     assert.equal(said({ tls: OWN }), 'False NothingExposed');
+  });
+
+  test('is False only after the runtime has seen that members enforce TLS and authentication', () => {
+    const tls = { ...OWN, peer: { secretRef: { name: 'peer' } } };
+    const reported = (status: string, reason: string, authEnabled: boolean): object => ({
+      clusterID: 'c1',
+      authEnabled,
+      conditions: [{ type: 'SecurityEnforced', status, reason, message: 'why' }],
+    });
+    assert.equal(said({ tls, auth }, reported('True', 'Settled', true)), 'False NothingExposed');
+    assert.equal(said({ tls, auth }, reported('False', 'AuthNotEnforced', true)), 'True AuthNotEnforced why');
+    assert.equal(said({ tls }, reported('False', 'TLSNotEnforced', false)), 'True TLSNotEnforced why');
+    // The runtime has not seen the spec yet.
+    assert.match(said({ tls, auth }), /^Unknown NotReported/);
+    assert.match(said({ tls, auth }, reported('True', 'Settled', false)), /^Unknown NotReported/);
+    assert.match(said({ tls }, { clusterID: 'c1' }), /^Unknown NotReported/);
   });
 
   test('is True if clients of other namespaces can get a certificate that members accept', () => {

@@ -22,7 +22,7 @@ export const composeTls: Compose = renderable((request) => {
   const set = certificateSetOf(claim, clusterDomain(request));
   const consumer = certificateName(claim.name, 'consumer');
   const hasConsumer = set?.spec.certificates.some(({ name }) => name === consumer) === true;
-  const conditions = [certificatesValid(request, claim, { issues: set !== undefined }), exposed(claim)].filter(
+  const conditions = [certificatesValid(request, claim, { issues: set !== undefined }), exposed(request, claim)].filter(
     (condition) => condition !== undefined,
   );
   const before = record(request.desired?.composite?.resource);

@@ -2,7 +2,9 @@
 import { checksNames } from '../../api/allowed-names.ts';
 import type { Reason } from '../../api/reasons.ts';
 import type { Claim } from '../composing/claim.ts';
-import type { Condition } from '../composing/exchange.ts';
+import { conditionOf } from '../composing/conditions.ts';
+import type { Condition, RunFunctionRequest } from '../composing/exchange.ts';
+import { hasExisted, quorumOf } from '../composing/settling.ts';
 import { isShared } from '../composing/shared-issuer.ts';
 
 type Gap = { readonly reason: Reason; readonly message: string };
@@ -47,11 +49,24 @@ const gapsOf = ({ spec, version }: Claim): readonly Gap[] => {
 };
 
 /** Undefined without TLS: such a claim asks for no protection. TLS is never removed again, so the condition cannot get stuck. */
-export const exposed = (claim: Claim): Condition | undefined => {
+export const exposed = (request: RunFunctionRequest, claim: Claim): Condition | undefined => {
   if (claim.spec.tls?.client === undefined && claim.spec.tls?.peer === undefined) return undefined;
-  const gaps = gapsOf(claim);
+  const quorum = quorumOf(request);
+  const enforced = conditionOf(quorum, 'SecurityEnforced');
+  const gaps = [...gapsOf(claim), ...(enforced?.status === 'False' ? [enforced] : [])];
   const [worst] = gaps;
-  return worst === undefined
-    ? { type: 'Exposed', status: 'False', reason: 'NothingExposed' satisfies Reason }
-    : { type: 'Exposed', status: 'True', reason: worst.reason, message: gaps.map(({ message }) => message).join('. ') };
+  if (worst !== undefined) {
+    const message = gaps.map((gap) => gap.message).join('. ');
+    return { type: 'Exposed', status: 'True', reason: worst.reason, message };
+  }
+  // The report of the runtime may be older than the spec. A cluster that has never run has no member without TLS.
+  const isAuthPending = claim.spec.auth?.enabled === true && claim.replicas > 0 && quorum?.status?.authEnabled !== true;
+  return isAuthPending || (enforced === undefined && hasExisted(quorum, claim))
+    ? {
+        type: 'Exposed',
+        status: 'Unknown',
+        reason: 'NotReported' satisfies Reason,
+        message: 'Waiting for the runtime to report that members enforce spec.tls and spec.auth.',
+      }
+    : { type: 'Exposed', status: 'False', reason: 'NothingExposed' satisfies Reason };
 };

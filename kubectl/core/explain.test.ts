@@ -4,6 +4,7 @@ import { describe, it } from 'node:test';
 import type { Event } from 'kubernetes-types/core/v1.js';
 import { resources } from '../../runtime/ports/kube.ts';
 import { openStage, type Stage } from '../../test/controllers/stage.ts';
+import { formedWithTls } from '../../test/controllers/tls-secrets.ts';
 import { readCluster } from '../shell/read.ts';
 import type { Kubectl } from './actions.ts';
 import { type ClusterExplanation, explanationOf } from './explain.ts';
@@ -36,6 +37,23 @@ describe('explain', () => {
     assert.equal(found.state, 'Healthy');
     assert.match(explanationText(page, found), /There is nothing that you have to do\./);
     assert.doesNotMatch(explanationText(page, found), /and decided/);
+    stage.close();
+  });
+
+  it('shows the TLS error and leads to the certificates, not to the network, if a handshake fails', async () => {
+    const stage = openStage();
+    await formedWithTls(stage);
+    for (const { metadata } of stage.pods) {
+      const url = stage.kubelet.clientURL(metadata.name);
+      stage.etcd.refuseHandshakes(url, 'unable to get issuer certificate');
+      stage.etcd.clients.forget(url);
+    }
+    await stage.pass(70_000);
+    const found = await explained(stage);
+    assert.equal(found.waitsFor?.reason, 'TLSHandshakeFailed');
+    assert.match(found.waitsFor.message, /unable to get issuer certificate/);
+    assert.match(found.pages.join(), /certificates-and-passwords/);
+    assert.doesNotMatch(explanationText(page, found), /network/i);
     stage.close();
   });
 

@@ -47,8 +47,28 @@ export const certificatesIn = (pem: string, most: number): X509Certificate[] => 
 
 /** Throws {@link TooLarge}, or OpenSSL's error, which could contain details of the key. */
 export const privateKeyIn = (pem: string): KeyObject => {
-  const key = createPrivateKey(pem);
+  const key = createPrivateKey(Buffer.from(pem, 'latin1'));
   const problem = keyProblem(key);
   if (problem !== undefined) throw new TooLarge(`it is ${problem}; ${ALLOWED}`);
   return key;
+};
+
+/**
+ * The certificates and nothing else, each on lines of its own. Go skips a block that shares a line with other text, such as after
+ * `cat` of files without a final newline.
+ */
+export const normalizeCertificates = (certificates: readonly X509Certificate[]): string =>
+  certificates.map((certificate) => certificate.toString()).join('');
+
+/** The key and nothing else. It keeps the format that it has in `original`, because applications may mount it too. */
+export const normalizePrivateKey = (key: KeyObject, original: string): string => {
+  const { asymmetricKeyType: algorithm, asymmetricKeyDetails: details } = key;
+  const isIn = (label: string): boolean => original.includes(`-----BEGIN ${label} PRIVATE KEY-----`);
+  const type = algorithm === 'rsa' && isIn('RSA') ? 'pkcs1' : algorithm === 'ec' && isIn('EC') ? 'sec1' : 'pkcs8';
+  // OpenSSL would keep explicit curve parameters, which Go cannot read. A JWK has only the name of the curve, and none for P-224.
+  const plain =
+    algorithm === 'ec' && details?.namedCurve !== 'secp224r1'
+      ? createPrivateKey({ key: key.export({ format: 'jwk' }), format: 'jwk' })
+      : key;
+  return plain.export({ type, format: 'pem' }).toString();
 };

@@ -3,10 +3,12 @@ import type { KeyObject, X509Certificate } from 'node:crypto';
 import type { Secret } from 'kubernetes-types/core/v1.js';
 import { IN_USE_TYPE } from '../../api/names.ts';
 import { plainText } from '../../api/plain-text.ts';
+import { present } from '../../api/present.ts';
 import type { SeenAuthority, SeenLeaf, SeenSecret } from '../core/cluster/trust.ts';
 import { MOST_AUTHORITIES, MOST_TRUSTED } from '../core/cluster/trust-limits.ts';
 import { secretBytes } from '../ports/secrets.ts';
-import { certificatesIn, privateKeyIn, TooLarge } from './pem.ts';
+import { certificatesIn, normalizeCertificates, normalizePrivateKey, privateKeyIn, TooLarge } from './pem.ts';
+import { chainProblem, parseProblem } from './x509-rules.ts';
 
 const KEYS = ['tls.crt', 'tls.key', 'ca.crt'] as const;
 type Key = (typeof KEYS)[number];
@@ -15,6 +17,8 @@ type Key = (typeof KEYS)[number];
 const DEEPEST = 10;
 /** How many authorities of one name are tried for a certificate. Each costs the check of a signature. */
 const MOST_NAMESAKES = 10;
+/** For all chains of one certificate together. Go has the same limit. */
+const MAX_SIGNATURE_CHECKS = 100;
 /** Longest subject that is kept. Messages contain it. */
 const LONGEST_SUBJECT = 300;
 
@@ -42,46 +46,63 @@ const instant = (text: string): number => Date.parse(text);
 const dnsNames = ({ subjectAltName }: X509Certificate): string[] =>
   (subjectAltName ?? '').split(', ').flatMap((entry) => (entry.startsWith('DNS:') ? [entry.slice(4)] : []));
 
-const usagesOf = (certificate: X509Certificate): SeenLeaf['usages'] => {
+/** The usages that every certificate of the chain allows. */
+const usagesOf = (chain: readonly X509Certificate[]): SeenLeaf['usages'] => {
   // `keyUsage` is Node's name for the extended usages. It is undefined if the certificate has none.
-  const usages = certificate.keyUsage as readonly string[] | undefined;
-  if (usages === undefined || usages.includes(ANY_USAGE)) return undefined;
-  return usages.map((oid) => USAGES[oid] ?? 'other');
+  const lists = chain
+    .map(({ keyUsage }) => keyUsage as readonly string[] | undefined)
+    .filter((usages) => usages !== undefined)
+    .filter((usages) => !usages.includes(ANY_USAGE))
+    .map((usages) => new Set(usages));
+  const [first] = lists;
+  return first && [...first].filter((oid) => lists.every((one) => one.has(oid))).map((oid) => USAGES[oid] ?? 'other');
 };
 
-const issuerOf = (subject: X509Certificate, among: readonly X509Certificate[]): X509Certificate | undefined =>
-  among
-    .filter((one) => subject.checkIssued(one))
+type Chain = readonly X509Certificate[];
+
+const startOf = (chain: Chain): number => Math.max(...chain.map(({ validFrom }) => instant(validFrom)));
+const endOf = (chain: Chain): number => Math.min(...chain.map(({ validTo }) => instant(validTo)));
+
+/**
+ * The chains from the leaf to a trusted authority, the leaf first. There are several if a CA was renewed with the same key, or is
+ * cross-signed.
+ */
+const chainsOf = (leaf: X509Certificate, between: Chain, authorities: Chain): readonly Chain[] => {
+  let checks = 0;
+  const issuersOf = (subject: X509Certificate, among: Chain): Chain =>
+    checks >= MAX_SIGNATURE_CHECKS
+      ? []
+      : among
+          .filter((one) => subject.checkIssued(one))
+          .slice(0, MOST_NAMESAKES)
+          .filter((one) => checks++ < MAX_SIGNATURE_CHECKS && subject.verify(one.publicKey));
+  const extend = (chain: Chain, last: X509Certificate): readonly Chain[] => {
+    if (authorities.some((one) => one.fingerprint256 === last.fingerprint256)) return [chain];
+    if (chain.length === DEEPEST) return [];
+    const unused = between.filter((one) => !chain.includes(one));
+    return [
+      ...issuersOf(last, authorities).map((anchor) => [...chain, anchor]),
+      ...issuersOf(last, unused).flatMap((next) => extend([...chain, next], next)),
+    ];
+  };
+  return extend([leaf], leaf);
+};
+
+/** Go accepts a certificate if any of its chains is valid, so a valid chain comes first, and of those the one that lasts longest. */
+const bestChain = (chains: readonly Chain[]): { readonly path: Chain; readonly problem: string | undefined } =>
+  chains
     .slice(0, MOST_NAMESAKES)
-    .find((one) => subject.verify(one.publicKey));
-
-/** The chain from the leaf to a trusted authority, the leaf first. Empty if no authority has signed it. */
-const chainOf = (
-  leaf: X509Certificate,
-  between: readonly X509Certificate[],
-  authorities: readonly X509Certificate[],
-): readonly X509Certificate[] => {
-  const chain = [leaf];
-  while (chain.length < DEEPEST) {
-    const last = chain.at(-1) as X509Certificate;
-    if (authorities.some((one) => one.fingerprint256 === last.fingerprint256)) return chain;
-    const anchor = issuerOf(last, authorities);
-    if (anchor !== undefined) return [...chain, anchor];
-    const next = issuerOf(
-      last,
-      between.filter((one) => !chain.includes(one)),
-    );
-    if (next === undefined) return [];
-    chain.push(next);
-  }
-  return [];
-};
+    .map((path) => ({ path, problem: chainProblem(path) }))
+    .toSorted(
+      (a, b) => Number(a.problem !== undefined) - Number(b.problem !== undefined) || endOf(b.path) - endOf(a.path),
+    )[0] ?? { path: [], problem: undefined };
 
 const seenAuthority = (certificate: X509Certificate): SeenAuthority => ({
   fingerprint: fingerprint(certificate),
   subject: oneLine(certificate.subject),
   notAfter: instant(certificate.validTo),
   pem: certificate.toString(),
+  ...present({ rejected: parseProblem(certificate) }),
 });
 
 type Problem = Pick<SeenSecret, 'unreadable' | 'tooLarge'>;
@@ -119,18 +140,24 @@ const seenLeaf = (
   authorities: readonly X509Certificate[],
   key: KeyObject,
 ): SeenLeaf => {
-  const path = chainOf(leaf, between, authorities);
+  const chains = chainsOf(leaf, between, authorities);
+  const { path, problem } = bestChain(chains);
   const anchor = path.at(-1);
+  const chain = path.length === 0 ? [leaf] : path;
+  // The other side parses every certificate that it is sent, also one that the chain does not need.
+  const rejected = [leaf, ...between].map(parseProblem).find((one) => one !== undefined) ?? problem;
   return {
     fingerprint: fingerprint(leaf),
     subject: oneLine(leaf.subject),
     issuer: oneLine(leaf.issuer),
-    notBefore: instant(leaf.validFrom),
-    notAfter: Math.min(...(path.length === 0 ? [leaf] : path).map(({ validTo }) => instant(validTo))),
+    notBefore: Math.min(...[chain, ...chains].map(startOf)),
+    notAfter: endOf(chain),
     names: dnsNames(leaf),
-    usages: usagesOf(leaf),
+    usages: usagesOf(chain),
     keyMatches: leaf.checkPrivateKey(key),
     trustedBy: anchor === undefined ? undefined : fingerprint(anchor),
+    intermediates: between.map(fingerprint).join(),
+    ...present({ rejected }),
   };
 };
 
@@ -155,6 +182,7 @@ const readParts = (secret: Secret, from: Secret): SeenSecret => {
     ...nothing,
     leaf: seenLeaf(leaf, between, authorities, key),
     authorities: authorities.map(seenAuthority),
+    isNormalized: certificateText === normalizeCertificates(chain) && keyText === normalizePrivateKey(key, keyText),
   };
 };
 
@@ -177,4 +205,13 @@ export const readTlsSecret = (secret: Secret, authorities: Secret = secret): See
   const seen = read(secret, authorities);
   readings.set(secret, { from: authorities, seen });
   return seen;
+};
+
+/** `tls.crt` and `tls.key` as members get them, in base64. Only for a Secret in which {@link readTlsSecret} has found a leaf. */
+export const normalizedKeyPair = (secret: Secret): Readonly<Record<'tls.crt' | 'tls.key', string>> => {
+  const text = (key: Key): string => secretBytes(secret, key)?.toString('latin1') ?? '';
+  return {
+    'tls.crt': btoa(normalizeCertificates(certificatesIn(text('tls.crt'), DEEPEST))),
+    'tls.key': btoa(normalizePrivateKey(privateKeyIn(text('tls.key')), text('tls.key'))),
+  };
 };

@@ -13,7 +13,7 @@ import type { Observed, Patience, SeenAuth, SeenPod, WrittenEntries } from '../c
 import type { SeenCertificate } from '../core/cluster/trust.ts';
 import type { Installation } from '../core/store/installation.ts';
 import type { Clock } from '../ports/clock.ts';
-import type { EtcdClients, EtcdHealthProbe, EtcdMemberClient } from '../ports/etcd.ts';
+import type { EtcdCall, EtcdClients, EtcdHealthProbe, EtcdMemberClient } from '../ports/etcd.ts';
 import type { Handshake } from '../ports/handshake.ts';
 import type { Kube, KubeObject, Resource, Stored } from '../ports/kube.ts';
 import { resources } from '../ports/kube.ts';
@@ -98,6 +98,16 @@ export type Dialled = {
 /** What the dialler reads of an EtcdQuorum. */
 export type Prepared = { readonly spec: EtcdQuorumSpec; readonly status: EtcdQuorumStatus };
 
+/** The result of the request that a pass has sent to a member. */
+export type TlsCheck = {
+  /** ID of the member's container. */
+  readonly container: string;
+  /** Monotonic milliseconds. */
+  readonly now: number;
+  /** Why the request has failed. Undefined if it succeeded, which it may have done on an old connection. */
+  readonly error: unknown;
+};
+
 export type Dialler = {
   /** Reads the cluster's Secrets. Must be called at the beginning of each pass. */
   prepare(cluster: ClusterName, quorum: Prepared | undefined): Promise<readonly SeenCertificate[]>;
@@ -124,6 +134,8 @@ export type Dialler = {
   tryNextAuthorities(cluster: ClusterName, pod: Dialled, tried: number): boolean;
   /** Throws `TlsRefused` if the Secrets lack a certificate that the connection needs. */
   client(cluster: ClusterName, pod: Dialled): EtcdMemberClient;
+  /** Why a new TLS connection to the member fails. Must be called in each pass, and opens a connection only when one is due. */
+  probeTls(cluster: ClusterName, pod: Dialled, check: TlsCheck, call: EtcdCall): Promise<string | undefined>;
   /** Sets the members that serve clients. A learner cannot check passwords, so clients of a learner get their token from these. */
   setVoters(cluster: ClusterName, pods: readonly Dialled[]): void;
   forget(cluster: ClusterName): void;

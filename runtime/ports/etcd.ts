@@ -169,7 +169,7 @@ export type EtcdMemberClient = {
   /** The question goes through raft's log, so it must not be asked often. Default deadline 2 s. */
   authStatus(call?: EtcdCall): Promise<EtcdAuthStatus>;
   /**
-   * A number that rises with each change of users, roles and passwords. If authentication is on, only root may ask for it. Default
+   * A number that rises with each change of users, roles and passwords. If authentication is on, etcd before 3.7 tells it only to root. Default
    * deadline 2 s.
    */
   authRevision(call?: EtcdCall): Promise<bigint>;
@@ -345,6 +345,8 @@ export class EtcdFault extends Error {
   /** The call that failed, such as `memberAddLearner`. */
   readonly operation: string;
   readonly url: string;
+  /** The cause alone, without call and address. */
+  readonly detail: string;
   /**
    * False only if the request has certainly changed nothing, as after a refusal or without a connection. If true, the caller must
    * check the state before it repeats the call.
@@ -366,6 +368,7 @@ export class EtcdFault extends Error {
     this.retry = etcdFaultRetry[fault.reason];
     this.operation = fault.operation;
     this.url = fault.url;
+    this.detail = plainText(fault.detail, LONGEST_DETAIL);
     this.mayHaveHappened = fault.mayHaveHappened;
   }
 }

@@ -120,6 +120,10 @@ for (const version of memberEtcdVersions) {
       // So a client with this certificate can replace a forgotten password.
       await root.userChangePassword('root', 'known');
       await secured.as(voter, client(), 'known').put('a', 'c');
+      // etcd sets no password of more than 72 bytes, but a login ignores the rest.
+      await refuses(root.userChangePassword('root', 'x'.repeat(73)), 'Unknown');
+      await root.userChangePassword('root', 'x'.repeat(72));
+      await secured.as(voter, client(), 'x'.repeat(88)).put('a', 'c');
       await root.authDisable();
       await secured.as(voter, client()).put('a', 'd');
     });

@@ -15,8 +15,8 @@ export const fingerprintOf = (pem: string): string => {
 const BLOCK = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g;
 
 const isTrusted = (pem: string, authorities: string): boolean => {
-  const leaf = new X509Certificate(pem);
-  return [...authorities.matchAll(BLOCK)].some(([block]) => leaf.verify(new X509Certificate(block).publicKey));
+  const parse = (text: string) => [...text.matchAll(BLOCK)].map(([block]) => new X509Certificate(block));
+  return parse(authorities).some(({ publicKey }) => parse(pem).some((one) => one.verify(publicKey)));
 };
 
 /** Results of earlier checks. All stories compare the same certificates at every step. */

@@ -1,6 +1,14 @@
 /** A cluster with mutual TLS whose Secrets a person writes. */
 import { randomBytes } from 'node:crypto';
-import { authority, clientIdentity, peerIdentity, serverIdentity, tlsSecret } from './own-secrets.ts';
+import type { Identity } from '../../functions/server/certificates.fixture.ts';
+import {
+  authority,
+  clientIdentity,
+  intermediateAuthority,
+  peerIdentity,
+  serverIdentity,
+  tlsSecret,
+} from './own-secrets.ts';
 import type { Place } from './place.ts';
 
 export const ownTls = {
@@ -20,5 +28,18 @@ export const bringOwnCertificates = (place: Place, cluster: string): Promise<voi
     tlsSecret('own-server', serverIdentity(clients, of), clients.certificate),
     tlsSecret('own-client', clientIdentity(clients), clients.certificate),
     tlsSecret('own-peer', peerIdentity(peers, of), peers.certificate),
+  );
+};
+
+/** Writes the Secrets of {@link ownTls} with intermediate CAs. `ca.crt` lacks the root, and `tls.crt` lacks a newline in its middle. */
+export const bringIntermediateCertificates = (place: Place, cluster: string): Promise<void> => {
+  const of = { cluster, namespace: place.namespace };
+  const [clients, peers] = [intermediateAuthority('clients'), intermediateAuthority('peers')];
+  const secret = (name: string, { certificate, key }: Identity, ca: Identity) =>
+    tlsSecret(name, { certificate: certificate.trimEnd() + ca.certificate, key }, ca.certificate);
+  return place.apply(
+    secret('own-server', serverIdentity(clients, of), clients),
+    secret('own-client', clientIdentity(clients), clients),
+    secret('own-peer', peerIdentity(peers, of), peers),
   );
 };

@@ -28,6 +28,10 @@ import {
   type MemberId,
 } from '../../runtime/ports/etcd.ts';
 
+/** bcrypt refuses to hash a longer password, and ignores the rest at a login. */
+const MAX_PASSWORD = 72;
+const PASSWORD_TOO_LONG = 'bcrypt: password length exceeds 72 bytes';
+
 export type FakeEtcdOptions = {
   /** Whether new connections do not count as healthy until `matureConnections`. Real etcd does not count them for some seconds. */
   readonly youngConnections?: boolean | undefined;
@@ -117,6 +121,8 @@ export type FakeEtcd = {
   sendSnapshots(): void;
   /** Lets the next matching call fail. Several failures are used in their order. */
   failNext(failure: ScriptedFailure): void;
+  /** Lets the member refuse new TLS connections with this error, or accept them again. Open connections keep working. */
+  refuseHandshakes(url: string, error: string | undefined): void;
   arm(memberId: MemberId, alarm: EtcdAlarmKind): void;
   /** Changes the data on the disk, so that it differs from the other members' at the same revision. */
   corrupt(disk: string): void;
@@ -552,6 +558,10 @@ export const createFakeEtcd = (options: FakeEtcdOptions = {}): FakeEtcd => {
       if (given.some((signal) => signal.aborted)) finish('aborted');
     });
 
+  const handshakeErrors = new Map<string, string | undefined>();
+  /** The process to which each client has a TLS connection, by the signal that closes the client. */
+  const connections = new WeakMap<AbortSignal, Process>();
+
   const perform = async <T>(
     asked: Asked,
     given: readonly unknown[],
@@ -582,6 +592,9 @@ export const createFakeEtcd = (options: FakeEtcdOptions = {}): FakeEtcd => {
       if (process.mutual && endpoint.tls.certificate === undefined) {
         throw make('TlsRefused', 'alert certificate required', false);
       }
+      const error = handshakeErrors.get(url);
+      if (error !== undefined && connections.get(closed) !== process) throw make('TlsRefused', error, false);
+      connections.set(closed, process);
     }
     // A member that has not seen a leader yet accepts connections from clients, but does not answer them.
     if (process.hung || !process.serves) {
@@ -629,7 +642,8 @@ export const createFakeEtcd = (options: FakeEtcdOptions = {}): FakeEtcd => {
       if (user === undefined) throw refuse('AuthRequired', 'etcdserver: user name is empty');
       if (auth !== undefined) {
         if (process.data.applied.members.get(process.data.memberId)?.isLearner === true) logInElsewhere(auth, refuse);
-        if (users[user] !== auth.password) throw refuse('InvalidAuth', 'etcdserver: authentication failed');
+        if (users[user] !== auth.password.slice(0, MAX_PASSWORD))
+          throw refuse('InvalidAuth', 'etcdserver: authentication failed');
       }
       if (needs.admin === true && user !== 'root') {
         if (user === '') throw refuse('AuthRequired', 'etcdserver: user name is empty');
@@ -920,6 +934,7 @@ export const createFakeEtcd = (options: FakeEtcdOptions = {}): FakeEtcd => {
         }),
       userAdd: (name, password, call) =>
         perform(change('userAdd', call), [name], (process, refuse) => {
+          if (password.length > MAX_PASSWORD) throw refuse('Unknown', PASSWORD_TOO_LONG);
           admit(process, endpoint, { admin: true, quorum: true }, refuse);
           if (process.data.cluster.committed.accounts[name] !== undefined) {
             throw refuse('UserExists', 'etcdserver: user name already exists');
@@ -928,6 +943,7 @@ export const createFakeEtcd = (options: FakeEtcdOptions = {}): FakeEtcd => {
         }),
       userChangePassword: (name, password, call) =>
         perform(change('userChangePassword', call), [name], (process, refuse) => {
+          if (password.length > MAX_PASSWORD) throw refuse('Unknown', PASSWORD_TOO_LONG);
           admit(process, endpoint, { admin: true, quorum: true }, refuse);
           setPassword(process.data.cluster, name, password);
         }),
@@ -1266,6 +1282,9 @@ export const createFakeEtcd = (options: FakeEtcdOptions = {}): FakeEtcd => {
     },
     failNext: (failure) => {
       failures.push(failure);
+    },
+    refuseHandshakes: (url, error) => {
+      handshakeErrors.set(url, error);
     },
     arm: (memberId, alarm) => {
       const cluster = [...clusters].find(({ committed }) => committed.members.has(memberId));

@@ -76,6 +76,11 @@ const codes: ReadonlyMap<number, Meaning> = new Map([
 const tls =
   /certificate|self.signed|altnames|\balert\b|\bSSL\b|wrong version number|unknown ca|UNABLE_TO_|ERR_TLS|ERR_SSL/i;
 
+/** The cause of a TLS error, without OpenSSL's source lines, gRPC's preamble, and advice that is meant for users of Node.js. */
+export const tlsCause = (details: string): string =>
+  /SSL routines:[^:]*:([^:]+)/.exec(details)?.[1] ??
+  details.replace(/^.*Last error: (Error[^:]*: )?/, '').replace(/; if the root CA is installed locally.*/, '');
+
 /** Errors from before the request was sent, because there was no connection. */
 const neverSent = /No connection established|Name resolution failed|before call started|Failed to connect/i;
 

@@ -4,7 +4,7 @@
  */
 
 import { EtcdFault } from '../../ports/etcd.ts';
-import { meaningOf } from './faults.ts';
+import { meaningOf, tlsCause } from './faults.ts';
 import type { Login, Token } from './login.ts';
 import type { MessageFields } from './message-fields.ts';
 import type { SharedWire } from './shared-wire.ts';
@@ -199,7 +199,7 @@ const faultOf = ({ url, closed }: Session, operation: Operation, cause: unknown,
     // etcd also watches the deadline. If it notices first, it reports "cancelled".
     if (cause.code === 1 && Date.now() >= deadline.getTime() - 100) return make('Timeout', 'the deadline passed', true);
     const { reason, mayHaveHappened } = meaningOf(cause, writes);
-    return make(reason, cause.details, mayHaveHappened);
+    return make(reason, reason === 'TlsRefused' ? tlsCause(cause.details) : cause.details, mayHaveHappened);
   }
   return make('Unknown', cause instanceof Error ? cause.message : String(cause), true);
 };

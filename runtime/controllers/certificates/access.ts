@@ -3,13 +3,19 @@ import type { EtcdQuorumSpec } from '../../../api/etcdquorum.gen.ts';
 import { IN_USE_TYPE, inUseName } from '../../../api/names.ts';
 import { present } from '../../../api/present.ts';
 import { PURPOSES } from '../../core/certificates/ca-change.ts';
-import { formerPasswords, LONGEST_PASSWORD, type RootPasswords } from '../../core/certificates/in-use-secret.ts';
+import {
+  formerPasswords,
+  LONGEST_PASSWORD,
+  MAX_NEW_PASSWORD_BYTES,
+  type RootPasswords,
+} from '../../core/certificates/in-use-secret.ts';
 import { known, type SeenAuth, unknown } from '../../core/cluster/observed.ts';
 import { type CertificateRole, inUseOf, type SeenCertificate } from '../../core/cluster/trust.ts';
 import type { EtcdTls } from '../../ports/etcd.ts';
 import { type SecretView, secretBytes } from '../../ports/secrets.ts';
 import type { ClusterName, Prepared } from '../world.ts';
 import { issuedSecretNames } from './issued-secrets.ts';
+import type { ReadSecret } from './seen-certificates.ts';
 
 type Kept = RootPasswords & { readonly unread?: string };
 
@@ -42,8 +48,8 @@ export const secretNames = (cluster: ClusterName, quorum: Prepared): readonly st
     peer?.secretName,
     auth?.rootCredentialsSecretName,
     keepsPassword(quorum) ? inUseName(cluster.name, 'root') : undefined,
-    ...(client === undefined ? [] : [inUseName(cluster.name, 'server')]),
-    ...(client?.operatorClientSecretName === undefined ? [] : [inUseName(cluster.name, 'operator-client')]),
+    // The client certificate also without mutual TLS: see `formerClientCertificate`.
+    ...(client === undefined ? [] : [inUseName(cluster.name, 'server'), inUseName(cluster.name, 'operator-client')]),
     ...(peer === undefined ? [] : [inUseName(cluster.name, 'peer')]),
     ...(client?.consumerSecretName === undefined
       ? []
@@ -81,13 +87,10 @@ const passwordIn = (name: string | undefined, view: SecretView | undefined): Acc
   if (value === undefined) {
     return lacking('SecretIncomplete', `Secret ${name} has no password of root: its key password is missing or empty`);
   }
-  if (Buffer.byteLength(value) > LONGEST_PASSWORD) {
-    return lacking(
-      'SecretTooLarge',
-      `root's password in Secret ${name} has ${Buffer.byteLength(value)} bytes, and at most ${LONGEST_PASSWORD} are allowed`,
-    );
-  }
-  return { value, seen: { known: true } };
+  const length = Buffer.byteLength(value);
+  const tooLong = `root's password in Secret ${name} has ${length} bytes, and etcd accepts at most ${MAX_NEW_PASSWORD_BYTES}`;
+  if (length > LONGEST_PASSWORD) return lacking('SecretTooLarge', tooLong);
+  return { value, seen: { known: true, ...(length > MAX_NEW_PASSWORD_BYTES ? { tooLong } : {}) } };
 };
 
 const keptIn = (view: SecretView | undefined): Kept => {
@@ -148,11 +151,24 @@ const refusalIn = (certificates: readonly SeenCertificate[]): string | undefined
   return undefined;
 };
 
+/**
+ * After mutual TLS was turned off, members require a certificate until they restart, and the runtime restarts them only if they
+ * answer. So it keeps its last certificate. Members that require none do not ask for it.
+ */
+const formerClientCertificate = (
+  view: SecretView | undefined,
+  read: ReadSecret,
+): Pick<EtcdTls, 'certificate' | 'key'> =>
+  view?.is === 'there' && view.secret.type === IN_USE_TYPE && read(view.secret, view.secret).leaf?.keyMatches === true
+    ? present({ certificate: bytes(view, 'tls.crt'), key: bytes(view, 'tls.key') })
+    : {};
+
 const transportOf = (
   cluster: string,
   client: NonNullable<EtcdQuorumSpec['tls']>['client'],
   views: ReadonlyMap<string, SecretView>,
   certificates: readonly SeenCertificate[],
+  read: ReadSecret,
 ): Pick<Access, 'tls' | 'lacking'> => {
   if (client === undefined) return { tls: undefined, lacking: undefined };
   const refused = refusalIn(certificates);
@@ -160,7 +176,10 @@ const transportOf = (
   const ca = bytes(inUseView(cluster, 'server', client.serverSecretName, views), 'ca.crt');
   if (ca === undefined) return { tls: undefined, lacking: `there is no ca.crt in Secret ${client.serverSecretName}` };
   const own = client.operatorClientSecretName;
-  if (own === undefined) return { tls: { ca }, lacking: undefined };
+  if (own === undefined) {
+    const former = formerClientCertificate(views.get(inUseName(cluster, 'operator-client')), read);
+    return { tls: { ca, ...former }, lacking: undefined };
+  }
   const shown = inUseView(cluster, 'client', own, views);
   const certificate = bytes(shown, 'tls.crt');
   const key = bytes(shown, 'tls.key');
@@ -174,12 +193,13 @@ export const accessOf = (
   spec: EtcdQuorumSpec | undefined,
   views: ReadonlyMap<string, SecretView>,
   certificates: readonly SeenCertificate[],
+  read: ReadSecret,
 ): Access => {
   const secret = spec?.auth?.rootCredentialsSecretName;
   const password = passwordIn(secret, secret === undefined ? undefined : views.get(secret));
   const kept = keptIn(views.get(inUseName(cluster, 'root')));
   return {
-    ...transportOf(cluster, spec?.tls?.client, views, certificates),
+    ...transportOf(cluster, spec?.tls?.client, views, certificates, read),
     password,
     kept,
     logins: loginsOf(password.value, kept),

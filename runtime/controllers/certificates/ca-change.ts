@@ -1,5 +1,6 @@
 /** Carries out the steps that put certificates into use, also those of a new CA. */
 import { ANNOTATIONS, inUseName } from '../../../api/names.ts';
+import { normalizedKeyPair } from '../../adapters/tls-secret.ts';
 import { PURPOSES } from '../../core/certificates/ca-change.ts';
 import type { StepOf } from '../../core/cluster/steps.ts';
 import { DONE, type Outcome, patchPod, type Scene } from '../writes.ts';
@@ -24,11 +25,10 @@ export const useCertificate = async (
   const source = what === 'widen' ? inUse : offered;
   if (source.is !== 'there') return CHANGED;
   if (what !== 'widen' && versions.from?.split(',')[0] !== source.secret.metadata.resourceVersion) return CHANGED;
-  const { 'tls.crt': certificate = '', 'tls.key': key = '' } = source.secret.data ?? {};
   const changes = what === 'widen' || (what === 'pass on' && authority !== undefined);
   await writeInUse(scene, {
     purpose,
-    data: { 'tls.crt': certificate, 'tls.key': key, 'ca.crt': Buffer.from(authorities).toString('base64') },
+    data: { ...normalizedKeyPair(source.secret), 'ca.crt': Buffer.from(authorities).toString('base64') },
     ...(changes ? { annotations: { [ANNOTATIONS.changedAt]: new Date(seen.now).toISOString() } } : {}),
   });
   return DONE;

@@ -70,7 +70,11 @@ test("root's password has a largest length", async () => {
     await one.prepare(CLUSTER, { spec: { replicas: 3, version: '3.6.16', auth }, status: {} } as never);
     return one.login(CLUSTER).password;
   };
-  assert.deepEqual(await seen(1_024), { known: true });
-  const why = "root's password in Secret root has 1025 bytes, and at most 1024 are allowed";
+  assert.deepEqual(await seen(72), { known: true });
+  for (const bytes of [73, 1_024]) {
+    const tooLong = `root's password in Secret root has ${bytes} bytes, and etcd accepts at most 72`;
+    assert.deepEqual(await seen(bytes), { known: true, tooLong });
+  }
+  const why = "root's password in Secret root has 1025 bytes, and etcd accepts at most 72";
   assert.deepEqual(await seen(1_025), { known: false, reason: 'SecretTooLarge', why });
 });

@@ -18,6 +18,7 @@ import type { NamedSecrets, SecretView } from '../../ports/secrets.ts';
 import { type ClusterName, clusterKey, type Dialled, type Dialler } from '../world.ts';
 import { type Access, accessOf, keptSeen, secretNames } from './access.ts';
 import { type ReadSecret, seenCertificates } from './seen-certificates.ts';
+import { createTlsProbe, type TlsProbe } from './tls-probe.ts';
 
 /** What the dialler keeps of one cluster. */
 type Contact = {
@@ -33,6 +34,7 @@ type Contact = {
   /** Lists of trusted authorities. Two authorities with the same name cannot be in one list. */
   bundles: readonly Uint8Array[];
   certificates: readonly SeenCertificate[];
+  readonly probe: TlsProbe;
 };
 
 const url = (scheme: Scheme, ip: string): string => addressURL(scheme, ip, PORTS.client);
@@ -73,6 +75,7 @@ export const createDialler = ({ secrets, etcd, read }: DiallerOptions): Dialler 
       dialled: new Set(),
       bundles: [],
       certificates: [],
+      probe: createTlsProbe(),
     };
     contacts.set(clusterKey(cluster), fresh);
     return fresh;
@@ -84,7 +87,7 @@ export const createDialler = ({ secrets, etcd, read }: DiallerOptions): Dialler 
     tls: NonNullable<Access['tls']>,
     { ip, name, tlsName }: Dialled,
   ): EtcdTls => {
-    const ca = bundles.length > 1 ? bundles[(knownBy.get(url('https', ip)) ?? 0) % bundles.length] : undefined;
+    const ca = bundles.length > 0 ? bundles[(knownBy.get(url('https', ip)) ?? 0) % bundles.length] : undefined;
     return {
       ...tls,
       ...(ca === undefined ? {} : { ca }),
@@ -113,7 +116,7 @@ export const createDialler = ({ secrets, etcd, read }: DiallerOptions): Dialler 
       const contact = findOrAdd(cluster);
       const before = contact.access;
       contact.certificates = seenCertificates(cluster.name, quorum?.spec.tls, views, read);
-      contact.access = accessOf(cluster.name, quorum?.spec, views, contact.certificates);
+      contact.access = accessOf(cluster.name, quorum?.spec, views, contact.certificates, read);
       contact.turn = 0;
       if (before !== undefined && digest(before) !== digest(contact.access)) {
         // Nothing uses a client with the old certificate any more. Without this its connection would stay open until it idles.
@@ -149,6 +152,17 @@ export const createDialler = ({ secrets, etcd, read }: DiallerOptions): Dialler 
         url: address,
         ...(password === undefined ? {} : { auth: { username: 'root', password, loginAt } }),
         tls: tlsTo(contact, contact.access.tls, pod),
+      });
+    },
+    probeTls: async (cluster, pod, check, call) => {
+      const contact = find(cluster);
+      const tls = contact?.access?.tls;
+      if (contact === undefined || tls === undefined || !servesTls(pod)) return undefined;
+      const inUse = contact.certificates.find(({ role }) => role === 'server')?.inUse;
+      return contact.probe(check, inUse?.known === true ? inUse.value?.version : undefined, async () => {
+        // Without a login, which is slow by design. A refusal by etcd proves the handshake as well.
+        const client = etcd.dial({ url: url('https', pod.ip), tls: tlsTo(contact, tls, pod) });
+        await client.status(call).finally(() => client.close());
       });
     },
     setVoters: (cluster, pods) => {

@@ -16,18 +16,18 @@ const ENDING_DEADLINE_MS = 150;
 export const MAJORITY_DEADLINE_MS = 2_000;
 const MOST_SILENT = 1_000;
 
-export const askStatus = async (
+const requestStatus = async (
   world: World,
   cluster: ClusterName,
   pod: Dialled,
   signal: AbortSignal,
   deleting: boolean,
-): Promise<SeenPod['etcd']> => {
+): Promise<{ readonly etcd: SeenPod['etcd']; readonly error?: unknown }> => {
   const deadlineMs = deleting ? ENDING_DEADLINE_MS : STATUS_DEADLINE_MS;
   for (let triedAuthorities = 0; ; ) {
     const loginNumber = world.dialler.loginNumber(cluster);
     try {
-      return known(await world.dialler.client(cluster, pod).status({ signal, deadlineMs }));
+      return { etcd: known(await world.dialler.client(cluster, pod).status({ signal, deadlineMs })) };
     } catch (error) {
       // A learner may not know a new token yet. So a refused token does not mean that the password is wrong.
       const refused =
@@ -37,10 +37,13 @@ export const askStatus = async (
       if (refused && world.dialler.tryNextLogin(cluster, loginNumber)) continue;
       const refusedTls = error instanceof EtcdFault && error.reason === 'TlsRefused';
       if (refusedTls && world.dialler.tryNextAuthorities(cluster, pod, triedAuthorities++)) continue;
-      return unknownBy(error);
+      return { etcd: unknownBy(error), error };
     }
   }
 };
+
+export const askStatus = async (...request: Parameters<typeof requestStatus>): Promise<SeenPod['etcd']> =>
+  (await requestStatus(...request)).etcd;
 
 /** Members serve this port without TLS in every cluster, because it has no secrets. */
 const metricsURL = (ip: string): string => addressURL('http', ip, PORTS.metrics);
@@ -81,17 +84,20 @@ export const askMember = async (
   cluster: ClusterName,
   { pod, container, deleting }: { readonly pod: Dialled; readonly container: string; readonly deleting: boolean },
   signal: AbortSignal,
-): Promise<Pick<SeenPod, 'etcd' | 'metrics' | 'entries'>> => {
+): Promise<Pick<SeenPod, 'etcd' | 'metrics' | 'entries' | 'tlsFailure'>> => {
   const entries = world.silent.get(container);
-  const [etcd, metrics] = await Promise.all([
-    askStatus(world, cluster, pod, signal, deleting),
+  const [{ etcd, error }, metrics] = await Promise.all([
+    requestStatus(world, cluster, pod, signal, deleting),
     entries === undefined || deleting ? undefined : askMetrics(world, pod.ip, signal),
   ]);
   // Containers that ended without an answer are never removed from the map, so it is emptied when it has grown large.
   if (world.silent.size > MOST_SILENT) world.silent.clear();
   if (etcd.known && !isBehind(etcd.value)) world.silent.delete(container);
   else if (entries === undefined) world.silent.set(container, NO_ENTRIES);
-  return { etcd, ...present({ metrics, entries }) };
+  const check = { container, now: world.clock.elapsed(), error };
+  const call = { signal, deadlineMs: STATUS_DEADLINE_MS };
+  const tlsFailure = deleting ? undefined : await world.dialler.probeTls(cluster, pod, check, call);
+  return { etcd, ...present({ metrics, entries, tlsFailure }) };
 };
 
 /** A member that was asked for its status. */

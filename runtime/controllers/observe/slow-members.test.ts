@@ -48,6 +48,7 @@ const observed = async (answer: { readonly afterMs: number; readonly reason: Etc
     dialler: {
       prepare: async () => [],
       setVoters: () => {},
+      probeTls: async () => undefined,
       loginNumber: () => 0,
       login: () => ({ accepted: 'none' }),
       // The member refuses one password after the other, and there is always another one.

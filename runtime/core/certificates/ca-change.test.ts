@@ -5,6 +5,7 @@ import type { Situation } from '../cluster/situation.ts';
 import type { Step } from '../cluster/steps.ts';
 import type { CertificateRole, SeenAuthority, SeenCertificate, SeenSecret } from '../cluster/trust.ts';
 import { brokenInvariant } from '../invariants.ts';
+import { outdatedIdle } from '../updates/rollout.ts';
 import { authorityToDrop, caChangeOf, certificateToUse, unusable } from './ca-change.ts';
 
 const NOW = Date.UTC(2030, 0, 1);
@@ -124,6 +125,14 @@ describe('the next certificate of the members', () => {
     assert.equal(did(certificateToUse(situation(certificate('peer', held, undefined)))), 'begin a <old>');
   });
 
+  test('is refused if etcd would refuse it, but one that is in use already does not stop repairs', () => {
+    const weak = { ...held, leaf: held.leaf && { ...held.leaf, rejected: 'it is signed with SHA-1' } };
+    assert.equal(unusable(situation(certificate('peer', weak, undefined)))?.reason, 'CertificateUnreadable');
+    assert.equal(unusable(situation(certificate('peer', weak, weak), OLD)), undefined);
+    const renewed = secret('a2', 'old', ['old']);
+    assert.equal(did(certificateToUse(situation(certificate('peer', renewed, weak), OLD))), 'pass on a2 <old>');
+  });
+
   test('changes at once if the authority is the same, without a restart', () => {
     const renewed = secret('a2', 'old', ['old']);
     assert.equal(did(certificateToUse(situation(certificate('peer', renewed, held), OLD, OLD))), 'pass on a2 <old>');
@@ -184,6 +193,20 @@ describe('an authority that is no longer needed', () => {
 
   test('goes once all members show the new certificate', () => {
     assert.equal(did(authorityToDrop(situation(delivering, showing('b'), showing('b')))), 'narrow b <new>');
+  });
+
+  test('goes without waiting for a member that cannot start because etcd does not parse it', () => {
+    const rejected = { ...authority('old'), rejected: 'it has a negative serial number' };
+    const inUse = { ...offered, authorities: [authority('new'), rejected] };
+    const s = situation(certificate('peer', offered, inUse), { trust: ['new'], shows: known('b') }, BOTH);
+    const crashing = { state: 'waiting', waitingReason: 'CrashLoopBackOff', restarts: 9, lastExit: { code: 1 } };
+    Object.assign(s.occupied[1]?.pod?.container ?? {}, crashing);
+    const step = authorityToDrop(s);
+    assert.equal(did(step), 'narrow b <new>');
+    assert.equal(step && brokenInvariant(s, step), undefined);
+
+    const deleted = outdatedIdle({ ...s, trust: { peer: authority('new').pem } });
+    assert.deepEqual(deleted?.do === 'DeletePods' && deleted.pods.map(({ name }) => name), ['demo-1-aaaaa']);
   });
 
   test('stays if the Secret of the claim still has it in ca.crt', () => {

@@ -56,13 +56,20 @@ const offerOf = ({ seen }: Seen, certificate: SeenCertificate): Usable | undefin
     ? usable(certificate.secret.value)
     : undefined;
 
-/** The certificate that members mount now, if it is usable. This does not check whether the others trust it. */
+/**
+ * The certificate that members mount now, if it is usable. This does not check whether the others trust it. It also counts as
+ * usable if present releases of etcd reject it: members may run an older release that accepts it, and must still be repaired.
+ */
 const currentOf = ({ seen }: Seen, certificate: SeenCertificate): Usable | undefined => {
-  const current = inUseOf(certificate);
+  const current = usable(inUseOf(certificate));
   if (current === undefined) return undefined;
-  const judged = { ...certificate, secret: known({ ...current, type: 'Opaque' }) };
-  return certificateProblem(judged, seen.cluster, seen.namespace, seen.now) === undefined ? usable(current) : undefined;
+  const leaf = { ...current.leaf, rejected: undefined };
+  const judged = { ...certificate, secret: known({ ...current, type: 'Opaque', leaf }) };
+  return certificateProblem(judged, seen.cluster, seen.namespace, seen.now) === undefined ? current : undefined;
 };
+
+const isSameChain = ({ leaf: a }: Usable, { leaf: b }: Usable): boolean =>
+  a.fingerprint === b.fingerprint && a.intermediates === b.intermediates;
 
 const recordOf = ({ inUse }: SeenCertificate): SeenInUse | undefined => (inUse.known ? inUse.value : undefined);
 
@@ -133,14 +140,25 @@ const nextUse = (s: Situation, certificate: SeenCertificate): Step | undefined =
   const added = without(offer.authorities, trusted);
   const another = anchorOf(current)?.fingerprint === anchor.fingerprint ? undefined : anchor;
   if (added.length > 0) return use(certificate, 'widen', current.leaf, all, another ?? added[0]);
-  if (current.leaf.fingerprint === offer.leaf.fingerprint || refused) return undefined;
+  if (isSameChain(current, offer) || refused) return undefined;
   const isTooEarly = another !== undefined && certificate.role === 'server' && clientsKnowIn(s, certificate) > 0;
   return isTooEarly ? undefined : use(certificate, 'pass on', offer.leaf, trusted, another);
 };
 
+/**
+ * Rewrites a copy that an earlier release took over byte for byte, and that etcd may be unable to read. Certificate and CAs stay
+ * the same, so no member restarts.
+ */
+const normalization = (s: Situation, certificate: SeenCertificate): Step | undefined => {
+  const [current, record] = [currentOf(s, certificate), recordOf(certificate)];
+  if (current?.isNormalized !== false || record === undefined) return undefined;
+  const copy = { ...certificate, secretName: record.name, version: record.version };
+  return use(copy, 'pass on', current.leaf, current.authorities);
+};
+
 export const certificateToUse = (s: Situation): Step | undefined => {
   for (const certificate of s.seen.certificates ?? []) {
-    const step = nextUse(s, certificate);
+    const step = nextUse(s, certificate) ?? normalization(s, certificate);
     if (step !== undefined) return step;
   }
   return undefined;
@@ -185,13 +203,13 @@ export const unusable = (s: Situation): Pick<StepOf<'AskHuman'>, 'reason' | 'mes
 /** Whether the claim's Secret has a new certificate that members do not get yet. */
 const isHeldBack = (s: Situation, certificate: SeenCertificate): boolean => {
   const [offer, current] = [offerOf(s, certificate), currentOf(s, certificate)];
-  return offer !== undefined && current !== undefined && offer.leaf.fingerprint !== current.leaf.fingerprint;
+  return offer !== undefined && current !== undefined && !isSameChain(current, offer);
 };
 
 /** Authorities that members trust only because of the former certificate. */
 const surplusOf = (s: Seen, certificate: SeenCertificate): readonly SeenAuthority[] => {
   const [offer, current] = [offerOf(s, certificate), currentOf(s, certificate)];
-  return offer === undefined || current === undefined || offer.leaf.fingerprint !== current.leaf.fingerprint
+  return offer === undefined || current === undefined || !isSameChain(current, offer)
     ? []
     : without(current.authorities, offer.authorities);
 };
@@ -204,7 +222,10 @@ const lateMembers = (s: Situation, certificate: SeenCertificate): readonly Slot[
   const { role } = certificate;
   const fingerprint = currentOf(s, certificate)?.leaf.fingerprint;
   if (role === 'client' || role === 'consumer') return [];
+  // A member that cannot start with a CA would otherwise keep that CA trusted for ever.
+  const stopsMembers = surplusOf(s, certificate).some(({ rejected }) => rejected !== undefined);
   return s.occupied.filter(({ pod, member }) => {
+    if (stopsMembers && pod?.container.state !== 'running') return false;
     if (member.spec.tls?.[role === 'server' ? 'client' : 'peer'] === undefined) return false;
     const shown = pod?.shows?.[role];
     return shown?.known !== true || shown.value !== fingerprint;
@@ -215,10 +236,19 @@ const lateMembers = (s: Situation, certificate: SeenCertificate): readonly Slot[
 export const isShowingAsked = (s: Seen): boolean =>
   (s.seen.certificates ?? []).some((certificate) => surplusOf(s, certificate).length > 0);
 
+/** Whether a member would refuse the certificate of the claim's Secret with only the CA that this Secret has for it. */
+const isOfferRefused = (s: Situation, certificate: SeenCertificate): boolean => {
+  const offer = offerOf(s, certificate);
+  const anchor = offer === undefined ? undefined : anchorOf(offer);
+  return anchor === undefined || refusedBy(s, certificate.role, anchor).length > 0;
+};
+
+/** The CA can change while the certificate stays, such as from a root to its intermediate CA. Members must trust it first then, too. */
 const isDropReady = (s: Situation, certificate: SeenCertificate): boolean =>
-  certificate.role === 'client' || certificate.role === 'consumer'
+  !isOfferRefused(s, certificate) &&
+  (certificate.role === 'client' || certificate.role === 'consumer'
     ? clientsKnowIn(s, certificate) === 0
-    : lateMembers(s, certificate).length === 0;
+    : lateMembers(s, certificate).length === 0);
 
 /** The fingerprints of the certificates that members should show, as one short text. */
 const inUseNow = (s: Situation): string =>
@@ -277,14 +307,11 @@ const LOOK_MS = 1_000;
 
 const progressOf = (s: Situation, certificate: SeenCertificate): Progress | undefined => {
   const { role } = certificate;
-  if (isHeldBack(s, certificate)) {
-    const offer = offerOf(s, certificate);
-    const anchor = offer === undefined ? undefined : anchorOf(offer);
-    return anchor === undefined || refusedBy(s, role, anchor).length > 0
-      ? { phase: 'TrustingBoth', role, recheckMs: LOOK_MS }
-      : { phase: 'Announcing', role, recheckMs: Math.max(LOOK_MS, clientsKnowIn(s, certificate)) };
-  }
-  if (surplusOf(s, certificate).length > 0) {
+  const [heldBack, hasSurplus] = [isHeldBack(s, certificate), surplusOf(s, certificate).length > 0];
+  if ((heldBack || hasSurplus) && isOfferRefused(s, certificate))
+    return { phase: 'TrustingBoth', role, recheckMs: LOOK_MS };
+  if (heldBack) return { phase: 'Announcing', role, recheckMs: Math.max(LOOK_MS, clientsKnowIn(s, certificate)) };
+  if (hasSurplus) {
     const recheckMs =
       role === 'client' || role === 'consumer' ? Math.max(LOOK_MS, clientsKnowIn(s, certificate)) : LOOK_MS;
     return { phase: 'Delivering', role, recheckMs };

@@ -38,8 +38,10 @@ export type RootPasswords = {
   readonly former?: readonly string[];
 };
 
-/** In bytes. etcd itself uses no more than the first 72. */
+/** In bytes. A login may have a longer password than etcd can set, because bcrypt ignores the rest. */
 export const LONGEST_PASSWORD = 1_024;
+/** etcd refuses to set a longer password. */
+export const MAX_NEW_PASSWORD_BYTES = 72;
 
 /** How many former passwords are kept. Each wrong one costs a member time, since checking a password is slow by design. */
 const FORMER_PASSWORDS = 8;

@@ -7,7 +7,9 @@ import type { Reason } from '../../../api/reasons.ts';
 import type { SeenAuth } from '../cluster/observed.ts';
 import { RETRY_MS, type Rule, wait } from '../cluster/rule.ts';
 import { isFormed, isHealthyVoter, type Listed, type Recorded, type Situation } from '../cluster/situation.ts';
+import type { Step } from '../cluster/steps.ts';
 import { pause } from '../members/restart.ts';
+import { allPods } from '../members/standing.ts';
 
 /** Whether members serve without TLS. Then the runtime sends no password. */
 const isWithoutTls = (s: Situation): boolean =>
@@ -53,14 +55,39 @@ const lockedOut = (s: Situation, auth: SeenAuth): { readonly reason: Reason; rea
     : { reason: auth.password.reason, message: `${auth.password.why}, and etcd asks for root's password` };
 };
 
+/** Why root cannot be given the password in the Secret. */
+const passwordProblem = ({ password }: SeenAuth): { readonly reason: Reason; readonly message: string } | undefined => {
+  if (!password.known) return { reason: password.reason, message: password.why };
+  return password.tooLong === undefined ? undefined : { reason: 'SecretTooLarge', message: password.tooLong };
+};
+
+/**
+ * Keeps a new, empty cluster from starting while authentication could not be turned on, because it would serve everyone. Restored
+ * data may have its password already.
+ */
+const holdNewCluster = (s: Recorded, auth: SeenAuth): Step | undefined => {
+  const { spec, status } = s.quorum;
+  const isNew = !isFormed(s) && status.bootstrap === undefined && allPods(s).length === 0;
+  const isEmpty = spec.restore === undefined && spec.takeover === undefined;
+  if (!isNew || !isEmpty || spec.auth?.enabled !== true || spec.replicas === 0) return undefined;
+  const problem = passwordProblem(auth);
+  if (problem === undefined) return undefined;
+  const { reason, message } = problem;
+  return reason === 'SecretMissing' || reason === 'SecretUnread'
+    ? wait(reason, message, reason === 'SecretUnread' ? RETRY_MS : undefined)
+    : { do: 'AskHuman', reason, message };
+};
+
 /**
  * Asks a person if etcd refuses every password. Members do not answer the runtime then, and that must not look like a lost
  * quorum.
  */
 export const checkPassword: Rule<Recorded> = {
+  about: 'Certificates',
   answer: (s) => {
     const { auth } = s.seen;
-    if (auth?.accepted !== 'none') return undefined;
+    if (auth === undefined) return undefined;
+    if (auth.accepted !== 'none') return holdNewCluster(s, auth);
     return (isFormed(s) ? pause.answer(s) : undefined) ?? { do: 'AskHuman', ...lockedOut(s, auth) };
   },
 };
@@ -99,8 +126,11 @@ export const configureAuth: Rule<Listed> = {
     // The claim says that root has no password, and etcd has accepted the runtime's certificate.
     if (on && quorum.spec.auth?.rootCredentialsSecretName === undefined)
       return recorded ? undefined : { do: 'RecordAuth', enabled: true };
-    if (!auth.password.known) return { do: 'AskHuman', reason: auth.password.reason, message: auth.password.why };
     const inForce = on && auth.accepted === 'password';
+    const problem = inForce && auth.password.known ? undefined : passwordProblem(auth);
+    // Someone has turned authentication off outside the operator, and the runtime cannot turn it on again.
+    if (problem !== undefined && !on && recorded) return { do: 'RecordAuth', enabled: false };
+    if (problem !== undefined) return { do: 'AskHuman', ...problem };
     if (!auth.kept.known) {
       return inForce && recorded
         ? undefined

@@ -25,6 +25,8 @@ export type SeenAuthority = {
   readonly notAfter: Instant;
   /** The certificate without its key. It is public, so annotations and messages may contain it. */
   readonly pem: string;
+  /** Why etcd cannot parse it. etcd does not start with such a certificate among its CAs. */
+  readonly rejected?: string | undefined;
 };
 
 export type SeenLeaf = {
@@ -42,6 +44,10 @@ export type SeenLeaf = {
   readonly keyMatches: boolean;
   /** Fingerprint of the CA in `ca.crt` that signed the chain. Undefined if none of them did. */
   readonly trustedBy: string | undefined;
+  /** Fingerprints of the other certificates in `tls.crt`. They can be renewed without the leaf. */
+  readonly intermediates?: string | undefined;
+  /** Why etcd refuses the certificate or its chain, although OpenSSL reads it. */
+  readonly rejected?: string | undefined;
 };
 
 /** What a TLS Secret contains, without the private key. */
@@ -55,6 +61,8 @@ export type SeenSecret = {
   readonly tooLarge?: string | undefined;
   readonly leaf: SeenLeaf | undefined;
   readonly authorities: readonly SeenAuthority[];
+  /** False if `tls.crt` or `tls.key` differs from the form that the runtime writes. etcd may be unable to read it then. */
+  readonly isNormalized?: boolean | undefined;
 };
 
 /** The runtime's own copy of a TLS Secret: the certificate that members show, and in `ca.crt` the CAs that all must trust. */
@@ -177,8 +185,18 @@ export const certificateProblem = (
   }
   const unusable = leaf.usages === undefined ? [] : USAGES[role].filter((usage) => !leaf.usages?.includes(usage));
   if (unusable.length > 0)
-    return problem('UsageMissing', `tls.crt lacks the extended key usage ${unusable.join(' and ')}`);
-  const excess = tooManyTrusted(inUseOf(certificate)?.authorities ?? [], authorities);
+    return problem(
+      'UsageMissing',
+      `tls.crt, or a CA that signed it, lacks the extended key usage ${unusable.join(' and ')}`,
+    );
+  const trusted = inUseOf(certificate)?.authorities ?? [];
+  // A CA that members trust already does not stop a renewal: older releases of etcd parse more.
+  const added = authorities.find(
+    ({ fingerprint, rejected }) => rejected !== undefined && !trusted.some((one) => one.fingerprint === fingerprint),
+  );
+  if (leaf.rejected !== undefined) return problem('CertificateUnreadable', `etcd refuses tls.crt: ${leaf.rejected}`);
+  if (added !== undefined) return problem('CertificateUnreadable', `etcd refuses ca.crt: ${added.rejected}`);
+  const excess = tooManyTrusted(trusted, authorities);
   return excess === undefined ? undefined : problem('SecretTooLarge', excess);
 };
 
@@ -275,4 +293,22 @@ export const withoutNamesakes = (authorities: readonly SeenAuthority[]): readonl
     else list.push(authority);
   }
   return lists;
+};
+
+/** The first certificate in use that has expired. Open connections outlive it, so members may still answer the runtime. */
+export const expiredInUse = (
+  certificates: readonly SeenCertificate[] | undefined,
+  now: Instant,
+): CertificateProblem | undefined => {
+  for (const certificate of certificates ?? []) {
+    const { role } = certificate;
+    const { notAfter = Infinity } = inUseOf(certificate)?.leaf ?? {};
+    if (now < notAfter) continue;
+    return {
+      reason: 'CertificateExpired',
+      role,
+      message: `the certificate that ${WORDS[role]} expired at ${day(notAfter)}`,
+    };
+  }
+  return undefined;
 };

@@ -6,6 +6,7 @@ import { allPods, forSteps, type Invariant } from './invariant.ts';
 const passwordLost = (s: Situation): string | undefined => {
   const { password, kept, accepted } = s.seen.auth ?? {};
   if (password?.known !== true) return 'the Secret has no password';
+  if (password.tooLong !== undefined) return 'etcd refuses to set so long a password';
   if (kept?.known !== true || kept.value === 'missing') return 'the password is written down nowhere';
   return accepted === 'none' ? 'etcd accepts neither a password nor the certificate of the runtime' : undefined;
 };
@@ -52,23 +53,32 @@ export const shownToFriends: Invariant = {
         ? undefined
         : `${place.member.name} would not trust every certificate that its peers may show`;
     },
-    UseCertificate: (s, { role, fingerprint, authorities }) => {
+    UseCertificate: (s, { role, what, from, fingerprint, authorities }) => {
       const seen = s.seen.certificates?.find((one) => one.role === role);
       const offered = seen?.secret.known === true ? seen.secret.value : undefined;
       const inUse = seen?.inUse.known === true ? seen.inUse.value?.secret : undefined;
-      const shows = [offered, inUse].find((one) => one?.leaf?.fingerprint === fingerprint);
+      // The step takes the certificate from the copy itself, so members show what they showed before.
+      const isKept =
+        inUse?.leaf?.fingerprint === fingerprint &&
+        (what === 'widen' || (seen?.inUse.known === true && seen.inUse.value?.name === from));
+      const shows = isKept ? inUse : [offered, inUse].find((one) => one?.leaf?.fingerprint === fingerprint);
       const anchor = shows?.authorities.find((one) => one.fingerprint === shows.leaf?.trustedBy);
       if (anchor === undefined) return `no known CA has signed the certificate ${fingerprint.slice(0, 16)}`;
       if (!authorities.includes(anchor.pem)) return `${anchor.subject} would not be trusted`;
-      if (role !== 'server') {
+      if (role !== 'server' && !isKept) {
         const as = role === 'peer' ? 'peer' : 'client';
         const other = connectingPods(s).find(({ trust }) => trust?.[as]?.includes(anchor.pem) === false);
         if (other !== undefined) return `${other.name} does not trust ${anchor.subject}`;
       }
       const dropped = (inUse?.authorities ?? []).find(({ pem }) => !authorities.includes(pem));
       if (dropped === undefined || role === 'client' || role === 'consumer') return undefined;
+      // etcd does not start with a CA that it cannot parse, so such a member shows nothing until that CA is dropped.
+      const stopsMembers = inUse?.authorities.some(
+        ({ pem, rejected }) => rejected !== undefined && !authorities.includes(pem),
+      );
       const unconfirmed = connectingPods(s).find(
-        ({ shows: seenThere, config }) =>
+        ({ shows: seenThere, config, container }) =>
+          (stopsMembers !== true || container.state === 'running') &&
           config?.includes(role === 'peer' ? 'peer-transport-security' : 'client-transport-security') === true &&
           (seenThere?.[role]?.known !== true || seenThere[role].value !== fingerprint),
       );

@@ -2,6 +2,7 @@
 
 import type { EtcdQuorumBootstrap } from '../../../api/etcdquorum.gen.ts';
 import { incarnationName } from '../../../api/names.ts';
+import { handshakeFailure } from '../cluster/handshakes.ts';
 import type { SeenPod, SeenVolume } from '../cluster/observed.ts';
 import { named, RETRY_MS, type Rule, wait } from '../cluster/rule.ts';
 import type { Situation, Slot, Unformed } from '../cluster/situation.ts';
@@ -120,6 +121,15 @@ export const formed = (s: Situation, attempt: EtcdQuorumBootstrap | undefined): 
   return staying >= majority(size) ? { do: 'RecordClusterID', clusterID: first } : undefined;
 };
 
+/** Says that no leader was elected only if every member has reported that, at its client port or in its metrics. */
+const whyNotFormed = (pods: readonly SeenPod[]): string => {
+  const ran = `all members have run for ${NO_LEADER_MS / 1_000} s`;
+  const [unheard] = pods.flatMap(({ name, etcd, metrics }) =>
+    etcd.known || (metrics?.known === true && metrics.value.hasLeader === false) ? [] : [`${name}: ${etcd.why}`],
+  );
+  return unheard === undefined ? `${ran} without electing a leader` : `${ran}, but the runtime cannot reach ${unheard}`;
+};
+
 /**
  * Makes one recorded attempt at a time. The record fixes its size and names before any Pod exists, and the claim is not asked for
  * them again. If the attempt loses a Pod or volume, the runtime gives it up. New names, or a second first start on an empty
@@ -196,12 +206,11 @@ export const formCluster: Rule<Unformed> = {
     }
     const complete = running === attempt.members.length;
     const since = Math.max(...allPods(s).map(({ container }) => container.startedAt ?? seen.now));
+    // A new attempt would get the same certificates.
+    const failure = handshakeFailure(s);
+    if (failure !== undefined) return wait(failure.reason, failure.message, RETRY_MS);
     if (complete && seen.now - since > NO_LEADER_MS) {
-      return {
-        do: 'AbandonAttempt',
-        reason: 'BootstrapRestarted',
-        why: `all members have run for ${NO_LEADER_MS / 1_000} s without electing a leader`,
-      };
+      return { do: 'AbandonAttempt', reason: 'BootstrapRestarted', why: whyNotFormed(allPods(s)) };
     }
     return wait(
       'Bootstrapping',

@@ -3,6 +3,7 @@ import type { EtcdQuorumStatus } from '../../../api/etcdquorum.gen.ts';
 import { present } from '../../../api/present.ts';
 import { caChangeMessage, caChangeOf, unusable } from '../certificates/ca-change.ts';
 import type { Said } from '../cluster/conditions.ts';
+import { handshakeFailure } from '../cluster/handshakes.ts';
 import type { Situation } from '../cluster/situation.ts';
 import { authoritiesOf, endingSoon, firstProblem, firstToEnd, trustBundle } from '../cluster/trust.ts';
 
@@ -14,6 +15,8 @@ export const certificatesSaid = (s: Situation): Said | undefined => {
   if (problem !== undefined) return { status: 'False', reason: problem.reason, message: problem.message };
   const stuck = unusable(s);
   if (stuck !== undefined) return { status: 'False', ...stuck };
+  const failure = handshakeFailure(s);
+  if (failure !== undefined) return { status: 'False', ...failure };
   const change = caChangeOf(s);
   if (change !== undefined) return { status: 'True', reason: 'CaChanging', message: caChangeMessage(change) };
   const soon = endingSoon(certificates, now);

@@ -4,8 +4,10 @@ import type { Reason } from '../../../api/reasons.ts';
 import { caChangeMessage, caChangeOf } from '../certificates/ca-change.ts';
 import { alarmsIn } from '../cluster/alarms.ts';
 import type { Said } from '../cluster/conditions.ts';
+import { handshakeFailure } from '../cluster/handshakes.ts';
 import { hasOldMembers } from '../cluster/old-members.ts';
 import { majority } from '../cluster/situation.ts';
+import { expiredInUse } from '../cluster/trust.ts';
 import { anotherDatabase, isServedByOthers } from '../members/foreign-members.ts';
 import { allPods, isTerminal, REFUSALS } from '../members/standing.ts';
 import { type Cause, DATA_ELSEWHERE, type Picture, sentence } from './picture.ts';
@@ -31,6 +33,13 @@ const available = (state: State): Said => {
       reason: step.do === 'AskHuman' && step.reason === 'AllDataLost' ? 'AllDataLost' : 'QuorumLost',
       message: 'message' in step ? step.message : otherwise,
     };
+  }
+  const expired = expiredInUse(s.seen.certificates, s.seen.now);
+  if (expired?.role === 'server') return { status: 'False', reason: expired.reason, message: expired.message };
+  const failure = handshakeFailure(s);
+  if (failure !== undefined && s.occupied.every((slot) => !slot.serving || slot.pod?.tlsFailure !== undefined)) {
+    // With mutual TLS, members may refuse only the certificate of the runtime.
+    return { ...failure, status: serving > 0 && s.quorum?.spec.tls?.client?.mutual === true ? 'Unknown' : 'False' };
   }
   if (s.clusterID !== undefined && serving > 0 && serving >= majority(voters)) {
     const isResizing = underway !== undefined && !whole && phase !== 'Degraded';
@@ -87,6 +96,10 @@ const presentWait = ({ decision: { about, step }, waiting }: State): string =>
 const progressing = (state: State): Said => {
   const { s, decision, phase, whole, waiting } = state;
   if (decision.step.do === 'AskHuman') return { ...decision.step, status: 'False' };
+  // Members serve while their volumes grow, but the cluster does not have the size that the spec asks for yet.
+  if (decision.step.do === 'Wait' && decision.step.reason === 'VolumeGrowing')
+    return { ...decision.step, status: 'True' };
+  if (state.fault?.reason === 'VolumeNotGrown') return { ...state.fault, status: 'False' };
   const change = whole ? caChangeOf(s) : undefined;
   if (change !== undefined) return { status: 'True', reason: 'CaChanging', message: caChangeMessage(change) };
   if (whole || phase === 'Paused') {

@@ -17,6 +17,7 @@ import { certificateStatus, certificatesSaid } from './certificate-report.ts';
 import { lossOf } from './loss.ts';
 import { type Cause, type Picture, pictureOf } from './picture.ts';
 import { quorumConditions } from './quorum-conditions.ts';
+import { securityCondition } from './security.ts';
 
 /**
  * The lower minor for which the data of every member is ready. The field stays while a Pod that runs this minor is made again.
@@ -87,7 +88,7 @@ const statusOf = (picture: Picture, quorum: SeenQuorum): EtcdQuorumStatus => {
     observedGeneration: generation,
     conditions: conditions(before.conditions, s.seen.now, generation, {
       ...quorumConditions(picture),
-      ...present({ CertificatesValid: certificatesSaid(s) }),
+      ...present({ CertificatesValid: certificatesSaid(s), SecurityEnforced: securityCondition(s) }),
     }),
   };
 };

@@ -2,13 +2,16 @@
 import type { Reason } from '../../../api/reasons.ts';
 import { caChangeMessage, caChangeOf } from '../certificates/ca-change.ts';
 import { alarmsIn } from '../cluster/alarms.ts';
+import { handshakeFailure } from '../cluster/handshakes.ts';
 import { hasConsent, hasOldMembers, isGivenBack } from '../cluster/old-members.ts';
 import type { Situation, Slot } from '../cluster/situation.ts';
+import { expiredInUse } from '../cluster/trust.ts';
 import { isOutdated } from '../pods/outdated.ts';
 import { advice } from '../quorum-loss/consent.ts';
 import { trustsOthers } from '../updates/rollout.ts';
 import { type Cause, DATA_ELSEWHERE, type Phase, type Picture, sentence } from './picture.ts';
 import { waitsAfterDrain } from './planned.ts';
+import { authGap } from './security.ts';
 
 /** Reasons of members that do not answer. Without a quorum they say nothing new: they are the loss itself. */
 const AWAY = new Set<string>(['NodeLost', 'NotAnswering'] satisfies Reason[]);
@@ -84,13 +87,20 @@ const restoringInPlace = ({ s, decision: { step } }: Picture): Cause | undefined
   };
 };
 
+/** Whether mutual TLS was turned on or off after the Pod was created. That changes no template. */
+const hasOtherClientAuth = ({ pod, member }: Slot): boolean =>
+  pod?.deleting === false && (pod.trust?.client !== undefined) !== (member.spec.tls?.client?.mutual === true);
+
 /**
  * Members that do not run what the claim asks for. Crossplane changes the EtcdQuorum and the EtcdMembers one after the other, and
  * gives members a lower minor only later.
  */
 const countOutdated = ({ quorum, occupied }: Situation): number =>
   occupied.filter(
-    (slot) => isOutdated(slot) || (quorum !== undefined && slot.member.spec.version !== quorum.spec.version),
+    (slot) =>
+      isOutdated(slot) ||
+      hasOtherClientAuth(slot) ||
+      (quorum !== undefined && slot.member.spec.version !== quorum.spec.version),
   ).length;
 
 /**
@@ -125,6 +135,10 @@ const hasNoAlarm = (s: Situation): boolean =>
     ? alarmsIn(s).length === 0
     : s.quorum?.status.conditions?.some(({ type, status }) => type === 'Ready' && status === 'True') === true;
 
+/** Why a new client cannot connect with the security that the spec asks for, even if all members serve. */
+const accessProblem = (s: Situation): Cause | undefined =>
+  expiredInUse(s.seen.certificates, s.seen.now) ?? handshakeFailure(s) ?? authGap(s);
+
 /** Why the cluster is not as the claim asks. The most important cause comes first, and only that one is reported. */
 const waitingFor = (picture: Picture, whole: boolean, underway: Cause | undefined): Cause => {
   const { s, decision, fault, phase, replicas, serving, troubles } = picture;
@@ -158,6 +172,8 @@ const waitingFor = (picture: Picture, whole: boolean, underway: Cause | undefine
     return { reason: 'Bootstrapping', message: `${replicas} members are starting for the first time` };
   }
   if (underway !== undefined && phase !== 'QuorumLost') return underway;
+  const gap = wait === undefined && serving === replicas ? accessProblem(s) : undefined;
+  if (gap !== undefined) return gap;
   // The member list is missing for a moment, because of an election or a slow call. Then the count of members tells more.
   if (wait !== undefined && (about !== 'MemberList' || serving === 0)) return wait;
   return { reason: 'Starting', message: `${serving} of ${replicas} members serve` };
@@ -182,7 +198,8 @@ export const progressOf = (picture: Picture): Progress => {
     s.quorum?.status.operation === undefined &&
     outdated === 0 &&
     takeoverOf(picture) === undefined &&
-    hasNoAlarm(s);
+    hasNoAlarm(s) &&
+    accessProblem(s) === undefined;
   const underway = underwayOf(picture);
   return { whole, underway, waiting: waitingFor(picture, whole, underway) };
 };

@@ -1,16 +1,17 @@
 /** Changes of CA while clients write. All certificates change at once, but members get them in an order in which no client is refused. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
+import type { EndpointSliceList } from 'kubernetes-types/discovery/v1.js';
 import type { EtcdCluster } from '../../../api/etcdcluster.gen.ts';
 import type { EtcdQuorum } from '../../../api/etcdquorum.gen.ts';
-import { inUseName, PORTS } from '../../../api/names.ts';
+import { clientServiceName, inUseName, PORTS } from '../../../api/names.ts';
 import type { KubeObject, Resource } from '../../../runtime/ports/kube.ts';
 import { claim, claimIn, conditionOf, membersOf, podsOf, quorumIn, ready, said } from '../claim.ts';
 import { eventually, notYet } from '../eventually.ts';
 import { follow } from '../history.ts';
 import { issuedBy } from '../issuers.ts';
-import { anotherAuthority, bringOwnCertificates, ownTls } from '../own-certificates.ts';
-import { tlsSecret } from '../own-secrets.ts';
+import { anotherAuthority, bringIntermediateCertificates, bringOwnCertificates, ownTls } from '../own-certificates.ts';
+import { intermediateAuthority, tlsSecret } from '../own-secrets.ts';
 import { inNamespace, type Place, seenKinds } from '../place.ts';
 import { secureTraffic, shownAt, wayOf } from '../secure-traffic.ts';
 import { variant } from '../variants.ts';
@@ -23,8 +24,8 @@ const patienceMs = 30_000;
 
 type Way = {
   readonly tls: NonNullable<EtcdCluster['spec']['tls']>;
-  /** Creates the certificates. The second call replaces all of them with certificates of new CAs. */
-  readonly bring: (place: Place) => Promise<void>;
+  /** Creates the certificates. The second call replaces all of them with certificates of intermediate CAs, without their roots. */
+  readonly bring: (place: Place, isSecond: boolean) => Promise<void>;
   /** The Secret with the client's own certificate. */
   readonly client: string;
   /** The most Pods that may be made: the first three, and three for each round of restarts. */
@@ -33,7 +34,7 @@ type Way = {
 
 const own: Way = {
   tls: ownTls,
-  bring: (place) => bringOwnCertificates(place, NAME),
+  bring: (place, isSecond) => (isSecond ? bringIntermediateCertificates : bringOwnCertificates)(place, NAME),
   client: inUseName(NAME, 'operator-client'),
   pods: 9,
 };
@@ -41,9 +42,9 @@ const own: Way = {
 /** Replaces the CAs of the issuers, and asks cert-manager to renew all certificates. It would renew them later in any case. */
 const issued: Way = {
   tls: issuedBy('clients', 'peers'),
-  bring: async (place) => {
+  bring: async (place, isSecond) => {
     for (const name of ['clients', 'peers']) {
-      const ca = anotherAuthority(name);
+      const ca = isSecond ? intermediateAuthority(name) : anotherAuthority(name);
       await place.apply(tlsSecret(`${name}-ca`, ca, undefined), {
         apiVersion: 'cert-manager.io/v1',
         kind: 'Issuer',
@@ -85,9 +86,20 @@ const shownNow = async (place: Place): Promise<string[]> => {
   return [...new Set(all)].toSorted();
 };
 
+/** The UIDs of the Pods to which the client Service sends clients. */
+const readyEndpoints = async (place: Place): Promise<string[]> => {
+  const selector = `kubernetes.io/service-name=${clientServiceName(NAME)}`;
+  const { items } = JSON.parse(
+    await place.kubectl(['get', 'endpointslices', '-l', selector, '-o', 'json']),
+  ) as EndpointSliceList;
+  return items
+    .flatMap(({ endpoints }) => endpoints ?? [])
+    .flatMap(({ conditions, targetRef }) => (conditions?.ready === true ? (targetRef?.uid ?? []) : []));
+};
+
 const exchange = ({ tls, bring, client, pods }: Way) =>
   inNamespace('ca-change', async (place) => {
-    await bring(place);
+    await bring(place, false);
     await place.apply(claim(NAME, { tls }));
     await ready(place, NAME, { deadlineMs: 150_000 });
     const before = {
@@ -120,7 +132,7 @@ const exchange = ({ tls, bring, client, pods }: Way) =>
       patienceMs,
     });
 
-    await bring(place);
+    await bring(place, true);
     await eventually(
       'the change has begun',
       async () => (await quorumIn(place, NAME)).status?.caChange ?? notYet('no phase is told'),
@@ -157,6 +169,19 @@ const exchange = ({ tls, bring, client, pods }: Way) =>
       ['TrustingBoth', 'Delivering', 'DroppingOld'].filter((phase) => !phases.includes(phase)),
       [],
     );
+
+    // The runtime can verify a restarted member only on a new connection. Otherwise the member stays out of the client Service.
+    const [restarted] = await podsOf(place, NAME);
+    await place.kubectl(['delete', 'pod', restarted?.metadata.name ?? '']);
+    await eventually(
+      'the client Service has the restarted member again',
+      async () => {
+        const endpoints = await readyEndpoints(place);
+        if (endpoints.length < 3 || endpoints.includes(restarted?.metadata.uid ?? '')) notYet(endpoints.join());
+      },
+      { deadlineMs: 120_000, everyMs: 1_000 },
+    );
+    await ready(place, NAME);
   });
 
 describe('a change of CA while clients write', { concurrency: 2 }, () => {

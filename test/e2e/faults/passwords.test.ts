@@ -144,7 +144,6 @@ test(
       claim('demo', {
         storage: roomy,
         tls: { client: { serverSecretRef: { name: 'demo-server' } } },
-        auth: asking,
       }),
       claim('named', {
         replicas: 1,
@@ -156,10 +155,14 @@ test(
       }),
     );
 
+    await settled(place, 'demo');
+    await edit(place, 'demo', { auth: asking });
+
     // Mistakes before the first password. The cluster serves nevertheless, and each mistake has its own reason.
     await told(place, 'demo', 'SecretMissing');
     const mistakes: readonly [Reason, KubeObject][] = [
       ['SecretWrongType', secret('root', { password: draw() }, 'example.com/mine')],
+      ['SecretTooLarge', secret('root', { password: draw().repeat(4) })],
       ['SecretIncomplete', secret('root', { username: 'root' })],
       ['SecretIncomplete', secret('root', { username: 'root', password: '' })],
     ];
@@ -169,6 +172,7 @@ test(
       await place.apply(wrong);
       await told(place, 'demo', reason);
     }
+    await condition(() => claimIn(place, 'demo'), 'Ready', { status: 'False' });
     let password = draw();
     await place.apply(secret('root', { username: 'root', password }));
     await recorded(place, 'demo', true);

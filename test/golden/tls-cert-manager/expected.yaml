@@ -50,8 +50,9 @@ status:
       reason: CertificateNotIssued
       status: "False"
       type: CertificatesValid
-    - reason: NothingExposed
-      status: "False"
+    - message: Waiting for the runtime to report that members enforce spec.tls and spec.auth.
+      reason: NotReported
+      status: Unknown
       type: Exposed
     - reason: Accepted
       status: "True"

@@ -1,0 +1,50 @@
+import assert from 'node:assert/strict';
+import { describe, test } from 'node:test';
+import { EtcdFault, type EtcdFaultReason } from '../../ports/etcd.ts';
+import { createTlsProbe } from './tls-probe.ts';
+
+const fault = (reason: EtcdFaultReason, operation = 'status'): EtcdFault =>
+  new EtcdFault({ reason, operation, url: 'https://10.0.0.1:2379', detail: 'bad certificate', mayHaveHappened: false });
+
+/** One member. Each call is a pass at the given second. */
+const member = () => {
+  const probe = createTlsProbe();
+  const connections: number[] = [];
+  const pass = (
+    second: number,
+    { open, fresh, version = '1' }: { open?: EtcdFault; fresh?: EtcdFault; version?: string } = {},
+  ) =>
+    probe({ container: 'a', now: second * 1_000, error: open }, version, async () => {
+      connections.push(second);
+      if (fresh !== undefined) throw fresh;
+    });
+  return { pass, connections };
+};
+
+describe('the TLS probe', () => {
+  test('opens one connection in five minutes to a healthy member, and more for three minutes after a renewal', async () => {
+    const { pass, connections } = member();
+    for (let second = 0; second <= 1_260; second += 60) await pass(second, { version: second < 720 ? '1' : '2' });
+    assert.deepEqual(connections, [300, 600, 720, 780, 840, 900, 1_200]);
+  });
+
+  test('takes a refusal by etcd itself for a successful handshake', async () => {
+    const { pass } = member();
+    assert.equal(await pass(0, { open: fault('TlsRefused') }), 'bad certificate');
+    assert.equal(await pass(10, { fresh: fault('AuthRequired') }), undefined);
+  });
+
+  test('keeps a failure for a minute while connections are only reset', async () => {
+    const { pass } = member();
+    await pass(0, { open: fault('TlsRefused') });
+    assert.equal(await pass(30, { open: fault('Unreachable') }), 'bad certificate');
+    assert.equal(await pass(60, { open: fault('Unreachable') }), undefined);
+  });
+
+  test('reports no failure without a failed handshake', async () => {
+    const { pass } = member();
+    assert.equal(await pass(0, { open: fault('Timeout') }), undefined);
+    assert.equal(await pass(1, { open: fault('TlsRefused', 'dial') }), undefined);
+    assert.equal(await pass(400, { fresh: fault('Timeout') }), undefined);
+  });
+});

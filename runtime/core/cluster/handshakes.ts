@@ -1,0 +1,11 @@
+import type { Situation } from './situation.ts';
+
+/** The first member to which a new TLS connection fails, and why. */
+export const handshakeFailure = ({
+  occupied,
+}: Situation): { readonly reason: 'TLSHandshakeFailed'; readonly message: string } | undefined => {
+  const pod = occupied.find((slot) => slot.pod?.tlsFailure !== undefined)?.pod;
+  return pod === undefined
+    ? undefined
+    : { reason: 'TLSHandshakeFailed', message: `a new TLS connection to Pod ${pod.name} fails: ${pod.tlsFailure}` };
+};
