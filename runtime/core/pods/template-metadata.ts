@@ -1,9 +1,8 @@
 /** Labels and annotations from the claim, on Pods, volumes and the disruption budget. The runtime changes them without a restart. */
 
-import type { EtcdMemberOptions, EtcdMemberSpec } from '../../../api/etcdmember.gen.ts';
 import { ANNOTATIONS, GROUP, LABELS } from '../../../api/names.ts';
-import { oneSpelling } from '../../../api/quantity.ts';
-import { givenOptions } from './etcd-config.ts';
+
+export { restartPart } from '../../../api/restart-part.ts';
 
 type Text = Readonly<Record<string, string>>;
 export type Metadata = { readonly labels?: Text | undefined; readonly annotations?: Text | undefined };
@@ -62,51 +61,6 @@ export const metadataPatch = (
     annotations: {
       ...difference(before.annotations, without(wanted.annotations)),
       [ANNOTATIONS.metadata]: metadataRecord(wanted),
-    },
-  };
-};
-
-const amounts = (map: Readonly<Record<string, unknown>> | undefined): unknown =>
-  map === undefined
-    ? undefined
-    : Object.fromEntries(
-        Object.entries(map).map(([key, value]) => [
-          key,
-          typeof value === 'string' || typeof value === 'number' ? oneSpelling(value) : value,
-        ]),
-      );
-
-/**
- * The part of a template that cannot change without a new Pod. Equal settings give equal results: `1Gi` equals `1024Mi`, and an
- * option with etcd's default value equals an absent one.
- */
-export const restartPart = ({ template, options, version }: EtcdMemberSpec): unknown => {
-  const changed = givenOptions(options).filter(({ option, value }) => value !== option.sameAsAbsent);
-  const { autoCompactionMode, ...others }: EtcdMemberOptions = Object.fromEntries(
-    changed.map(({ name, value }) => [name, value]),
-  );
-  return {
-    version,
-    // Without a retention etcd never compacts, so the mode does not matter.
-    options: others.autoCompactionRetention === undefined ? others : { ...others, autoCompactionMode },
-    spec: {
-      ...template.spec,
-      containers: template.spec.containers.map((container) => ({
-        ...container,
-        resources:
-          container.resources === undefined
-            ? undefined
-            : {
-                ...container.resources,
-                requests: amounts(container.resources.requests),
-                limits: amounts(container.resources.limits),
-              },
-      })),
-      volumes: template.spec.volumes?.map((volume) =>
-        volume.emptyDir?.sizeLimit === undefined
-          ? volume
-          : { ...volume, emptyDir: { ...volume.emptyDir, sizeLimit: oneSpelling(volume.emptyDir.sizeLimit) } },
-      ),
     },
   };
 };
