@@ -6,6 +6,7 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { after, before, describe, test } from 'node:test';
+import { compareMinors, minorOf } from '../../api/upgrade-path.ts';
 import { classifyExit } from '../../runtime/core/pods/exit-causes.ts';
 import {
   EtcdFault,
@@ -207,7 +208,7 @@ for (const implementation of implementations) {
           await eventually(async () => {
             const { dbSizeQuota, storageVersion } = await cluster.client(place).status();
             assert.equal(dbSizeQuota, older ? undefined : 2_147_483_648n);
-            assert.equal(storageVersion, older ? undefined : '3.6.0');
+            assert.equal(storageVersion, older ? undefined : `${minorOf(implementation.version)}.0`);
           });
         }
       });
@@ -733,7 +734,8 @@ for (const implementation of implementations) {
       await root('second').authEnable();
       await root('second').userChangePassword('root', 'third');
       await root('third').put('a', 'c');
-      await refuses(anonymous.authRevision(), 'AuthRequired');
+      // etcd 3.7 tells the revision to every client.
+      if (compareMinors(implementation.version, '3.7.0') < 0) await refuses(anonymous.authRevision(), 'AuthRequired');
       const before = await root('third').authRevision();
       await root('third').userAdd('somebody', 'else');
       assert.ok((await root('third').authRevision()) > before, 'each change of users raises the revision');

@@ -142,11 +142,18 @@ export const createMemberClient = (endpoint: EtcdEndpoint, options: MemberClient
 
     authStatus: async (call) => {
       try {
-        return await ask(read('authStatus', call), ['Auth', 'AuthStatus'], {}, (answer: { enabled?: boolean }) =>
-          answer.enabled === true ? 'onForRoot' : 'off',
+        const operation = read('authStatus', call);
+        const enabled = await ask(
+          operation,
+          ['Auth', 'AuthStatus'],
+          {},
+          (answer: { enabled?: boolean }) => answer.enabled === true,
         );
+        if (!enabled) return 'off';
+        // etcd 3.7 answers AuthStatus to every client, but only a client with the root role may read the root user.
+        return await ask(operation, ['Auth', 'UserGet'], { name: 'root' }, () => 'onForRoot' as const);
       } catch (failure) {
-        // etcd refuses this question only if authentication is on and the client is not root.
+        // etcd refuses these requests only if authentication is on and the client is not root.
         if (failure instanceof EtcdFault && ['AuthRequired', 'PermissionDenied'].includes(failure.reason)) {
           return 'onForOthers';
         }
