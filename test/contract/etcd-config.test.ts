@@ -170,16 +170,5 @@ for (const version of memberEtcdVersions) {
       assert.equal(started['max-request-bytes'], ETCD_OPTIONS.maxRequestBytes.sameAsAbsent);
       await member.stop('SIGKILL');
     });
-
-    test('compacts by number of revisions with autoCompactionMode revision', async () => {
-      await using bench = await EtcdWorkbench.open();
-      const config = await full(version, bench.path('data'));
-      const options = { autoCompactionMode: 'revision', autoCompactionRetention: '1000' } as const;
-      const member = await bench.start(version, 'a', etcdConfigFile({ ...config, options }));
-      const started = JSON.parse(await member.saw(/"msg":"starting an etcd server"/)) as Keys;
-      assert.equal(started['auto-compaction-mode'], 'revision');
-      assert.equal(started['auto-compaction-interval'], '1µs');
-      await member.stop('SIGKILL');
-    });
   });
 }

@@ -17,11 +17,11 @@ import { etcdConfigFile } from '../../runtime/core/pods/etcd-config.ts';
 import { AGENT, REVISION_BUMP, seedPod, seedReport } from '../../runtime/core/restore/seeding.ts';
 import { DEFAULT_INSTALLATION } from '../../runtime/core/store/installation.ts';
 import { EtcdFault } from '../../runtime/ports/etcd.ts';
+import { memberEtcdVersions } from '../cluster/versions.ts';
 import { freePorts } from '../free-ports.ts';
 import { EtcdWorkbench, etcdBinary } from './etcd-process.ts';
 import { configOf } from './etcd-real.ts';
 
-const VERSIONS = ['3.5.35', '3.6.16'] as const;
 const root = join(import.meta.dirname, '../..');
 
 /** Path, time of the last change and SHA-256 of each file below a folder. */
@@ -38,7 +38,7 @@ const inventory = async (folder: string): Promise<string[]> => {
   );
 };
 
-for (const version of VERSIONS) {
+for (const version of memberEtcdVersions) {
   test(`etcd ${version}: a new member gets all data of the one surviving member of three`, async () => {
     await using bench = await EtcdWorkbench.open();
     const clients = createEtcdClients();

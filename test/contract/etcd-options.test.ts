@@ -1,0 +1,228 @@
+/**
+ * Tests what each option does to real etcd, started from the configuration file that the operator writes. Parsing a key proves
+ * nothing: etcd 3.5 accepts a retention without a mode and then never compacts.
+ */
+import assert from 'node:assert/strict';
+import { describe, test } from 'node:test';
+import { Etcd3 } from 'etcd3';
+import { ETCD_OPTIONS, type EtcdOption } from '../../api/etcd-options.ts';
+import type { EtcdMemberOptions } from '../../api/etcdmember.gen.ts';
+import { createEtcdClients } from '../../runtime/adapters/etcd/clients.ts';
+import { createEtcdHealthProbe } from '../../runtime/adapters/etcd/health-probe.ts';
+import { type EtcdConfig, etcdConfigFile, lockedConfig } from '../../runtime/core/pods/etcd-config.ts';
+import { memberEtcdVersions } from '../cluster/versions.ts';
+import { EtcdWorkbench } from './etcd-process.ts';
+import { configOf, freePlace } from './etcd-real.ts';
+import { eventually } from './patience.ts';
+
+/** Starts a single-member cluster and waits until it serves. */
+async function startMember(version: string, settings: Partial<EtcdConfig> = {}) {
+  await using stack = new AsyncDisposableStack();
+  const bench = stack.use(await EtcdWorkbench.open());
+  const place = await freePlace('a');
+  const bootstrap = { state: 'new', token: 'options', initialCluster: [place] } as const;
+  const config = { ...configOf(version, place, bench.path('data'), bootstrap), ...settings };
+  const etcd = await bench.start(version, 'a', etcdConfigFile(config));
+  const clients = stack.adopt(createEtcdClients(), (opened) => opened.close());
+  const client = clients.at({ url: place.clientURL });
+  // At log level warn, etcd does not log that it is ready.
+  await eventually(() => client.get('ready')).catch((cause: unknown) => {
+    throw new Error(`etcd does not serve:\n${etcd.output().slice(-2_000)}`, { cause });
+  });
+  const admin = stack.adopt(new Etcd3({ hosts: place.clientURL }), (opened) => opened.close());
+  const resources = stack.move();
+  return { bench, place, config, etcd, client, admin, [Symbol.asyncDispose]: () => resources.disposeAsync() };
+}
+
+type Member = Awaited<ReturnType<typeof startMember>>;
+
+/** The first value for which `request` fails with `refusal`, or undefined if etcd accepts all of them. */
+async function firstRefused(
+  values: readonly number[],
+  refusal: RegExp,
+  request: (value: number) => Promise<unknown>,
+): Promise<number | undefined> {
+  for (const value of values) {
+    try {
+      await request(value);
+    } catch (error) {
+      assert.match(String(error), refusal);
+      return value;
+    }
+  }
+  return undefined;
+}
+
+/** etcd's own report, because the revision compactor first runs after five minutes, and a bare number means hours. */
+async function reportedCompaction({ etcd }: Member): Promise<string> {
+  const report = JSON.parse(await etcd.saw(/"msg":"starting an etcd server"/)) as Record<string, string>;
+  const interval = report['auto-compaction-interval'];
+  return interval === '0s' ? 'off' : `${report['auto-compaction-mode']} ${interval}`;
+}
+
+type Effect = {
+  readonly observe: (member: Member) => Promise<unknown>;
+  readonly cases: readonly [Case, ...Case[]];
+};
+type Case = readonly [options: EtcdMemberOptions, expected: unknown];
+
+const KIB = 1024;
+const MIB = 1024 * KIB;
+
+/** A new option does not compile without an entry here. */
+const EFFECTS: Readonly<Record<keyof typeof ETCD_OPTIONS, Effect>> = {
+  quotaBackendBytes: {
+    observe: async ({ client, place }) => {
+      const refused = await firstRefused([100 * KIB, 1200 * KIB], /NoSpace/, (size) =>
+        client.put('quota', Buffer.alloc(size)),
+      );
+      const { quotaBackendBytes } = await createEtcdHealthProbe().metrics(place.metricsURL);
+      return { refused, alarms: (await client.alarms()).map(({ alarm }) => alarm), quotaBackendBytes };
+    },
+    cases: [[{ quotaBackendBytes: MIB }, { refused: 1200 * KIB, alarms: ['NOSPACE'], quotaBackendBytes: BigInt(MIB) }]],
+  },
+  autoCompactionMode: {
+    observe: reportedCompaction,
+    cases: [
+      [{ autoCompactionMode: 'periodic', autoCompactionRetention: '1000' }, 'periodic 1000h0m0s'],
+      // etcd keeps the number of revisions in a duration, as nanoseconds.
+      [{ autoCompactionMode: 'revision', autoCompactionRetention: '1000' }, 'revision 1µs'],
+      [{ autoCompactionMode: 'revision' }, 'off'],
+    ],
+  },
+  autoCompactionRetention: {
+    observe: reportedCompaction,
+    cases: [[{ autoCompactionRetention: '1' }, 'periodic 1h0m0s']],
+  },
+  snapshotCount: {
+    observe: async ({ client, etcd }) => {
+      for (let i = 0; i < 30; i += 1) await client.put('count', `${i}`);
+      // etcd 3.6 also saves a snapshot when it sets the cluster version, but at an index below 10.
+      await etcd.saw(/"msg":"saved snapshot[^"]*".*"snapshot-index":[23]\d\b/);
+      return 'raft snapshot saved';
+    },
+    cases: [[{ snapshotCount: 10 }, 'raft snapshot saved']],
+  },
+  maxRequestBytes: {
+    observe: ({ client }) =>
+      firstRefused([63 * KIB, 65 * KIB, 1535 * KIB, 1537 * KIB, 3 * MIB - KIB, 3 * MIB + KIB], /too large/, (size) =>
+        client.put('large', Buffer.alloc(size)),
+      ),
+    cases: [
+      [{ maxRequestBytes: 64 * KIB }, 65 * KIB],
+      [{ maxRequestBytes: 3 * MIB }, 3 * MIB + KIB],
+    ],
+  },
+  logLevel: {
+    observe: async ({ etcd }) => {
+      // Every start warns that the simple tokens are not signed.
+      await etcd.saw(/^\{"level":"warn"/);
+      return ['debug', 'info', 'warn'].find((level) => etcd.output().includes(`{"level":"${level}"`));
+    },
+    cases: [
+      [{ logLevel: 'debug' }, 'debug'],
+      [{ logLevel: 'warn' }, 'warn'],
+    ],
+  },
+  electionTimeoutMilliseconds: {
+    // etcd extends a lease to one and a half election timeouts, rounded up to seconds.
+    observe: async ({ admin }) => Number((await admin.leaseClient.leaseGrant({ TTL: 1 })).TTL),
+    cases: [[{ electionTimeoutMilliseconds: 2_000 }, 3]],
+  },
+  maxTxnOps: {
+    observe: ({ admin }) =>
+      firstRefused([3, 4, 128, 129, 200, 201], /too many operations/, (length) =>
+        admin.kv.txn({
+          success: Array.from({ length }, (_, i) => ({ request_put: { key: Buffer.from(`txn-${i}`) } })),
+        }),
+      ),
+    cases: [
+      [{ maxTxnOps: 3 }, 4],
+      [{ maxTxnOps: 200 }, 201],
+    ],
+  },
+};
+
+/** The values that the operator treats as equal to an unset option, so that setting them restarts no member. */
+const DEFAULTS: EtcdMemberOptions = Object.fromEntries(
+  Object.entries<EtcdOption>(ETCD_OPTIONS).flatMap(([name, { sameAsAbsent }]) =>
+    sameAsAbsent === undefined ? [] : [[name, sameAsAbsent]],
+  ),
+);
+
+for (const version of memberEtcdVersions) {
+  describe(`options of etcd ${version}`, { concurrency: 4 }, () => {
+    for (const [name, { observe, cases }] of Object.entries(EFFECTS)) {
+      for (const [options, expected] of cases) {
+        test(`${name} takes effect: ${JSON.stringify(options)}`, async () => {
+          assert.ok(name in options);
+          await using member = await startMember(version, { options });
+          assert.deepEqual(await observe(member), expected);
+        });
+      }
+    }
+
+    test('a retention without a mode compacts old revisions and keeps the current one', async () => {
+      await using member = await startMember(version, { options: { autoCompactionRetention: '1s' } });
+      const { client } = member;
+      const old = await client.put('key', 'old');
+      const current = await client.put('key', 'current');
+      await eventually(() => assert.rejects(client.countKeys(old), { reason: 'Compacted' }));
+      assert.equal(await client.countKeys(current), 1n);
+    });
+
+    test('each declared default behaves like the unset option', async () => {
+      await using unset = await startMember(version);
+      await using explicit = await startMember(version, { options: DEFAULTS });
+      for (const [name, { observe }] of Object.entries(EFFECTS)) {
+        if (name in DEFAULTS) assert.deepEqual(await observe(explicit), await observe(unset), name);
+      }
+    });
+  });
+
+  // etcd-config.test.ts covers URLs and the corruption check; peer-certificate.test.ts and root-certificate.test.ts cover TLS.
+  describe(`settings that the operator writes for etcd ${version}`, { concurrency: 4 }, () => {
+    test('the token decides the cluster ID', async () => {
+      await using member = await startMember(version);
+      const { bench, config, client } = member;
+      const first = await client.status();
+      await member.etcd.stop('SIGKILL');
+      const other = { ...config, dataDir: bench.path('other'), initialClusterToken: 'other' };
+      await bench.start(version, 'other', etcdConfigFile(other));
+      assert.notEqual((await eventually(() => client.status())).clusterId, first.clusterId);
+    });
+
+    test('force-new-cluster removes the other members and keeps the data', async () => {
+      await using member = await startMember(version);
+      const { bench, config, client } = member;
+      await client.put('key', 'kept');
+      await client.memberAddLearner([(await freePlace('b')).peerURL]);
+      await member.etcd.stop();
+      await bench.start(version, 'a', etcdConfigFile({ ...lockedConfig(config), forceNewCluster: true }));
+      const { members } = await eventually(() => client.memberList({ linearizable: true }));
+      assert.deepEqual(
+        members.map(({ name }) => name),
+        ['a'],
+      );
+      assert.equal(Buffer.from((await client.get('key'))?.value ?? []).toString(), 'kept');
+    });
+
+    test('strict-reconfig-check refuses a voter that would cost the quorum', async () => {
+      await using member = await startMember(version);
+      const add = async (name: string) =>
+        member.admin.cluster.memberAdd({ peerURLs: [(await freePlace(name)).peerURL] });
+      // etcd makes an exception for the second member.
+      await add('b');
+      await assert.rejects(add('c'), /not enough started members/);
+    });
+
+    test('the metrics port answers the three probes, also during a NOSPACE alarm', async () => {
+      await using member = await startMember(version, { options: { quotaBackendBytes: MIB } });
+      await assert.rejects(member.client.put('quota', Buffer.alloc(1200 * KIB)), { reason: 'NoSpace' });
+      for (const path of ['/livez', '/livez?exclude=serializable_read', '/readyz']) {
+        const response = await fetch(`${member.place.metricsURL}${path}`);
+        assert.equal(response.status, 200, `${path}: ${await response.text()}`);
+      }
+    });
+  });
+}
