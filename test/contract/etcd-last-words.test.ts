@@ -60,11 +60,10 @@ const damages: readonly (readonly [string, ExitCause, (data: string) => Promise<
   ['its write-ahead log gone', 'WipedOrWalGone', (data) => rm(join(data, 'member', 'wal'), { recursive: true })],
   ['a few bytes of its log turned over', 'WalCorrupt', async (data) => scribble(await firstWal(data), 8, 2_000)],
   [
-    'the beginning of its log and its snapshots gone',
+    'the beginning of its log gone',
     'SnapshotMissing',
     async (data) => {
-      await rename(await firstWal(data), join(data, 'member', 'wal', '0000000000000001-0000000000000020.wal'));
-      await rm(join(data, 'member', 'snap'), { recursive: true });
+      await rename(await firstWal(data), join(data, 'member', 'wal', '0000000000000001-0000000000001000.wal'));
     },
   ],
   ['its database gone', 'BackendMissing', (data) => rm(join(data, 'member', 'snap', 'db'))],
@@ -168,17 +167,3 @@ for (const version of memberEtcdVersions) {
     });
   });
 }
-
-describe('the last output of an older minor version', () => {
-  test('shows VersionTooOld on the data of a newer version', async () => {
-    const [older, newer] = memberEtcdVersions;
-    await using bench = await EtcdWorkbench.open();
-    const config = await configAt(bench, newer);
-    const member = await bench.start(newer, 'a', etcdConfigFile(config));
-    await member.saw(/updated storage version/);
-    await member.stop();
-    const back = await bench.start(older, 'a', etcdConfigFile(lockedConfig({ ...config, minor: '3.5' })));
-    const ended = await back.ended;
-    assert.equal(classified(ended).reason, 'VersionTooOld', ended.terminationMessage);
-  });
-});

@@ -1,0 +1,91 @@
+/** Tests what upgrades and downgrades rely on (runtime/core/updates), for each pair of adjacent minor versions of real etcd. */
+import assert from 'node:assert/strict';
+import { describe, test } from 'node:test';
+import { minorOf, upgradeRefusal } from '../../api/upgrade-path.ts';
+import { createEtcdClients } from '../../runtime/adapters/etcd/clients.ts';
+import { etcdConfigFile, lockedConfig } from '../../runtime/core/pods/etcd-config.ts';
+import { classifyExit } from '../../runtime/core/pods/exit-causes.ts';
+import { memberEtcdVersions } from '../cluster/versions.ts';
+import { EtcdWorkbench } from './etcd-process.ts';
+import { configOf, freePlace } from './etcd-real.ts';
+import { eventually } from './patience.ts';
+
+const pairs = memberEtcdVersions.flatMap((older, i) => {
+  const newer = memberEtcdVersions[i + 1];
+  return newer === undefined ? [] : [[older, newer] as const];
+});
+
+/** The data directory of a single member, on which different versions start in turn. */
+async function openMember() {
+  const bench = await EtcdWorkbench.open();
+  const clients = createEtcdClients();
+  const place = await freePlace('a');
+  const client = clients.at({ url: place.clientURL });
+  const config = (version: string) =>
+    configOf(version, place, bench.path('data'), { state: 'new', token: 'versions', initialCluster: [place] });
+  return {
+    client,
+    bootstrap: (version: string) => bench.start(version, 'a', etcdConfigFile(config(version))),
+    restart: (version: string) => bench.start(version, 'a', etcdConfigFile(lockedConfig(config(version)))),
+    reports: (storage: string, target?: string) =>
+      eventually(async () => {
+        const { storageVersion, downgradeTarget } = await client.status();
+        assert.deepEqual(
+          [storageVersion, downgradeTarget],
+          [`${minorOf(storage)}.0`, target && `${minorOf(target)}.0`],
+        );
+      }),
+    [Symbol.asyncDispose]: async () => {
+      clients.close();
+      await bench[Symbol.asyncDispose]();
+    },
+  };
+}
+
+describe('minor versions of etcd', { concurrency: true }, () => {
+  for (const [older, newer] of pairs) {
+    test(`${older} is upgraded to ${newer} and downgraded again, and keeps its data`, async () => {
+      assert.deepEqual([upgradeRefusal(older, newer), upgradeRefusal(newer, older)], [undefined, undefined]);
+      await using member = await openMember();
+      const { client } = member;
+      const first = await member.bootstrap(older);
+      await first.saw(/set initial cluster version/);
+      await eventually(() => client.put('before', 'the upgrade'));
+      await first.stop();
+
+      const upgraded = await member.restart(newer);
+      await member.reports(newer);
+      await client.put('after', 'the upgrade');
+      await client.downgrade('validate', minorOf(older));
+      await client.downgrade('enable', minorOf(older));
+      await member.reports(older, older);
+      await upgraded.stop();
+
+      await member.restart(older);
+      assert.equal((await eventually(() => client.status())).version, older);
+      assert.equal(await eventually(() => client.countKeys(0n)), 2n);
+    });
+
+    test(`${newer} returns to its own storage version when a downgrade is cancelled`, async () => {
+      await using member = await openMember();
+      await member.bootstrap(newer);
+      await member.reports(newer);
+      await member.client.downgrade('enable', minorOf(older));
+      await member.reports(older, older);
+      await member.client.downgrade('cancel', minorOf(older));
+      await member.reports(newer);
+    });
+
+    test(`${older} exits with VersionTooOld on data of ${newer}`, async () => {
+      await using member = await openMember();
+      const first = await member.bootstrap(newer);
+      await member.reports(newer);
+      await first.stop();
+      const { exitCode, terminationMessage } = await (await member.restart(older)).ended;
+      assert.ok(exitCode !== null);
+      // A Pod has a termination message only if its container failed.
+      const message = exitCode === 0 ? undefined : terminationMessage;
+      assert.equal(classifyExit({ exitCode, message, joining: false }).reason, 'VersionTooOld', terminationMessage);
+    });
+  }
+});
