@@ -1,5 +1,6 @@
 /** Asks the API server whether the successors of a step could start. It changes nothing, so `kubectl etcd plan` uses it too. */
 import type { PersistentVolumeClaim, Pod } from 'kubernetes-types/core/v1.js';
+import { RETRY_MS, wait } from '../core/cluster/rule.ts';
 import type { Decision } from '../core/plan.ts';
 import { fitsAfterRelease, isQuotaExceeded } from '../core/pods/resource-quota.ts';
 import { placementConflict } from '../core/pods/scheduling.ts';
@@ -28,7 +29,7 @@ export const checkAdmission: Check = async (kube, { namespace, pods, volumes, re
   ];
   for (const [resource, object] of objects) {
     try {
-      await kube.create(resource, object, { dryRun: true, signal });
+      await kube.dryRunCreate(resource, object, { signal });
     } catch (error) {
       // A restarted member keeps the name of its Pod. The API server notices that only after admission has passed.
       if (isFault(error, 'AlreadyExists')) continue;
@@ -65,8 +66,16 @@ export const preflight = async (
   const { situation, step } = decision;
   const successors = successorsOf(situation, step, installation);
   if (successors === undefined) return decision;
-  const refusal = (await checkAdmission(kube, successors, signal)) ?? (await checkPlacement(kube, successors, signal));
-  return refusal === undefined
-    ? decision
-    : { ...decision, step: stepAfterRefusal(situation, step, successors, refusal) };
+  try {
+    const refusal =
+      (await checkAdmission(kube, successors, signal)) ?? (await checkPlacement(kube, successors, signal));
+    return refusal === undefined
+      ? decision
+      : { ...decision, step: stepAfterRefusal(situation, step, successors, refusal) };
+  } catch (error) {
+    if (!isFault(error) || signal.aborted) throw error;
+    // An exception would skip the status update, and the cluster would stall without a visible cause.
+    const message = `no member is stopped until the new Pod of ${successors.member} can be checked: ${error.message}`;
+    return { ...decision, step: wait('WriteRefused', message, RETRY_MS) };
+  }
 };

@@ -96,6 +96,7 @@ export const recordingCalls = (world: World, calls: FinishedSpan[], now: () => n
   const recordingKube: Kube = {
     get: (ref, o) => kube.get(ref, o),
     list: (resource, o) => kube.list(resource, o),
+    dryRunCreate: (resource, object, o) => kube.dryRunCreate(resource, object, o),
     watch: (resource, o) => kube.watch(resource, o),
     create: (resource, object, o) =>
       write('POST', { resource, ...object.metadata }, undefined, () => kube.create(resource, object, o)),

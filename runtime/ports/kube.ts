@@ -160,11 +160,7 @@ export type ApplyOptions = CallOptions & {
 
 export type PatchOptions = CallOptions & { subresource?: string | undefined; fieldManager?: string | undefined };
 
-export type CreateOptions = CallOptions & {
-  fieldManager?: string | undefined;
-  /** The server runs admission and validation and answers as usual, but stores nothing. */
-  dryRun?: boolean | undefined;
-};
+export type CreateOptions = CallOptions & { fieldManager?: string | undefined };
 
 export type DeleteOptions = CallOptions & {
   /** The server refuses (`conflict`) if the object with this name has another UID. */
@@ -194,6 +190,9 @@ export type Kube = {
 
   /** Fails with `AlreadyExists` if the name is taken, and with `NamespaceTerminating` if the namespace is being deleted. */
   create<T extends KubeObject>(resource: Resource<T>, object: NoInfer<T>, options?: CreateOptions): Promise<Stored<T>>;
+
+  /** Fails as `create` would, after validation and admission, but stores nothing. */
+  dryRunCreate<T extends KubeObject>(resource: Resource<T>, object: NoInfer<T>, options?: CallOptions): Promise<void>;
 
   /**
    * Server-side apply of exactly the fields in `object`, which must name itself (`metadata.name`, `metadata.namespace`).

@@ -75,10 +75,10 @@ export const kubeContract = (
     });
 
     test('a dry run of create stores nothing, and fails as the real call would', async () => {
-      await kube.create(configmaps, configMap('dry', {}), { dryRun: true });
+      await kube.dryRunCreate(configmaps, configMap('dry', {}));
       assert.equal(await kube.get(at('dry')), undefined);
       await kube.create(configmaps, configMap('dry', {}));
-      assert.equal(await faultOf(kube.create(configmaps, configMap('dry', {}), { dryRun: true })), 'AlreadyExists');
+      assert.equal(await faultOf(kube.dryRunCreate(configmaps, configMap('dry', {}))), 'AlreadyExists');
     });
 
     test('create fails with NotFound in a missing namespace', async () => {

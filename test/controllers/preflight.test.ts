@@ -81,6 +81,18 @@ describe('a rollout', () => {
   );
 
   it(
+    'stops no member while the dry run fails, and names that cause once it is late',
+    withCluster({ replicas: 1, progressDeadlineSeconds: 60 }, async (stage) => {
+      const before = podUIDs(stage);
+      rejectPods(stage, () => 'the server is shutting down', 503);
+      stage.edit(limits('2Gi'));
+      await stage.pass(90_000);
+      assert.match(condition(stage, 'Progressing')?.message ?? '', /can be checked: .*shutting down/);
+      assert.deepEqual(podUIDs(stage), before);
+    }),
+  );
+
+  it(
     'passes a ResourceQuota that has room only once the old Pod is gone, and is held by one that has not',
     withCluster({ replicas: 1, ...limits('1Gi') }, async (stage) => {
       rejectPods(stage, (pod) => {

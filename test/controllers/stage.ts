@@ -361,13 +361,11 @@ export const openStage = ({ tracing, ...more }: Pick<World, 'tracing' | 'takeDef
       list: (resource, o) =>
         through({ what: `list ${resource.plural}`, writes: false }, () => direct.list(resource, o)),
       create: (resource, object, o) =>
-        through(
-          {
-            what: name(o?.dryRun ? 'dry-run' : 'create', { resource, name: object.metadata?.name ?? '' }),
-            writes: !o?.dryRun,
-          },
-          () => direct.create(resource, object, o),
+        through({ what: name('create', { resource, name: object.metadata?.name ?? '' }), writes: true }, () =>
+          direct.create(resource, object, o),
         ),
+      dryRunCreate: (resource, object, o) =>
+        through({ what: `dry-run ${resource.plural}`, writes: false }, () => direct.dryRunCreate(resource, object, o)),
       apply: (resource, object, o) =>
         through(
           { what: name('apply', { resource, name: object.metadata?.name ?? '' }, o.subresource), writes: true },

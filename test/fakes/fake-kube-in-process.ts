@@ -140,9 +140,14 @@ export const kubeInProcess = (store: Store): InProcessKube => {
       const { name = '', namespace } = object.metadata ?? {};
       const ref = { resource, name, ...present({ namespace }) };
       return call(nameOf('create', ref), options, () =>
-        read(store.create(resource, typed(resource, object), options?.fieldManager ?? 'unknown', options?.dryRun)),
+        read(store.create(resource, typed(resource, object), options?.fieldManager ?? 'unknown')),
       );
     },
+
+    dryRunCreate: (resource, object, options) =>
+      call(nameOf('create', { resource, name: '', ...object.metadata }), options, () => {
+        store.create(resource, typed(resource, object), 'unknown', true);
+      }),
 
     apply: (resource, object, options) => {
       const { name = '', namespace } = object.metadata ?? {};

@@ -25,6 +25,15 @@ const typed = <O extends KubeObject>(of: Resource, object: O): O => ({
   ...object,
 });
 
+const creation = (of: Resource, object: KubeObject, query: NonNullable<Call['query']>): Call => ({
+  verb: 'create',
+  method: 'POST',
+  resource: of,
+  namespace: object.metadata?.namespace,
+  query,
+  body: typed(of, object),
+});
+
 export const createKube = (config: KubeClientConfig): Kube => {
   const sendForObject = async <T extends KubeObject>(call: Call, options: CallOptions = {}): Promise<Stored<T>> => {
     const object = stored<T>(call, await send(config, call, options));
@@ -68,17 +77,12 @@ export const createKube = (config: KubeClientConfig): Kube => {
     list: (of, options) => list(config, of, options),
 
     create: async (of, object, options = {}) =>
-      await sendForObject(
-        {
-          verb: 'create',
-          method: 'POST',
-          resource: of,
-          namespace: object.metadata?.namespace,
-          query: { fieldManager: options.fieldManager, dryRun: options.dryRun === true ? 'All' : undefined },
-          body: typed(of, object),
-        },
-        options,
-      ),
+      await sendForObject(creation(of, object, { fieldManager: options.fieldManager }), options),
+
+    // The answer has no resource version, so it is no stored object.
+    dryRunCreate: async (of, object, options = {}) => {
+      await send(config, creation(of, object, { dryRun: 'All' }), options);
+    },
 
     apply: async (of, object, options) =>
       await sendForObject(
