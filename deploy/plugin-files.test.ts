@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { mkdir, mkdtemp, rm, symlink, writeFile } from 'node:fs/promises';
+import { mkdir, mkdtemp, readdir, rm, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { delimiter, dirname, join } from 'node:path';
 import { after, before, test } from 'node:test';
@@ -7,7 +7,8 @@ import { parse } from 'yaml';
 import manifest from '../package.json' with { type: 'json' };
 import { run } from '../test/cluster/command.ts';
 import { nodePackages } from './node-binaries.ts';
-import { embedded, krewManifest, launcher, npmPackage, withoutSignature } from './plugin-files.ts';
+import { launcher } from './plugin.ts';
+import { embedded, krewManifest, npmPackage, withoutSignature } from './plugin-files.ts';
 
 let folder: string;
 before(async () => {
@@ -31,6 +32,17 @@ test('npm installs both programs from the package, which is the same each time',
   assert.match(await run([program('kubectl_complete-etcd'), 'stat'], { env }), /^status\t/);
 });
 
+test('"npm run plugin" installs a program that needs neither the Node.js in the PATH nor the checkout', async () => {
+  const [bin, outdated] = [join(folder, 'installed'), join(folder, 'outdated')];
+  await mkdir(outdated);
+  await writeFile(join(outdated, 'node'), '#!/bin/sh\necho "this Node.js is too old" >&2; exit 1\n', { mode: 0o755 });
+  await run([process.execPath, join(import.meta.dirname, 'plugin.ts'), '--to', bin]);
+  const asUser = { env: { PATH: [bin, outdated, '/usr/bin', '/bin'].join(delimiter) }, cwd: folder };
+  assert.equal(await run(['kubectl-etcd', 'version', '--client'], asUser), `kubectl-etcd  v${manifest.version}\n`);
+  assert.match(await run(['kubectl_complete-etcd', 'stat'], asUser), /^status\t/);
+  for (const entry of await readdir(bin, { withFileTypes: true })) assert.ok(entry.isFile(), entry.name);
+});
+
 test('what a single executable contains is the same each time', async () => {
   assert.ok((await embedded()).equals(await embedded()));
 });
@@ -38,7 +50,7 @@ test('what a single executable contains is the same each time', async () => {
 test('on macOS the program runs by the Node.js beside it, also if it is called by a link', async () => {
   const [archive, bin] = [join(folder, 'archive'), join(folder, 'links')];
   for (const path of [archive, bin]) await mkdir(path);
-  await writeFile(join(archive, 'kubectl-etcd'), launcher, { mode: 0o755 });
+  await writeFile(join(archive, 'kubectl-etcd'), launcher('node'), { mode: 0o755 });
   await writeFile(join(archive, 'kubectl-etcd.cjs'), 'console.log(process.execPath, process.argv.slice(2))');
   await symlink(process.execPath, join(archive, 'node'));
   await symlink(join(archive, 'kubectl-etcd'), join(bin, 'kubectl-etcd'));

@@ -12,7 +12,7 @@ import { type ArchivedFile, type ArchivedFiles, filesBelow, tarGz } from './arch
 import { root } from './bundle.ts';
 import { project, release } from './names.ts';
 import { nodeBinary, nodeLicense, nodePackages, type System } from './node-binaries.ts';
-import { bundled, bundlePlugin, completerName, pluginEngines, pluginName } from './plugin.ts';
+import { bundled, bundlePlugin, completerName, launcher, pluginEngines, pluginName } from './plugin.ts';
 
 const description = 'Explains the state of etcd clusters and helps to repair them';
 
@@ -25,7 +25,7 @@ async function inScratch<T>(work: (folder: string) => Promise<T>): Promise<T> {
   }
 }
 
-/** The program with the files beside it, as `npm run plugin` installs them. It needs Node.js. */
+/** The program with the files beside it. It needs Node.js. */
 const scripts = (): Promise<ArchivedFiles> =>
   inScratch(async (folder) => {
     await bundlePlugin(folder);
@@ -113,12 +113,6 @@ export function withoutSignature(program: Buffer): Buffer {
   return rest;
 }
 
-/** krew and Homebrew call this file by a link. */
-export const launcher = `#!/bin/sh
-folder=$(dirname "$(readlink -f "$0")")
-exec "$folder/node" "$folder/${pluginName}.cjs" "$@"
-`;
-
 /**
  * For macOS, the archive has Node.js unchanged, with its signature. On Apple's processors, macOS does not run a
  * changed program until it is signed again.
@@ -138,7 +132,7 @@ async function filesFor(system: System): Promise<ArchivedFiles> {
     return { [pluginName]: program(await singleExecutable(system)), [completerName]: completer, ...licenses };
   }
   return {
-    [pluginName]: program(launcher),
+    [pluginName]: program(launcher('node')),
     [completerName]: completer,
     [`${pluginName}.cjs`]: { content: script.content },
     ...others,

@@ -1,5 +1,5 @@
-/** `npm run plugin` bundles `kubectl etcd` into files that need nothing but Node.js. */
-import { chmod, mkdir, rename, rm, writeFile } from 'node:fs/promises';
+/** Bundles `kubectl etcd` into files that need nothing but Node.js. `npm run plugin` installs them together with Node.js. */
+import { chmod, copyFile, mkdir, mkdtempDisposable, readdir, rename, rm, writeFile } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { delimiter, join, resolve } from 'node:path';
 import { Command } from 'commander';
@@ -100,13 +100,40 @@ export async function bundlePlugin(folder: string): Promise<string> {
   return file;
 }
 
+/** Starts the program with the Node.js binary of this name beside it. krew and Homebrew call this file by a link. */
+export const launcher = (node: string): string => `#!/bin/sh
+folder=$(dirname "$(readlink -f "$0")")
+exec "$folder/${node}" "$folder/${pluginName}.cjs" "$@"
+`;
+
+/**
+ * Installs the program with a copy of the Node.js that runs this script. npm scripts use the project's own Node.js, whereas the one
+ * in the user's PATH may be too old for the program.
+ * @returns the path of the program
+ */
+async function installPlugin(folder: string): Promise<string> {
+  // Not `node`, which would hide the user's own. And kubectl would take a name that begins with `kubectl-` for a plugin.
+  const node = `node-for-${pluginName}`;
+  await mkdir(folder, { recursive: true });
+  await using scratch = await mkdtempDisposable(join(folder, `.${pluginName}-`));
+  const program = await bundlePlugin(scratch.path);
+  await rename(program, `${program}.cjs`);
+  await chmod(`${program}.cjs`, 0o644);
+  await copyFile(process.execPath, join(scratch.path, node));
+  const dependencies = await readdir(scratch.path);
+  await writeFile(program, launcher(node), { mode: 0o755 });
+  // Unlike a write, a rename also replaces a program that is running.
+  for (const name of [...dependencies, pluginName]) await rename(join(scratch.path, name), join(folder, name));
+  return join(folder, pluginName);
+}
+
 if (import.meta.main) {
   const { to } = new Command('plugin')
     .description('Bundles "kubectl etcd" and installs it.')
     .option('--to <folder>', 'where to put it: a folder in your PATH', join(homedir(), '.local/bin'))
     .parse()
     .opts<{ to: string }>();
-  const file = await bundlePlugin(resolve(to));
+  const file = await installPlugin(resolve(to));
   const isInPath = (process.env.PATH ?? '').split(delimiter).includes(resolve(to));
   console.log(
     `${file}\n${isInPath ? 'Try it: kubectl etcd status -A' : `Add ${resolve(to)} to your PATH. Then: kubectl etcd status -A`}`,
