@@ -14,12 +14,12 @@ import { createInterface } from 'node:readline';
 import { type RunOptions, run } from 'node:test';
 import { parseArgs } from 'node:util';
 import { BUDGET_OF_ALL, besideBudget, budgets, type PartName } from './budgets.ts';
-import { builds, ensureBuilds, ensureEtcd } from './cluster/builds.ts';
+import { builds, ensureBuilds, ensureEtcd, helmBuild, kubernetesBuild } from './cluster/builds.ts';
 import { cacheFolder } from './cluster/cache.ts';
 import { CHECKED, connect, namedKubeconfig } from './cluster/cluster.ts';
 import { installOperator } from './cluster/install.ts';
 import { type Progress, secondsSince } from './cluster/progress.ts';
-import { memberEtcdVersions } from './cluster/versions.ts';
+import { helmVersions, memberEtcdVersions, oldestKubernetes } from './cluster/versions.ts';
 import { VARIANTS } from './e2e/variants.ts';
 
 const root = join(import.meta.dirname, '..');
@@ -252,12 +252,12 @@ const parts: readonly Part[] = [
   },
   {
     name: 'schema',
-    what: 'the definitions and the Helm chart at a real API server, and what people download',
+    what: 'the definitions and the Helm chart at the oldest and the newest API server, and what people download',
     needs: 'programs',
     besideFaults: true,
     run: async () =>
       testsOfRealThings({
-        files: await testFiles(['test/schema/{with,without}-policies.ts', filesIn('test/{chart,release}')]),
+        files: await testFiles(['test/schema/*{with,without}-policies.ts', filesIn('test/{chart,release}')]),
         atOnce: 2,
       }),
   },
@@ -315,6 +315,7 @@ function prepare(needs: readonly Need[]): Ready {
   const build = async (): Promise<void> => {
     await begun;
     await ensureBuilds([builds.kubernetes, builds.crossplane, builds.crossplaneCli, builds.fluxStatus], progress);
+    await ensureBuilds([kubernetesBuild(oldestKubernetes), ...Object.values(helmVersions).map(helmBuild)], progress);
     for (const version of memberEtcdVersions) await ensureEtcd(version, progress);
   };
   // Continues even if the cluster did not start. The parts `schema` and `golden` need only the programs.

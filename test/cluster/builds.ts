@@ -167,14 +167,11 @@ export function kubernetesBuild(version: string): GoBuild {
 export function helmBuild(version: string): GoBuild {
   const module = `helm.sh/helm/v${version.split('.')[0]}`;
   const archive = `https://get.helm.sh/helm-v${version}-linux-${architecture}.tar.gz`;
-  const isDefault = version === versions.helm;
   return {
     name: 'helm',
     version,
-    graph: isDefault ? clusterGraph : { name: `helm-${version}`, modules: [`${module}@v${version}`] },
+    graph: version === versions.helm ? clusterGraph : { name: `helm-${version}`, modules: [`${module}@v${version}`] },
     programs: { helm: `${module}/cmd/helm` },
-    // Without this flag Helm reports only its minor version, and the chart checks the patch release of the oldest one.
-    ...(isDefault ? {} : { ldflags: `-X ${module}/internal/version.version=v${version}` }),
     published: [{ url: archive, sha256: `${archive}.sha256sum`, holds: { helm: `linux-${architecture}/helm` } }],
     conda: ['kubernetes-helm'],
   };

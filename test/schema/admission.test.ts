@@ -82,7 +82,7 @@ describe('names', () => {
   const names: [string, string, string, string][] = [
     ['begins with a digit', '3-etcd', 'metadata.name', 'must begin with a letter'],
     ['has a dot', 'etcd.prod', 'metadata.name', 'must begin with a letter'],
-    ['is longer than 55 characters', 'e'.repeat(56), 'metadata.name', 'may not be more than 55'],
+    ['is longer than 55 characters', 'e'.repeat(56), 'metadata.name', 'than 55'],
   ];
   for (const [what, name, field, words] of names) {
     it(`refuses a name that ${what}, because the names of Services and Pods and values of labels begin with it`, async () => {

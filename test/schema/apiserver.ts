@@ -14,9 +14,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { present } from '../../api/present.ts';
-import { builds, ensureBuilds, ensureEtcd, programPath } from '../cluster/builds.ts';
+import { ensureBuilds, ensureEtcd, kubernetesBuild, programPath } from '../cluster/builds.ts';
 import { run } from '../cluster/command.ts';
-import { versions } from '../cluster/versions.ts';
+import { requestedKubernetes, versions } from '../cluster/versions.ts';
 import { freePorts } from '../free-ports.ts';
 import type { Definition } from './definitions.ts';
 
@@ -39,9 +39,11 @@ export interface ApiServer extends AsyncDisposable {
   request(method: string, path: string, body?: unknown, as?: string): Promise<Answer>;
   /** Applies an object on the server side as this field manager. On a conflict it takes the field from the other manager. */
   apply(path: string, manager: string, object: object): Promise<Answer>;
+  /** The path of another Kubernetes program in the version of this server. */
+  program(name: string): string;
   /** Path of a kubeconfig, for programs that a test starts itself. */
   kubeconfig: string;
-  /** Runs kubectl against the server and returns its standard output. */
+  /** Runs the kubectl of the same version against the server and returns its standard output. */
   kubectl(...args: string[]): Promise<string>;
   /**
    * Creates CustomResourceDefinitions and waits until all are Established. Throws with the server's message if it refuses one.
@@ -62,19 +64,25 @@ const start = (folder: string, name: string, program: string, args: string[]): C
 let shared: ApiServer | undefined;
 
 /** From now on, `startApiServer` returns this one server. Its start takes longer than the tests of most files. */
-export const shareApiServer = async (): Promise<ApiServer> => {
-  shared = await startOwn();
+export const shareApiServer = async (version?: string): Promise<ApiServer> => {
+  shared = await startOwn(version);
   return shared;
 };
 
-/** Returns a server for the tests of one file. If files share it, it runs on after them, and still has their objects. */
-export const startApiServer = async (): Promise<ApiServer> =>
-  shared === undefined ? startOwn() : { ...shared, [Symbol.asyncDispose]: async () => {} };
+/**
+ * Returns a server for the tests of one file. If files share it, it runs on after them, and still has their objects.
+ * @param version defaults to `ETCD_OPERATOR_KUBERNETES`, and without it to the newest tested version
+ */
+export const startApiServer = async (version?: string): Promise<ApiServer> =>
+  shared === undefined || version !== undefined
+    ? startOwn(version)
+    : { ...shared, [Symbol.asyncDispose]: async () => {} };
 
 /** Starts both processes, and returns when the API server is ready. If a process ends, the error has the end of its log. */
-const startOwn = async (): Promise<ApiServer> => {
+const startOwn = async (version: string = requestedKubernetes() ?? versions.kubernetes): Promise<ApiServer> => {
   const etcdProgram = await ensureEtcd(versions.etcd);
-  await ensureBuilds([builds.kubernetes]);
+  const build = kubernetesBuild(version);
+  await ensureBuilds([build]);
   const folder = await mkdtemp(join(tmpdir(), 'etcd-operator-schema-'));
   const [client = 0, peer = 0, secure = 0] = await freePorts(3);
   const children: ChildProcess[] = [];
@@ -124,7 +132,7 @@ const startOwn = async (): Promise<ApiServer> => {
         `--initial-advertise-peer-urls=http://127.0.0.1:${peer}`,
         `--initial-cluster=default=http://127.0.0.1:${peer}`,
       ]),
-      start(folder, 'kube-apiserver', programPath(builds.kubernetes, 'kube-apiserver'), [
+      start(folder, 'kube-apiserver', programPath(build, 'kube-apiserver'), [
         `--etcd-servers=http://127.0.0.1:${client}`,
         '--bind-address=127.0.0.1',
         `--secure-port=${secure}`,
@@ -252,16 +260,12 @@ const startOwn = async (): Promise<ApiServer> => {
 
     return {
       kubeconfig,
+      program: (name) => programPath(build, name),
       request: (method, path, body, as) => send(method, path, body, undefined, as),
       apply: (path, manager, object) =>
         send('PATCH', `${path}?fieldManager=${manager}&force=true`, object, 'apply-patch+yaml'),
       kubectl: (...args) =>
-        run([
-          programPath(builds.kubernetes, 'kubectl'),
-          `--kubeconfig=${kubeconfig}`,
-          `--cache-dir=${folder}/cache`,
-          ...args,
-        ]),
+        run([programPath(build, 'kubectl'), `--kubeconfig=${kubeconfig}`, `--cache-dir=${folder}/cache`, ...args]),
       define: async (...definitions) => {
         const create = async (definition: Definition): Promise<void> => {
           const path = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions?fieldValidation=Strict';

@@ -40,9 +40,12 @@ before(async () => {
   server = await startApiServer();
   await server.define(await convertXrd(join(root, 'xrds/etcdcluster.yaml')));
   await server.kubectl('apply', '-f', join(root, 'deploy/runtime/deletion-policy.yaml'));
-  // The API server uses a new policy only after a moment.
+  // The API server loads new policies once a second, perhaps while kubectl is still applying them. So wait for the last one.
+  const inMemory = { ...KIND, metadata: { name: 'probe' }, spec: { version: '3.6.16', storage: { medium: 'Memory' } } };
+  const created = await server.request('POST', CLUSTERS, inMemory);
+  assert.equal(created.code, 201, created.body.message);
   const deadline = performance.now() + 60_000;
-  while ((await remove(await claimWith('ForeignMembers'))).code === 200) {
+  while ((await server.request('DELETE', `${CLUSTERS}/probe?dryRun=All`, undefined, PERSON)).warnings === '') {
     assert.ok(performance.now() < deadline, 'the API server uses the policy');
     await pause(200);
   }

@@ -13,7 +13,6 @@ import type { Pod } from 'kubernetes-types/core/v1.js';
 import { manifests } from '../../kubectl/commands/manifests.ts';
 import { runAs } from '../../kubectl/commands/person.fixture.ts';
 import type { Stored } from '../../runtime/ports/kube.ts';
-import { builds, programPath } from '../cluster/builds.ts';
 import { NAMESPACE, openStage } from '../controllers/stage.ts';
 import { eventually, notYet } from '../e2e/eventually.ts';
 import { type ApiServer, startApiServer } from './apiserver.ts';
@@ -63,7 +62,7 @@ it('ReplicaSets take over the running Pods, and make a lost one again with its h
   await writeFile(join(folder, 'demo.yaml'), said);
   await server.kubectl('apply', '--server-side', '-f', join(folder, 'demo.yaml'));
   const controllers = spawn(
-    programPath(builds.kubernetes, 'kube-controller-manager'),
+    server.program('kube-controller-manager'),
     ['--kubeconfig', server.kubeconfig, '--controllers=replicaset', '--leader-elect=false', '--secure-port=0'],
     { stdio: 'ignore' },
   );

@@ -10,13 +10,20 @@ import { shareApiServer } from './apiserver.ts';
 /** These files install admission policies, which would refuse objects of the other files. */
 const WITH_POLICIES = /^(guard|.*policy)\.test\.ts$/;
 
-/** Runs either the files with admission policies or all others. So the two groups can run at the same time. */
-export const runTogether = async (which: 'with policies' | 'without policies'): Promise<void> => {
-  const server = await shareApiServer();
+/** These files check generated code and descriptions, which are the same with every version of Kubernetes. */
+const VERSION_INDEPENDENT = /^(definitions|generated|schema)\.test\.ts$/;
+
+/**
+ * Runs either the files with admission policies or all others. So the two groups can run at the same time.
+ * @param version of Kubernetes, for a further run beside the default one
+ */
+export const runTogether = async (which: 'with policies' | 'without policies', version?: string): Promise<void> => {
+  const server = await shareApiServer(version);
   after(() => server[Symbol.asyncDispose]());
   const files = readdirSync(import.meta.dirname).filter((name) => name.endsWith('.test.ts'));
   for (const file of files.toSorted()) {
     if (WITH_POLICIES.test(file) !== (which === 'with policies')) continue;
+    if (version !== undefined && VERSION_INDEPENDENT.test(file)) continue;
     // Without its own suite, the preparations of all files would run before the first test.
     describe(file, async () => {
       await import(join(import.meta.dirname, file));
