@@ -1,9 +1,9 @@
 /** Joins images for several kinds of processors into one, in the OCI layout, which skopeo, crane and containerd read. */
-import { createHash } from 'node:crypto';
 import { createReadStream } from 'node:fs';
 import { buffer } from 'node:stream/consumers';
 import { gzipSync } from 'node:zlib';
-import { extract, pack } from 'tar-stream';
+import { extract } from 'tar-stream';
+import { OciLayout } from './oci-layout.ts';
 
 export type ImageIndex = {
   readonly archive: Buffer;
@@ -11,7 +11,6 @@ export type ImageIndex = {
   readonly digest: string;
 };
 
-type Descriptor = { readonly mediaType: string; readonly digest: string; readonly size: number };
 type Config = {
   readonly architecture: string;
   readonly os: string;
@@ -28,13 +27,7 @@ const MARK = 'io.crossplane.xpkg';
  * @param tag stands beside the image in the archive
  */
 export async function imageIndex(archives: readonly string[], tag: string): Promise<ImageIndex> {
-  const blobs = new Map<string, Buffer>();
-  const add = (mediaType: string, content: Buffer | string): Descriptor => {
-    const bytes = Buffer.from(content);
-    const hex = createHash('sha256').update(bytes).digest('hex');
-    blobs.set(`blobs/sha256/${hex}`, bytes);
-    return { mediaType, digest: `sha256:${hex}`, size: bytes.length };
-  };
+  const layout = new OciLayout();
   const addImage = async (archive: string) => {
     const files = await filesOf(archive);
     const file = (name: string): Buffer => {
@@ -46,32 +39,25 @@ export async function imageIndex(archives: readonly string[], tag: string): Prom
     if (image === undefined) throw new Error(`${archive} has no image`);
     const { architecture, os, config } = JSON.parse(file(image.Config).toString()) as Config;
     const layers = image.Layers.map((name) => {
-      const layer = add(media('layer.v1.tar+gzip'), name.endsWith('.gz') ? file(name) : gzipSync(file(name)));
+      const layer = layout.add(media('layer.v1.tar+gzip'), name.endsWith('.gz') ? file(name) : gzipSync(file(name)));
       const mark = config.Labels?.[`${MARK}:${layer.digest}`];
       return mark === undefined ? layer : { ...layer, annotations: { [MARK]: mark } };
     });
     const manifest = {
       schemaVersion: 2,
       mediaType: media('manifest.v1+json'),
-      config: add(media('config.v1+json'), file(image.Config)),
+      config: layout.add(media('config.v1+json'), file(image.Config)),
       layers,
     };
-    const added = add(manifest.mediaType, JSON.stringify(manifest));
+    const added = layout.add(manifest.mediaType, JSON.stringify(manifest));
     // A Configuration has no program, so it fits every processor.
     return architecture === '' ? added : { ...added, platform: { architecture, os } };
   };
   const manifests = [];
   for (const archive of archives) manifests.push(await addImage(archive));
   const index = { schemaVersion: 2, mediaType: media('index.v1+json'), manifests };
-  const all = add(index.mediaType, JSON.stringify(index));
-  const named = { ...all, annotations: { 'org.opencontainers.image.ref.name': tag } };
-  const tar = pack();
-  const entry = (name: string, content: string | Buffer): void => void tar.entry({ name, mtime: new Date(0) }, content);
-  entry('oci-layout', JSON.stringify({ imageLayoutVersion: '1.0.0' }));
-  entry('index.json', JSON.stringify({ schemaVersion: 2, manifests: [named] }));
-  for (const [name, content] of blobs) entry(name, content);
-  tar.finalize();
-  return { archive: await buffer(tar), digest: all.digest };
+  const all = layout.add(index.mediaType, JSON.stringify(index));
+  return { archive: await layout.archive(all, tag), digest: all.digest };
 }
 
 async function filesOf(archive: string): Promise<Map<string, Buffer>> {

@@ -6,6 +6,7 @@ import { ownOrBuilt } from '../test/cluster/cluster.ts';
 import { run } from '../test/cluster/command.ts';
 import { filesBelow, tarGz } from './archive.ts';
 import { root } from './bundle.ts';
+import { chartArtifact, chartArtifactFile } from './chart-artifact.ts';
 import { type functionName, imagePrefix, release, type runtimeName } from './names.ts';
 
 /** The digests of the two images, by the names of the images. */
@@ -35,8 +36,10 @@ async function chartArchive(prefix: string, digests: Digests): Promise<Buffer> {
 export async function manifestFiles(prefix: string, digests: Digests): Promise<ReadonlyMap<string, Buffer>> {
   const kubectl = await ownOrBuilt('kubectl', builds.kubernetes);
   const manifests = await run([kubectl, 'kustomize', join(root, 'deploy')]);
+  const chart = await chartArchive(prefix, digests);
   return new Map([
-    [`etcd-operator-${release.slice(1)}.tgz`, await chartArchive(prefix, digests)],
+    [`etcd-operator-${release.slice(1)}.tgz`, chart],
+    [chartArtifactFile, await chartArtifact(chart)],
     ['install.yaml', Buffer.from(withDigests(manifests, digests).replaceAll(`${imagePrefix}/`, `${prefix}/`))],
     // kubectl can apply this only when the API server knows the definitions in install.yaml.
     ['baseline.yaml', await readFile(join(root, 'deploy/policy/baseline.yaml'))],

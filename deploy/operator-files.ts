@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { builds, ensureBuilds, programPath } from '../test/cluster/builds.ts';
 import { run } from '../test/cluster/command.ts';
 import { buildFunctionPackage, buildRuntime, type RunCrossplane } from './build.ts';
+import { chartArtifactFile } from './chart-artifact.ts';
 import { buildConfiguration, configurationManifests } from './configuration.ts';
 import { imageIndex } from './image-index.ts';
 import { manifestFiles } from './manifest-files.ts';
@@ -52,10 +53,20 @@ export async function operatorFiles(
   return files.set('install-configuration.yaml', Buffer.from(await configurationManifests(source, digest)));
 }
 
-/** Pushes the images in the folder of a release. `flags` are for `skopeo copy`. */
+const push = (archive: string, reference: string, flags: readonly string[]): Promise<string> =>
+  run(['skopeo', 'copy', '--all', '--preserve-digests', ...flags, `oci-archive:${archive}`, `docker://${reference}`], {
+    timeoutMs: 1_200_000,
+  });
+
+/** Pushes the chart in the folder of a release. Helm expects the chart's version as the tag, without a `v`. */
+export async function pushChart(folder: string, prefix: string, ...flags: readonly string[]): Promise<void> {
+  await push(join(folder, chartArtifactFile), `${prefix}/etcd-operator:${release.slice(1)}`, flags);
+}
+
+/** Pushes the images in the folder of a release, and then the chart that refers to them. `flags` are for `skopeo copy`. */
 export async function pushImages(folder: string, prefix: string, ...flags: readonly string[]): Promise<void> {
   for (const name of [runtimeName, functionName, configurationName]) {
-    const [from, to] = [`oci-archive:${join(folder, imageFile(name))}`, `docker://${prefix}/${name}:${release}`];
-    await run(['skopeo', 'copy', '--all', '--preserve-digests', ...flags, from, to], { timeoutMs: 1_200_000 });
+    await push(join(folder, imageFile(name)), `${prefix}/${name}:${release}`, flags);
   }
+  await pushChart(folder, prefix, ...flags);
 }

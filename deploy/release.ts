@@ -43,7 +43,7 @@ const { prefix, downloads, push, tag } = new Command('release')
   .option('--prefix <registry/path>', 'registry and path from which clusters pull the images', imagePrefix)
   .option('--downloads <url>', 'where people will find the files', `${project}/releases/download/${release}`)
   .option('--tag <tag>', 'the tag of this commit: the release is refused if it has another version')
-  .option('--push', 'push the images to --prefix by skopeo, which must be installed and logged in')
+  .option('--push', 'push the images and the chart to --prefix by skopeo, which must be installed and logged in')
   .parse()
   .opts<{ prefix: string; downloads: string; push?: true; tag?: string }>();
 
@@ -65,5 +65,5 @@ await writeFile(join(folder, 'SHA256SUMS'), sums.join(''));
 
 if (push) {
   await pushImages(folder, prefix);
-  console.log(`pushed the images to ${prefix}`);
+  console.log(`pushed the images and the chart to ${prefix}`);
 }

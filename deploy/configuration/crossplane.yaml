@@ -12,4 +12,4 @@ metadata:
       hold: the runtime that makes and repairs the members, its CRDs, roles and admission policies.
 spec:
   crossplane:
-    version: '>=v2.3.0-0'
+    version: '>=v2.4.0-0'

@@ -67,7 +67,7 @@ describe('kubectl etcd check', () => {
     const cases: readonly [string, Partial<SeenGround>, Partial<SeenOperator>][] = [
       ['version', { kubernetes: known('v1.29.9') }, {}],
       ['API', { served: known(new Set(['etcd-operator.cozystack.io/v1alpha2'])) }, {}],
-      ['version', { crossplane: known([{ ...crossplane, image: 'crossplane:v2.2.1' }]) }, {}],
+      ['version', { crossplane: known([{ ...crossplane, image: 'crossplane:v2.3.4' }]) }, {}],
       ['account', { crossplane: known([{ ...crossplane, namespace: 'upbound' }]) }, {}],
       ['default class', { storageClasses: known([]) }, {}],
       ['cert-manager', {}, { certificateSets: known(2) }],
@@ -146,11 +146,14 @@ describe('kubectl etcd check', () => {
     assert.deepEqual(without('Warning', elsewhere, undefined), ['account']);
   });
 
-  it('needs the same versions as the Helm chart and the page about the installation', async () => {
+  it('needs the same versions as the Helm chart, the packages and the page about the installation', async () => {
     const read = (path: string) => readFile(join(import.meta.dirname, '../..', path), 'utf8');
     const { kubernetes, crossplane: needed } = NEEDED;
     assert.ok((await read('deploy/chart/Chart.yaml')).includes(`kubeVersion: '>=${kubernetes}.0-0'`));
     assert.ok((await read('deploy/chart/templates/preflight.yaml')).includes(`$needed := "${needed}"`));
+    for (const path of ['deploy/configuration/crossplane.yaml', 'functions/package/crossplane.yaml']) {
+      assert.ok((await read(path)).includes(`version: '>=v${needed}.0-0'`), path);
+    }
     const page = await read('docs/install.md');
     assert.ok(page.includes(`| Kubernetes | ${kubernetes} or later |`));
     assert.ok(page.includes(`| Crossplane | ${needed} or later |`));

@@ -1,7 +1,7 @@
 /** Versions of what the operator runs on, and how to compare them. */
 
 /** The oldest versions that work. The Helm chart asks for the same, and docs/install.md lists them: a test compares all three. */
-export const NEEDED = { kubernetes: '1.30', crossplane: '2.3' } as const;
+export const NEEDED = { kubernetes: '1.30', crossplane: '2.4' } as const;
 
 /** The tag of an image. Without one, the whole name. */
 export const tagOf = (image: string): string => /:([^/:@]+)(@|$)/.exec(image)?.[1] ?? image;

@@ -1,23 +1,25 @@
-/** Checks the Helm chart: what it installs, which values it refuses, and what an uninstallation leaves. */
+/** Checks the Helm chart: what it renders, which values it refuses, and how a release publishes it. */
 import assert from 'node:assert/strict';
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { spawn } from 'node:child_process';
+import { cp, lstat, mkdtemp, mkdtempDisposable, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { after, before, describe, test } from 'node:test';
+import { describe, test } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
 import { parse, parseAllDocuments } from 'yaml';
 import { checksumLine } from '../../deploy/archive.ts';
 import { root } from '../../deploy/bundle.ts';
 import { manifestFiles } from '../../deploy/manifest-files.ts';
 import { release, systemNamespace } from '../../deploy/names.ts';
-import { buildFolder, builds, ensureBuilds, programPath } from '../cluster/builds.ts';
-import { CommandFailed, run } from '../cluster/command.ts';
-import { versions } from '../cluster/versions.ts';
-import { type ApiServer, startApiServer } from '../schema/apiserver.ts';
-
-const chart = join(root, 'deploy/chart');
-const name = 'etcd-operator';
-const DEFINITION = 'etcdclusters.etcd-operator.cozystack.io';
+import { pushChart } from '../../deploy/operator-files.ts';
+import { builds, ensureBuilds, programPath } from '../cluster/builds.ts';
+import { run } from '../cluster/command.ts';
+import { ensureProgram } from '../cluster/debian.ts';
+import { toStderr } from '../cluster/progress.ts';
+import { helmVersions, oldestKubernetes, versions } from '../cluster/versions.ts';
+import { eventually } from '../e2e/eventually.ts';
+import { freePorts } from '../free-ports.ts';
+import { chart, DEFINITION, helmOfVersion, name, refusal } from './helm.ts';
 
 type Manifest = {
   readonly kind: string;
@@ -28,8 +30,9 @@ type Manifest = {
   };
 };
 
-await ensureBuilds([builds.helm, builds.kubernetes, builds.crossplane]);
-const helm = (...args: string[]): Promise<string> => run([programPath(builds.helm, 'helm'), ...args]);
+await ensureBuilds([builds.kubernetes]);
+const helm = await helmOfVersion(helmVersions.default);
+const digests = { 'etcd-operator-runtime': 'sha256:1', 'function-etcd': 'sha256:2' };
 
 const objectsOf = (yaml: string): Map<string, Manifest> =>
   new Map(
@@ -42,15 +45,6 @@ const objectsOf = (yaml: string): Map<string, Manifest> =>
 /** What Helm would apply with these arguments. */
 const rendered = async (...args: string[]): Promise<Map<string, Manifest>> =>
   objectsOf(await helm('template', name, chart, '-n', systemNamespace, '--kube-version', versions.kubernetes, ...args));
-
-const refusal = async (answer: Promise<unknown>): Promise<string> => {
-  const error = await answer.then(
-    () => assert.fail('Helm did not refuse it'),
-    (reason: unknown) => reason,
-  );
-  assert.ok(error instanceof CommandFailed, String(error));
-  return error.stderr;
-};
 
 describe('without values, the chart', async () => {
   const chosen = await rendered();
@@ -88,7 +82,6 @@ describe('without values, the chart', async () => {
 });
 
 test('the archive of a release has the same chart, and the same commit gives the same bytes', async () => {
-  const digests = { 'etcd-operator-runtime': 'sha256:1', 'function-etcd': 'sha256:2' };
   const [files, again] = [await manifestFiles('a.b/c', digests), await manifestFiles('a.b/c', digests)];
   assert.deepEqual(again, files);
   const folder = await mkdtemp(join(tmpdir(), 'etcd-operator-chart-'));
@@ -235,114 +228,44 @@ describe('a value', async () => {
   }
 });
 
-describe('at an API server', () => {
-  let server: ApiServer;
-  before(async () => {
-    server = await startApiServer();
-  });
-  after(() => server[Symbol.asyncDispose]());
+test('every supported Helm renders the same objects', async () => {
+  const expected = await rendered();
+  for (const version of [helmVersions.oldest, helmVersions.newest]) {
+    const other = await helmOfVersion(version);
+    const text = await other('template', name, chart, '-n', systemNamespace, '--kube-version', oldestKubernetes);
+    assert.deepEqual(objectsOf(text), expected, version);
+  }
+});
 
-  const onServer = (...args: string[]): Promise<string> =>
-    helm(
-      ...args,
-      '--kubeconfig',
-      server.kubeconfig,
-      '--namespace',
-      systemNamespace,
-      '--qps=1000',
-      '--burst-limit=1000',
-    );
-  const install = (...args: string[]): Promise<string> =>
-    onServer('upgrade', '--install', name, chart, '--create-namespace', '--take-ownership', ...args);
-  const field = (object: string, path: string): Promise<string> =>
-    server.kubectl('get', object, '-o', `jsonpath={${path}}`);
-  /** Only the object: no controller runs here. */
-  const crossplane = (version: string): Promise<unknown> =>
-    server.apply('/apis/apps/v1/namespaces/crossplane-system/deployments/crossplane', 'test', {
-      apiVersion: 'apps/v1',
-      kind: 'Deployment',
-      metadata: { name: 'crossplane' },
-      spec: {
-        selector: { matchLabels: { app: 'crossplane' } },
-        template: {
-          metadata: { labels: { app: 'crossplane' } },
-          spec: {
-            serviceAccountName: 'crossplane',
-            containers: [{ name: 'crossplane', image: `xpkg.crossplane.io/crossplane/crossplane:${version}` }],
-          },
-        },
-      },
-    });
+test('a copy without the symbolic links, as Flux makes it from Git, is refused whatever the values are', async () => {
+  await using copy = await mkdtempDisposable(join(tmpdir(), 'etcd-operator-chart-'));
+  await cp(chart, copy.path, { recursive: true, filter: async (path) => !(await lstat(path)).isSymbolicLink() });
+  for (const baseline of ['Audit', 'None']) {
+    const args = ['--kube-version', versions.kubernetes, '--set', `baseline=${baseline}`];
+    assert.match(await refusal(helm('template', name, copy.path, ...args)), /has no files in manifests.*OCI registry/);
+  }
+});
 
-  test('the chart says what is missing before it installs anything', async () => {
-    assert.match(await refusal(install()), /this cluster has no Crossplane 2: install Crossplane 2.3 or later first/);
-    await server.kubectl('apply', '--server-side', '-f', join(buildFolder(builds.crossplane), 'crds'));
-    await server.kubectl('create', 'namespace', 'crossplane-system');
-    assert.match(await refusal(install()), /no Deployment in the namespace crossplane-system runs as .* crossplane/);
-    await crossplane('v2.2.1');
-    assert.match(await refusal(install()), /runs Crossplane v2.2.1: upgrade Crossplane to 2.3 or later first/);
-    assert.equal(
-      await server.kubectl('get', 'crd', 'etcdmembers.etcd-operator.cozystack.io', '--ignore-not-found'),
-      '',
-    );
-    await crossplane(`v${versions.crossplane}`);
-  });
+test('Helm pulls the chart of a release from the registry to which it was pushed', async (t) => {
+  await ensureProgram('skopeo', 'skopeo', toStderr);
+  await ensureProgram('docker-registry', 'docker-registry', toStderr);
+  await using scratch = await mkdtempDisposable(join(tmpdir(), 'etcd-operator-chart-'));
+  const address = `127.0.0.1:${(await freePorts(1))[0]}`;
+  const config = join(scratch.path, 'registry.json');
+  await writeFile(config, JSON.stringify({ version: '0.1', storage: { inmemory: {} }, http: { addr: address } }));
+  const registry = spawn('docker-registry', ['serve', config], { stdio: 'ignore' });
+  t.after(() => registry.kill('SIGKILL'));
+  await eventually('the registry answers', () => fetch(`http://${address}/v2/`));
 
-  test('one command installs all, the policy baseline too', async () => {
-    await install();
-    assert.equal(await field('etcdpolicy/baseline', '.spec.mode'), 'Audit');
-  });
-
-  test('an upgrade makes the baseline again only if it changes, since it is absent for a moment', async () => {
-    const first = await field('etcdpolicy/baseline', '.metadata.uid');
-    await install();
-    assert.equal(await field('etcdpolicy/baseline', '.metadata.uid'), first);
-    await install('--set', 'baseline=Enforce');
-    assert.equal(await field('etcdpolicy/baseline', '.spec.mode'), 'Enforce');
-  });
-
-  test('an upgrade keeps what a person has changed in the baseline', async () => {
-    const turn = (mode: string): Promise<string> =>
-      server.kubectl('patch', 'etcdpolicy/baseline', '--type=merge', '-p', JSON.stringify({ spec: { mode } }));
-    const first = await field('etcdpolicy/baseline', '.metadata.uid');
-    await install('--set', 'baseline=Enforce');
-    await turn('Audit');
-    await install('--set', 'baseline=Enforce,etcdRepository=a.b/etcd');
-    assert.equal(await field('etcdpolicy/baseline', '.metadata.uid'), first);
-    assert.equal(await field('etcdpolicy/baseline', '.spec.mode'), 'Audit');
-    await turn('Enforce');
-  });
-
-  test('an uninstallation keeps the definitions, and the next installation brings them up to date', async () => {
-    const columns = '.spec.versions[0].additionalPrinterColumns[*].name';
-    const uid = await field(`xrd/${DEFINITION}`, '.metadata.uid');
-    const current = await field(`xrd/${DEFINITION}`, columns);
-    const older = '[{"op": "remove", "path": "/spec/versions/0/additionalPrinterColumns"}]';
-    await server.kubectl('patch', `xrd/${DEFINITION}`, '--type=json', '-p', older);
-    await onServer('uninstall', name);
-    assert.equal(await server.kubectl('get', 'functions.pkg.crossplane.io', '-o', 'name'), '');
-    assert.equal(await field(`xrd/${DEFINITION}`, '.metadata.uid'), uid);
-    await install();
-    assert.equal(await field(`xrd/${DEFINITION}`, '.metadata.uid'), uid);
-    assert.equal(await field(`xrd/${DEFINITION}`, columns), current);
-  });
-
-  test('the chart leaves a baseline alone that a person has made', async () => {
-    await server.kubectl('annotate', 'etcdpolicy/baseline', 'etcd-operator.cozystack.io/chart-digest-');
-    const plan = await install('--dry-run=server', '--set', 'baseline=Enforce');
-    assert.deepEqual(plan.match(/^kind: EtcdPolicy$/m), null);
-    assert.match(
-      plan,
-      /^The EtcdPolicy "baseline" of this cluster is not as this chart made it.* Its mode is Audit\.$/m,
-    );
-  });
-
-  test('the release fits into a Secret, which may have 1 MiB', async () => {
-    const release = await server.kubectl(
-      ...['-n', systemNamespace, 'get', 'secrets', '-l', 'owner=helm,status=deployed'],
-      ...['-o', 'jsonpath={.items[*].data.release}'],
-    );
-    const bytes = Buffer.from(release, 'base64').length;
-    assert.ok(bytes > 0 && bytes < 700_000, `it has ${bytes} bytes`);
-  });
+  const files = await manifestFiles(`${address}/etcd`, digests);
+  for (const [file, content] of files) await writeFile(join(scratch.path, file), content);
+  await pushChart(scratch.path, `${address}/etcd`, '--dest-tls-verify=false');
+  const archive = `${name}-${release.slice(1)}.tgz`;
+  for (const version of [helmVersions.oldest, helmVersions.newest]) {
+    await rm(join(scratch.path, archive));
+    const other = await helmOfVersion(version);
+    const from = [`oci://${address}/etcd/${name}`, '--version', release.slice(1), '--plain-http'];
+    await other('pull', ...from, '--destination', scratch.path);
+    assert.deepEqual(await readFile(join(scratch.path, archive)), files.get(archive), version);
+  }
 });

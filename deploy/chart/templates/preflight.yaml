@@ -1,6 +1,12 @@
+{{- /* In a checkout, manifests/ has symbolic links, which Flux and some other tools leave out. */}}
+{{- range list "compositions" "crds" "crossplane" "monitoring" "policy" "runtime" "xrds" }}
+{{- if not ($.Files.Glob (printf "manifests/%s/*.yaml" .)) }}
+{{- fail (printf "this copy of the chart has no files in manifests/%s, which is a symbolic link in Git: install the packaged chart of a release, from its OCI registry or its .tgz file" .) }}
+{{- end }}
+{{- end }}
 {{- /* Refuses to install on a cluster that lacks something. Without a connection to the cluster, as in helm template, it checks nothing. */}}
 {{- if lookup "v1" "Namespace" "" "kube-system" }}
-{{- $needed := "2.3" }}
+{{- $needed := "2.4" }}
 {{- if not (.Capabilities.APIVersions.Has "apiextensions.crossplane.io/v2/CompositeResourceDefinition") }}
 {{- fail (printf "this cluster has no Crossplane 2: install Crossplane %s or later first (https://docs.crossplane.io)" $needed) }}
 {{- end }}
@@ -16,5 +22,12 @@
 {{- $version := regexFind ":v?[0-9]+[.][0-9]+[.][0-9]+" $image | trimPrefix ":" }}
 {{- if and $version (semverCompare (printf "<%s.0" $needed) $version) }}
 {{- fail (printf "the Deployment %s/%s runs Crossplane %s: upgrade Crossplane to %s or later first" $account.namespace $crossplane.metadata.name $version $needed) }}
+{{- end }}
+{{- /* Before 3.18, Helm reports success but leaves the custom resources that it adopts unchanged. It does nothing else wrong. */}}
+{{- $helm := .Capabilities.HelmVersion.Version }}
+{{- if and .Release.IsInstall (semverCompare "<3.18.0-0" $helm) }}
+{{- if lookup "apiextensions.crossplane.io/v2" "CompositeResourceDefinition" "" "etcdclusters.etcd-operator.cozystack.io" }}
+{{- fail (printf "Helm %s would not update the definitions of the existing installation: use Helm 3.18.5 or later" $helm) }}
+{{- end }}
 {{- end }}
 {{- end }}

@@ -1,0 +1,47 @@
+/** The versions in the support table of docs/install.md that `npm test` does not run. These tests need only an API server. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { root } from '../../deploy/bundle.ts';
+import {
+  applyOlderXrd,
+  connectionFlags,
+  DEFINITION,
+  defineCrossplane,
+  deployCrossplane,
+  helmOfVersion,
+  INSTALL,
+  refusal,
+} from '../chart/helm.ts';
+import { helmVersions, kubernetesVersions, versions } from '../cluster/versions.ts';
+import { type ApiServer, startApiServer } from '../schema/apiserver.ts';
+import { definitions } from '../schema/definitions.ts';
+
+async function prepareCrossplane(server: ApiServer): Promise<void> {
+  await defineCrossplane(server);
+  await deployCrossplane(server, `v${versions.crossplane}`);
+}
+
+for (const version of kubernetesVersions.slice(1, -1)) {
+  test(`Kubernetes ${version} accepts the chart, all definitions and a minimal EtcdCluster`, async () => {
+    await using server = await startApiServer(version);
+    assert.equal((await server.request('GET', '/version')).body.gitVersion, `v${version}`);
+    await prepareCrossplane(server);
+    const helm = await helmOfVersion(helmVersions.default);
+    await helm(...INSTALL, ...connectionFlags(server));
+    // Crossplane would create the CRDs of the XRDs.
+    await server.define(...(await definitions(root)));
+    assert.match(await server.kubectl('apply', '--dry-run=server', '-f', `${root}/examples/minimal.yaml`), /created/);
+  });
+}
+
+test('Helm 3.17 installs and upgrades, but is refused where it would keep the XRD of another installation', async () => {
+  await using server = await startApiServer();
+  await prepareCrossplane(server);
+  const helm = await helmOfVersion('3.17.3');
+  const install = (): Promise<string> => helm(...INSTALL, ...connectionFlags(server));
+  await applyOlderXrd(server);
+  assert.match(await refusal(install()), /would not update the definitions .*: use Helm 3\.18\.5 or later/);
+  await server.kubectl('delete', `xrd/${DEFINITION}`);
+  assert.match(await install(), /^REVISION: 1$/m);
+  assert.match(await install(), /^REVISION: 2$/m);
+});
