@@ -2,7 +2,13 @@ import assert from 'node:assert/strict';
 import { glob, readFile, stat } from 'node:fs/promises';
 import { dirname, join, relative } from 'node:path';
 import { test } from 'node:test';
-import { memberEtcdVersions, versions } from '../test/cluster/versions.ts';
+import {
+  helmVersions,
+  kubernetesVersions,
+  memberEtcdVersions,
+  oldestKubernetes,
+  versions,
+} from '../test/cluster/versions.ts';
 import { anchorOf } from './site.ts';
 
 const root = join(import.meta.dirname, '..');
@@ -73,9 +79,17 @@ test('the page about the installation names the versions that the tests run', as
   const tested = table
     .split('\n')
     .slice(3)
-    .map((row) => row.split('|').at(-2)?.trim());
-  const { kubernetes, crossplane, certManager, helm } = versions;
-  assert.deepEqual(tested, [kubernetes, crossplane, memberEtcdVersions.join(', '), certManager, helm]);
+    .map((row) => row.split('|').at(-3)?.trim());
+  assert.deepEqual(tested, [
+    versions.kubernetes,
+    oldestKubernetes,
+    kubernetesVersions.slice(1, -1).join(', '),
+    versions.crossplane,
+    memberEtcdVersions.join(', '),
+    versions.certManager,
+    Object.values(helmVersions).join(', '),
+  ]);
+  assert.ok(table.includes(`| ${helmVersions.oldest} or later |`));
 });
 
 test('every npm script that a page names exists', async () => {
