@@ -14,14 +14,8 @@ export type Flags = {
   readonly rootSecret?: string | undefined;
 };
 
-/** Returns the output of etcdctl, with errors. `ok` is true if it succeeded. */
-export const secureEtcdctl = async (
-  place: Place,
-  cluster: string,
-  flags: Flags,
-  ...args: readonly string[]
-): Promise<{ readonly ok: boolean; readonly text: string }> => {
-  const name = `etcdctl-${Math.random().toString(36).slice(2, 8)}`;
+/** A Pod that runs etcdctl with these arguments. */
+export const etcdctlPod = (place: Place, cluster: string, name: string, flags: Flags, args: readonly string[]): Pod => {
   const mounts = [
     ...(flags.ca === undefined ? [] : [['ca', flags.ca] as const]),
     ...(flags.certificate === undefined ? [] : [['own', flags.certificate] as const]),
@@ -29,7 +23,7 @@ export const secureEtcdctl = async (
   const volumes = mounts.map(([volume, secretName]): Volume => ({ name: volume, secret: { secretName } }));
   const volumeMounts = mounts.map(([volume]): VolumeMount => ({ name: volume, mountPath: `/tls/${volume}` }));
   const scheme = flags.ca === undefined ? 'http' : 'https';
-  const pod: Pod = {
+  return {
     apiVersion: 'v1',
     kind: 'Pod',
     metadata: { name },
@@ -77,7 +71,17 @@ export const secureEtcdctl = async (
       ],
     },
   };
-  await place.apply(pod);
+};
+
+/** Returns the output of etcdctl, with errors. `ok` is true if it succeeded. */
+export const secureEtcdctl = async (
+  place: Place,
+  cluster: string,
+  flags: Flags,
+  ...args: readonly string[]
+): Promise<{ readonly ok: boolean; readonly text: string }> => {
+  const name = `etcdctl-${Math.random().toString(36).slice(2, 8)}`;
+  await place.apply(etcdctlPod(place, cluster, name, flags, args));
   const phase = await eventually(
     `etcdctl ${args.join(' ')} ends`,
     async () => {

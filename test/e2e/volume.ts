@@ -1,6 +1,8 @@
 /** Changes the data of a member on the disk of its node, for faults that Kubernetes cannot cause. Works only with the local cluster. */
 import { cp, mkdir, open, readFile, rename, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
+import type { Pod } from 'kubernetes-types/core/v1.js';
+import type { Stored } from '../../runtime/ports/kube.ts';
 import { processesInGroups } from '../cluster/control-groups.ts';
 import { diskInNode, isNodeName, nodeDisk } from '../cluster/places.ts';
 import { freeze } from '../freeze.ts';
@@ -17,8 +19,11 @@ export type Volume = {
   readonly data: string;
 };
 
-export const volumeOf = async (place: Place, member: string): Promise<Volume> => {
-  const pod = await podOf(place, member);
+export const volumeOf = async (place: Place, member: string): Promise<Volume> =>
+  volumeUsedBy(place, await podOf(place, member));
+
+/** The volume that has the name of this Pod. */
+export const volumeUsedBy = async (place: Place, pod: Stored<Pod>): Promise<Volume> => {
   const incarnation = pod.metadata.name;
   const node = pod.spec?.nodeName ?? '';
   if (!isNodeName(node)) throw new Error(`Pod ${incarnation} is on node ${node}, which is not one of this machine's`);

@@ -1,0 +1,145 @@
+/** Recoveries, restores and volumes under the constraints of real namespaces. Needs the nodes of the local cluster. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { parse } from 'yaml';
+import { API_VERSION } from '../../api/names.ts';
+import type { KubeObject } from '../../runtime/ports/kube.ts';
+import { bucketIn } from '../e2e/bucket.ts';
+import { claim, claimIn, condition, edit, podOf, podsOf, ready, uidsOf, volumesOf } from '../e2e/claim.ts';
+import { put, read, servedThroughout, writer } from '../e2e/client.ts';
+import { eventually, notYet, throughout } from '../e2e/eventually.ts';
+import { oneCluster, reachable } from '../e2e/identity.ts';
+import { inNamespace, type Place, seenKinds } from '../e2e/place.ts';
+import { etcdctlPod } from '../e2e/secure-client.ts';
+import { putIn, volumeOf, volumeUsedBy } from '../e2e/volume.ts';
+
+const PATIENCE = { deadlineMs: 240_000 };
+
+const anyMember = async (place: Place) => reachable(await podsOf(place, 'demo'))[0] ?? notYet('no member runs');
+
+/** Applies the cluster and writes a key. Returns the cluster ID. */
+const running = async (place: Place, spec: Parameters<typeof claim>[1] = {}): Promise<string> => {
+  await place.apply(claim('demo', spec));
+  const { status } = await ready(place, 'demo', PATIENCE);
+  await put(place, await anyMember(place), 'key', 'kept');
+  return status?.clusterID ?? '';
+};
+
+const hasKeyUnderNewID = async (place: Place, formerID: string): Promise<void> => {
+  await eventually(
+    'the cluster has another ID',
+    async () => assert.notEqual((await claimIn(place, 'demo')).status?.clusterID, formerID),
+    PATIENCE,
+  );
+  await ready(place, 'demo', PATIENCE);
+  assert.equal(await read(place, await anyMember(place), 'key'), 'kept');
+};
+
+/** Copies the line that the condition offers into the spec. */
+const consent = async (place: Place): Promise<void> => {
+  const offer = { words: /recovery: \{/ };
+  const { message = '' } = await condition(() => claimIn(place, 'demo'), 'Available', offer, PATIENCE);
+  await edit(place, 'demo', parse(/recovery: \{.*\}/.exec(message)?.[0] ?? ''));
+};
+
+test(
+  'a recovery keeps its survivor while a quota has no room for its volume, and runs under a quota on CPU limits',
+  inNamespace('quota', async (place) => {
+    await place.kubectl(['create', 'quota', 'compute', '--hard=limits.cpu=3,limits.memory=3Gi']);
+    const resources = { requests: { cpu: '20m', memory: '64Mi' }, limits: { cpu: '1', memory: '1Gi' } };
+    const clusterID = await running(place, { resources });
+    const lost = await Promise.all(['demo-0', 'demo-1'].map(async (name) => (await podOf(place, name)).metadata.name));
+    const survivor = await podOf(place, 'demo-2');
+    await Promise.all([
+      place.kubectl(['delete', 'pvc', ...lost, '--wait=false']),
+      place.kubectl(['delete', 'pod', ...lost, '--grace-period=0', '--force']),
+    ]);
+    await place.kubectl(['create', 'quota', 'storage', '--hard=persistentvolumeclaims=1']);
+    await consent(place);
+    await condition(() => claimIn(place, 'demo'), 'Stalled', { reason: 'RecoveryRefused', words: /quota: storage/ });
+    assert.deepEqual(uidsOf(await podsOf(place, 'demo')), uidsOf([survivor]));
+    await place.kubectl(['delete', 'quota', 'storage']);
+    await hasKeyUnderNewID(place, clusterID);
+  }),
+);
+
+test(
+  'a restore in place creates its volume in the zone that the node affinity requires',
+  inNamespace('affinity', async (place) => {
+    const matchExpressions = [{ key: 'topology.kubernetes.io/zone', operator: 'In', values: ['zone-n2'] }];
+    const required = { nodeSelectorTerms: [{ matchExpressions }] };
+    const affinity = { nodeAffinity: { requiredDuringSchedulingIgnoredDuringExecution: required } };
+    const clusterID = await running(place, { replicas: 1, affinity });
+    const bucket = await bucketIn(place.cluster, 'affinity');
+    const clusterRef = { name: 'demo' };
+    const object = (kind: string, spec: object) =>
+      ({ apiVersion: API_VERSION, kind, metadata: { name: 'it' }, spec: { clusterRef, ...spec } }) as KubeObject;
+    await place.apply(
+      bucket.secret('s3'),
+      object('EtcdSnapshot', { destination: { s3: bucket.location } }),
+      object('EtcdRestore', { source: { snapshotRef: { name: 'it' } }, clusterID, acceptDataLoss: true }),
+    );
+    await hasKeyUnderNewID(place, clusterID);
+    assert.equal((await podOf(place, 'demo-0')).spec?.nodeName, 'n2');
+  }),
+);
+
+/** Restores the volumes as a file system backup tool does: their metadata, and their files. */
+const copyVolumes = async (from: Place, to: Place): Promise<void> => {
+  for (const { metadata, spec } of await volumesOf(from, 'demo')) {
+    const { name, labels = {} } = metadata;
+    const annotations = Object.entries(metadata.annotations ?? {}).filter(([key]) => !key.includes('kubernetes.io/'));
+    const { volumeName: _, ...unbound } = spec ?? {};
+    const copy = { metadata: { name, labels, annotations: Object.fromEntries(annotations) }, spec: unbound };
+    const user = etcdctlPod(to, 'demo', name, {}, ['version']);
+    user.spec?.volumes?.push({ name: 'data', persistentVolumeClaim: { claimName: name } });
+    await to.apply({ apiVersion: 'v1', kind: 'PersistentVolumeClaim', ...copy } as KubeObject, user);
+    await to.kubectl(['wait', `pod/${name}`, '--for=jsonpath={.status.phase}=Succeeded', '--timeout=50s']);
+    const volume = await volumeUsedBy(to, (await to.get(seenKinds.pods, name)) ?? assert.fail());
+    await putIn(volume, (await volumeOf(from, name.slice(0, -6))).data);
+    await to.kubectl(['delete', 'pod', name]);
+  }
+};
+
+test(
+  'a copy in another namespace starts no member, and is recovered without disturbing the original',
+  inNamespace('original', async (original, t) => {
+    const clusterID = await running(original);
+    await inNamespace('copy', async (copy) => {
+      await copyVolumes(original, copy);
+      await using writes = await writer(original, 'demo');
+      await copy.apply(claim('demo'));
+      await condition(() => claimIn(copy, 'demo'), 'Stalled', { status: 'True', reason: 'VolumeCopied' });
+      await throughout(10_000, async () => assert.deepEqual(await podsOf(copy, 'demo'), []));
+      await consent(copy);
+      await hasKeyUnderNewID(copy, clusterID);
+      await servedThroughout(writes, t);
+    })(t);
+    assert.equal((await oneCluster(original, 'demo', 3)).clusterID, clusterID);
+  }),
+);
+
+test(
+  'a volume counts as grown only when its capacity has followed',
+  inNamespace('expansion', async (place, t) => {
+    const { provisioner, volumeBindingMode } = JSON.parse(
+      await place.kubectl(['get', 'storageclass', 'local-path', '-o', 'json']),
+    );
+    const name = place.namespace;
+    const expandable = { metadata: { name }, provisioner, volumeBindingMode, allowVolumeExpansion: true };
+    await place.apply({ apiVersion: 'storage.k8s.io/v1', kind: 'StorageClass', ...expandable } as KubeObject);
+    t.after(() => place.kubectl(['delete', 'storageclass', name]));
+    await running(place, { replicas: 1, storage: { size: '1Gi', storageClassName: name } });
+    await edit(place, 'demo', { storage: { size: '2Gi' } });
+    const cluster = () => claimIn(place, 'demo');
+    await condition(cluster, 'Progressing', { status: 'True', reason: 'VolumeGrowing' });
+    // The test cluster has no resizer, so the test reports in its place.
+    const volume = (await podOf(place, 'demo-0')).metadata.name;
+    const report = (status: object) =>
+      place.kubectl(['patch', 'pvc', volume, '--subresource=status', '--type=merge', '-p', JSON.stringify({ status })]);
+    await report({ conditions: [{ type: 'ControllerResizeError', status: 'True', message: 'pool is full' }] });
+    await condition(cluster, 'Degraded', { status: 'True', reason: 'VolumeNotGrown', words: /pool is full/ });
+    await report({ conditions: null, capacity: { storage: '2Gi' } });
+    await condition(cluster, 'Progressing', { status: 'False', reason: 'Settled' });
+  }),
+);

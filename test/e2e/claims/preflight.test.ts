@@ -1,0 +1,47 @@
+/** The real admission plugins answer the dry run with which the operator checks a new Pod before it deletes the old one. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { KubeObject } from '../../../runtime/ports/kube.ts';
+import { claim, claimIn, condition, podsOf, ready, uidsOf } from '../claim.ts';
+import { eventually } from '../eventually.ts';
+import { forecast } from '../forecast.ts';
+import { inNamespace, seenKinds } from '../place.ts';
+
+const withMemory = (memory: string, more = {}) =>
+  claim('demo', { replicas: 1, resources: { requests: { cpu: '20m', memory: '64Mi' }, limits: { memory } }, ...more });
+
+test(
+  'an only member keeps running while its new Pod could not start, and restarts within a quota that has no headroom',
+  inNamespace('preflight', async (place) => {
+    await place.apply(withMemory('256Mi'));
+    await ready(place, 'demo');
+    const before = uidsOf(await podsOf(place, 'demo'));
+    await place.kubectl(['create', 'quota', 'team', '--hard=pods=1,limits.memory=512Mi']);
+    const limits = [{ type: 'Container', max: { memory: '1Gi' } }];
+    await place.apply({
+      apiVersion: 'v1',
+      kind: 'LimitRange',
+      metadata: { name: 'team' },
+      spec: { limits },
+    } as KubeObject);
+    await eventually('the quota counts the Pod', async () =>
+      assert.equal(await place.kubectl(['get', 'quota', 'team', '-o', 'jsonpath={.status.used.pods}']), '1'),
+    );
+
+    await assert.rejects(forecast(place, withMemory('2Gi')), { exitCode: 4 });
+    for (const [edited, reason, words] of [
+      [withMemory('2Gi'), 'PodRefused', /maximum memory usage per Container is 1Gi/],
+      [withMemory('768Mi'), 'PodRefused', /exceeded quota: team/],
+      [withMemory('256Mi', { nodeSelector: { disk: 'none-such' } }), 'Unschedulable', /nodeSelector/],
+    ] as const) {
+      await place.apply(edited);
+      await condition(() => claimIn(place, 'demo'), 'Stalled', { status: 'True', reason, words });
+      assert.deepEqual(uidsOf(await podsOf(place, 'demo')), before);
+    }
+
+    await place.apply(withMemory('512Mi'));
+    await ready(place, 'demo');
+    const [pod] = await place.list(seenKinds.pods);
+    assert.equal(pod?.spec?.containers[0]?.resources?.limits?.memory, '512Mi');
+  }),
+);
