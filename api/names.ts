@@ -91,6 +91,8 @@ export const ANNOTATIONS = {
   volume: `${GROUP}/volume`,
   /** On a volume: the runtime made it while the member before it was added. `unused` until its own member gets it. */
   madeEarly: `${GROUP}/made-early`,
+  /** On a volume: when the runtime last raised its storage request, RFC 3339. Kubernetes records no such time. */
+  resizeRequestedAt: `${GROUP}/resize-requested-at`,
   /** On a volume: etcd's member ID, hex. */
   memberID: `${GROUP}/member-id`,
   /**

@@ -163,7 +163,7 @@ export const REASONS = {
   NotAnswering:
     'etcd runs and does not answer. If its process hangs, the kubelet restarts it within two minutes. If the disk is too slow, it does not: a restart would not help.',
   SpaceLow:
-    'The database is close to its quota, at which etcd refuses every write. Delete keys, let etcd compact (options.autoCompactionRetention), or raise options.quotaBackendBytes.',
+    'The database is close to its quota, at which etcd refuses every write, or to what its volume holds. Delete keys, let etcd compact (options.autoCompactionRetention), or raise the limit that the message names: options.quotaBackendBytes or storage.size.',
   SpaceFragmented:
     'The database file is much larger than its content. The runtime defragments it when it reaches the quota.',
   SpaceExhausted:

@@ -191,7 +191,7 @@ export const GROUPS: readonly Group[] = [
   { reasons: ['VolumeFull'], offer: all(growVolume, storage) },
   { reasons: ['NotAnswering'], offer: silent, page: PODS },
   { reasons: ['CrashLooping'], offer: logs(' --previous'), page: PODS },
-  { reasons: ['SpaceLow'], offer: all(stillWrites, makeRoom), page: `${SPACE}#keep-it-small` },
+  { reasons: ['SpaceLow'], offer: all(stillWrites, growVolume, makeRoom), page: `${SPACE}#keep-it-small` },
   { reasons: ['SpaceExhausted'], offer: makeRoom, page: `${SPACE}#writes-are-refused` },
   {
     reasons: ['ForeignData', 'ForeignIdentity', 'RevisionTooLow'],

@@ -333,6 +333,7 @@ const ORDER: Readonly<Record<string, Order>> = {
   },
   'growVolumes, returnUnusedSlot': { free: 'the second only waits, for five seconds at most' },
   'returnUnusedSlot, waitForNewCertificates': { free: 'both only wait' },
+  'waitForNewCertificates, waitForVolumes': { free: 'the second only reports' },
 };
 
 const HOSTED = 'running ready voter proven host=ready';

@@ -49,7 +49,8 @@ import { moveLeaderOffNode } from './updates/drain.ts';
 import { growFullVolume } from './updates/full-volume.ts';
 import { moveLeaderOnRequest } from './updates/lead.ts';
 import { updatePeerAddress } from './updates/peer-address.ts';
-import { growVolumes, remakeOutdatedPods, rollOut, waitForMembers, writeMetadata } from './updates/rules.ts';
+import { remakeOutdatedPods, rollOut, waitForMembers, writeMetadata } from './updates/rules.ts';
+import { growVolumes, waitForVolumes } from './updates/volume-expansion.ts';
 
 /** Rules with a common condition, which the plan checks once for all of them. */
 export type Phase = {
@@ -201,6 +202,8 @@ export const PHASES: readonly Phase[] = [
     returnUnusedSlot,
     // Waits for kubelets and clients. No other rule should wait for them.
     waitForNewCertificates,
+    // An expansion can take minutes or never finish, and no other work depends on it.
+    waitForVolumes,
   }),
 ];
 

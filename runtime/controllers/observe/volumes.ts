@@ -35,6 +35,16 @@ const needsHome = ({ node, host, unschedulable, createdAt }: SeenPod, now: numbe
       unschedulable !== undefined || now - createdAt >= VOLUME_PATIENCE_MS
     : host?.is === 'gone' || host?.is === 'outOfService';
 
+/** Errors come first, because `Resizing` stays true beside them. */
+const RESIZE_CONDITIONS = ['NodeResizeError', 'ControllerResizeError', 'FileSystemResizePending', 'Resizing'];
+
+const resizeCondition = ({ status }: PersistentVolumeClaim): SeenVolume['resize'] => {
+  const [found] = RESIZE_CONDITIONS.flatMap(
+    (wanted) => status?.conditions?.find(({ type, status: value }) => type === wanted && value === 'True') ?? [],
+  );
+  return found === undefined ? undefined : { type: found.type, message: found.message };
+};
+
 /** The lowest revision at which the volume's member may start, from its note. */
 export const readFloor = (note: string | undefined): bigint | undefined =>
   note !== undefined && /^\d{1,19}$/.test(note) ? BigInt(note) : undefined;
@@ -68,6 +78,9 @@ export const seenVolume = async (
     revisionFloor: readFloor(note(ANNOTATIONS.revisionFloor)),
     namespace: note(ANNOTATIONS.namespace),
     requested: spec?.resources?.requests?.storage,
+    capacity: status?.capacity?.storage,
+    resizeRequestedAt: milliseconds(note(ANNOTATIONS.resizeRequestedAt)),
+    resize: resizeCondition(volume),
     madeWith: note(ANNOTATIONS.volume),
     madeEarly: note(ANNOTATIONS.madeEarly) !== undefined,
     metadata: note(ANNOTATIONS.metadata),

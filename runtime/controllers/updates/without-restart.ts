@@ -1,5 +1,6 @@
 /** Carries out the updates of a running cluster for which no member restarts. */
 import type { PersistentVolumeClaim } from 'kubernetes-types/core/v1.js';
+import { ANNOTATIONS } from '../../../api/names.ts';
 import type { StepOf } from '../../core/cluster/steps.ts';
 import { EtcdFault } from '../../ports/etcd.ts';
 import { isFault, resources } from '../../ports/kube.ts';
@@ -24,13 +25,14 @@ export const growVolumes = async (
   { world, seen, signal }: Scene,
   { volumes }: StepOf<'GrowVolumes'>,
 ): Promise<Outcome> => {
+  const annotations = { [ANNOTATIONS.resizeRequestedAt]: new Date(seen.now).toISOString() };
   for (const { name, uid, size } of volumes) {
     try {
       keep(
         world.caches.volumes,
         await world.kube.mergePatch<PersistentVolumeClaim>(
           { resource: resources.persistentvolumeclaims, namespace: seen.namespace, name },
-          { metadata: { uid }, spec: { resources: { requests: { storage: size } } } },
+          { metadata: { uid, annotations }, spec: { resources: { requests: { storage: size } } } },
           { signal, fieldManager: FIELD_MANAGER },
         ),
       );

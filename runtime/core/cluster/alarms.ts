@@ -1,4 +1,7 @@
 /** Reads etcd's alarms NOSPACE and CORRUPT, and what the members report about their space and the hash of their data. */
+import { quotaForVolume } from '../../../api/default-quota.ts';
+import { DATA_VOLUME } from '../../../api/names.ts';
+import { amountOf } from '../../../api/quantity.ts';
 import type { EtcdAlarm, EtcdMemberStatus } from '../../ports/etcd.ts';
 import type { SeenPod } from './observed.ts';
 import type { Situation, Slot } from './situation.ts';
@@ -74,6 +77,23 @@ export const isFragmented = ({ inUse, quota }: Space): boolean => inUse * 4n <= 
 
 /** Whether to warn a person: the file has reached four fifths of the quota, at which etcd refuses every write. */
 export const isNearQuota = ({ size, quota }: Space): boolean => size * 5n >= quota * 4n;
+
+/** The size of the member's volume, or of its tmpfs. Undefined if it is not known. */
+export const volumeBytes = ({ volume, member }: Slot): number | undefined => {
+  const inMemory = member.spec.template.spec.volumes?.find(({ name }) => name === DATA_VOLUME)?.emptyDir?.sizeLimit;
+  const size = volume?.capacity ?? volume?.requested ?? inMemory;
+  return size === undefined ? undefined : amountOf(size);
+};
+
+/** etcd keeps five segments of its write-ahead log and preallocates a sixth. */
+const WAL_BYTES = 6 * 64_000_000;
+
+/**
+ * The database size that a volume holds beside the log and the copy that a defragmentation writes. It is never below the default quota
+ * for that volume, so a cluster with that default is always warned about its quota.
+ */
+export const databaseLimit = (bytes: number): bigint =>
+  BigInt(Math.floor(Math.max(quotaForVolume(bytes), (bytes - WAL_BYTES) / 2)));
 
 // Equal data
 

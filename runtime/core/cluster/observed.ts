@@ -152,6 +152,11 @@ export type SeenVolume = {
   readonly namespace: string | undefined;
   /** The size that the PersistentVolumeClaim requests, as written: `10Gi`. */
   readonly requested?: string | undefined;
+  /** The size that it really has. It follows `requested` only when an expansion has finished. */
+  readonly capacity?: string | undefined;
+  readonly resizeRequestedAt?: Instant | undefined;
+  /** The condition of the PersistentVolumeClaim that says most about an expansion, such as `ControllerResizeError`. */
+  readonly resize?: { readonly type: string; readonly message: string | undefined } | undefined;
   /** The class and size that it was made with. Absent on volumes of an older runtime. */
   readonly madeWith?: string | undefined;
   /** It was an early volume, so its node was chosen before the member's Pod existed. */

@@ -6,7 +6,16 @@ import type { EtcdMemberStatus } from '../../../api/etcdmember.gen.ts';
 import { CONTAINER, incarnationName } from '../../../api/names.ts';
 import { present } from '../../../api/present.ts';
 import type { Reason } from '../../../api/reasons.ts';
-import { agreementOf, alarmsIn, hasRoom, isNearQuota, spaceOf } from '../cluster/alarms.ts';
+import {
+  agreementOf,
+  alarmsIn,
+  databaseLimit,
+  hasRoom,
+  isNearQuota,
+  type Space,
+  spaceOf,
+  volumeBytes,
+} from '../cluster/alarms.ts';
 import { conditions, truth } from '../cluster/conditions.ts';
 import type { SeenPod } from '../cluster/observed.ts';
 import { isPaused } from '../cluster/old-members.ts';
@@ -16,6 +25,7 @@ import { fillingLoss, nodeLoss } from '../members/lost-nodes.ts';
 import { isPodless, isProvenStart, isSpare, refusalOf, refusalRemedy } from '../members/standing.ts';
 import { isFailing } from '../pods/crash-loop.ts';
 import { exitReasons, lastExitOf } from '../pods/exit-reasons.ts';
+import { expansionFailure } from '../updates/volume-expansion.ts';
 import { isOfReplacedCluster, waitsAfterDrain } from './planned.ts';
 
 /** The scheduler and the provisioner need a moment. Until then, a Pod without a node or volume is not reported as trouble. */
@@ -58,13 +68,20 @@ const limitOf = ({ member }: Slot): string => {
     : `; the limit is ${limit} now`;
 };
 
+/** A tmpfs gets its size when the Pod is created, and the runtime does not delete a Pod that holds data in memory. */
+const FULL_MEMORY =
+  '; this data is in memory, so the new size applies only after you have deleted the Pod, which discards its data. Without a quorum of the others, the cluster then needs a snapshot';
+
+const hintFor = (slot: Slot, cause: string): string =>
+  cause === 'OutOfMemory' ? limitOf(slot) : cause === 'DiskFull' && slot.volatile ? FULL_MEMORY : '';
+
 const exitReport = (slot: Slot, phase: MemberReport['phase'], pod: SeenPod, how: string): MemberReport | undefined => {
   const cause = lastExitOf(pod, phase === 'Provisioning');
   if (cause === undefined) return undefined;
   return report(
     phase,
     exitReasons[cause.reason] ?? 'CrashLooping',
-    `etcd in Pod ${pod.name} ${how}: ${cause.message}${cause.reason === 'OutOfMemory' ? limitOf(slot) : ''}`,
+    `etcd in Pod ${pod.name} ${how}: ${cause.message}${hintFor(slot, cause.reason)}`,
     true,
   );
 };
@@ -185,6 +202,19 @@ const startingReport = (s: Situation, slot: Slot, restarting: boolean): MemberRe
   );
 };
 
+/** Warns at four fifths of the quota, or of what the volume holds if that is less. A full volume crashes etcd without any alarm. */
+const lowSpace = (slot: Slot, space: Space): string | undefined => {
+  const volume = volumeBytes(slot);
+  const limit = volume === undefined ? space.quota : databaseLimit(volume);
+  const quota = bytes(space.quota);
+  if (volume === undefined || limit >= space.quota) {
+    return isNearQuota(space) ? `its database takes more than four fifths of its quota of ${quota}` : undefined;
+  }
+  return isNearQuota({ ...space, quota: limit })
+    ? `its database takes more than four fifths of the ${bytes(limit)} that a volume of ${bytes(BigInt(Math.floor(volume)))} holds beside the write-ahead log and a defragmentation, and the quota of ${quota} does not protect it: raise spec.storage.size`
+    : undefined;
+};
+
 /** What etcd's alarms mean for this member. The text has no sizes that change, since each new text costs a write. */
 const alarmReport = (s: Situation, slot: Slot): MemberReport | undefined => {
   const { entry, pod, memberID } = slot;
@@ -212,9 +242,8 @@ const alarmReport = (s: Situation, slot: Slot): MemberReport | undefined => {
       true,
     );
   }
-  return slot.serving && full.length === 0 && isNearQuota(space)
-    ? report('Voter', 'SpaceLow', `its database takes more than four fifths of its quota of ${quota}`, true)
-    : undefined;
+  const low = slot.serving && full.length === 0 ? lowSpace(slot, space) : undefined;
+  return low === undefined ? undefined : report('Voter', 'SpaceLow', low, true);
 };
 
 /** The state of one slot. */
@@ -289,6 +318,8 @@ export const memberReport = (s: Situation, slot: Slot): MemberReport => {
   }
   const alarmed = alarmReport(s, slot);
   if (alarmed !== undefined) return alarmed;
+  const notGrown = slot.serving ? expansionFailure(s, slot) : undefined;
+  if (notGrown !== undefined) return report('Voter', 'VolumeNotGrown', notGrown, true);
   if (slot.serving) return report('Voter', 'Serving', 'it serves clients');
   const joined =
     member.status.phase === 'Voter' || member.status.phase === 'Restarting' || slot.volume?.memberID !== undefined;
@@ -301,6 +332,7 @@ export const memberReport = (s: Situation, slot: Slot): MemberReport => {
 const TROUBLE = new Set<string>([
   'Unschedulable',
   'VolumeNotProvisioned',
+  'VolumeNotGrown',
   'ImagePullFailed',
   'ContainerNotCreated',
   'OtherContainerFails',

@@ -3,7 +3,7 @@
 import type { Rule } from '../cluster/rule.ts';
 import type { Listed } from '../cluster/situation.ts';
 import { lastExitOf } from '../pods/exit-reasons.ts';
-import { volumesToGrow } from './rollout.ts';
+import { volumesToGrow } from './volume-expansion.ts';
 
 /**
  * The rule `growVolumes` waits until every member serves, and this member cannot serve before its volume has grown. So this

@@ -2,7 +2,6 @@
 
 import { equalJson } from '../../../api/equal-json.ts';
 import { ANNOTATIONS } from '../../../api/names.ts';
-import { isEqual } from '../../../api/quantity.ts';
 import { compareMinors, compareVersions, upgradeRefusal } from '../../../api/upgrade-path.ts';
 import { answersOfOld } from '../cluster/old-members.ts';
 import { isLeader, type Situation, type Slot } from '../cluster/situation.ts';
@@ -158,18 +157,3 @@ const isAlike = (a: Slot, b: Slot): boolean =>
   a.member.spec.version === b.member.spec.version &&
   equalJson(a.member.spec.options, b.member.spec.options) &&
   equalJson(a.member.spec.template.spec, b.member.spec.template.spec);
-
-/** Volumes whose size differs from the claim. The XRD only lets a size grow, so the claim asks for more. */
-export const volumesToGrow = (s: Situation): Step | undefined => {
-  const volumes = s.occupied.flatMap(({ volume, member }) => {
-    const size = member.spec.volumeClaimTemplate?.spec.resources?.requests?.storage;
-    return volume === undefined ||
-      volume.deleting ||
-      size === undefined ||
-      volume.requested === undefined ||
-      isEqual(volume.requested, size)
-      ? []
-      : [{ name: volume.name, uid: volume.uid, size }];
-  });
-  return volumes.length === 0 ? undefined : { do: 'GrowVolumes', volumes };
-};

@@ -16,7 +16,6 @@ import {
   outdatedIdle,
   rolloutRefusal,
   trustsOthers,
-  volumesToGrow,
 } from './rollout.ts';
 
 /**
@@ -109,6 +108,3 @@ export const waitForMembers: Rule<Listed> = {
     );
   },
 };
-
-/** Comes near the end, since a StorageClass that cannot grow volumes must not keep other rules from their work. */
-export const growVolumes: Rule<Listed> = { answer: volumesToGrow };

@@ -1,0 +1,59 @@
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { quotaForVolume } from '../../../api/default-quota.ts';
+import { observed } from '../../../test/scenarios/world.ts';
+import { databaseLimit } from '../cluster/alarms.ts';
+import { classify } from '../cluster/situation.ts';
+import { memberReport } from './member-report.ts';
+
+const SERVING = 'pod aaaaa running ready voter proven | answers c1/a1@9 leader=a1';
+
+/** The report of an only member whose volume has this capacity, or whose tmpfs has this size. */
+const reportFor = (pod: string, size: string, medium: 'volume' | 'memory' = 'volume') => {
+  const seen = observed(`
+    formed c1
+    want 1
+    shape ${medium}
+    list 0-aaaaa=a1
+    slot 0 inc=aaaaa id=a1 phase=Voter begun=aaaaa | ${pod}${medium === 'volume' ? ' | volume aaaaa id=a1' : ''}`);
+  const tmpfs = medium === 'memory' ? [{ name: 'data', emptyDir: { medium: 'Memory', sizeLimit: size } }] : [];
+  const s = classify({
+    ...seen,
+    members: seen.members.map(({ spec, volumes, ...member }) => ({
+      ...member,
+      volumes: volumes.map((volume) => ({ ...volume, requested: '100Gi', capacity: size })),
+      spec: { ...spec, template: { ...spec.template, spec: { ...spec.template.spec, volumes: tmpfs } } },
+    })),
+  });
+  return memberReport(s, s.slots[0] ?? assert.fail());
+};
+const holding = (databaseMiB: number, quotaMiB: number) =>
+  `${SERVING} | space ${databaseMiB}/${databaseMiB}/${quotaMiB}`;
+
+it('warns before a volume is full that is too small for the quota', () => {
+  assert.equal(reportFor(holding(250, 2048), '1Gi').reason, 'Serving');
+  const { reason, message } = reportFor(holding(280, 2048), '1Gi');
+  assert.equal(reason, 'SpaceLow');
+  assert.match(message, /a volume of 1 GiB.*quota of 2 GiB does not protect it: raise spec\.storage\.size/);
+});
+
+it('warns about a tmpfs in the same way', () => {
+  assert.equal(reportFor(holding(40, 2048), '200Mi', 'memory').reason, 'SpaceLow');
+});
+
+it('warns about the quota if that is the smaller limit', () => {
+  assert.equal(reportFor(holding(3000, 4096), '20Gi').reason, 'Serving');
+  assert.match(reportFor(holding(3300, 4096), '20Gi').message, /four fifths of its quota of 4 GiB$/);
+});
+
+it('never finds a volume too small for its own default quota', () => {
+  for (let bytes = 2 ** 24; bytes < 2 ** 40; bytes = Math.floor(bytes * 1.3)) {
+    assert.ok(databaseLimit(bytes) >= quotaForVolume(bytes), String(bytes));
+  }
+});
+
+it('says that a full tmpfs gets a new size only with a new Pod', () => {
+  const full = 'pod aaaaa crashed restarts=3 said="write /var/lib/etcd/wal: no space left on device"';
+  assert.match(reportFor(full, '200Mi', 'memory').message, /only after you have deleted the Pod/);
+  assert.doesNotMatch(reportFor(full, '200Mi').message, /deleted the Pod/);
+});

@@ -1,0 +1,56 @@
+/** Expands the volumes of members, and follows each expansion until the volume really has the new size. */
+import { compare } from '../../../api/quantity.ts';
+import { named, type Rule, wait } from '../cluster/rule.ts';
+import type { Listed, Situation, Slot } from '../cluster/situation.ts';
+import type { Step } from '../cluster/steps.ts';
+
+/** Cloud disks grow within a minute or two, and the kubelet then resizes the file system at its next sync. */
+const EXPANSION_TIMEOUT_MS = 300_000;
+const RECHECK_MS = 15_000;
+
+/** The size that the spec asks for, if `actual` is known to be less. A volume that someone has enlarged by hand is left alone. */
+const shortOf = ({ member, volume }: Slot, actual: string | undefined): string | undefined => {
+  const size = member.spec.volumeClaimTemplate?.spec.resources?.requests?.storage;
+  const isShort = volume?.deleting === false && size !== undefined && actual !== undefined && compare(actual, size) < 0;
+  return isShort ? size : undefined;
+};
+
+export const volumesToGrow = (s: Situation): Step | undefined => {
+  const volumes = s.occupied.flatMap((slot) => {
+    const size = shortOf(slot, slot.volume?.requested);
+    return size === undefined || slot.volume === undefined ? [] : [{ ...named(slot.volume), size }];
+  });
+  return volumes.length === 0 ? undefined : { do: 'GrowVolumes', volumes };
+};
+
+/** Comes near the end, since a StorageClass that cannot grow volumes must not keep other rules from their work. */
+export const growVolumes: Rule<Listed> = { answer: volumesToGrow };
+
+const isExpanding = (slot: Slot): boolean =>
+  shortOf(slot, slot.volume?.requested) === undefined && shortOf(slot, slot.volume?.capacity) !== undefined;
+
+/** Why the volume has not reached its requested size. Undefined if it has, or if its expansion is still on time. */
+export const expansionFailure = (s: Situation, slot: Slot): string | undefined => {
+  const { volume } = slot;
+  if (volume === undefined || !isExpanding(slot)) return undefined;
+  const { type, message } = volume.resize ?? {};
+  // An expansion that an older runtime requested has no time, and counts as overdue.
+  const isOnTime = s.seen.now - (volume.resizeRequestedAt ?? 0) < EXPANSION_TIMEOUT_MS;
+  if (isOnTime && type?.endsWith('Error') !== true) return undefined;
+  const state = `volume ${volume.name} has ${volume.capacity} of the requested ${volume.requested}`;
+  if (type === undefined) return `${state}, and no storage driver has begun to expand it`;
+  if (type === 'FileSystemResizePending') {
+    return `${state}; its driver resizes the file system only when it is mounted, so delete Pod ${volume.name}`;
+  }
+  return `${state}: ${type}${message === undefined ? '' : `: ${message}`}`;
+};
+
+export const waitForVolumes: Rule<Listed> = {
+  answer: (s) => {
+    const [failure] = s.occupied.flatMap((slot) => expansionFailure(s, slot) ?? []);
+    if (failure !== undefined) return { do: 'AskHuman', reason: 'VolumeNotGrown', message: failure };
+    const first = s.occupied.find(isExpanding);
+    if (first === undefined) return undefined;
+    return wait('VolumeGrowing', `the volumes are being expanded to ${first.volume?.requested}`, RECHECK_MS);
+  },
+};
