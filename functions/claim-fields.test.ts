@@ -31,8 +31,18 @@ const NEEDED: Readonly<Record<string, Values>> = {
   'spec.tls.peer.certManager': { issuerRef: issuer },
 };
 
-/** Maps that take only some keys. */
-const SAMPLES: Readonly<Record<string, unknown>> = { 'spec.extraArgs': { 'log-level': 'debug' } };
+/** Fields for which an arbitrary value has no effect. */
+const SAMPLES: Readonly<Record<string, unknown>> = {
+  'spec.extraArgs': { 'log-level': 'debug' },
+  'spec.imagePullSecrets': [{ name: 'registry' }],
+};
+
+const NOT_IN_FIRST_RENDERING = [
+  // Added once the Service exists, as client-service.test.ts checks.
+  'clientService.trafficDistribution',
+  // Only lets the API server accept auth.enabled without a Secret.
+  'auth.rootWithoutPassword',
+];
 
 /** The smallest object that can have the field `below`, with that field or without it. */
 const around = (schema: Schema, at: string, [name = '', ...below]: readonly string[], has: boolean): Values => {
@@ -65,5 +75,5 @@ test('every field of the claim changes what is rendered', async () => {
     assert.doesNotMatch(having ?? '', /"Fatal"/, path);
     return having === without;
   });
-  assert.deepEqual(idle, []);
+  assert.deepEqual(idle, NOT_IN_FIRST_RENDERING);
 });

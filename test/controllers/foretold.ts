@@ -13,6 +13,7 @@ import { merged } from '../../kubectl/core/edit.ts';
 import type { ForeseenStep, Installed } from '../../kubectl/core/forecast.ts';
 import { foresee } from '../../kubectl/foresight/foresee.ts';
 import * as hashes from '../../runtime/controllers/template-hash.ts';
+import { resources } from '../../runtime/ports/kube.ts';
 import { randomFrom } from '../random.ts';
 import { CLUSTER, NAMESPACE, openStage, type Stage } from './stage.ts';
 import { both, bringCertificates } from './tls-secrets.ts';
@@ -38,7 +39,7 @@ const CHOICES: readonly Choice[] = [
   ['options', [null, { snapshotCount: 5_000 }, { quotaBackendBytes: 0 }, { quotaBackendBytes: 4_294_967_296 }]],
   ['resources', [null, { limits: { memory: '1Gi' } }, { limits: { memory: '1024Mi' } }, { limits: { memory: '2Gi' } }]],
   ['additionalMetadata', [null, { labels: { team: 'a' } }, { annotations: { note: 'b' } }]],
-  ['nodeSelector', [null, { disk: 'fast' }]],
+  ['nodeSelector', [null, { 'kubernetes.io/os': 'linux' }]],
   ['priorityClassName', [null, 'high']],
   ['progressDeadlineSeconds', [null, 300]],
   ['networkPolicy', [null, { clients: [] }]],
@@ -107,6 +108,10 @@ export const playEdits = async (where: Where, seed: number, edits: number): Prom
   const random = randomFrom(seed);
   const stage = openStage();
   bringCertificates(stage);
+  for (const { metadata, ...node } of stage.store.list(resources.nodes)) {
+    const labels = { ...metadata.labels, 'kubernetes.io/os': 'linux' };
+    stage.store.put(resources.nodes, { ...node, metadata: { ...metadata, labels } });
+  }
   const storage = where === 'in memory' ? { medium: 'Memory' } : { size: '1Gi' };
   stage.apply({ storage });
   await stage.settled();
