@@ -95,6 +95,8 @@ export const createFakeCrossplane = (
     if (change.object.kind === 'EtcdPolicy') dirty = true;
     if (!isWatched(change.object)) return;
     dirty = true;
+    // Crossplane forgets what the steps required when the EtcdCluster is deleted.
+    if (change.type === 'DELETED' && change.object.kind === 'EtcdCluster') previous = [];
     if (change.object.metadata.deletionTimestamp !== undefined) return;
     tokens += change.type === 'MODIFIED' ? 2 : 1;
     events.push(`${change.type} ${change.object.kind}/${change.object.metadata.name}`);
