@@ -28,8 +28,8 @@ spec:
       input:
         apiVersion: functions.etcd-operator.cozystack.io/v1alpha1
         kind: Members
-        # A newer function-etcd makes the same objects from a claim until a newer Composition changes this number. So no member
-        # restarts when you install a newer function.
+        # A function-etcd that is too old for this number refuses the Composition and changes nothing. The number does not select
+        # the Pod template: each cluster keeps its own until its members restart anyway.
         renderVersion: 1
         # The image repository for every claim that names none. When absent, quay.io/coreos/etcd.
         # imageRepository: registry.example.org/coreos/etcd

@@ -377,7 +377,7 @@ describe('members', () => {
         'etcd-operator.cozystack.io/cluster': 'demo',
         'etcd-operator.cozystack.io/member': 'demo-0',
       });
-      const { [ANNOTATIONS.asked]: _, ...annotations } = metadata.annotations ?? {};
+      const { [ANNOTATIONS.asked]: _, [ANNOTATIONS.rendering]: __, ...annotations } = metadata.annotations ?? {};
       assert.deepEqual(annotations, { note: 'x' });
     }
   });

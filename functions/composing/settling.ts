@@ -84,7 +84,8 @@ export const secondsToNextCall = (
 export const ttlSeconds = (request: RunFunctionRequest, claim: Claim): number =>
   secondsToNextCall(request, isSettled(request, claim), [quorumOf(request)]);
 
-const isSettled = (request: RunFunctionRequest, claim: Claim): boolean => {
+/** Whether the runtime reports that the cluster matches its EtcdQuorum, and no change is under way. */
+export const isSettled = (request: RunFunctionRequest, claim: Claim): boolean => {
   const quorum = quorumOf(request);
   if (quorum === undefined || isDeleting(quorum) || !isAnswered(quorum)) return false;
   const slots = slotsOf(request, claim);

@@ -3,13 +3,12 @@ import type { RunFunctionRequest, Struct } from './exchange.ts';
 
 export const INPUT_API_VERSION = 'functions.etcd-operator.cozystack.io/v1alpha1';
 
-/** Raise this by one when a step renders an unchanged claim in another way. */
+/** Raise this when a Composition needs behaviour that older functions lack. Pod templates have their own versions, per cluster. */
 const NEWEST_RENDER_VERSION = 1;
 
 /**
- * One revision of this package serves all claims. If a release rendered old claims in another way, its installation would
- * restart the members of every cluster. So the Composition names the rendering, and a newer Composition changes it. The
- * function refuses a rendering that it does not know, since any other one could restart members, too.
+ * The version of the contract between the Composition and this function. The function refuses one that it does not know, because
+ * rendering in another way than the Composition expects could restart members.
  */
 export const renderVersionOf = (request: RunFunctionRequest): number => {
   const version = inputOf(request).renderVersion ?? 1;

@@ -1,5 +1,6 @@
 /** The step `Members` makes the EtcdQuorum, one EtcdMember per slot, and the schedule by which members are defragmented. */
 
+import { ETCD_DEFAULT_QUOTA } from '../../api/default-quota.ts';
 import type { EtcdMember, EtcdMemberSpec } from '../../api/etcdmember.gen.ts';
 import type { EtcdQuorum, EtcdQuorumSpec } from '../../api/etcdquorum.gen.ts';
 import { fingerprint } from '../../api/fingerprint.ts';
@@ -7,11 +8,12 @@ import { ANNOTATIONS, API_VERSION, clusterLabels, LABELS } from '../../api/names
 import { present } from '../../api/present.ts';
 import { accepted } from '../composing/accepted.ts';
 import { additionalMetadataOf, metadataWith } from '../composing/additional-metadata.ts';
+import { areMembersAsked } from '../composing/asked.ts';
 import { type Claim, claimOf, policyVerdict, record } from '../composing/claim.ts';
 import { isTrue } from '../composing/conditions.ts';
 import type { Compose, Ready, Resource, RunFunctionRequest } from '../composing/exchange.ts';
 import { renderable, respond } from '../composing/response.ts';
-import { hasExisted, QUORUM_KEY, quorumOf, returningOrdinals, ttlSeconds } from '../composing/settling.ts';
+import { hasExisted, isSettled, QUORUM_KEY, quorumOf, returningOrdinals, ttlSeconds } from '../composing/settling.ts';
 import {
   isDeleting,
   MEMBERS_REQUIRED,
@@ -26,17 +28,25 @@ import { inputOf, renderVersionOf } from '../composing/step-input.ts';
 import { authOf, tlsOf } from '../composing/transport-security.ts';
 import { defragmentation } from './defragmentation.ts';
 import { isMemory, memberTemplate, volumeClaimTemplate } from './member-pod.ts';
+import { chooseRendering, hasStartedEmpty, type Rendering, renderingAnnotation } from './rendering.ts';
 
 export const composeMembers: Compose = renderable((request) => {
   renderVersionOf(request);
   const { claim, memberVersion } = accepted(request, claimOf(request));
   const rendered = { ...withRecordedMedium(request, claim), version: memberVersion };
-  const imageRepository = inputOf(request).imageRepository;
+  const { imageRepository } = inputOf(request);
+  const specOf = (ordinal: number, rendering: Rendering): EtcdMemberSpec =>
+    memberSpec(rendered, ordinal, typeof imageRepository === 'string' ? imageRepository : undefined, rendering);
+  const chosen = chooseRendering(request, rendered, (rendering) => specOf(0, rendering));
+  const { current } = chosen;
   const slots = slotsOf(request, claim);
-  const resources: Record<string, Resource> = { [QUORUM_KEY]: quorum(request, claim) };
-  for (const ordinal of wantedOrdinals(slots, claim, returningOrdinals(request, claim))) {
-    resources[memberKey(ordinal)] = {
-      resource: member(rendered, ordinal, typeof imageRepository === 'string' ? imageRepository : undefined),
+  const members: Record<string, Resource> = {};
+  const ordinals = wantedOrdinals(slots, claim, returningOrdinals(request, claim));
+  for (const ordinal of ordinals) {
+    // Only on the first member, because each write costs tokens of Crossplane's circuit breaker.
+    const startedEmpty = ordinal === ordinals[0] && hasStartedEmpty(request, claim);
+    members[memberKey(ordinal)] = {
+      resource: member(rendered, ordinal, specOf(ordinal, current), renderingAnnotation({ current }, startedEmpty)),
       ready: memberReady(
         request,
         claim,
@@ -44,6 +54,9 @@ export const composeMembers: Compose = renderable((request) => {
       ),
     };
   }
+  const isRolledOut = isSettled(request, claim) && areMembersAsked({ ...request, desired: { resources: members } });
+  const annotations = renderingAnnotation(isRolledOut ? { current } : chosen);
+  const resources = { [QUORUM_KEY]: quorum(request, claim, annotations), ...members };
   const defrag = defragmentation(request, claim);
   return respond(request, {
     ...defrag,
@@ -64,14 +77,20 @@ const withRecordedMedium = (request: RunFunctionRequest, claim: Claim): Claim =>
     : { ...claim, spec: { ...claim.spec, storage: { ...claim.spec.storage, medium } } };
 };
 
-const quorum = (request: RunFunctionRequest, claim: Claim): Resource => {
+const quorum = (request: RunFunctionRequest, claim: Claim, annotations: Record<string, string>): Resource => {
+  const metadata = metadataWith(claim, clusterLabels(claim.name));
   const additionalMetadata = additionalMetadataOf(claim);
   const observed = quorumOf(request);
   return {
     resource: {
       apiVersion: API_VERSION,
       kind: 'EtcdQuorum',
-      metadata: { name: claim.name, namespace: claim.namespace, ...metadataWith(claim, clusterLabels(claim.name)) },
+      metadata: {
+        name: claim.name,
+        namespace: claim.namespace,
+        ...metadata,
+        annotations: { ...metadata.annotations, ...annotations },
+      },
       spec: {
         replicas: claim.replicas,
         version: claim.version,
@@ -121,18 +140,39 @@ const retentionOf = (claim: Claim): Pick<EtcdMemberSpec['storage'], 'retention' 
   return { retention: retention ?? 'Delete', ...(isMemory(claim) ? {} : present({ retainFor })) };
 };
 
-const member = (claim: Claim, ordinal: number, imageRepository: string | undefined): EtcdMember => {
+const memberSpec = (
+  claim: Claim,
+  ordinal: number,
+  imageRepository: string | undefined,
+  rendering: Rendering,
+): EtcdMemberSpec => {
   const name = slotName(claim, ordinal);
-  const volume = volumeClaimTemplate(claim, name);
-  const spec: EtcdMemberSpec = {
+  return {
     clusterName: claim.name,
     version: claim.version,
     storage: { medium: isMemory(claim) ? 'Memory' : '', ...retentionOf(claim) },
-    ...present({ options: claim.spec.options }),
+    ...optionsOf(claim, rendering),
     ...memberTls(claim),
-    template: memberTemplate(claim, name, imageRepository),
-    ...present({ volumeClaimTemplate: volume }),
+    template: memberTemplate(claim, name, imageRepository, rendering),
+    ...present({ volumeClaimTemplate: volumeClaimTemplate(claim, name) }),
   };
+};
+
+const optionsOf = (
+  { spec: { options } }: Claim,
+  { quota = ETCD_DEFAULT_QUOTA }: Rendering,
+): Pick<EtcdMemberSpec, 'options' | 'derivedQuota'> =>
+  options?.quotaBackendBytes !== undefined || quota === ETCD_DEFAULT_QUOTA
+    ? present({ options })
+    : { options: { ...options, quotaBackendBytes: quota }, derivedQuota: true };
+
+const member = (
+  claim: Claim,
+  ordinal: number,
+  spec: EtcdMemberSpec,
+  annotations: Record<string, string>,
+): EtcdMember => {
+  const name = slotName(claim, ordinal);
   const metadata = metadataWith(claim, { ...clusterLabels(claim.name), [LABELS.member]: name });
   return {
     apiVersion: API_VERSION,
@@ -141,7 +181,7 @@ const member = (claim: Claim, ordinal: number, imageRepository: string | undefin
       name,
       namespace: claim.namespace,
       ...metadata,
-      annotations: { ...metadata.annotations, [ANNOTATIONS.asked]: fingerprint(spec) },
+      annotations: { ...metadata.annotations, ...annotations, [ANNOTATIONS.asked]: fingerprint(spec) },
     },
     spec,
   };

@@ -37,6 +37,29 @@ const DEFAULT_RESOURCES: ResourceRequirements = { requests: { cpu: '100m', memor
 /** User and group of every member. The files on its volume belong to them. */
 const ETCD_ID = 65532;
 
+/**
+ * The version of the Pod template for new clusters. Running clusters have older ones, so never change what a version renders: raise
+ * this number, and apply the change only from the new version on.
+ *
+ * 1. The first release.
+ * 2. The liveness probe reads no key.
+ */
+export const NEWEST_TEMPLATE = 2;
+
+export type TemplateOptions = {
+  /** From 1 to {@link NEWEST_TEMPLATE}. */
+  readonly template: number;
+  /** Identifies the last rolling restart that the user requested. */
+  readonly restart?: string;
+};
+
+/** The version of a template from a release that did not record it. Policies cannot patch the probes. */
+export const unrecordedTemplateVersion = ({ spec }: EtcdMemberTemplate): number => {
+  const { livenessProbe, startupProbe } = spec.containers.find(({ name }) => name === CONTAINER) ?? {};
+  const path = livenessProbe?.httpGet?.path;
+  return path !== undefined && path === startupProbe?.httpGet?.path ? 1 : 2;
+};
+
 export const isMemory = (claim: Claim): boolean => claim.spec.storage?.medium === 'Memory';
 
 /** A quantity may be a number or a string. Always a string here, so that both give the same template and no member restarts. */
@@ -50,12 +73,13 @@ export const memberTemplate = (
   claim: Claim,
   member: string,
   imageRepository: string | undefined,
+  options: TemplateOptions,
 ): EtcdMemberTemplate => ({
   metadata: metadataWith(claim, { ...clusterLabels(claim.name), [LABELS.member]: member }),
-  spec: podSpec(claim, imageRepository),
+  spec: podSpec(claim, imageRepository, options),
 });
 
-const podSpec = (claim: Claim, imageRepository: string | undefined): PodSpec => {
+const podSpec = (claim: Claim, imageRepository: string | undefined, options: TemplateOptions): PodSpec => {
   const { spec } = claim;
   return {
     // Members reach each other by `<hostname>.<subdomain>`. Each incarnation has its own hostname.
@@ -104,7 +128,7 @@ const podSpec = (claim: Claim, imageRepository: string | undefined): PodSpec => 
       priorityClassName: spec.priorityClassName,
       imagePullSecrets: namedSecrets(spec.imagePullSecrets),
     }),
-    containers: [etcdContainer(claim, imageRepository)],
+    containers: [etcdContainer(claim, imageRepository, options)],
     volumes: [
       {
         name: CONFIG_VOLUME,
@@ -132,19 +156,25 @@ const namedSecrets = (secrets: Claim['spec']['imagePullSecrets']): PodSpec['imag
   return named?.length === 0 && secrets?.length !== 0 ? undefined : named;
 };
 
-const etcdContainer = (claim: Claim, imageRepository: string | undefined): Container => ({
+const etcdContainer = (
+  claim: Claim,
+  imageRepository: string | undefined,
+  { template, restart }: TemplateOptions,
+): Container => ({
   name: CONTAINER,
   image: `${claim.spec.image?.repository ?? imageRepository ?? DEFAULT_IMAGE_REPOSITORY}:v${claim.version}`,
   imagePullPolicy: 'IfNotPresent',
   // With a configuration file, etcd ignores other arguments and environment variables without a warning.
   command: ['/usr/local/bin/etcd', `--config-file=${CONFIG_MOUNT}/${CONFIG_FILE}`],
+  // Nothing reads this variable. It is here because a changed annotation would not restart the Pod.
+  ...(restart === undefined ? {} : { env: [{ name: 'RESTART_REQUEST', value: restart }] }),
   ports: [
     { name: 'client', containerPort: PORTS.client, protocol: 'TCP' },
     { name: 'peer', containerPort: PORTS.peer, protocol: 'TCP' },
     { name: 'metrics', containerPort: PORTS.metrics, protocol: 'TCP' },
   ],
   resources: resources(claim),
-  ...probes(claim.version),
+  ...probes(claim.version, template),
   securityContext: {
     allowPrivilegeEscalation: false,
     capabilities: { drop: ['ALL'] },
@@ -203,7 +233,10 @@ const resources = (claim: Claim): ResourceRequirements => {
  * `/health` fails on alarms: one member without space would make every member unready, and the Service would have no
  * endpoints. So the probes use `/livez` and `/readyz`, or the nearest equivalent in versions that lack them.
  */
-const probes = (version: string): Pick<Container, 'startupProbe' | 'livenessProbe' | 'readinessProbe'> => {
+const probes = (
+  version: string,
+  template: number,
+): Pick<Container, 'startupProbe' | 'livenessProbe' | 'readinessProbe'> => {
   const has = hasLivez(version);
   const alive = has ? '/livez' : '/health?serializable=true&exclude=NOSPACE&exclude=CORRUPT';
   const ready = has ? '/readyz' : alive;
@@ -213,7 +246,7 @@ const probes = (version: string): Pick<Container, 'startupProbe' | 'livenessProb
     // etcd answers no read while it defragments its database. If this probe read a key, the kubelet would end each defragmentation
     // that takes longer than a minute, and a large database could never be defragmented.
     livenessProbe: {
-      ...probe(has ? '/livez?exclude=serializable_read' : '/metrics'),
+      ...probe(template < 2 ? alive : has ? '/livez?exclude=serializable_read' : '/metrics'),
       periodSeconds: 10,
       timeoutSeconds: 5,
       failureThreshold: 6,

@@ -1,23 +1,27 @@
-/** Helm upgrades the operator from the release before, and rolls it back, while clients write to ten clusters. */
+/** Upgrades the operator from each release while clients write to ten clusters: with kubectl, and with Helm and a rollback. */
 import assert from 'node:assert/strict';
-import { test } from 'node:test';
+import { after, type TestContext, test } from 'node:test';
 import { setTimeout as pause } from 'node:timers/promises';
-import { LABELS } from '../../api/names.ts';
+import { ANNOTATIONS, LABELS } from '../../api/names.ts';
 import { runtimeName, systemNamespace } from '../../deploy/names.ts';
+import { installOperator } from '../cluster/install.ts';
 import { down } from '../cluster/lifecycle.ts';
 import { secondsSince } from '../cluster/progress.ts';
-import { claimIn, condition, ready } from '../e2e/claim.ts';
+import { claimIn, condition, edit, podsOf, ready, uidsOf } from '../e2e/claim.ts';
 import { eventually } from '../e2e/eventually.ts';
 import { onSameCluster, type Place, placeIn, seenKinds } from '../e2e/place.ts';
 import { type SecureTraffic, secureTraffic, wayOf } from '../e2e/secure-traffic.ts';
 import {
+  FIRST_RELEASE,
   freshCluster,
   helm,
   installChart,
+  installFirstRelease,
   onlyLocal,
   patience,
   publishReleaseBefore,
   publishThisCommit,
+  RELEASE_BEFORE,
 } from './releases.ts';
 import { tenClusters } from './ten-clusters.ts';
 
@@ -32,16 +36,18 @@ type Composed = { kind: string; metadata: Record<string, unknown>; spec?: unknow
 async function rendering(place: Place): Promise<unknown[]> {
   const text = await place.kubectl(['get', COMPOSED, '-l', 'crossplane.io/composite', '-o', 'json']);
   return (JSON.parse(text) as { items: Composed[] }).items.map(({ kind, metadata, spec, data }) => {
-    const { name, uid, generation, labels, annotations } = metadata;
+    const { name, uid, generation, labels } = metadata;
+    const { [ANNOTATIONS.rendering]: _, ...annotations } = metadata.annotations as Record<string, string>;
     return { kind, name, uid, generation, labels, annotations, spec, data };
   });
 }
 
-/** A member that restarts gets another container. */
+/** A member that restarts gets another Pod, or another container in its Pod. */
 const containers = async (place: Place): Promise<string[]> =>
-  (await place.list(seenKinds.pods, LABELS.member)).map(
-    ({ metadata, status }) => `${metadata.name} ${status?.containerStatuses?.[0]?.containerID} ${status?.phase}`,
-  );
+  (await place.list(seenKinds.pods, LABELS.member)).map(({ metadata, status }) => {
+    const { containerID, restartCount } = status?.containerStatuses?.[0] ?? {};
+    return `${metadata.name} ${metadata.uid} ${containerID} ${restartCount} ${status?.phase}`;
+  });
 
 /** The images of runtime and function, once no Pod with another image is left and a Pod of the runtime acts. */
 async function runningImages(place: Place): Promise<string[]> {
@@ -91,27 +97,25 @@ async function startWriter(place: Place, name: string): Promise<SecureTraffic> {
   });
 }
 
-test('ten clusters do not notice that the operator is upgraded and rolled back', onlyLocal, async (t) => {
-  t.after(() => down());
-  const place = await freshCluster('cert-manager', 's3');
-  const [older, newer] = [await publishReleaseBefore(), await publishThisCommit()];
-  await installChart(place.cluster, older);
+type Changes = Readonly<Record<string, () => Promise<unknown>>>;
+
+/** Makes each change to the operator while clients write. `look` returns what must stay equal, besides the members' containers. */
+async function unnoticed(
+  { place, t }: { readonly place: Place; readonly t: TestContext },
+  names: readonly string[],
+  changes: Changes,
+  look: () => Promise<unknown>,
+): Promise<void> {
   let images = await runningImages(place);
-  const names = await tenClusters(place);
-  await renderAgain(place, names);
-  const before = { rendering: await rendering(place), containers: await containers(place) };
+  const state = async () => ({ objects: await look(), containers: await containers(place) });
+  const before = await state();
   assert.deepEqual([names.length, before.containers.length], [10, 16]);
-  assert.ok(before.rendering.length > 5 * names.length);
   await using open = new AsyncDisposableStack();
   const writers = new Map<string, SecureTraffic>();
   for (const name of names) writers.set(name, open.use(await startWriter(place, name)));
 
-  const changes = {
-    upgrade: () => installChart(place.cluster, newer),
-    rollback: () => helm(place.cluster, 'rollback', 'etcd-operator'),
-  };
   for (const [what, change] of Object.entries(changes)) {
-    await onSameCluster({ place, t }, `the ${what} restarts no member and changes no object`, async (own) => {
+    await onSameCluster({ place, t }, `the ${what} restarts no member`, async (own) => {
       const [started, former] = [performance.now(), images];
       await change();
       images = await runningImages(place);
@@ -119,8 +123,7 @@ test('ten clusters do not notice that the operator is upgraded and rolled back',
       assert.ok(images.every((image) => !former.includes(image)));
       await renderAgain(place, names);
       await pause(WATCHED_MS);
-      assert.deepEqual({ rendering: await rendering(place), containers: await containers(place) }, before);
-      own.diagnostic(`${before.containers.length} containers and ${before.rendering.length} objects are the same`);
+      assert.deepEqual(await state(), before);
     });
   }
   for (const [name, writer] of writers) {
@@ -130,4 +133,49 @@ test('ten clusters do not notice that the operator is upgraded and rolled back',
     );
     assert.deepEqual({ failed, lost }, { failed: 0, lost: [] }, `${name}: ${lastError}`);
   }
+}
+
+after(() => (onlyLocal.skip === false ? down() : undefined));
+
+test(`ten clusters of ${FIRST_RELEASE} do not notice an upgrade with kubectl`, onlyLocal, async (t) => {
+  const place = await freshCluster('cert-manager', 's3');
+  await installFirstRelease(place.cluster);
+  await runningImages(place);
+  const names = await tenClusters(place, { hasNetworkPolicy: false });
+  const volumes = async (): Promise<string[]> => uidsOf(await place.list(seenKinds.persistentvolumeclaims));
+  await unnoticed({ place, t }, names, { upgrade: () => installOperator(place.cluster) }, volumes);
+
+  await onSameCluster(
+    { place, t },
+    'a scale-up keeps the old template, and a requested restart replaces it',
+    async () => {
+      const probes = async (): Promise<unknown[]> =>
+        (await podsOf(place, 'older')).map(({ spec }) => spec?.containers[0]?.livenessProbe?.httpGet?.path);
+      const [first = ''] = uidsOf(await podsOf(place, 'older'));
+      await edit(place, 'older', { replicas: 3 });
+      await ready(place, 'older', patience);
+      assert.ok(uidsOf(await podsOf(place, 'older')).includes(first));
+      assert.deepEqual(await probes(), Array(3).fill('/livez'));
+
+      await place.kubectl(['annotate', 'etcdcluster', 'older', `${ANNOTATIONS.restartedAt}=now`]);
+      const newest = Array(3).fill('/livez?exclude=serializable_read');
+      await eventually('every member has restarted', async () => assert.deepEqual(await probes(), newest), patience);
+      await ready(place, 'older', patience);
+    },
+  );
+});
+
+test(`ten clusters of ${RELEASE_BEFORE} do not notice an upgrade with Helm, or its rollback`, onlyLocal, async (t) => {
+  const place = await freshCluster('cert-manager', 's3');
+  const [older, newer] = [await publishReleaseBefore(), await publishThisCommit()];
+  await installChart(place.cluster, older);
+  await runningImages(place);
+  const names = await tenClusters(place);
+  await renderAgain(place, names);
+  assert.ok((await rendering(place)).length > 5 * names.length);
+  const changes = {
+    upgrade: () => installChart(place.cluster, newer),
+    rollback: () => helm(place.cluster, 'rollback', 'etcd-operator'),
+  };
+  await unnoticed({ place, t }, names, changes, () => rendering(place));
 });

@@ -1,11 +1,11 @@
-/** Puts this commit and the release before into the registry of a new local cluster, so that tests install them as people do. */
+/** Puts this commit and earlier releases into the registry of a new local cluster, so that tests install them as people do. */
 import { mkdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { root } from '../../deploy/bundle.ts';
 import { cachedFolder } from '../../deploy/cached-folder.ts';
 import { architecture, nodeRuntimeFiles } from '../../deploy/image-archive.ts';
 import { functionName, release, runtimeName, systemNamespace } from '../../deploy/names.ts';
-import { operatorFiles, pushImages } from '../../deploy/operator-files.ts';
+import { crossplane, operatorFiles, pushImages } from '../../deploy/operator-files.ts';
 import type { Architecture } from '../../deploy/pinned-node-files.ts';
 import { type Cluster, namedKubeconfig, type OptionalAddon } from '../cluster/cluster.ts';
 import { run, succeeds } from '../cluster/command.ts';
@@ -16,7 +16,9 @@ import { toStderr } from '../cluster/progress.ts';
 import { connectAnew, type Place, placeIn } from '../e2e/place.ts';
 
 /** After each release, name its commit here (decision 0062). */
-const RELEASE_BEFORE = '50f6afbd8a4eb271ff1c40f577270a236e1a8674';
+export const RELEASE_BEFORE = '2a6264e';
+/** It has no chart. Its members have the oldest Pod template. */
+export const FIRST_RELEASE = 'eefc313';
 
 const prefix = `${registryAddress}/etcd-operator`;
 /** Has `dist/` as `npm run release` writes it, but only for this machine's processor and without the plugin. */
@@ -51,25 +53,48 @@ export async function publishThisCommit(): Promise<string[]> {
   return [join(dist, `etcd-operator-${release.slice(1)}.tgz`)];
 }
 
-/**
- * Builds the release before with its own scripts and libraries.
- * @returns Helm's arguments for its chart
- */
-export async function publishReleaseBefore(): Promise<string[]> {
-  const tag = RELEASE_BEFORE.slice(0, 7);
-  const folder = await cachedFolder(`release-${tag}`, async (scratch) => {
-    if (!(await succeeds(['git', 'cat-file', '-e', `${RELEASE_BEFORE}^{commit}`], { cwd: root }))) {
-      throw new Error(`This clone lacks the release before. Get it: git fetch origin ${RELEASE_BEFORE}`);
+type Published = { readonly folder: string; readonly runtime: string; readonly functionPackage: string };
+
+/** Builds an earlier release with its own code and libraries. */
+async function publishRelease(commit: string): Promise<Published> {
+  const folder = await cachedFolder(`release-${commit}`, async (scratch) => {
+    if (!(await succeeds(['git', 'cat-file', '-e', `${commit}^{commit}`], { cwd: root }))) {
+      throw new Error(`This clone lacks the release ${commit}. Get it: git fetch --unshallow`);
     }
     const archive = join(scratch, 'sources.tar');
-    await run(['git', 'archive', '--output', archive, RELEASE_BEFORE], { cwd: root });
+    await run(['git', 'archive', '--output', archive, commit], { cwd: root });
     await run(['tar', '-xf', archive], { cwd: scratch });
     await rm(archive);
     return scratch;
   });
-  await run(['npm', 'run', 'build', '--', '--prefix', prefix, '--tag', tag, '--push'], { cwd: folder, ...patience });
-  const images = `runtime.image=${prefix}/${runtimeName}:${tag},function.package=${prefix}/${functionName}:${tag}`;
-  return [join(folder, 'deploy/chart'), '--set', images];
+  await run([process.execPath, 'scripts/ready.cjs'], { cwd: folder, ...patience });
+  // Its `npm run build` would compile Crossplane's CLI again, and replace ours in the cache.
+  const build = (await import(join(folder, 'deploy/build.ts'))) as typeof import('../../deploy/build.ts');
+  const options = { prefix, tag: commit };
+  for (const image of [await build.buildRuntime(options), await build.buildFunctionPackage(crossplane, options)]) {
+    await crossplane(['xpkg', 'push', '-f', image.archive, `${image.name}:${image.tag}`]);
+  }
+  return {
+    folder,
+    runtime: `${prefix}/${runtimeName}:${commit}`,
+    functionPackage: `${prefix}/${functionName}:${commit}`,
+  };
+}
+
+/** @returns Helm's arguments for its chart */
+export async function publishReleaseBefore(): Promise<string[]> {
+  const { folder, runtime, functionPackage } = await publishRelease(RELEASE_BEFORE);
+  return [join(folder, 'deploy/chart'), '--set', `runtime.image=${runtime},function.package=${functionPackage}`];
+}
+
+/** Installs it with `kubectl apply`, and waits until the API server accepts EtcdClusters. */
+export async function installFirstRelease(cluster: Cluster): Promise<void> {
+  const { folder, runtime, functionPackage } = await publishRelease(FIRST_RELEASE);
+  const input = (await cluster.kubectl(['kustomize', join(folder, 'deploy')]))
+    .replace(new RegExp(`\\S+/${runtimeName}:v\\S+`, 'g'), runtime)
+    .replace(new RegExp(`\\S+/${functionName}:v\\S+`, 'g'), functionPackage);
+  await cluster.kubectl(['apply', '--server-side', '-f', '-'], { input });
+  await cluster.kubectl(['wait', 'xrd', '--all', '--for=condition=Established', '--timeout=5m'], patience);
 }
 
 export const helm = (cluster: Cluster, ...args: string[]): Promise<string> =>

@@ -21,8 +21,10 @@ const password = {
   stringData: { password: 'sesame' },
 };
 
+const networkPolicy = { clients: [{ podSelector: { matchLabels: { app: 'shop' } } }] };
+
 /** Most have one member, since all share one machine. */
-const claims = ({ location }: Bucket): EtcdCluster[] => [
+const claims = ({ location }: Bucket, hasNetworkPolicy: boolean): EtcdCluster[] => [
   claim('plain'),
   claim('in-memory', { storage: inMemory }),
   claim('mutual-tls', { tls: issuedBy('clients', 'peers') }),
@@ -34,7 +36,7 @@ const claims = ({ location }: Bucket): EtcdCluster[] => [
     auth: { enabled: true, rootCredentialsSecretRef: { name: 'root' } },
   }),
   claim('backed-up', { replicas: 1, backup: { schedule: '0 3 * * *', destination: { s3: location } } }),
-  claim('guarded', { replicas: 1, networkPolicy: { clients: [{ podSelector: { matchLabels: { app: 'shop' } } }] } }),
+  claim('guarded', { replicas: 1, ...(hasNetworkPolicy ? { networkPolicy } : {}) }),
   claim('tuned', {
     replicas: 1,
     options: { autoCompactionMode: 'periodic', autoCompactionRetention: '1h', snapshotCount: 5_000 },
@@ -59,8 +61,8 @@ async function restoredClaim(place: Place, { location, keyOf }: Bucket): Promise
   return claim('restored', { replicas: 1, bootstrap: { restore: { source: { s3: { ...location, key } } } } });
 }
 
-/** Makes the clusters, and returns their names when all serve. */
-export async function tenClusters(place: Place): Promise<string[]> {
+/** Makes the clusters, and returns their names when all serve. The first release has no `spec.networkPolicy`. */
+export async function tenClusters(place: Place, { hasNetworkPolicy = true } = {}): Promise<string[]> {
   const bucket = await bucketIn(place.cluster, 'upgrade');
   const ca = authority('own');
   const own = tlsSecret(
@@ -68,7 +70,14 @@ export async function tenClusters(place: Place): Promise<string[]> {
     serverIdentity(ca, { cluster: 'own-secrets', namespace: place.namespace }),
     ca.certificate,
   );
-  await place.apply(bucket.secret('s3'), own, password, ...issuers('clients'), ...issuers('peers'), ...claims(bucket));
+  await place.apply(
+    bucket.secret('s3'),
+    own,
+    password,
+    ...issuers('clients'),
+    ...issuers('peers'),
+    ...claims(bucket, hasNetworkPolicy),
+  );
   await ready(place, 'plain', patience);
   await place.apply(await restoredClaim(place, bucket));
   const names = (await place.list(seenKinds.etcdclusters)).map(({ metadata }) => metadata.name);

@@ -686,7 +686,7 @@ export const stories: readonly Story[] = [
       const uids = stage.pods.map(({ metadata }) => metadata.uid);
       stage.edit({
         resources: { requests: { memory: '1024Mi' } },
-        options: { quotaBackendBytes: 0, autoCompactionMode: 'periodic' },
+        options: { maxTxnOps: 128, autoCompactionMode: 'periodic' },
         progressDeadlineSeconds: 900,
       });
       await stage.settled();

@@ -76,6 +76,8 @@ export type FakeKubelet = {
   hold(pattern: RegExp | undefined): void;
   /** Pods that fetch the snapshot at this URI fail with this message. */
   spoil(uri: string, words: string): void;
+  /** From now on, seed Pods report this size for every snapshot. */
+  reportSnapshotBytes(bytes: number): void;
   nodeOf(pod: string): string;
   clientURL(pod: string): string;
   /** The certificate that the member shows at this address, as PEM. */
@@ -135,6 +137,7 @@ export const createFakeKubelet = (options: FakeKubeletOptions): FakeKubelet => {
   const evictions = new Map<string, { readonly at: number; readonly force: boolean }>();
   const records = new Map<string, PodRecord>();
   const spoiled = new Map<string, string>();
+  let snapshotBytes = 1;
   const starts: { pod: string; state: string; ran: boolean }[] = [];
   const failures: (readonly [RegExp, StartFailure])[] = [];
   let placed = 0;
@@ -426,7 +429,7 @@ export const createFakeKubelet = (options: FakeKubeletOptions): FakeKubelet => {
       ? JSON.stringify({
           revision: String(revision),
           sha256: '0'.repeat(64),
-          snapshotBytes: 1,
+          snapshotBytes,
           ...(order?.opened === true ? { keys: String(options.etcdOf(pod).keysOn(originOf(pod))) } : {}),
         })
       : 'no database of etcd';
@@ -620,6 +623,9 @@ export const createFakeKubelet = (options: FakeKubeletOptions): FakeKubelet => {
     failStarts: (pattern, failure) => void failures.push([pattern, failure]),
     hold: (pattern) => {
       heldSeeds = pattern;
+    },
+    reportSnapshotBytes: (bytes) => {
+      snapshotBytes = bytes;
     },
     spoil: (uri, words) => {
       spoiled.set(uri, words);

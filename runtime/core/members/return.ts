@@ -106,8 +106,12 @@ const takeBack = (s: Recorded, retained: readonly SeenRetained[]): Step => {
   const missing = volumes
     .map(({ member }) => member)
     .filter((name) => !s.slots.some(({ member }) => member.name === name && !member.deleting));
-  return missing.length > 0
-    ? wait('Returning', `waiting for Crossplane to make ${missing.toSorted().join(', ')} again`, RETRY_MS)
+  if (missing.length > 0) {
+    return wait('Returning', `waiting for Crossplane to make ${missing.toSorted().join(', ')} again`, RETRY_MS);
+  }
+  // The function took this for a new cluster until it saw the return. The data may exceed the quota that it derived.
+  return s.slots.some(({ member }) => member.spec.derivedQuota === true)
+    ? wait('Returning', 'waiting for Crossplane to lift the default quota of a new cluster', RETRY_MS)
     : { do: 'TakeBack', volumes: volumes.map(named) };
 };
 

@@ -177,6 +177,7 @@ metadata:
   annotations:
     crossplane.io/composition-resource-name: member-0
     etcd-operator.cozystack.io/asked: cc930a3a
+    etcd-operator.cozystack.io/rendering: '{"template":2,"pod":"eaa53810"}'
   labels:
     app.kubernetes.io/instance: demo
     app.kubernetes.io/managed-by: etcd-operator
@@ -330,6 +331,7 @@ metadata:
   annotations:
     crossplane.io/composition-resource-name: member-1
     etcd-operator.cozystack.io/asked: c2cf5ef6
+    etcd-operator.cozystack.io/rendering: '{"template":2,"pod":"eaa53810"}'
   labels:
     app.kubernetes.io/instance: demo
     app.kubernetes.io/managed-by: etcd-operator
@@ -354,6 +356,7 @@ metadata:
   annotations:
     crossplane.io/composition-resource-name: member-2
     etcd-operator.cozystack.io/asked: 51b30a06
+    etcd-operator.cozystack.io/rendering: '{"template":2,"pod":"eaa53810"}'
   labels:
     app.kubernetes.io/instance: demo
     app.kubernetes.io/managed-by: etcd-operator
@@ -414,6 +417,7 @@ kind: EtcdQuorum
 metadata:
   annotations:
     crossplane.io/composition-resource-name: quorum
+    etcd-operator.cozystack.io/rendering: '{"template":2,"pod":"eaa53810"}'
   labels:
     app.kubernetes.io/instance: demo
     app.kubernetes.io/managed-by: etcd-operator

@@ -141,6 +141,7 @@ metadata:
     cost-center: "42"
     crossplane.io/composition-resource-name: member-0
     etcd-operator.cozystack.io/asked: fbaccb86
+    etcd-operator.cozystack.io/rendering: '{"template":2,"pod":"8919a326"}'
   labels:
     app.kubernetes.io/instance: demo
     app.kubernetes.io/managed-by: etcd-operator
@@ -439,6 +440,7 @@ metadata:
   annotations:
     cost-center: "42"
     crossplane.io/composition-resource-name: quorum
+    etcd-operator.cozystack.io/rendering: '{"template":2,"pod":"8919a326"}'
   labels:
     app.kubernetes.io/instance: demo
     app.kubernetes.io/managed-by: etcd-operator

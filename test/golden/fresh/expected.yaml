@@ -136,7 +136,8 @@ kind: EtcdMember
 metadata:
   annotations:
     crossplane.io/composition-resource-name: member-0
-    etcd-operator.cozystack.io/asked: cc930a3a
+    etcd-operator.cozystack.io/asked: 2d1aa8ef
+    etcd-operator.cozystack.io/rendering: '{"template":2,"quota":296747008,"pod":"74687020"}'
   labels:
     app.kubernetes.io/instance: demo
     app.kubernetes.io/managed-by: etcd-operator
@@ -155,6 +156,9 @@ metadata:
       uid: 7d2f1c52-0001-4000-8000-000000000001
 spec:
   clusterName: demo
+  derivedQuota: true
+  options:
+    quotaBackendBytes: 296747008
   storage:
     medium: ""
     retainFor: 3d
@@ -289,7 +293,8 @@ kind: EtcdMember
 metadata:
   annotations:
     crossplane.io/composition-resource-name: member-1
-    etcd-operator.cozystack.io/asked: c2cf5ef6
+    etcd-operator.cozystack.io/asked: 3b2c0243
+    etcd-operator.cozystack.io/rendering: '{"template":2,"quota":296747008,"pod":"74687020"}'
   labels:
     app.kubernetes.io/instance: demo
     app.kubernetes.io/managed-by: etcd-operator
@@ -313,7 +318,8 @@ kind: EtcdMember
 metadata:
   annotations:
     crossplane.io/composition-resource-name: member-2
-    etcd-operator.cozystack.io/asked: 51b30a06
+    etcd-operator.cozystack.io/asked: 63a25983
+    etcd-operator.cozystack.io/rendering: '{"template":2,"quota":296747008,"pod":"74687020"}'
   labels:
     app.kubernetes.io/instance: demo
     app.kubernetes.io/managed-by: etcd-operator
@@ -374,6 +380,7 @@ kind: EtcdQuorum
 metadata:
   annotations:
     crossplane.io/composition-resource-name: quorum
+    etcd-operator.cozystack.io/rendering: '{"template":2,"quota":296747008,"pod":"74687020"}'
   labels:
     app.kubernetes.io/instance: demo
     app.kubernetes.io/managed-by: etcd-operator

@@ -139,6 +139,7 @@ metadata:
   annotations:
     crossplane.io/composition-resource-name: member-0
     etcd-operator.cozystack.io/asked: 2fe419b5
+    etcd-operator.cozystack.io/rendering: '{"template":2,"pod":"28105a47"}'
   labels:
     app.kubernetes.io/instance: test
     app.kubernetes.io/managed-by: etcd-operator
@@ -297,6 +298,7 @@ metadata:
   annotations:
     crossplane.io/composition-resource-name: member-1
     etcd-operator.cozystack.io/asked: b14f6e51
+    etcd-operator.cozystack.io/rendering: '{"template":2,"pod":"28105a47"}'
   labels:
     app.kubernetes.io/instance: test
     app.kubernetes.io/managed-by: etcd-operator
@@ -322,6 +324,7 @@ metadata:
   annotations:
     crossplane.io/composition-resource-name: member-2
     etcd-operator.cozystack.io/asked: e355b4d5
+    etcd-operator.cozystack.io/rendering: '{"template":2,"pod":"28105a47"}'
   labels:
     app.kubernetes.io/instance: test
     app.kubernetes.io/managed-by: etcd-operator
@@ -384,6 +387,7 @@ kind: EtcdQuorum
 metadata:
   annotations:
     crossplane.io/composition-resource-name: quorum
+    etcd-operator.cozystack.io/rendering: '{"template":2,"pod":"28105a47"}'
   labels:
     app.kubernetes.io/instance: test
     app.kubernetes.io/managed-by: etcd-operator

@@ -136,7 +136,8 @@ kind: EtcdMember
 metadata:
   annotations:
     crossplane.io/composition-resource-name: member-0
-    etcd-operator.cozystack.io/asked: c9ed2bf3
+    etcd-operator.cozystack.io/asked: 3b1570e2
+    etcd-operator.cozystack.io/rendering: '{"template":2,"quota":62914560,"pod":"1b8f53df"}'
   labels:
     app.kubernetes.io/instance: demo
     app.kubernetes.io/managed-by: etcd-operator
@@ -155,6 +156,9 @@ metadata:
       uid: 7d2f1c52-0001-4000-8000-000000000001
 spec:
   clusterName: demo
+  derivedQuota: true
+  options:
+    quotaBackendBytes: 62914560
   storage:
     medium: Memory
     retention: Delete
@@ -280,7 +284,8 @@ kind: EtcdMember
 metadata:
   annotations:
     crossplane.io/composition-resource-name: member-1
-    etcd-operator.cozystack.io/asked: d0d94150
+    etcd-operator.cozystack.io/asked: e656898d
+    etcd-operator.cozystack.io/rendering: '{"template":2,"quota":62914560,"pod":"1b8f53df"}'
   labels:
     app.kubernetes.io/instance: demo
     app.kubernetes.io/managed-by: etcd-operator
@@ -304,7 +309,8 @@ kind: EtcdMember
 metadata:
   annotations:
     crossplane.io/composition-resource-name: member-2
-    etcd-operator.cozystack.io/asked: e88f78e1
+    etcd-operator.cozystack.io/asked: b3db447c
+    etcd-operator.cozystack.io/rendering: '{"template":2,"quota":62914560,"pod":"1b8f53df"}'
   labels:
     app.kubernetes.io/instance: demo
     app.kubernetes.io/managed-by: etcd-operator
@@ -365,6 +371,7 @@ kind: EtcdQuorum
 metadata:
   annotations:
     crossplane.io/composition-resource-name: quorum
+    etcd-operator.cozystack.io/rendering: '{"template":2,"quota":62914560,"pod":"1b8f53df"}'
   labels:
     app.kubernetes.io/instance: demo
     app.kubernetes.io/managed-by: etcd-operator

@@ -250,7 +250,8 @@ kind: EtcdMember
 metadata:
   annotations:
     crossplane.io/composition-resource-name: member-0
-    etcd-operator.cozystack.io/asked: f18d73e6
+    etcd-operator.cozystack.io/asked: bf13a185
+    etcd-operator.cozystack.io/rendering: '{"template":2,"quota":296747008,"pod":"9d4ac64a"}'
   labels:
     app.kubernetes.io/instance: demo
     app.kubernetes.io/managed-by: etcd-operator
@@ -269,6 +270,9 @@ metadata:
       uid: 7d2f1c52-0001-4000-8000-000000000001
 spec:
   clusterName: demo
+  derivedQuota: true
+  options:
+    quotaBackendBytes: 296747008
   storage:
     medium: ""
     retainFor: 3d
@@ -423,7 +427,8 @@ kind: EtcdMember
 metadata:
   annotations:
     crossplane.io/composition-resource-name: member-1
-    etcd-operator.cozystack.io/asked: 33f11434
+    etcd-operator.cozystack.io/asked: 77e55ebf
+    etcd-operator.cozystack.io/rendering: '{"template":2,"quota":296747008,"pod":"9d4ac64a"}'
   labels:
     app.kubernetes.io/instance: demo
     app.kubernetes.io/managed-by: etcd-operator
@@ -447,7 +452,8 @@ kind: EtcdMember
 metadata:
   annotations:
     crossplane.io/composition-resource-name: member-2
-    etcd-operator.cozystack.io/asked: 857a8246
+    etcd-operator.cozystack.io/asked: 65289f51
+    etcd-operator.cozystack.io/rendering: '{"template":2,"quota":296747008,"pod":"9d4ac64a"}'
   labels:
     app.kubernetes.io/instance: demo
     app.kubernetes.io/managed-by: etcd-operator
@@ -508,6 +514,7 @@ kind: EtcdQuorum
 metadata:
   annotations:
     crossplane.io/composition-resource-name: quorum
+    etcd-operator.cozystack.io/rendering: '{"template":2,"quota":296747008,"pod":"9d4ac64a"}'
   labels:
     app.kubernetes.io/instance: demo
     app.kubernetes.io/managed-by: etcd-operator

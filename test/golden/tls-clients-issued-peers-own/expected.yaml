@@ -245,7 +245,8 @@ kind: EtcdMember
 metadata:
   annotations:
     crossplane.io/composition-resource-name: member-0
-    etcd-operator.cozystack.io/asked: "43035533"
+    etcd-operator.cozystack.io/asked: a6ac1362
+    etcd-operator.cozystack.io/rendering: '{"template":2,"quota":296747008,"pod":"bc303e43"}'
   labels:
     app.kubernetes.io/instance: demo
     app.kubernetes.io/managed-by: etcd-operator
@@ -264,6 +265,9 @@ metadata:
       uid: 7d2f1c52-0001-4000-8000-000000000001
 spec:
   clusterName: demo
+  derivedQuota: true
+  options:
+    quotaBackendBytes: 296747008
   storage:
     medium: ""
     retainFor: 3d
@@ -419,7 +423,8 @@ kind: EtcdMember
 metadata:
   annotations:
     crossplane.io/composition-resource-name: member-1
-    etcd-operator.cozystack.io/asked: fbeb558b
+    etcd-operator.cozystack.io/asked: c1521a4a
+    etcd-operator.cozystack.io/rendering: '{"template":2,"quota":296747008,"pod":"bc303e43"}'
   labels:
     app.kubernetes.io/instance: demo
     app.kubernetes.io/managed-by: etcd-operator
@@ -443,7 +448,8 @@ kind: EtcdMember
 metadata:
   annotations:
     crossplane.io/composition-resource-name: member-2
-    etcd-operator.cozystack.io/asked: 27b30beb
+    etcd-operator.cozystack.io/asked: 053d7faa
+    etcd-operator.cozystack.io/rendering: '{"template":2,"quota":296747008,"pod":"bc303e43"}'
   labels:
     app.kubernetes.io/instance: demo
     app.kubernetes.io/managed-by: etcd-operator
@@ -504,6 +510,7 @@ kind: EtcdQuorum
 metadata:
   annotations:
     crossplane.io/composition-resource-name: quorum
+    etcd-operator.cozystack.io/rendering: '{"template":2,"quota":296747008,"pod":"bc303e43"}'
   labels:
     app.kubernetes.io/instance: demo
     app.kubernetes.io/managed-by: etcd-operator

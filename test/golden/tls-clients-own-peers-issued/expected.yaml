@@ -205,7 +205,8 @@ kind: EtcdMember
 metadata:
   annotations:
     crossplane.io/composition-resource-name: member-0
-    etcd-operator.cozystack.io/asked: c63c612e
+    etcd-operator.cozystack.io/asked: b4a913f5
+    etcd-operator.cozystack.io/rendering: '{"template":2,"quota":296747008,"pod":"c92d92ff"}'
   labels:
     app.kubernetes.io/instance: demo
     app.kubernetes.io/managed-by: etcd-operator
@@ -224,6 +225,9 @@ metadata:
       uid: 7d2f1c52-0001-4000-8000-000000000001
 spec:
   clusterName: demo
+  derivedQuota: true
+  options:
+    quotaBackendBytes: 296747008
   storage:
     medium: ""
     retainFor: 3d
@@ -378,7 +382,8 @@ kind: EtcdMember
 metadata:
   annotations:
     crossplane.io/composition-resource-name: member-1
-    etcd-operator.cozystack.io/asked: 53ae13a4
+    etcd-operator.cozystack.io/asked: a29556a7
+    etcd-operator.cozystack.io/rendering: '{"template":2,"quota":296747008,"pod":"c92d92ff"}'
   labels:
     app.kubernetes.io/instance: demo
     app.kubernetes.io/managed-by: etcd-operator
@@ -402,7 +407,8 @@ kind: EtcdMember
 metadata:
   annotations:
     crossplane.io/composition-resource-name: member-2
-    etcd-operator.cozystack.io/asked: 7d68a95e
+    etcd-operator.cozystack.io/asked: a86cf5a1
+    etcd-operator.cozystack.io/rendering: '{"template":2,"quota":296747008,"pod":"c92d92ff"}'
   labels:
     app.kubernetes.io/instance: demo
     app.kubernetes.io/managed-by: etcd-operator
@@ -463,6 +469,7 @@ kind: EtcdQuorum
 metadata:
   annotations:
     crossplane.io/composition-resource-name: quorum
+    etcd-operator.cozystack.io/rendering: '{"template":2,"quota":296747008,"pod":"c92d92ff"}'
   labels:
     app.kubernetes.io/instance: demo
     app.kubernetes.io/managed-by: etcd-operator

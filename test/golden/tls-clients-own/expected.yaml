@@ -142,7 +142,8 @@ kind: EtcdMember
 metadata:
   annotations:
     crossplane.io/composition-resource-name: member-0
-    etcd-operator.cozystack.io/asked: 370edb7f
+    etcd-operator.cozystack.io/asked: cfc7d7c6
+    etcd-operator.cozystack.io/rendering: '{"template":2,"quota":296747008,"pod":"b87ad16f"}'
   labels:
     app.kubernetes.io/instance: demo
     app.kubernetes.io/managed-by: etcd-operator
@@ -161,6 +162,9 @@ metadata:
       uid: 7d2f1c52-0001-4000-8000-000000000001
 spec:
   clusterName: demo
+  derivedQuota: true
+  options:
+    quotaBackendBytes: 296747008
   storage:
     medium: ""
     retainFor: 3d
@@ -306,7 +310,8 @@ kind: EtcdMember
 metadata:
   annotations:
     crossplane.io/composition-resource-name: member-1
-    etcd-operator.cozystack.io/asked: a716fa1f
+    etcd-operator.cozystack.io/asked: 00a918a6
+    etcd-operator.cozystack.io/rendering: '{"template":2,"quota":296747008,"pod":"b87ad16f"}'
   labels:
     app.kubernetes.io/instance: demo
     app.kubernetes.io/managed-by: etcd-operator
@@ -330,7 +335,8 @@ kind: EtcdMember
 metadata:
   annotations:
     crossplane.io/composition-resource-name: member-2
-    etcd-operator.cozystack.io/asked: a550b593
+    etcd-operator.cozystack.io/asked: 70a5771a
+    etcd-operator.cozystack.io/rendering: '{"template":2,"quota":296747008,"pod":"b87ad16f"}'
   labels:
     app.kubernetes.io/instance: demo
     app.kubernetes.io/managed-by: etcd-operator
@@ -391,6 +397,7 @@ kind: EtcdQuorum
 metadata:
   annotations:
     crossplane.io/composition-resource-name: quorum
+    etcd-operator.cozystack.io/rendering: '{"template":2,"quota":296747008,"pod":"b87ad16f"}'
   labels:
     app.kubernetes.io/instance: demo
     app.kubernetes.io/managed-by: etcd-operator

@@ -205,7 +205,8 @@ kind: EtcdMember
 metadata:
   annotations:
     crossplane.io/composition-resource-name: member-0
-    etcd-operator.cozystack.io/asked: b65bf750
+    etcd-operator.cozystack.io/asked: ef0fc40b
+    etcd-operator.cozystack.io/rendering: '{"template":2,"quota":296747008,"pod":"20f14e40"}'
   labels:
     app.kubernetes.io/instance: demo
     app.kubernetes.io/managed-by: etcd-operator
@@ -224,6 +225,9 @@ metadata:
       uid: 7d2f1c52-0001-4000-8000-000000000001
 spec:
   clusterName: demo
+  derivedQuota: true
+  options:
+    quotaBackendBytes: 296747008
   storage:
     medium: ""
     retainFor: 3d
@@ -368,7 +372,8 @@ kind: EtcdMember
 metadata:
   annotations:
     crossplane.io/composition-resource-name: member-1
-    etcd-operator.cozystack.io/asked: 17d2ebc2
+    etcd-operator.cozystack.io/asked: b6867e61
+    etcd-operator.cozystack.io/rendering: '{"template":2,"quota":296747008,"pod":"20f14e40"}'
   labels:
     app.kubernetes.io/instance: demo
     app.kubernetes.io/managed-by: etcd-operator
@@ -392,7 +397,8 @@ kind: EtcdMember
 metadata:
   annotations:
     crossplane.io/composition-resource-name: member-2
-    etcd-operator.cozystack.io/asked: a3ca3c98
+    etcd-operator.cozystack.io/asked: ea86e0c7
+    etcd-operator.cozystack.io/rendering: '{"template":2,"quota":296747008,"pod":"20f14e40"}'
   labels:
     app.kubernetes.io/instance: demo
     app.kubernetes.io/managed-by: etcd-operator
@@ -453,6 +459,7 @@ kind: EtcdQuorum
 metadata:
   annotations:
     crossplane.io/composition-resource-name: quorum
+    etcd-operator.cozystack.io/rendering: '{"template":2,"quota":296747008,"pod":"20f14e40"}'
   labels:
     app.kubernetes.io/instance: demo
     app.kubernetes.io/managed-by: etcd-operator

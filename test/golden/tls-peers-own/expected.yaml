@@ -142,7 +142,8 @@ kind: EtcdMember
 metadata:
   annotations:
     crossplane.io/composition-resource-name: member-0
-    etcd-operator.cozystack.io/asked: 04ade796
+    etcd-operator.cozystack.io/asked: a9d8e9bd
+    etcd-operator.cozystack.io/rendering: '{"template":2,"quota":296747008,"pod":"fb87b321"}'
   labels:
     app.kubernetes.io/instance: demo
     app.kubernetes.io/managed-by: etcd-operator
@@ -161,6 +162,9 @@ metadata:
       uid: 7d2f1c52-0001-4000-8000-000000000001
 spec:
   clusterName: demo
+  derivedQuota: true
+  options:
+    quotaBackendBytes: 296747008
   storage:
     medium: ""
     retainFor: 3d
@@ -305,7 +309,8 @@ kind: EtcdMember
 metadata:
   annotations:
     crossplane.io/composition-resource-name: member-1
-    etcd-operator.cozystack.io/asked: 5516820c
+    etcd-operator.cozystack.io/asked: 66e02c8f
+    etcd-operator.cozystack.io/rendering: '{"template":2,"quota":296747008,"pod":"fb87b321"}'
   labels:
     app.kubernetes.io/instance: demo
     app.kubernetes.io/managed-by: etcd-operator
@@ -329,7 +334,8 @@ kind: EtcdMember
 metadata:
   annotations:
     crossplane.io/composition-resource-name: member-2
-    etcd-operator.cozystack.io/asked: 9664a142
+    etcd-operator.cozystack.io/asked: 9a350a45
+    etcd-operator.cozystack.io/rendering: '{"template":2,"quota":296747008,"pod":"fb87b321"}'
   labels:
     app.kubernetes.io/instance: demo
     app.kubernetes.io/managed-by: etcd-operator
@@ -390,6 +396,7 @@ kind: EtcdQuorum
 metadata:
   annotations:
     crossplane.io/composition-resource-name: quorum
+    etcd-operator.cozystack.io/rendering: '{"template":2,"quota":296747008,"pod":"fb87b321"}'
   labels:
     app.kubernetes.io/instance: demo
     app.kubernetes.io/managed-by: etcd-operator

@@ -215,7 +215,8 @@ kind: EtcdMember
 metadata:
   annotations:
     crossplane.io/composition-resource-name: member-0
-    etcd-operator.cozystack.io/asked: 757b050f
+    etcd-operator.cozystack.io/asked: 3f25874e
+    etcd-operator.cozystack.io/rendering: '{"template":2,"quota":296747008,"pod":"73f4ef82"}'
   labels:
     app.kubernetes.io/instance: demo
     app.kubernetes.io/managed-by: etcd-operator
@@ -234,6 +235,9 @@ metadata:
       uid: 7d2f1c52-0001-4000-8000-000000000001
 spec:
   clusterName: demo
+  derivedQuota: true
+  options:
+    quotaBackendBytes: 296747008
   storage:
     medium: ""
     retainFor: 3d
@@ -379,7 +383,8 @@ kind: EtcdMember
 metadata:
   annotations:
     crossplane.io/composition-resource-name: member-1
-    etcd-operator.cozystack.io/asked: f36476c7
+    etcd-operator.cozystack.io/asked: 3b7f52b6
+    etcd-operator.cozystack.io/rendering: '{"template":2,"quota":296747008,"pod":"73f4ef82"}'
   labels:
     app.kubernetes.io/instance: demo
     app.kubernetes.io/managed-by: etcd-operator
@@ -403,7 +408,8 @@ kind: EtcdMember
 metadata:
   annotations:
     crossplane.io/composition-resource-name: member-2
-    etcd-operator.cozystack.io/asked: 4c02e873
+    etcd-operator.cozystack.io/asked: 4e374a32
+    etcd-operator.cozystack.io/rendering: '{"template":2,"quota":296747008,"pod":"73f4ef82"}'
   labels:
     app.kubernetes.io/instance: demo
     app.kubernetes.io/managed-by: etcd-operator
@@ -464,6 +470,7 @@ kind: EtcdQuorum
 metadata:
   annotations:
     crossplane.io/composition-resource-name: quorum
+    etcd-operator.cozystack.io/rendering: '{"template":2,"quota":296747008,"pod":"73f4ef82"}'
   labels:
     app.kubernetes.io/instance: demo
     app.kubernetes.io/managed-by: etcd-operator

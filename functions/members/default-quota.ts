@@ -1,0 +1,47 @@
+/** Decides whether a cluster may have a quota that is derived from its volume. Such a quota must never refuse existing data. */
+
+import { fitsQuota, quotaForVolume } from '../../api/default-quota.ts';
+import { amountOf } from '../../api/quantity.ts';
+import { type Claim, DEFAULT_VOLUME_SIZE } from '../composing/claim.ts';
+import type { RunFunctionRequest } from '../composing/exchange.ts';
+import { isText, quorumOf } from '../composing/settling.ts';
+
+/** The quota that fits the cluster's volumes. Undefined if the spec sets a quota, or its size is not a quantity. */
+export const derivedQuota = ({ spec }: Claim): number | undefined => {
+  const bytes = amountOf(spec.storage?.size ?? DEFAULT_VOLUME_SIZE);
+  return spec.options?.quotaBackendBytes !== undefined || bytes === undefined ? undefined : quotaForVolume(bytes);
+};
+
+/** Whether the cluster has, or is about to get, data that was written without this quota and may exceed it. */
+export const mayExceed = (request: RunFunctionRequest, claim: Claim, quota: number): boolean => {
+  const { bootstrap, takeover } = claim.spec;
+  const status = quorumOf(request)?.status ?? {};
+  const { restoring, pastRestores, operation, recovered } = status;
+  const restores = [
+    ...(restoring?.verified === undefined || restoring.failed !== undefined ? [] : [restoring]),
+    ...listed(pastRestores).filter(({ outcome }) => outcome === 'Complete'),
+  ];
+  return (
+    bootstrap?.restore !== undefined ||
+    takeover !== undefined ||
+    status.returning !== undefined ||
+    restores.some(({ verified }) => !fitsQuota(verified?.sizeBytes, quota)) ||
+    // A recovery does not record the size of its snapshot.
+    operation?.recovery?.location !== undefined ||
+    listed(recovered).some(({ uri }) => uri !== undefined)
+  );
+};
+
+const listed = <T>(items: readonly T[] | undefined): readonly T[] => (Array.isArray(items) ? items : []);
+
+/** Whether the EtcdQuorum shows that the cluster has formed from empty members. */
+export const wasBootstrapped = (request: RunFunctionRequest): boolean => {
+  const { clusterID, bootstrap } = quorumOf(request)?.status ?? {};
+  return isText(clusterID) && bootstrap !== undefined && bootstrap.abandoned === undefined;
+};
+
+/** Whether the runtime has just found data for this EtcdCluster that it did not bootstrap, such as volumes from a backup tool. */
+export const hasFoundData = (request: RunFunctionRequest, claim: Claim): boolean => {
+  const { clusterID, clusterUID } = quorumOf(request)?.status ?? {};
+  return clusterUID === claim.uid && isText(clusterID) && !isText(claim.status.clusterID) && !wasBootstrapped(request);
+};

@@ -1,0 +1,174 @@
+/**
+ * Chooses how the members of a cluster are rendered, so that upgrading the operator restarts none of them. A cluster keeps its
+ * rendering until its members restart anyway, and then gets the newest.
+ *
+ * All members of a cluster have the same rendering, including new ones: the runtime of every release restarts no member while
+ * their templates differ, so a mixed cluster could never finish a CA change.
+ */
+
+import { equalJson } from '../../api/equal-json.ts';
+import type { EtcdMember, EtcdMemberSpec } from '../../api/etcdmember.gen.ts';
+import { fingerprint } from '../../api/fingerprint.ts';
+import { ANNOTATIONS } from '../../api/names.ts';
+import { present } from '../../api/present.ts';
+import { restartPart } from '../../api/restart-part.ts';
+import { type Claim, record } from '../composing/claim.ts';
+import type { RunFunctionRequest } from '../composing/exchange.ts';
+import { hasFormed, isText, quorumOf } from '../composing/settling.ts';
+import { isDeleting, slotsOf } from '../composing/slots.ts';
+import { derivedQuota, hasFoundData, mayExceed, wasBootstrapped } from './default-quota.ts';
+import { NEWEST_TEMPLATE, type TemplateOptions, unrecordedTemplateVersion } from './member-pod.ts';
+
+/** What a member's Pod depends on besides the spec of its cluster. */
+export type Rendering = TemplateOptions & {
+  /** The default quota in bytes, if it is derived from the volume. Otherwise the default is etcd's own. */
+  readonly quota?: number;
+};
+
+/** The value of {@link ANNOTATIONS.rendering}. */
+export type RenderingRecord = Rendering & {
+  /**
+   * Fingerprint of what restarts a member, as this step rendered it. The observed EtcdMembers alone cannot show whether the spec
+   * has changed, because policies and other functions patch them afterwards.
+   */
+  readonly pod: string;
+};
+
+export type ChosenRendering = {
+  readonly current: RenderingRecord;
+  /** The rendering from before an unfinished rollout. Undoing the edit returns to it, so that the other members keep their Pods. */
+  readonly previous?: RenderingRecord;
+};
+
+export const chooseRendering = (
+  request: RunFunctionRequest,
+  claim: Claim,
+  render: (rendering: Rendering) => EtcdMemberSpec,
+): ChosenRendering => {
+  const recordOf = (rendering: Rendering): RenderingRecord => ({
+    ...rendering,
+    pod: fingerprint(restartPart(render(rendering))),
+  });
+  const members = existingMembers(request, claim);
+  const requested = restartRequest(request);
+  const existing = existingRendering(request, claim, members, recordOf);
+  const startedEmpty = hasStartedEmpty(request, claim);
+  const isForeign = !startedEmpty && hasFoundData(request, claim);
+  const isUsable = ({ quota }: Pick<Rendering, 'quota'>): boolean =>
+    quota === undefined || !(isForeign || mayExceed(request, claim, quota));
+  // A cluster without a derived quota may have more data than one would allow, so it never gets one later.
+  const derived = present({ quota: derivedQuota(claim) });
+  const hasQuota = existing === undefined || (existing.current.quota !== undefined && isUsable(existing.current));
+  const quota: Pick<Rendering, 'quota'> = hasQuota && isUsable(derived) ? derived : {};
+  const restart = requested ?? existing?.current.restart;
+  const newest = recordOf({ template: NEWEST_TEMPLATE, ...present({ restart }), ...quota });
+  if (existing === undefined) return { current: newest };
+
+  const { current, previous } = existing;
+  if (restart !== current.restart || !isUsable(current)) return { current: newest };
+  // Until the cluster has formed, its volumes can also shrink.
+  const isUnformed = !startedEmpty && hasFormed(request, claim) !== 'yes';
+  if (hasQuota && isUnformed && quota.quota !== current.quota) return { current: newest };
+  // The second test keeps the rendering when a release computes the fingerprint differently.
+  if (recordOf(settingsOf(current)).pod === current.pod || members.some(runsAs(render(current)))) {
+    return { ...existing, current: recordOf(settingsOf(current)) };
+  }
+  if (previous !== undefined && isUsable(previous) && recordOf(settingsOf(previous)).pod === previous.pod) {
+    return { current: previous };
+  }
+  const isSame = equalJson(settingsOf(newest), settingsOf(current));
+  return { current: newest, ...present({ previous: previous ?? (isSame ? undefined : current) }) };
+};
+
+export const renderingAnnotation = (
+  { current, previous }: ChosenRendering,
+  startedEmpty = false,
+): Record<string, string> => ({
+  [ANNOTATIONS.rendering]: JSON.stringify({
+    ...current,
+    previous,
+    ...(startedEmpty && current.quota !== undefined ? { startedEmpty } : {}),
+  }),
+});
+
+/**
+ * Whether all data of the cluster was written under its own quota. One EtcdMember remembers that, so that a cluster whose status is
+ * lost does not look like one that found data on its volumes.
+ */
+export const hasStartedEmpty = (request: RunFunctionRequest, claim: Claim): boolean =>
+  wasBootstrapped(request) ||
+  existingMembers(request, claim).some((member) => parsedAnnotation(member).startedEmpty === true);
+
+const settingsOf = ({ template, restart, quota }: Rendering): Rendering => ({
+  template,
+  ...present({ restart, quota }),
+});
+
+const runsAs =
+  (wanted: EtcdMemberSpec) =>
+  ({ spec }: EtcdMember): boolean =>
+    equalJson(restartPart(spec), restartPart(wanted));
+
+const annotationOf = (object: unknown, name: string): unknown =>
+  record(record(record(object).metadata).annotations)[name];
+
+/** Removing the annotation is no request, so a tool that prunes it restarts nothing. */
+const restartRequest = (request: RunFunctionRequest): string | undefined => {
+  const value = annotationOf(request.observed?.composite?.resource, ANNOTATIONS.restartedAt);
+  return isText(value) ? fingerprint(value) : undefined;
+};
+
+/** Without those of an earlier cluster of this name, and those of the Go operator, which have no template. */
+const existingMembers = (request: RunFunctionRequest, claim: Claim): EtcdMember[] =>
+  slotsOf(request, claim)
+    .flatMap(({ observed, required }) => observed ?? (isDeleting(required) ? undefined : required) ?? [])
+    .filter(({ spec }) => Array.isArray(record(record(record(spec).template).spec).containers));
+
+/** Undefined for a new cluster. The EtcdQuorum and each EtcdMember carry the record, so any of them can be deleted. */
+const existingRendering = (
+  request: RunFunctionRequest,
+  claim: Claim,
+  members: readonly EtcdMember[],
+  recordOf: (rendering: Rendering) => RenderingRecord,
+): ChosenRendering | undefined => {
+  const quorum = quorumOf(request);
+  const records = [quorum, ...members].flatMap((object) => readAnnotation(object) ?? []);
+  const [first] = records;
+  if (first !== undefined) {
+    // A stale copy from Crossplane's cache must not bring back a quota that was lifted.
+    const { quota: _, ...lifted } = first.current;
+    return records.some(({ current }) => current.quota === undefined) ? { ...first, current: lifted } : first;
+  }
+  if (quorum === undefined && members.length === 0 && !isText(claim.status.clusterID)) return undefined;
+  const [member] = members;
+  const template = member === undefined ? NEWEST_TEMPLATE : unrecordedTemplateVersion(member.spec.template);
+  return { current: recordOf({ template }) };
+};
+
+const parsedAnnotation = (object: object | undefined): { readonly [key: string]: unknown } => {
+  const text = annotationOf(object, ANNOTATIONS.rendering);
+  try {
+    return isText(text) ? record(JSON.parse(text)) : {};
+  } catch {
+    return {};
+  }
+};
+
+const readAnnotation = (object: object | undefined): ChosenRendering | undefined => {
+  const value = parsedAnnotation(object);
+  const current = readRecord(value);
+  return current === undefined ? undefined : { current, ...present({ previous: readRecord(value.previous) }) };
+};
+
+const isCount = (value: unknown): value is number => Number.isSafeInteger(value) && Number(value) > 0;
+
+const readRecord = (value: unknown): RenderingRecord | undefined => {
+  const { template, restart, quota, pod } = record(value);
+  if (!isCount(template) || !isText(pod)) return undefined;
+  return {
+    // After a rollback, the record may name a template that this release does not have.
+    template: Math.min(template, NEWEST_TEMPLATE),
+    ...present({ restart: isText(restart) ? restart : undefined, quota: isCount(quota) ? quota : undefined }),
+    pod,
+  };
+};

@@ -1,0 +1,90 @@
+/** No member starts with a derived quota on data that may exceed it, even while Crossplane is slower than the runtime. */
+import assert from 'node:assert/strict';
+import { describe, test } from 'node:test';
+import type { Pod } from 'kubernetes-types/core/v1.js';
+import { ANNOTATIONS, SEED_ENDING } from '../../api/names.ts';
+import { resources } from '../../runtime/ports/kube.ts';
+import { canaryLives, formed } from './canary.ts';
+import { CLUSTER, openStage, type Stage } from './stage.ts';
+
+const MIB = 1 << 20;
+const DERIVED = String(283 * MIB);
+
+/** The quota of each member Pod that is created from now on. */
+const watchQuotas = (stage: Stage): string[] => {
+  const quotas: string[] = [];
+  stage.store.onChange(({ type, object }) => {
+    if (type !== 'ADDED' || object.kind !== 'Pod' || object.metadata.name.endsWith(SEED_ENDING)) return;
+    const config = (object as Pod).metadata?.annotations?.[ANNOTATIONS.config];
+    if (config !== undefined) quotas.push(/quota-backend-bytes: (\d+)/.exec(config)?.[1] ?? 'none');
+  });
+  return quotas;
+};
+
+/** Stops Crossplane for a minute from the moment at which `isTime` holds. */
+const delayCrossplane = async (stage: Stage, isTime: () => boolean): Promise<void> => {
+  let hasStopped = false;
+  stage.store.onChange(() => {
+    if (hasStopped || !isTime()) return;
+    hasStopped = true;
+    stage.crossplane.stop();
+  });
+  await stage.until(() => hasStopped, 'Crossplane has stopped');
+  await stage.pass(60_000);
+  stage.crossplane.start();
+};
+
+const onStage = (play: (stage: Stage) => Promise<void>) => async (): Promise<void> => {
+  const stage = openStage();
+  try {
+    await formed(stage);
+    await play(stage);
+    await canaryLives(stage);
+  } finally {
+    stage.close();
+  }
+};
+
+describe('a derived quota', () => {
+  test(
+    'is the same for members that join after the volumes have grown',
+    onStage(async (stage) => {
+      const quotas = watchQuotas(stage);
+      stage.edit({ replicas: 5, storage: { size: '4Gi' } });
+      await stage.settled();
+      assert.deepEqual(quotas, [DERIVED, DERIVED]);
+    }),
+  );
+
+  test(
+    'is lifted before members start on retained volumes',
+    onStage(async (stage) => {
+      stage.remove(resources.etcdclusters, CLUSTER);
+      await stage.until(({ claim, members, pods }) => !claim && members.length + pods.length === 0, 'it is deleted');
+      const quotas = watchQuotas(stage);
+      stage.apply({});
+      await delayCrossplane(stage, () => stage.quorum?.status?.returning !== undefined);
+      await stage.settled();
+      assert.deepEqual(quotas, ['none', 'none', 'none']);
+    }),
+  );
+
+  for (const [what, bytes, quota] of [
+    ['is lifted before a larger snapshot is restored in place', 400 * MIB, 'none'],
+    ['stays when a snapshot that fits is restored in place', 100 * MIB, DERIVED],
+  ] as const) {
+    test(
+      what,
+      onStage(async (stage) => {
+        stage.etcd.copyDisk(stage.kubelet.diskOf(stage.podOf(0).metadata.name), 'pvc://backups/backups/last.db');
+        stage.kubelet.reportSnapshotBytes(bytes);
+        const quotas = watchQuotas(stage);
+        stage.restore('back', 'backups/last.db');
+        await delayCrossplane(stage, () => stage.quorum?.status?.restoring?.verified !== undefined);
+        await stage.until(({ restores }) => restores[0]?.status?.phase === 'Complete', 'the restore is complete');
+        await stage.settled();
+        assert.deepEqual(quotas, [quota, quota, quota]);
+      }),
+    );
+  }
+});

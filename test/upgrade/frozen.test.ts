@@ -1,0 +1,52 @@
+/**
+ * Upgrading the operator restarts no member. Each `.jsonl` file here has clusters as one release rendered and hashed them. If a test
+ * fails, the change would restart running clusters: put it behind a new `NEWEST_TEMPLATE` instead. Never edit these files.
+ */
+import assert from 'node:assert/strict';
+import { readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, test } from 'node:test';
+import type { EtcdMember } from '../../api/etcdmember.gen.ts';
+import { compose } from '../../functions/steps.ts';
+import { restartHash, templateHash } from '../../runtime/controllers/template-hash.ts';
+import { type Composed, type Frozen, membersIn, pipelineOf, running } from './pipeline.ts';
+
+const here = import.meta.dirname;
+const render = pipelineOf(join(here, '../..'), compose);
+const files = readdirSync(here).filter((file) => file.endsWith('.jsonl'));
+
+/** What every release's runtime hashes. It must stay equal because an old runtime may see the output of the new function. */
+const hashed = ({ spec: { template, options, version, tls } }: EtcdMember): object => ({
+  template,
+  options,
+  version,
+  tls,
+});
+
+const restartHashes = (objects: Composed): string[] => membersIn(objects).map(({ spec }) => restartHash(spec));
+
+test('the frozen releases are there', () => {
+  for (const commit of ['eefc313', '2a6264e']) assert.ok(files.includes(`${commit}.jsonl`), commit);
+});
+
+for (const file of files) {
+  describe(`a cluster of release ${file.replace('.jsonl', '')} keeps its Pods`, () => {
+    for (const line of readFileSync(join(here, file), 'utf8').trim().split('\n')) {
+      const { name, objects, hashes, ...cluster } = JSON.parse(line) as Frozen;
+      test(name, () => {
+        const upgraded = running(render(cluster, running(objects)));
+        assert.deepEqual(membersIn(upgraded).map(hashed), membersIn(objects).map(hashed));
+        assert.deepEqual(
+          membersIn(upgraded).map(({ spec }) => ({ template: templateHash(spec), restart: restartHash(spec) })),
+          hashes,
+        );
+        assert.deepEqual(running(render(cluster, upgraded)), upgraded, 'the next call changes nothing');
+
+        const labelled = { ...cluster, spec: { ...cluster.spec, additionalMetadata: { labels: { new: 'label' } } } };
+        for (const observed of [running(objects), upgraded]) {
+          assert.deepEqual(restartHashes(render(labelled, observed)), restartHashes(objects), 'after a new label');
+        }
+      });
+    }
+  });
+}
