@@ -22,6 +22,13 @@ export const quotaForVolume = (volumeBytes: number): number => {
   return Math.min(Math.floor(quota / MIB) * MIB, ETCD_DEFAULT_QUOTA);
 };
 
+/**
+ * The database size that a volume holds beside the log and the copy that a defragmentation writes. It is never below the default quota
+ * for that volume, so a cluster with that default is always warned about its quota.
+ */
+export const databaseLimitOfVolume = (volumeBytes: number): number =>
+  Math.floor(Math.max(quotaForVolume(volumeBytes), (volumeBytes - 6 * WAL_SEGMENT) / 2));
+
 /** Whether a restored snapshot leaves a fifth of the quota free, which is where `SpaceLow` begins. False if its size is unknown. */
 export const fitsQuota = (snapshotBytes: number | undefined, quota: number): boolean =>
   snapshotBytes !== undefined && snapshotBytes * 5 < quota * 4;

@@ -65,7 +65,7 @@ spec:
     - name: etcd-operator-members
       rules:
         - alert: EtcdDatabaseFilling
-          expr: max by (namespace, etcd_cluster, pod) (etcd_mvcc_db_total_size_in_bytes{etcd_cluster!=""}) / max by (namespace, etcd_cluster, pod) (etcd_server_quota_backend_bytes) > 0.8
+          expr: max by (namespace, etcd_cluster, pod) (etcd_mvcc_db_total_size_in_bytes{etcd_cluster!=""}) / on (namespace, pod) group_left () min by (namespace, pod) (etcd_server_quota_backend_bytes or label_replace((kubelet_volume_stats_capacity_bytes - 384e6) / 2 > 0, "pod", "$1", "persistentvolumeclaim", "(.+)")) > 0.8
           for: 10m
           labels:
             severity: warning

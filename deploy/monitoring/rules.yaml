@@ -55,10 +55,14 @@ groups:
   # metrics of the same names, but not the label etcd_cluster.
   - name: etcd-operator-members
     rules:
+      # The limit is the quota, or what the volume holds if that is less: half of what 384 MB of write-ahead log leave, because a
+      # defragmentation writes a second copy. A member's PersistentVolumeClaim has the name of its Pod.
       - alert: EtcdDatabaseFilling
         expr: >-
           max by (namespace, etcd_cluster, pod) (etcd_mvcc_db_total_size_in_bytes{etcd_cluster!=""})
-          / max by (namespace, etcd_cluster, pod) (etcd_server_quota_backend_bytes) > 0.8
+          / on (namespace, pod) group_left () min by (namespace, pod) (etcd_server_quota_backend_bytes
+          or label_replace((kubelet_volume_stats_capacity_bytes - 384e6) / 2 > 0, "pod", "$1", "persistentvolumeclaim", "(.+)"))
+          > 0.8
         for: 10m
         labels: {severity: warning}
         annotations:

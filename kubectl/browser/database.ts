@@ -9,12 +9,14 @@ import { type Shown, section, table } from './parts.ts';
 const minute = (time: string): string => `${time.slice(0, 16).replace('T', ' ')} UTC`;
 
 const say = (page: ClusterPage, latest: DatabaseSize): string => {
-  const { quotaBytes } = page.database;
+  const { quotaBytes, volumeLimitBytes } = page.database;
   const size = `The database has a size of ${bytes(latest.bytes)}`;
   if (quotaBytes === undefined) return `${size}.`;
-  const share = (latest.bytes / quotaBytes) * 100;
+  const share = (latest.bytes / (volumeLimitBytes ?? quotaBytes)) * 100;
   const part = share < 1 ? 'less than 1\u00a0%' : `${Math.round(share)}\u00a0%`;
-  return `${size}, ${part} of its quota. At ${bytes(quotaBytes)} etcd refuses writes.`;
+  return volumeLimitBytes === undefined
+    ? `${size}, ${part} of its quota. At ${bytes(quotaBytes)} etcd refuses writes.`
+    : `${size}, ${part} of the ${bytes(volumeLimitBytes)} that its volume holds. The quota of ${bytes(quotaBytes)} is too large to protect the volume.`;
 };
 
 /** Pages that old values have left. etcd uses them again, and only a defragmentation makes the file smaller. */

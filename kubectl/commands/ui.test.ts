@@ -24,7 +24,7 @@ const place = () => {
   store.put(resources.secrets, { metadata: metadata('demo-root'), data: { password: PASSWORD } });
   store.put(resources.etcdmembers, {
     metadata: metadata('demo-0'),
-    spec: { clusterName: 'demo' },
+    spec: { clusterName: 'demo', volumeClaimTemplate: { spec: { resources: { requests: { storage: '1Gi' } } } } },
     status: { podName: 'demo-0-x', isVoter: true, conditions: [{ type: 'Ready', status: 'True', reason: 'Serving' }] },
   });
   store.put(resources.pods, {
@@ -61,6 +61,12 @@ const person = (kube: Kube, metrics: () => string = forbidden): Surroundings => 
 };
 
 describe('what the page gets', () => {
+  it('has the size that the volume holds, if the quota is larger', async () => {
+    const around = person(place(), () => 'etcd_mvcc_db_total_size_in_bytes 2000\netcd_server_quota_backend_bytes 2e9');
+    const { database } = await lookAt(around, new Map(), NAMESPACE, 'demo');
+    assert.deepEqual([database.quotaBytes, database.volumeLimitBytes], [2e9, 344_870_912]);
+  });
+
   it('is what the other commands answer, and the sizes of the database from before and from now', async () => {
     const around = person(place(), () => 'etcd_mvcc_db_total_size_in_bytes 2000\netcd_server_quota_backend_bytes 9000');
     const memories = new Map<string, Memory>();

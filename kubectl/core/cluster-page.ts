@@ -2,7 +2,10 @@
  * Makes what the page of `kubectl etcd ui` shows of one cluster: the answers of the other commands, and what the members measure.
  * The page itself decides nothing about a cluster.
  */
+import { databaseLimitOfVolume } from '../../api/default-quota.ts';
+import { DATA_VOLUME } from '../../api/names.ts';
 import { present } from '../../api/present.ts';
+import { amountOf } from '../../api/quantity.ts';
 import type { Action, Kubectl } from './actions.ts';
 import { type ClusterCertificates, certificatesOf, type IssuedCertificate } from './certificates.ts';
 import type { ClusterExplanation } from './explain.ts';
@@ -30,6 +33,8 @@ export type ClusterPage = {
     readonly sizes: readonly DatabaseSize[];
     /** At this size etcd refuses writes. Absent if no member told it. */
     readonly quotaBytes?: number;
+    /** The database size that the volumes hold. Present only if that is below the quota. */
+    readonly volumeLimitBytes?: number;
   };
   /** All that is missing on the page, each part once. */
   readonly notShown: readonly NotShown[];
@@ -63,6 +68,19 @@ const forBackups = ({ name, claim }: SeenCluster, snapshots: SnapshotList | unde
     : [];
 };
 
+/** Reads the EtcdMembers, because a policy may have set the size. Those of the Go operator have no template. */
+const volumeLimitBelow = ({ members }: SeenCluster, quotaBytes: number | undefined): number | undefined => {
+  const limits = (ifKnown(members) ?? []).flatMap(({ spec: { volumeClaimTemplate, template } }) => {
+    const size =
+      volumeClaimTemplate?.spec.resources?.requests?.storage ??
+      template?.spec.volumes?.find(({ name }) => name === DATA_VOLUME)?.emptyDir?.sizeLimit;
+    const bytes = amountOf(size ?? '');
+    return bytes === undefined ? [] : [databaseLimitOfVolume(bytes)];
+  });
+  const limit = Math.min(...limits);
+  return quotaBytes !== undefined && limit < quotaBytes ? limit : undefined;
+};
+
 export const clusterPage = (facts: PageFacts, kubectl: Kubectl): ClusterPage => {
   const { seen, events, explanation, issued, memory, unmeasured } = facts;
   const { name, namespace, now } = seen;
@@ -72,6 +90,8 @@ export const clusterPage = (facts: PageFacts, kubectl: Kubectl): ClusterPage => 
   const certificates = certificatesOf(seen, issued);
   const measures = measuresOf(memory);
   const quotas = measures.flatMap(({ quotaBytes }) => quotaBytes ?? []);
+  // While members restart with another quota, the smallest one is reached first.
+  const quotaBytes = quotas.length === 0 ? undefined : Math.min(...quotas);
   const missing = [...explanation.notShown, ...timeline.notShown, ...certificates.notShown, ...unmeasured];
   return {
     status: statusOf(seen),
@@ -83,8 +103,7 @@ export const clusterPage = (facts: PageFacts, kubectl: Kubectl): ClusterPage => 
     measures,
     database: {
       sizes: sizesIn(snapshots, memory),
-      // While members restart with another quota, the smallest one is reached first.
-      ...present({ quotaBytes: quotas.length === 0 ? undefined : Math.min(...quotas) }),
+      ...present({ quotaBytes, volumeLimitBytes: volumeLimitBelow(seen, quotaBytes) }),
     },
     notShown: [...new Map(missing.map((one) => [one.what, one])).values()],
   };

@@ -128,6 +128,23 @@ const cases: readonly Case[] = [
     },
   },
   {
+    alert: 'EtcdDatabaseFilling',
+    trouble: {
+      'etcd_mvcc_db_total_size_in_bytes{namespace="shop",etcd_cluster="orders",pod="orders-0-x"}': '100x9 270000000x20',
+      'etcd_server_quota_backend_bytes{namespace="shop",etcd_cluster="orders",pod="orders-0-x"}': '2147483648x30',
+      'kubelet_volume_stats_capacity_bytes{namespace="shop",persistentvolumeclaim="orders-0-x"}': '984000000x30',
+    },
+    firesAfter: 10,
+    labels: { namespace: 'shop', etcd_cluster: 'orders', pod: 'orders-0-x' },
+    says: 'The database of shop/orders-0-x has 90% of its allowed size',
+    silent: {
+      'etcd_mvcc_db_total_size_in_bytes{namespace="shop",etcd_cluster="orders",pod="orders-0-x"}': '270000000x30',
+      'etcd_server_quota_backend_bytes{namespace="shop",etcd_cluster="orders",pod="orders-0-x"}': '2147483648x30',
+      'kubelet_volume_stats_capacity_bytes{namespace="shop",persistentvolumeclaim="orders-0-x"}': '8000000000x30',
+      'kubelet_volume_stats_capacity_bytes{namespace="shop",persistentvolumeclaim="other"}': '400000000x30',
+    },
+  },
+  {
     alert: 'EtcdDiskSlow',
     trouble: {
       'etcd_disk_wal_fsync_duration_seconds_bucket{namespace="shop",etcd_cluster="orders",pod="orders-0-x",le="0.1"}':
@@ -231,7 +248,7 @@ describe('the alert rules', () => {
   before(() => ensureProgram('promtool', 'prometheus', () => undefined));
 
   test('are all tested here', () => {
-    assert.deepEqual(cases.map(({ alert }) => alert).sort(), [...rules.keys()].sort());
+    assert.deepEqual([...new Set(cases.map(({ alert }) => alert))].sort(), [...rules.keys()].sort());
   });
 
   test('ask only for metrics of members that etcd has', async () => {
