@@ -1,10 +1,13 @@
 /** Ten clusters that together use each step of the Composition and each kind of member. */
+import assert from 'node:assert/strict';
 import type { EtcdCluster } from '../../api/etcdcluster.gen.ts';
 import type { EtcdSnapshot } from '../../api/etcdsnapshot.gen.ts';
 import { API_VERSION } from '../../api/names.ts';
 import { type Bucket, bucketIn } from '../e2e/bucket.ts';
-import { claim, claimIn, inMemory, OLDER_VERSION, ready } from '../e2e/claim.ts';
+import { claim, claimIn, inMemory, OLDER_VERSION, podsOf, ready } from '../e2e/claim.ts';
+import { put } from '../e2e/client.ts';
 import { eventually, notYet } from '../e2e/eventually.ts';
+import { reachable } from '../e2e/identity.ts';
 import { issuedBy, issuers } from '../e2e/issuers.ts';
 import { authority, serverIdentity, tlsSecret } from '../e2e/own-secrets.ts';
 import { type Place, seenKinds } from '../e2e/place.ts';
@@ -52,6 +55,10 @@ async function restoredClaim(place: Place, { location, keyOf }: Bucket): Promise
     metadata: { name: 'source' },
     spec: { clusterRef: { name: 'plain' }, destination: { s3: location } },
   };
+  // The first release cannot restore the snapshot of a cluster that was never written to.
+  const [member] = reachable(await podsOf(place, 'plain'));
+  assert.ok(member);
+  await put(place, member, 'first', 'key');
   await place.apply(snapshot);
   const stored = async (): Promise<string> => {
     const status = (await place.get(seenKinds.etcdsnapshots, 'source'))?.status;
