@@ -1,5 +1,4 @@
 /** Reads etcd's alarms NOSPACE and CORRUPT, and what the members report about their space and the hash of their data. */
-import { quotaForVolume } from '../../../api/default-quota.ts';
 import { DATA_VOLUME } from '../../../api/names.ts';
 import { amountOf } from '../../../api/quantity.ts';
 import type { EtcdAlarm, EtcdMemberStatus } from '../../ports/etcd.ts';
@@ -84,16 +83,6 @@ export const volumeBytes = ({ volume, member }: Slot): number | undefined => {
   const size = volume?.capacity ?? volume?.requested ?? inMemory;
   return size === undefined ? undefined : amountOf(size);
 };
-
-/** etcd keeps five segments of its write-ahead log and preallocates a sixth. */
-const WAL_BYTES = 6 * 64_000_000;
-
-/**
- * The database size that a volume holds beside the log and the copy that a defragmentation writes. It is never below the default quota
- * for that volume, so a cluster with that default is always warned about its quota.
- */
-export const databaseLimit = (bytes: number): bigint =>
-  BigInt(Math.floor(Math.max(quotaForVolume(bytes), (bytes - WAL_BYTES) / 2)));
 
 // Equal data
 

@@ -1,8 +1,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { quotaForVolume } from '../../../api/default-quota.ts';
+import { databaseLimitOfVolume, quotaForVolume } from '../../../api/default-quota.ts';
 import { observed } from '../../../test/scenarios/world.ts';
-import { databaseLimit } from '../cluster/alarms.ts';
 import { classify } from '../cluster/situation.ts';
 import { memberReport } from './member-report.ts';
 
@@ -48,7 +47,7 @@ it('warns about the quota if that is the smaller limit', () => {
 
 it('never finds a volume too small for its own default quota', () => {
   for (let bytes = 2 ** 24; bytes < 2 ** 40; bytes = Math.floor(bytes * 1.3)) {
-    assert.ok(databaseLimit(bytes) >= quotaForVolume(bytes), String(bytes));
+    assert.ok(databaseLimitOfVolume(bytes) >= quotaForVolume(bytes), String(bytes));
   }
 });
 

@@ -1,21 +1,13 @@
 /** The state of one member, and the status of its EtcdMember. It saves writes for the same reason as report.ts. */
 
 import { bytes } from '../../../api/bytes.ts';
+import { databaseLimitOfVolume } from '../../../api/default-quota.ts';
 import { equalJson } from '../../../api/equal-json.ts';
 import type { EtcdMemberStatus } from '../../../api/etcdmember.gen.ts';
 import { CONTAINER, incarnationName } from '../../../api/names.ts';
 import { present } from '../../../api/present.ts';
 import type { Reason } from '../../../api/reasons.ts';
-import {
-  agreementOf,
-  alarmsIn,
-  databaseLimit,
-  hasRoom,
-  isNearQuota,
-  type Space,
-  spaceOf,
-  volumeBytes,
-} from '../cluster/alarms.ts';
+import { agreementOf, alarmsIn, hasRoom, isNearQuota, type Space, spaceOf, volumeBytes } from '../cluster/alarms.ts';
 import { conditions, truth } from '../cluster/conditions.ts';
 import type { SeenPod } from '../cluster/observed.ts';
 import { isPaused } from '../cluster/old-members.ts';
@@ -205,7 +197,7 @@ const startingReport = (s: Situation, slot: Slot, restarting: boolean): MemberRe
 /** Warns at four fifths of the quota, or of what the volume holds if that is less. A full volume crashes etcd without any alarm. */
 const lowSpace = (slot: Slot, space: Space): string | undefined => {
   const volume = volumeBytes(slot);
-  const limit = volume === undefined ? space.quota : databaseLimit(volume);
+  const limit = volume === undefined ? space.quota : BigInt(databaseLimitOfVolume(volume));
   const quota = bytes(space.quota);
   if (volume === undefined || limit >= space.quota) {
     return isNearQuota(space) ? `its database takes more than four fifths of its quota of ${quota}` : undefined;
