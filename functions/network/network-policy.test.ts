@@ -37,7 +37,11 @@ type Caller = { readonly labels: Labels; readonly namespace: string };
 
 const HERE = 'default';
 
-const rendered = (networkPolicy: EtcdClusterNetworkPolicy | undefined, input: object = {}): RunFunctionResponse =>
+const rendered = (
+  networkPolicy: EtcdClusterNetworkPolicy | undefined,
+  input: object = {},
+  more: object = {},
+): RunFunctionResponse =>
   composeNetwork({
     input: { apiVersion: INPUT_API_VERSION, kind: 'Network', ...input },
     observed: {
@@ -45,7 +49,7 @@ const rendered = (networkPolicy: EtcdClusterNetworkPolicy | undefined, input: ob
         resource: {
           ...claim,
           metadata: { ...claim.metadata, namespace: HERE },
-          spec: { ...claim.spec, networkPolicy },
+          spec: { ...claim.spec, networkPolicy, ...more },
         },
       },
     },
@@ -160,6 +164,13 @@ test('the runtime can connect from the namespace that the Composition names', ()
   assert.ok(reaches({ labels: {}, namespace: 'operators' }, PORTS.metrics, moved));
   assert.ok(!reaches({ labels: {}, namespace: namespace.metadata.name }, PORTS.metrics, moved));
   assert.match(rendered({}, { runtimeNamespace: 7 }).results?.[0]?.message ?? '', /runtimeNamespace is 7; set it/);
+});
+
+test('the runtime reaches the peer port only with peer TLS, to see the certificates during a CA change', () => {
+  const operator = { labels: {}, namespace: namespace.metadata.name };
+  const withTls = (tls: object | undefined) => policyOf(rendered({}, {}, { tls }));
+  assert.ok(reaches(operator, PORTS.peer, withTls({ peer: { secretRef: { name: 'peer' } } })));
+  assert.ok(!reaches(operator, PORTS.peer, withTls(undefined)));
 });
 
 test('a claim without networkPolicy gets no NetworkPolicy', () => {

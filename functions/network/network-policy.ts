@@ -33,6 +33,8 @@ export const networkPolicy = (
     ingress: [
       ...allow([{ podSelector: { matchLabels: memberSelector(claim.name) } }], PORTS.client, PORTS.peer),
       ...allow([inNamespace(runtimeNamespace)], PORTS.client, PORTS.metrics),
+      // A CA change ends only after the runtime has seen the new certificate on each peer port.
+      ...allow(claim.spec.tls?.peer === undefined ? [] : [inNamespace(runtimeNamespace)], PORTS.peer),
       ...allow([{ podSelector: { matchLabels: snapshotSelector(claim.name) } }], PORTS.client),
       // Applications read the ConfigMap and the Secret for clients, which are in this namespace. So by default they are here.
       ...allow(clients ?? [{ podSelector: {} }], PORTS.client),
