@@ -358,7 +358,8 @@ metadata:
   annotations:
     cert-manager.io/refused: there
     crossplane.io/composition-resource-name: member-0
-    etcd-operator.cozystack.io/asked: 1e4a25e9
+    etcd-operator.cozystack.io/asked: 1af5369c
+    etcd-operator.cozystack.io/rendering: '{"template":2,"quota":296747008,"pod":"9d4ac64a"}'
     note: kept
   labels:
     app.kubernetes.io/instance: demo
@@ -379,6 +380,9 @@ metadata:
       uid: 7d2f1c52-0001-4000-8000-000000000001
 spec:
   clusterName: demo
+  derivedQuota: true
+  options:
+    quotaBackendBytes: 296747008
   storage:
     medium: ""
     retainFor: 3d
@@ -543,7 +547,8 @@ metadata:
   annotations:
     cert-manager.io/refused: there
     crossplane.io/composition-resource-name: member-1
-    etcd-operator.cozystack.io/asked: e8c3ef99
+    etcd-operator.cozystack.io/asked: 3b1f020c
+    etcd-operator.cozystack.io/rendering: '{"template":2,"quota":296747008,"pod":"9d4ac64a"}'
     note: kept
   labels:
     app.kubernetes.io/instance: demo
@@ -570,7 +575,8 @@ metadata:
   annotations:
     cert-manager.io/refused: there
     crossplane.io/composition-resource-name: member-2
-    etcd-operator.cozystack.io/asked: 2413e2b1
+    etcd-operator.cozystack.io/asked: 4e47cec4
+    etcd-operator.cozystack.io/rendering: '{"template":2,"quota":296747008,"pod":"9d4ac64a"}'
     note: kept
   labels:
     app.kubernetes.io/instance: demo
@@ -637,6 +643,7 @@ metadata:
   annotations:
     cert-manager.io/refused: there
     crossplane.io/composition-resource-name: quorum
+    etcd-operator.cozystack.io/rendering: '{"template":2,"quota":296747008,"pod":"9d4ac64a"}'
     note: kept
   labels:
     app.kubernetes.io/instance: demo

@@ -142,7 +142,8 @@ kind: EtcdMember
 metadata:
   annotations:
     crossplane.io/composition-resource-name: member-0
-    etcd-operator.cozystack.io/asked: d9d02ea3
+    etcd-operator.cozystack.io/asked: 3583fc3c
+    etcd-operator.cozystack.io/rendering: '{"template":2,"quota":296747008,"pod":"a5985dda"}'
   labels:
     app.kubernetes.io/instance: demo
     app.kubernetes.io/managed-by: etcd-operator
@@ -161,6 +162,9 @@ metadata:
       uid: 7d2f1c52-0001-4000-8000-000000000001
 spec:
   clusterName: demo
+  derivedQuota: true
+  options:
+    quotaBackendBytes: 296747008
   storage:
     medium: ""
     retainFor: 3d
@@ -316,7 +320,8 @@ kind: EtcdMember
 metadata:
   annotations:
     crossplane.io/composition-resource-name: member-1
-    etcd-operator.cozystack.io/asked: 63e4d4ad
+    etcd-operator.cozystack.io/asked: 8ac1169a
+    etcd-operator.cozystack.io/rendering: '{"template":2,"quota":296747008,"pod":"a5985dda"}'
   labels:
     app.kubernetes.io/instance: demo
     app.kubernetes.io/managed-by: etcd-operator
@@ -340,7 +345,8 @@ kind: EtcdMember
 metadata:
   annotations:
     crossplane.io/composition-resource-name: member-2
-    etcd-operator.cozystack.io/asked: 764b7967
+    etcd-operator.cozystack.io/asked: 3a955b3c
+    etcd-operator.cozystack.io/rendering: '{"template":2,"quota":296747008,"pod":"a5985dda"}'
   labels:
     app.kubernetes.io/instance: demo
     app.kubernetes.io/managed-by: etcd-operator
@@ -401,6 +407,7 @@ kind: EtcdQuorum
 metadata:
   annotations:
     crossplane.io/composition-resource-name: quorum
+    etcd-operator.cozystack.io/rendering: '{"template":2,"quota":296747008,"pod":"a5985dda"}'
   labels:
     app.kubernetes.io/instance: demo
     app.kubernetes.io/managed-by: etcd-operator
