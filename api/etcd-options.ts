@@ -39,7 +39,7 @@ export const ETCD_OPTIONS = {
     schema: {
       ...wholeNumber(0),
       description:
-        "Largest size of the database in bytes. At this size etcd refuses writes until space is freed. 0 means etcd's default of 2 GiB. Keep it well below storage.size.",
+        "Largest size of the database in bytes. At this size etcd refuses writes until space is freed. 0 means etcd's default of 2 GiB. If you set none, a cluster that starts empty gets a quota that fits storage.size, at most 2 GiB, and other clusters get 2 GiB.",
     },
     expected: "a whole number of bytes, 0 for etcd's default (a negative number would switch the quota off)",
     sameAsAbsent: 0,

@@ -67,7 +67,7 @@ export interface EtcdMemberStorage {
  */
 export interface EtcdMemberOptions {
   /**
-   * Largest size of the database in bytes. At this size etcd refuses writes until space is freed. 0 means etcd's default of 2 GiB. Keep it well below storage.size.
+   * Largest size of the database in bytes. At this size etcd refuses writes until space is freed. 0 means etcd's default of 2 GiB. If you set none, a cluster that starts empty gets a quota that fits storage.size, at most 2 GiB, and other clusters get 2 GiB.
    */
   quotaBackendBytes?: number;
   /**

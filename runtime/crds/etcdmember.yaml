@@ -114,7 +114,8 @@ spec:
                       maximum: 9007199254740991
                       description: >-
                         Largest size of the database in bytes. At this size etcd refuses writes until space is freed. 0
-                        means etcd's default of 2 GiB. Keep it well below storage.size.
+                        means etcd's default of 2 GiB. If you set none, a cluster that starts empty gets a quota that
+                        fits storage.size, at most 2 GiB, and other clusters get 2 GiB.
                     autoCompactionMode:
                       type: string
                       enum:
