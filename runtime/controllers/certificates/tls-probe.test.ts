@@ -41,6 +41,14 @@ describe('the TLS probe', () => {
     assert.equal(await pass(60, { open: fault('Unreachable') }), undefined);
   });
 
+  test('reports new connections that get no answer for a minute, until one succeeds', async () => {
+    const { pass } = member();
+    await pass(0);
+    assert.equal(await pass(300, { fresh: fault('Timeout') }), undefined);
+    assert.match((await pass(360, { fresh: fault('Unreachable') })) ?? '', /timed out or been reset/);
+    assert.equal(await pass(370), undefined);
+  });
+
   test('reports no failure without a failed handshake', async () => {
     const { pass } = member();
     assert.equal(await pass(0, { open: fault('Timeout') }), undefined);

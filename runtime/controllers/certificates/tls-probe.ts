@@ -25,7 +25,14 @@ export type TlsProbe = (
   request: () => Promise<unknown>,
 ) => Promise<string | undefined>;
 
-type Result = { readonly at: number; readonly failure?: string };
+type Result = {
+  readonly at: number;
+  readonly failure?: string;
+  /** Since when new connections get no answer, although the open one does. */
+  readonly unansweredSince?: number;
+};
+
+const UNANSWERED = 'new connections have timed out or been reset for a minute, while an open one works';
 
 const failureIn = (error: unknown): string | undefined =>
   // With the operation `dial`, the runtime lacks a Secret and has not tried a handshake.
@@ -60,6 +67,11 @@ export const createTlsProbe = (): TlsProbe => {
       () => undefined,
       (cause: unknown) => cause,
     );
+    if (!isConclusive(outcome)) {
+      const { unansweredSince = now } = last;
+      const lasting = now - unansweredSince >= UNCONFIRMED_MS ? { at: now, failure: last.failure ?? UNANSWERED } : {};
+      results.set(container, { ...last, unansweredSince, ...lasting });
+    }
     return record(check, outcome);
   };
 };
