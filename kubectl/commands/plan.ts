@@ -111,22 +111,26 @@ const withPreflight = async (
 ): Promise<Foreseen & Pick<Answer, 'notShown'>> => {
   const { checkAdmission, checkPlacement, heldMessage } = await import('../rules.ts');
   const notShown = new Map<string, NotShown>();
-  const checks = [
-    [checkAdmission, 'whether the namespace accepts the new Pods', 'create and get Pods and volumes'],
-    [checkPlacement, 'whether the new Pods may run where their volumes are', 'read volumes and nodes'],
-  ] as const;
+  const ask = async <T>(what: string, permission: string, check: () => Promise<T>): Promise<T | undefined> => {
+    if (notShown.has(what)) return undefined;
+    const read = await attempt(what, permission, check());
+    if (!read.known) notShown.set(what, read.missing);
+    return ifKnown(read);
+  };
   for (const successors of all) {
-    for (const [check, what, permission] of checks) {
-      if (notShown.has(what)) continue;
-      const read = await attempt(what, permission, check(kube, successors, signal));
-      const refusal = ifKnown(read);
-      if (!read.known) notShown.set(what, read.missing);
-      if (refusal === undefined) continue;
-      const { member } = successors;
-      const stopped = foreseen.steps.findIndex((step) => step.member === member && INTERRUPTING.includes(step.do));
-      const stops = { reason: refusal.reason, message: heldMessage(member, refusal) };
-      return { ...foreseen, steps: foreseen.steps.slice(0, stopped), stops, notShown: [...notShown.values()] };
-    }
+    const admission = await ask('whether the namespace accepts the new Pods', 'create and get Pods and volumes', () =>
+      checkAdmission(kube, successors, signal),
+    );
+    const refusal =
+      admission?.refusal ??
+      (await ask('whether the new Pods may run where their volumes are', 'read volumes and nodes', () =>
+        checkPlacement(kube, successors, admission?.admitted ?? [], signal),
+      ));
+    if (refusal === undefined) continue;
+    const { member } = successors;
+    const stopped = foreseen.steps.findIndex((step) => step.member === member && INTERRUPTING.includes(step.do));
+    const stops = { reason: refusal.reason, message: heldMessage(member, refusal) };
+    return { ...foreseen, steps: foreseen.steps.slice(0, stopped), stops, notShown: [...notShown.values()] };
   }
   return { ...foreseen, notShown: [...notShown.values()] };
 };

@@ -103,7 +103,7 @@ const played = (from: Observed, others: Objects, renderFrom: (objects: Objects) 
     const { step } = decision;
     seen = reported(seen, decision);
     steps.push(...toldOf(seen, step, formerLeader));
-    formerLeader = step.do === 'MoveLeader' && decision.rule === 'rollOut' ? step.from : undefined;
+    formerLeader = step.do === 'MoveLeader' && step.restarts !== undefined ? step.from : undefined;
     const needed = successorsOf(decision.situation, step, DEFAULT_INSTALLATION);
     if (needed !== undefined) successors.push(needed);
     const next = carriedOut(seen, step);

@@ -253,8 +253,9 @@ export const createPasses = (world: World, settledMs: () => number, listeners: P
   const run = async (cluster: ClusterName, signal: AbortSignal): Promise<PassResult> => {
     const { failedAt } = memoryOf(clusterKey(cluster));
     for (const [rule, at] of failedAt) if (world.clock.elapsed() - at >= FAILED_MS) failedAt.delete(rule);
-    const planned = plan(await observe(world, cluster, signal), [...failedAt.keys()]);
-    const decision = await preflight(world, planned, signal);
+    const seen = await observe(world, cluster, signal);
+    const failedRules = [...failedAt.keys()];
+    const decision = await preflight(world, plan(seen, failedRules), failedRules, signal);
     const since = { now: world.clock.now(), elapsed: world.clock.elapsed() };
     const nowMs = (): number => since.now + world.clock.elapsed() - since.elapsed;
     const calls: FinishedSpan[] = [];

@@ -1,7 +1,7 @@
 /** Asks the API server whether the successors of a step could start. It changes nothing, so `kubectl etcd plan` uses it too. */
-import type { PersistentVolumeClaim, Pod } from 'kubernetes-types/core/v1.js';
+import type { Pod, PodSpec } from 'kubernetes-types/core/v1.js';
 import { RETRY_MS, wait } from '../core/cluster/rule.ts';
-import type { Decision } from '../core/plan.ts';
+import { type Decision, plan } from '../core/plan.ts';
 import { fitsAfterRelease, isQuotaExceeded } from '../core/pods/resource-quota.ts';
 import { placementConflict } from '../core/pods/scheduling.ts';
 import { type Refusal, type Successors, stepAfterRefusal, successorsOf } from '../core/successors.ts';
@@ -9,44 +9,62 @@ import { isFault, isRejection, type Kube, type KubeObject, type Resource, resour
 import { nodesOfVolume } from './observe/nodes.ts';
 import type { World } from './world.ts';
 
-type Check = (kube: Kube, successors: Successors, signal: AbortSignal) => Promise<Refusal | undefined>;
+/** The Pods that the dry run has returned, or why it has refused an object. */
+export type Admission = { readonly admitted: readonly Pod[]; readonly refusal?: Refusal };
 
 /** Submits each object in a dry run, which passes validation, LimitRanges, Pod Security, admission policies, webhooks and quotas. */
-export const checkAdmission: Check = async (kube, { namespace, pods, volumes, replaced }, signal) => {
+export const checkAdmission = async (
+  kube: Kube,
+  { namespace, pods, volumes, replaced }: Successors,
+  signal: AbortSignal,
+): Promise<Admission> => {
   const getAll = async <T extends KubeObject>(resource: Resource<T>, names: readonly string[]): Promise<T[]> => {
     const found = await Promise.all(names.map((name) => kube.get({ resource, namespace, name }, { signal })));
     return found.filter((object) => object !== undefined);
   };
-  const fitsLater = async (message: string): Promise<boolean> =>
-    isQuotaExceeded(message) &&
-    fitsAfterRelease(message, {
-      pods: await getAll<Pod>(resources.pods, replaced.pods),
-      volumes: await getAll<PersistentVolumeClaim>(resources.persistentvolumeclaims, replaced.volumes),
-    });
-  const objects = [
-    ...volumes.map((volume): [Resource, KubeObject] => [resources.persistentvolumeclaims, volume]),
-    ...pods.map((pod): [Resource, KubeObject] => [resources.pods, pod]),
-  ];
-  for (const [resource, object] of objects) {
+  /** Returns no object if a quota has room for it only later. */
+  const submit = async <T extends KubeObject>(resource: Resource<T>, object: T): Promise<T[]> => {
     try {
-      await kube.dryRunCreate(resource, object, { signal });
+      return [await kube.dryRunCreate(resource, object, { signal })];
     } catch (error) {
-      // A restarted member keeps the name of its Pod. The API server notices that only after admission has passed.
-      if (isFault(error, 'AlreadyExists')) continue;
-      // A missing permission says nothing about the object: the user of the plugin may lack one that the operator has.
-      if (!isRejection(error) || error.message.includes('cannot create resource')) throw error;
-      if (!(await fitsLater(error.message))) return { reason: 'PodRefused', message: error.message };
+      if (!isFault(error) || !isQuotaExceeded(error.message)) throw error;
+      const released = {
+        pods: await getAll(resources.pods, replaced.pods),
+        volumes: await getAll(resources.persistentvolumeclaims, replaced.volumes),
+      };
+      if (!fitsAfterRelease(error.message, released)) throw error;
+      return [];
     }
+  };
+  const admitted: Pod[] = [];
+  try {
+    for (const volume of volumes) await submit(resources.persistentvolumeclaims, volume);
+    for (const pod of pods) admitted.push(...(await submit(resources.pods, pod)));
+    return { admitted };
+  } catch (error) {
+    // A missing permission says nothing about the object: the user of the plugin may lack one that the operator has.
+    if (!isRejection(error) || /cannot (create|get) resource/.test(error.message)) throw error;
+    return { admitted, refusal: { reason: 'PodRefused', message: error.message } };
   }
-  return undefined;
 };
 
+/** Admission may add tolerations. So no taint counts against a Pod whose admitted form is unknown. */
+const specToPlace = ({ metadata, spec }: Pod, admitted: readonly Pod[]): PodSpec =>
+  admitted.find((pod) => pod.metadata?.name === metadata?.name)?.spec ?? {
+    containers: [],
+    ...spec,
+    tolerations: [{ operator: 'Exists' }],
+  };
+
 /** Compares the constraints of each Pod with the nodes of the bound volumes that it mounts. */
-export const checkPlacement: Check = async (kube, { namespace, pods }, signal) => {
-  for (const { spec } of pods) {
-    for (const { persistentVolumeClaim } of spec?.volumes ?? []) {
-      if (spec === undefined || persistentVolumeClaim === undefined) continue;
-      const { claimName: name } = persistentVolumeClaim;
+export const checkPlacement = async (
+  kube: Kube,
+  { namespace, pods }: Successors,
+  admitted: readonly Pod[],
+  signal: AbortSignal,
+): Promise<Refusal | undefined> => {
+  for (const spec of pods.map((pod) => specToPlace(pod, admitted))) {
+    for (const name of spec.volumes?.flatMap((one) => one.persistentVolumeClaim?.claimName ?? []) ?? []) {
       const volume = await kube.get({ resource: resources.persistentvolumeclaims, namespace, name }, { signal });
       const bound = volume?.spec?.volumeName ?? '';
       const found = bound === '' ? undefined : await nodesOfVolume(kube, bound, signal);
@@ -57,18 +75,13 @@ export const checkPlacement: Check = async (kube, { namespace, pods }, signal) =
   return undefined;
 };
 
-/** Returns the decision itself, or another step if the members that it stops could not be started again. */
-export const preflight = async (
-  { kube, installation }: World,
-  decision: Decision,
-  signal: AbortSignal,
-): Promise<Decision> => {
+const checked = async ({ kube, installation }: World, decision: Decision, signal: AbortSignal): Promise<Decision> => {
   const { situation, step } = decision;
   const successors = successorsOf(situation, step, installation);
   if (successors === undefined) return decision;
   try {
-    const refusal =
-      (await checkAdmission(kube, successors, signal)) ?? (await checkPlacement(kube, successors, signal));
+    const admission = await checkAdmission(kube, successors, signal);
+    const refusal = admission.refusal ?? (await checkPlacement(kube, successors, admission.admitted, signal));
     return refusal === undefined
       ? decision
       : { ...decision, step: stepAfterRefusal(situation, step, successors, refusal) };
@@ -78,4 +91,21 @@ export const preflight = async (
     const message = `no member is stopped until the new Pod of ${successors.member} can be checked: ${error.message}`;
     return { ...decision, step: wait('WriteRefused', message, RETRY_MS) };
   }
+};
+
+/**
+ * Returns the decision itself, or another one if the members that it stops could not be started again. A held rollout or replacement
+ * can last for days while every member serves, so the rules below it go first, and it is reported when they have nothing to do.
+ */
+export const preflight = async (
+  world: World,
+  decision: Decision,
+  failedRules: readonly string[],
+  signal: AbortSignal,
+): Promise<Decision> => {
+  const result = await checked(world, decision, signal);
+  if (result === decision || result.step.do !== 'AskHuman' || decision.about !== undefined) return result;
+  const other = plan(decision.situation.seen, failedRules, decision.rule);
+  const isAction = !['Wait', 'AskHuman', 'Settled'].includes(other.step.do);
+  return isAction && successorsOf(other.situation, other.step, world.installation) === undefined ? other : result;
 };

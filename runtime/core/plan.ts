@@ -214,12 +214,12 @@ export type Decision = Answer & { readonly sketch: string; readonly situation: S
 const SETTLED: Answer = { rule: 'settled', step: { do: 'Settled' } };
 
 /** A rule that has failed and can wait gets its turn last. So the claim still reports the failure when nothing else is to do. */
-const firstAnswer = (s: Situation, failedRules: readonly string[]): Answer => {
+const firstAnswer = (s: Situation, failedRules: readonly string[], heldRule?: string): Answer => {
   let waiting: Answer | undefined;
   for (const { applies, rules } of PHASES) {
     if (!applies(s)) continue;
     for (const [rule, { about, answer, canWait }] of rules) {
-      const step = answer(s);
+      const step = rule === heldRule ? undefined : answer(s);
       if (step === undefined) continue;
       const found = { rule, step, ...present({ about, canWait: canWait?.(s) }) };
       if (found.canWait !== true || !failedRules.includes(rule)) return found;
@@ -233,8 +233,8 @@ const firstAnswer = (s: Situation, failedRules: readonly string[]): Answer => {
  * Writes the end of one membership change and the beginning of the next together, because each write costs the claim tokens of
  * Crossplane's circuit breaker. If the disruption budget has to change in between, that step comes first.
  */
-const withWhatFollows = (s: Situation, failedRules: readonly string[]): Answer => {
-  const answer = firstAnswer(s, failedRules);
+const withWhatFollows = (s: Situation, failedRules: readonly string[], heldRule?: string): Answer => {
+  const answer = firstAnswer(s, failedRules, heldRule);
   const { step } = answer;
   if (step.do !== 'EndOperation') return answer;
   const following = firstAnswer(classify(afterEnd(s.seen, step)), failedRules);
@@ -242,8 +242,8 @@ const withWhatFollows = (s: Situation, failedRules: readonly string[]): Answer =
   return following.step.do === 'BeginOperation' ? { ...answer, step: { ...step, next: following.step } } : answer;
 };
 
-/** `failedRules` names the rules whose steps have failed a moment ago. */
-export const plan = (seen: Observed, failedRules: readonly string[] = []): Decision => {
+/** `failedRules` names the rules whose steps have failed a moment ago. `heldRule` is skipped, because a preflight check has refused its step. */
+export const plan = (seen: Observed, failedRules: readonly string[] = [], heldRule?: string): Decision => {
   const situation = classify(seen);
-  return { ...withWhatFollows(situation, failedRules), sketch: sketch(situation), situation };
+  return { ...withWhatFollows(situation, failedRules, heldRule), sketch: sketch(situation), situation };
 };

@@ -3,9 +3,11 @@
  * run before it takes the step, so a namespace that would refuse them costs no member.
  */
 import type { PersistentVolumeClaim, Pod } from 'kubernetes-types/core/v1.js';
+import { incarnationName } from '../../api/names.ts';
 import type { Reason } from '../../api/reasons.ts';
+import { wantedSize } from './cluster/old-members.ts';
 import type { Situation, Slot } from './cluster/situation.ts';
-import type { Step, StepOf } from './cluster/steps.ts';
+import type { ObjectName, Step, StepOf } from './cluster/steps.ts';
 import { allPods } from './members/standing.ts';
 import { settledConfig } from './pods/member-config.ts';
 import { memberPod, memberVolume, type VolumeOf } from './pods/member-pod.ts';
@@ -63,17 +65,22 @@ const inPlaceOfAll = (s: Situation, target: string | undefined, token: string | 
   return slot === undefined || token === undefined ? undefined : startOf(s, slot, token, replaced);
 };
 
-const restart = (s: Situation, { reason, pods }: StepOf<'DeletePods'>): Successors | undefined => {
-  const slot = s.occupied.find(({ pod }) => pod !== undefined && pod.uid === pods[0]?.uid);
-  return reason !== 'RollingOut' || slot?.incarnation === undefined
-    ? undefined
-    : startOf(s, slot, slot.incarnation, { pods: names(pods), volumes: [] });
+/** The Pod is submitted under another name, since the API server answers `AlreadyExists` for its own. */
+const restart = (s: Situation, old: ObjectName | undefined): Successors | undefined => {
+  const slot = s.occupied.find(({ pod }) => pod?.uid === old?.uid);
+  if (old === undefined || slot?.incarnation === undefined) return undefined;
+  const start = startOf(s, slot, slot.incarnation, { pods: [old.name], volumes: [] });
+  const name = incarnationName(slot.member.name, FUTURE_TOKEN);
+  return { ...start, pods: start.pods.map((pod) => ({ ...pod, metadata: { ...pod.metadata, name } })) };
 };
 
-/** A repair is not checked: its member is of no use, and removing it from etcd helps the quorum even without a successor. */
+/**
+ * A repair is not checked: its member is of no use, and removing it from etcd helps the quorum even without a successor. Neither is a
+ * member of a cluster that is shrinking, which gets no successor.
+ */
 const replacement = (s: Situation, { kind, target, cause }: StepOf<'BeginOperation'>): Successors | undefined => {
   const slot = slotNamed(s, target);
-  return kind !== 'ReplaceMember' || cause !== undefined || slot?.serving !== true
+  return kind !== 'ReplaceMember' || cause !== undefined || slot?.serving !== true || s.occupied.length > wantedSize(s)
     ? undefined
     : startOf(s, slot, FUTURE_TOKEN, { pods: names(slot.member.pods), volumes: names(slot.member.volumes) });
 };
@@ -100,7 +107,9 @@ export const successorsOf = (s: Situation, step: Step, installation: Installatio
   const operation = s.quorum?.status.operation;
   switch (step.do) {
     case 'DeletePods':
-      return restart(s, step);
+      return step.reason === 'RollingOut' ? restart(s, step.pods[0]) : undefined;
+    case 'MoveLeader':
+      return restart(s, step.restarts);
     case 'BeginOperation':
       return replacement(s, step);
     case 'EndOperation':

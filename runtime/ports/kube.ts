@@ -191,8 +191,8 @@ export type Kube = {
   /** Fails with `AlreadyExists` if the name is taken, and with `NamespaceTerminating` if the namespace is being deleted. */
   create<T extends KubeObject>(resource: Resource<T>, object: NoInfer<T>, options?: CreateOptions): Promise<Stored<T>>;
 
-  /** Fails as `create` would, after validation and admission, but stores nothing. */
-  dryRunCreate<T extends KubeObject>(resource: Resource<T>, object: NoInfer<T>, options?: CallOptions): Promise<void>;
+  /** Fails as `create` would, but stores nothing. Returns the object as admission has changed it, without a resource version. */
+  dryRunCreate<T extends KubeObject>(resource: Resource<T>, object: NoInfer<T>, options?: CallOptions): Promise<T>;
 
   /**
    * Server-side apply of exactly the fields in `object`, which must name itself (`metadata.name`, `metadata.namespace`).

@@ -75,7 +75,7 @@ export const kubeContract = (
     });
 
     test('a dry run of create stores nothing, and fails as the real call would', async () => {
-      await kube.dryRunCreate(configmaps, configMap('dry', {}));
+      assert.equal((await kube.dryRunCreate(configmaps, configMap('dry', { a: '1' }))).data?.a, '1');
       assert.equal(await kube.get(at('dry')), undefined);
       await kube.create(configmaps, configMap('dry', {}));
       assert.equal(await faultOf(kube.dryRunCreate(configmaps, configMap('dry', {}))), 'AlreadyExists');

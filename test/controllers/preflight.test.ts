@@ -116,6 +116,28 @@ describe('a rollout', () => {
   );
 
   it(
+    'is held by a taint on the node of its volume, unless admission adds the toleration',
+    withCluster({ replicas: 1 }, async (stage) => {
+      const node = stage.store.get({ resource: resources.nodes, name: 'node-0' });
+      stage.store.put(resources.nodes, { ...node, spec: { taints: [{ key: 'dedicated', effect: 'NoSchedule' }] } });
+      await held(stage, limits('2Gi'), 'Unschedulable', /taint dedicated/);
+      stage.store.admitBy(({ spec }) => Object.assign(spec ?? {}, { tolerations: [{ key: 'dedicated' }] }));
+      await stage.settled();
+    }),
+  );
+
+  it(
+    'lets volumes grow while it is held',
+    withCluster({ storage: { size: '1Gi' } }, async (stage) => {
+      await held(stage, { nodeSelector: { disk: 'ssd' } }, 'Unschedulable', /nodeSelector/);
+      stage.edit({ storage: { size: '4Gi' } });
+      await stage.pass(20_000);
+      assert.ok(stage.volumes.every(({ spec }) => spec?.resources?.requests?.storage === '4Gi'));
+      assert.equal(condition(stage, 'Stalled')?.reason, 'Unschedulable');
+    }),
+  );
+
+  it(
     'transfers leadership before it deletes the Pod of the leader',
     withCluster({}, async (stage) => {
       const leader = stage.podOf(stage.leader()).metadata.name;
@@ -141,12 +163,14 @@ it(
 );
 
 it(
-  'keeps a member whose EtcdMember was deleted while its replacement is refused',
-  withCluster({}, async (stage) => {
+  'keeps a member whose EtcdMember was deleted while its replacement is refused, until the cluster shrinks',
+  withCluster({ replicas: 5 }, async (stage) => {
     rejectPods(stage, () => 'violates PodSecurity');
     stage.remove(resources.etcdmembers, `${CLUSTER}-1`);
     await stalled(stage, 'PodRefused', /demo-1 keeps running.*PodSecurity/);
-    assert.equal((await stage.membership())?.members.length, 3);
+    assert.equal((await stage.membership())?.members.length, 5);
+    stage.edit({ replicas: 3 });
+    await stage.settled();
   }),
 );
 

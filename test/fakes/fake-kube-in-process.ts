@@ -145,9 +145,9 @@ export const kubeInProcess = (store: Store): InProcessKube => {
     },
 
     dryRunCreate: (resource, object, options) =>
-      call(nameOf('create', { resource, name: '', ...object.metadata }), options, () => {
-        store.create(resource, typed(resource, object), 'unknown', true);
-      }),
+      call(nameOf('create', { resource, name: '', ...object.metadata }), options, () =>
+        read(store.create(resource, typed(resource, object), 'unknown', true)),
+      ),
 
     apply: (resource, object, options) => {
       const { name = '', namespace } = object.metadata ?? {};

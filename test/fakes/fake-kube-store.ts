@@ -147,7 +147,7 @@ export type Store = {
   get(key: Key): Obj | undefined;
   list(resource: Resource, namespace?: string): Obj[];
   create(resource: Resource, body: JsonObject, manager: string, dryRun?: boolean): Obj;
-  /** Stands for admission control: `check` sees each object that is created, and throws a `Refusal` to reject it. */
+  /** Stands for admission control: `check` sees each object that is created, and may change it or throw a `Refusal`. */
   admitBy(check: ((object: Obj) => void) | undefined): void;
   write(key: Key, write: Write, subresource?: string): { object: Obj; created: boolean };
   delete(key: Key, request?: DeleteRequest): Obj;

@@ -79,10 +79,8 @@ export const createKube = (config: KubeClientConfig): Kube => {
     create: async (of, object, options = {}) =>
       await sendForObject(creation(of, object, { fieldManager: options.fieldManager }), options),
 
-    // The answer has no resource version, so it is no stored object.
-    dryRunCreate: async (of, object, options = {}) => {
-      await send(config, creation(of, object, { dryRun: 'All' }), options);
-    },
+    dryRunCreate: async (of, object, options = {}) =>
+      (await send(config, creation(of, object, { dryRun: 'All' }), options)) as typeof object,
 
     apply: async (of, object, options) =>
       await sendForObject(

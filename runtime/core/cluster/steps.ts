@@ -219,6 +219,8 @@ export type Step =
       readonly why?: string;
       /** The EtcdMember whose annotation asks for this. If it leads already, the runtime only removes the annotation. */
       readonly askedBy?: ObjectName;
+      /** The leader's Pod, if a rollout deletes it next. */
+      readonly restarts?: ObjectName;
     }
   /**
    * Calls etcd's downgrade API. After `enable`, etcd rewrites its data for the minor version `target`. etcd refuses a repeat with

@@ -4,7 +4,7 @@ import { present } from '../../../api/present.ts';
 import { compareMinors, minorOf } from '../../../api/upgrade-path.ts';
 import { named, RETRY_MS, type Rule, STARTING_RECHECK_MS, wait } from '../cluster/rule.ts';
 import { type Formed, isCordoned, isHealthyVoter, isLeader, type Listed, type Slot } from '../cluster/situation.ts';
-import type { Step } from '../cluster/steps.ts';
+import type { ObjectName, Step } from '../cluster/steps.ts';
 import { isRefused, livesOnlyIn, refusalOf, safeWithout } from '../members/standing.ts';
 import { awaitsCorrection } from '../pods/outdated.ts';
 import { refusedToStart } from '../quorum-loss/quorum.ts';
@@ -31,12 +31,12 @@ export const writeMetadata: Rule<Listed> = { answer: metadataToWrite };
  * Transfers leadership before the leader restarts. A terminating etcd first waits about ten seconds for its open client streams and
  * remains the leader meanwhile, after which watches that require a leader are cancelled.
  */
-const transferLeadership = (s: Listed, slot: Slot): Step | undefined => {
+const transferLeadership = (s: Listed, slot: Slot, restarts: ObjectName): Step | undefined => {
   // The rule moveLeaderOffNode would take leadership back from a member on a cordoned node.
   const next = s.occupied.find((other) => other !== slot && other.serving && !isCordoned(other));
   if (!isLeader(s, slot) || slot.memberID === undefined || next?.memberID === undefined) return undefined;
   const why = `${slot.member.name} is about to restart, so ${next.member.name} leads instead`;
-  return { do: 'MoveLeader', from: slot.memberID, to: next.memberID, why };
+  return { do: 'MoveLeader', from: slot.memberID, to: next.memberID, why, restarts };
 };
 
 /**
@@ -69,7 +69,8 @@ export const rollOut: Rule<Listed> = {
       const why = trustsOthers(s, slot)
         ? `${name} has to trust other authorities`
         : `${name} restarts with its new settings`;
-      return transferLeadership(s, slot) ?? { do: 'DeletePods', reason: 'RollingOut', why, pods: [named(slot.pod)] };
+      const pod = named(slot.pod);
+      return transferLeadership(s, slot, pod) ?? { do: 'DeletePods', reason: 'RollingOut', why, pods: [pod] };
     }
     if (s.occupied.length === 1 || !safeWithout(s, slot.memberID)) {
       return {
