@@ -1,8 +1,9 @@
 /** With the default quota, a full database refuses writes before its volume is full. A tmpfs is used because it enforces its size. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { claim, claimIn, condition, podOf, ready } from '../e2e/claim.ts';
+import { claim, claimIn, conditionOf, podOf, ready } from '../e2e/claim.ts';
 import { put } from '../e2e/client.ts';
+import { eventually } from '../e2e/eventually.ts';
 import { MIB } from '../e2e/free-space.ts';
 import { reachable } from '../e2e/identity.ts';
 import { inNamespace } from '../e2e/place.ts';
@@ -20,9 +21,13 @@ for (const size of ['200Mi', '1Gi']) {
       const fill = async (): Promise<void> => {
         for (; ; writes += 1) await put(place, member, 'key', String(writes).padEnd(MIB, '.'));
       };
-      await assert.rejects(fill(), /database space exceeded/);
+      // The runtime defragments a file with enough free pages and allows writes again, so fill it until that no longer helps.
+      const stalled = async (): Promise<void> => {
+        await assert.rejects(fill(), /database space exceeded/);
+        assert.equal(conditionOf(await claimIn(place, 'demo'), 'Stalled')?.reason, 'SpaceExhausted');
+      };
+      await eventually('the data in use fills the quota', stalled, { deadlineMs: 120_000, everyMs: 1_000 });
       t.diagnostic(`${writes} writes of 1 MiB were accepted`);
-      await condition(() => claimIn(place, 'demo'), 'Stalled', { status: 'True', reason: 'SpaceExhausted' });
       const { metadata, status } = await podOf(place, 'demo-0');
       assert.deepEqual([metadata.uid, status?.containerStatuses?.[0]?.restartCount], [pod.metadata.uid, 0]);
     }),
