@@ -28,7 +28,13 @@ import { inputOf, renderVersionOf } from '../composing/step-input.ts';
 import { authOf, tlsOf } from '../composing/transport-security.ts';
 import { defragmentation } from './defragmentation.ts';
 import { isMemory, memberTemplate, volumeClaimTemplate } from './member-pod.ts';
-import { chooseRendering, hasStartedEmpty, type Rendering, renderingAnnotation } from './rendering.ts';
+import {
+  chooseRendering,
+  effectiveRendering,
+  hasStartedEmpty,
+  type Rendering,
+  renderingAnnotation,
+} from './rendering.ts';
 
 export const composeMembers: Compose = renderable((request) => {
   renderVersionOf(request);
@@ -39,6 +45,7 @@ export const composeMembers: Compose = renderable((request) => {
     memberSpec(rendered, ordinal, typeof imageRepository === 'string' ? imageRepository : undefined, rendering);
   const chosen = chooseRendering(request, rendered, (rendering) => specOf(0, rendering));
   const { current } = chosen;
+  const effective = effectiveRendering(request, current);
   const slots = slotsOf(request, claim);
   const members: Record<string, Resource> = {};
   const ordinals = wantedOrdinals(slots, claim, returningOrdinals(request, claim));
@@ -46,7 +53,7 @@ export const composeMembers: Compose = renderable((request) => {
     // Only on the first member, because each write costs tokens of Crossplane's circuit breaker.
     const startedEmpty = ordinal === ordinals[0] && hasStartedEmpty(request, claim);
     members[memberKey(ordinal)] = {
-      resource: member(rendered, ordinal, specOf(ordinal, current), renderingAnnotation({ current }, startedEmpty)),
+      resource: member(rendered, ordinal, specOf(ordinal, effective), renderingAnnotation({ current }, startedEmpty)),
       ready: memberReady(
         request,
         claim,

@@ -12,23 +12,28 @@ export const derivedQuota = ({ spec }: Claim): number | undefined => {
   return spec.options?.quotaBackendBytes !== undefined || bytes === undefined ? undefined : quotaForVolume(bytes);
 };
 
-/** Whether the cluster has, or is about to get, data that was written without this quota and may exceed it. */
+/** Whether the cluster has, or starts with, data that was written without this quota and may exceed it. */
 export const mayExceed = (request: RunFunctionRequest, claim: Claim, quota: number): boolean => {
   const { bootstrap, takeover } = claim.spec;
-  const status = quorumOf(request)?.status ?? {};
-  const { restoring, pastRestores, operation, recovered } = status;
-  const restores = [
-    ...(restoring?.verified === undefined || restoring.failed !== undefined ? [] : [restoring]),
-    ...listed(pastRestores).filter(({ outcome }) => outcome === 'Complete'),
-  ];
+  const { returning, pastRestores, recovered } = quorumOf(request)?.status ?? {};
   return (
     bootstrap?.restore !== undefined ||
     takeover !== undefined ||
-    status.returning !== undefined ||
-    restores.some(({ verified }) => !fitsQuota(verified?.sizeBytes, quota)) ||
+    returning !== undefined ||
+    listed(pastRestores).some(
+      ({ outcome, verified }) => outcome === 'Complete' && !fitsQuota(verified?.sizeBytes, quota),
+    ) ||
     // A recovery does not record the size of its snapshot.
-    operation?.recovery?.location !== undefined ||
     listed(recovered).some(({ uri }) => uri !== undefined)
+  );
+};
+
+/** Whether a restore or a recovery is about to bring such data. It can still fail or be withdrawn. */
+export const maySoonExceed = (request: RunFunctionRequest, quota: number): boolean => {
+  const { restoring, operation } = quorumOf(request)?.status ?? {};
+  const verified = restoring?.failed === undefined ? restoring?.verified : undefined;
+  return (
+    (verified !== undefined && !fitsQuota(verified.sizeBytes, quota)) || operation?.recovery?.location !== undefined
   );
 };
 

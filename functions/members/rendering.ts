@@ -14,9 +14,9 @@ import { present } from '../../api/present.ts';
 import { restartPart } from '../../api/restart-part.ts';
 import { type Claim, record } from '../composing/claim.ts';
 import type { RunFunctionRequest } from '../composing/exchange.ts';
-import { hasFormed, isText, quorumOf } from '../composing/settling.ts';
+import { hasFormed, isSettled, isText, quorumOf } from '../composing/settling.ts';
 import { isDeleting, slotsOf } from '../composing/slots.ts';
-import { derivedQuota, hasFoundData, mayExceed, wasBootstrapped } from './default-quota.ts';
+import { derivedQuota, hasFoundData, mayExceed, maySoonExceed, wasBootstrapped } from './default-quota.ts';
 import { NEWEST_TEMPLATE, type TemplateOptions, unrecordedTemplateVersion } from './member-pod.ts';
 
 /** What a member's Pod depends on besides the spec of its cluster. */
@@ -46,38 +46,46 @@ export const chooseRendering = (
   render: (rendering: Rendering) => EtcdMemberSpec,
 ): ChosenRendering => {
   const recordOf = (rendering: Rendering): RenderingRecord => ({
-    ...rendering,
+    ...settingsOf(rendering),
     pod: fingerprint(restartPart(render(rendering))),
   });
   const members = existingMembers(request, claim);
-  const requested = restartRequest(request);
   const existing = existingRendering(request, claim, members, recordOf);
   const startedEmpty = hasStartedEmpty(request, claim);
   const isForeign = !startedEmpty && hasFoundData(request, claim);
   const isUsable = ({ quota }: Pick<Rendering, 'quota'>): boolean =>
     quota === undefined || !(isForeign || mayExceed(request, claim, quota));
+  const isUnchanged = (rendering: RenderingRecord): boolean => recordOf(rendering).pod === rendering.pod;
   // A cluster without a derived quota may have more data than one would allow, so it never gets one later.
   const derived = present({ quota: derivedQuota(claim) });
   const hasQuota = existing === undefined || (existing.current.quota !== undefined && isUsable(existing.current));
   const quota: Pick<Rendering, 'quota'> = hasQuota && isUsable(derived) ? derived : {};
-  const restart = requested ?? existing?.current.restart;
+  // Removing the annotation withdraws a restart that has not finished, and is no request otherwise.
+  const unfinished = isSettled(request, claim) ? undefined : existing?.previous;
+  const restart = restartRequest(request) ?? (unfinished ?? existing?.current)?.restart;
   const newest = recordOf({ template: NEWEST_TEMPLATE, ...present({ restart }), ...quota });
   if (existing === undefined) return { current: newest };
 
   const { current, previous } = existing;
-  if (restart !== current.restart || !isUsable(current)) return { current: newest };
+  if (!isUsable(current)) return { current: newest };
   // Until the cluster has formed, its volumes can also shrink.
   const isUnformed = !startedEmpty && hasFormed(request, claim) !== 'yes';
   if (hasQuota && isUnformed && quota.quota !== current.quota) return { current: newest };
   // The second test keeps the rendering when a release computes the fingerprint differently.
-  if (recordOf(settingsOf(current)).pod === current.pod || members.some(runsAs(render(current)))) {
-    return { ...existing, current: recordOf(settingsOf(current)) };
+  if (restart === current.restart && (isUnchanged(current) || members.some(runsAs(render(current))))) {
+    return { ...existing, current: recordOf(current) };
   }
-  if (previous !== undefined && isUsable(previous) && recordOf(settingsOf(previous)).pod === previous.pod) {
+  if (previous !== undefined && previous.restart === restart && isUsable(previous) && isUnchanged(previous)) {
     return { current: previous };
   }
   const isSame = equalJson(settingsOf(newest), settingsOf(current));
   return { current: newest, ...present({ previous: previous ?? (isSame ? undefined : current) }) };
+};
+
+/** The rendering without its quota while a restore or a recovery needs that. The record keeps the quota, in case the operation fails. */
+export const effectiveRendering = (request: RunFunctionRequest, rendering: Rendering): Rendering => {
+  const { quota, ...lifted } = rendering;
+  return quota !== undefined && maySoonExceed(request, quota) ? lifted : rendering;
 };
 
 export const renderingAnnotation = (
@@ -112,7 +120,6 @@ const runsAs =
 const annotationOf = (object: unknown, name: string): unknown =>
   record(record(record(object).metadata).annotations)[name];
 
-/** Removing the annotation is no request, so a tool that prunes it restarts nothing. */
 const restartRequest = (request: RunFunctionRequest): string | undefined => {
   const value = annotationOf(request.observed?.composite?.resource, ANNOTATIONS.restartedAt);
   return isText(value) ? fingerprint(value) : undefined;

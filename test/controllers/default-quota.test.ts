@@ -69,6 +69,26 @@ describe('a derived quota', () => {
     }),
   );
 
+  test(
+    'stays, and no member restarts, when the restore of a larger snapshot is given up after its verification',
+    onStage(async (stage) => {
+      stage.etcd.copyDisk(stage.kubelet.diskOf(stage.podOf(0).metadata.name), 'pvc://backups/backups/last.db');
+      stage.kubelet.reportSnapshotBytes(400 * MIB);
+      const quotas = watchQuotas(stage);
+      let isGivenUp = false;
+      stage.store.onChange(() => {
+        if (isGivenUp || stage.members.some(({ spec }) => spec.derivedQuota === true)) return;
+        isGivenUp = true;
+        stage.remove(resources.etcdrestores, 'back');
+      });
+      stage.restore('back', 'backups/last.db');
+      await stage.until(({ quorum }) => isGivenUp && quorum?.status?.restoring === undefined, 'it is given up');
+      await stage.settled();
+      assert.deepEqual(quotas, []);
+      assert.ok(stage.members.every(({ spec }) => spec.derivedQuota === true));
+    }),
+  );
+
   for (const [what, bytes, quota] of [
     ['is lifted before a larger snapshot is restored in place', 400 * MIB, 'none'],
     ['stays when a snapshot that fits is restored in place', 100 * MIB, DERIVED],
@@ -86,5 +106,25 @@ describe('a derived quota', () => {
         assert.deepEqual(quotas, [quota, quota, quota]);
       }),
     );
+  }
+});
+
+test('a requested restart that cannot be carried out is withdrawn by removing the annotation', async () => {
+  const stage = openStage();
+  try {
+    await formed(stage, { replicas: 1, storage: { medium: 'Memory' } });
+    const { uid } = stage.podOf(0).metadata;
+    const annotate = (annotations: Record<string, string>): void =>
+      stage.change(resources.etcdclusters, CLUSTER, ({ metadata }) => Object.assign(metadata, { annotations }));
+    annotate({ [ANNOTATIONS.restartedAt]: 'now' });
+    await stage.until(
+      ({ claim }) => claim?.status?.conditions?.some(({ reason }) => reason === 'RolloutHeld') === true,
+      'the rollout is held',
+    );
+    annotate({});
+    await stage.settled();
+    assert.equal(stage.podOf(0).metadata.uid, uid);
+  } finally {
+    stage.close();
   }
 });

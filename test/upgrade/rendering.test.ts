@@ -43,6 +43,12 @@ const RESTARTING = { resources: { requests: { memory: '1Gi' } } };
 const GROWN = { storage: { medium: '', size: '2Gi' } };
 const restartedAt = (value: string): Partial<Cluster> => ({ annotations: { [ANNOTATIONS.restartedAt]: value } });
 
+const at = { reason: 'Settled', message: '', lastTransitionTime: '2026-01-01T00:00:00Z' };
+const conditions: EtcdQuorumStatus['conditions'] = [
+  { type: 'Ready', status: 'True', ...at },
+  { type: 'Progressing', status: 'False', ...at },
+];
+
 const upgraded = after(running(old.objects), {});
 const created = running(create());
 
@@ -110,11 +116,6 @@ describe('an old cluster moves to the newest template', () => {
   });
 
   test('for good once the rollout has finished', () => {
-    const at = { reason: 'Settled', message: '', lastTransitionTime: '2026-01-01T00:00:00Z' };
-    const conditions: EtcdQuorumStatus['conditions'] = [
-      { type: 'Ready', status: 'True', ...at },
-      { type: 'Progressing', status: 'False', ...at },
-    ];
     // The EtcdQuorum still reports the state from before the edit when the function first sees that edit.
     const begun = after(running(upgraded, { conditions }), RESTARTING);
     assert.equal(probeOf(after(begun, {})), '/livez');
@@ -122,11 +123,11 @@ describe('an old cluster moves to the newest template', () => {
     assert.equal(probeOf(after(finished, {})), NEW_PROBE);
   });
 
-  test('on request: each new value restarts it once, and removing the annotation does not', () => {
+  test('on request: each new value restarts it once, and removing the annotation afterwards does not', () => {
     const first = after(running(old.objects), {}, restartedAt('1'));
     assert.equal(probeOf(first), NEW_PROBE);
     assert.equal(podOf(after(first, {}, restartedAt('1'))), podOf(first));
-    assert.equal(podOf(after(first, {})), podOf(first));
+    assert.equal(podOf(after(running(first, { conditions }), {})), podOf(first));
     assert.notEqual(podOf(after(first, {}, restartedAt('2'))), podOf(first));
   });
 });
@@ -194,10 +195,7 @@ describe('the default quota', () => {
   });
 
   const lifting: Readonly<Record<string, object>> = {
-    'a large snapshot is verified': { restoring: { verified: { sizeBytes: 250 * MIB } } },
-    'a snapshot of unknown size is verified': { restoring: { verified: {} } },
     'a large snapshot was restored': { pastRestores: [{ outcome: 'Complete', verified: { sizeBytes: 300 * MIB } }] },
-    'a recovery from a snapshot begins': { operation: { kind: 'RecoverQuorum', recovery: { location: {} } } },
     'a recovery from a snapshot has ended': { recovered: [{ uri: 'pvc://b/a.db' }] },
   };
   for (const [when, status] of Object.entries(lifting)) {
@@ -205,6 +203,20 @@ describe('the default quota', () => {
       const lifted = after(running(created, status), {});
       assert.equal(quotaOf(lifted), undefined);
       assert.equal(quotaOf(after(lifted, RESTARTING)), undefined);
+    });
+  }
+
+  const pending: Readonly<Record<string, object>> = {
+    'a large snapshot is verified': { restoring: { verified: { sizeBytes: 250 * MIB } } },
+    'a snapshot of unknown size is verified': { restoring: { verified: {} } },
+    'a recovery from a snapshot begins': { operation: { kind: 'RecoverQuorum', recovery: { location: {} } } },
+  };
+  for (const [when, status] of Object.entries(pending)) {
+    test(`is lifted when ${when}, and comes back if that operation is given up`, () => {
+      const lifted = after(running(created, status), {});
+      assert.equal(quotaOf(lifted), undefined);
+      assert.equal(podOf(after(lifted, {})), podOf(created));
+      assert.equal(quotaOf(after(running(lifted, { recovered: [{ uri: 'pvc://b/a.db' }] } as object), {})), undefined);
     });
   }
 
