@@ -2,6 +2,7 @@
  * Makes the spec of an EtcdCluster from one of `etcd.aenix.io/v1alpha1`. That operator ran a StatefulSet. It set some flags of etcd
  * itself, and here these are fields of the claim.
  */
+import { databaseLimitOfVolume } from '../../api/default-quota.ts';
 import { accepts, ETCD_OPTIONS, type EtcdOption, FIXED_FLAGS } from '../../api/etcd-options.ts';
 import type { EtcdClusterSpec } from '../../api/etcdcluster.gen.ts';
 import { present } from '../../api/present.ts';
@@ -151,6 +152,8 @@ const QUOTA = 0.95;
 
 const OPTIONS = Object.entries<EtcdOption>(ETCD_OPTIONS);
 
+const inMiB = (bytes: number): string => `${Math.floor(bytes / 2 ** 20)} MiB`;
+
 const optionsOf = ({ fields, warn }: Subject, { storage, limited }: Storage): EtcdClusterSpec['options'] => {
   const given = fields.take('spec.options', isRecord) ?? {};
   const room = limited ? amountOf(storage.size ?? '') : undefined;
@@ -178,6 +181,17 @@ const optionsOf = ({ fields, warn }: Subject, { storage, limited }: Storage): Et
       if (before !== undefined && before !== text)
         warn(path, `is used now. Before, it was ignored, and ${before} was used`);
     }
+  }
+  if (options.autoCompactionRetention === undefined) {
+    warn('spec.options.auto-compaction-retention', 'has no value in the new object, so the cluster never compacts');
+  }
+  const quota = Number(options.quotaBackendBytes);
+  if (room !== undefined && quota > databaseLimitOfVolume(room)) {
+    const holds = `a volume of ${storage.size} holds a database of ${inMiB(databaseLimitOfVolume(room))}`;
+    warn(
+      'spec.options.quota-backend-bytes',
+      `is ${inMiB(quota)} as before, but ${holds}. Raise spec.storage.size or lower spec.options.quotaBackendBytes, or the volume fills up first`,
+    );
   }
   return options;
 };

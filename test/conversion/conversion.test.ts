@@ -48,6 +48,13 @@ describe('kubectl etcd convert', () => {
     assert.equal((await specOf('restore.yaml')).bootstrap, undefined);
   });
 
+  for (const options of [{ 'auto-compaction-retention': '1d' }, { 'auto-compaction-mode': 'revision' }]) {
+    test(`warns that a cluster with ${JSON.stringify(options)} never compacts`, () => {
+      const old = { apiVersion: 'etcd.aenix.io/v1alpha1', kind: 'EtcdCluster', metadata: { name: 'a' } };
+      assert.match(convertDocuments([{ ...old, spec: { options } }], '-new').warnings.join(), /never compacts/);
+    });
+  }
+
   test('cuts long names, so that the operator accepts them', async () => {
     const name = 'a'.repeat(60);
     const { manifests } = convertDocuments(
