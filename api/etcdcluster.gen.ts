@@ -627,7 +627,7 @@ export interface EtcdClusterAdditionalMetadata {
   };
 }
 /**
- * Settings of etcd. For each one that is absent, etcd uses its own default.
+ * Settings of etcd. An absent one has the default that its description names, or else that of etcd.
  */
 export interface EtcdClusterOptions {
   /**
@@ -1265,7 +1265,7 @@ export interface EtcdClusterSpec {
    */
   additionalMetadata?: EtcdClusterAdditionalMetadata;
   /**
-   * Settings of etcd. For each one that is absent, etcd uses its own default.
+   * Settings of etcd. An absent one has the default that its description names, or else that of etcd.
    */
   options?: EtcdClusterOptions;
   /**

@@ -155,7 +155,7 @@ export const REASONS = {
   OutOfMemory: 'etcd was killed for lack of memory. Raise resources.limits.memory in the claim.',
   VolumeEmpty:
     'The member has joined before, and finds no data on its volume. etcd does not start on it. The runtime replaces the member while the others hold quorum.',
-  VolumeFull: 'The volume is full. Enlarge storage.size, to at least twice options.quotaBackendBytes.',
+  VolumeFull: 'The volume is full. Enlarge storage.size, to three times options.quotaBackendBytes plus 400 MB.',
   DataCorrupt:
     'The data on the volume is damaged, and etcd cannot start on it. The runtime replaces the member while the others hold quorum. Check the disk.',
   DataDiffers:

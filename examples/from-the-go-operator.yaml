@@ -19,7 +19,7 @@ spec:
       cpu: "1"
       memory: "1Gi"
   options:
-    quotaBackendBytes: 3221225472
+    quotaBackendBytes: 3221225472 # the volume fills up before this quota: see docs/full-database.md
     autoCompactionMode: periodic
     autoCompactionRetention: "5m"
     snapshotCount: 10000

@@ -24,7 +24,7 @@ spec:
 
   storage:
     # You can raise this, but not lower it.
-    size: 2Gi
+    size: 5Gi
     storageClassName: local-path
     # Delete deletes the volumes with the cluster, Retain keeps them. When absent, they stay for three days.
     retention: Delete

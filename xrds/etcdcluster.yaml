@@ -1364,7 +1364,7 @@ spec:
                       additionalProperties: {type: string, maxLength: 32768, description: Value of the annotation.}
                 options:
                   type: object
-                  description: Settings of etcd. For each one that is absent, etcd uses its own default.
+                  description: Settings of etcd. An absent one has the default that its description names, or else that of etcd.
                   x-kubernetes-validations:
                     - rule: >-
                         !has(self.autoCompactionMode) || self.autoCompactionMode != 'revision' ||

@@ -91,7 +91,7 @@ export const makeRoom: Offer = (subject, kubectl) => {
   const [read, write] = ['', ' --write'].map((flag) => `${kubectl(`etcd ctl ${cluster}${flag}`)} --`);
   return [
     {
-      purpose: `the way that loses nothing: raise options.quotaBackendBytes in the EtcdCluster, for example by half. Keep storage.size${sizeNow(subject)} above twice the quota`,
+      purpose: `the way that loses nothing: raise options.quotaBackendBytes in the EtcdCluster, for example by half. Keep storage.size${sizeNow(subject)} above three times the quota`,
       command: kubectl(`edit etcdcluster ${cluster}`),
     },
     { purpose: 'or make room. First see which keys take it', command: kubectl(`etcd space ${cluster}`) },

@@ -253,7 +253,7 @@ spec:
                         annotations: {type: object, maxProperties: 64, description: Annotations. Their values may have 32768 characters in all., x-kubernetes-validations: [{rule: "self.all(key, key.matches('^([a-z0-9]([-a-z0-9.]*[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?$'))", message: "spec.defaults.additionalMetadata.annotations has a key that is not an annotation name; use letters, digits, '-', '_' and '.', with an optional DNS prefix and '/'"}, {rule: 'self.map(key, self[key].size()).sum() <= 32768', message: 'spec.defaults.additionalMetadata.annotations has values of more than 32768 characters in all, which are copied to every object of the cluster; shorten them'}], additionalProperties: {type: string, maxLength: 32768, description: Value of the annotation.}}
                     options:
                       type: object
-                      description: Settings of etcd. For each one that is absent, etcd uses its own default.
+                      description: Settings of etcd. An absent one has the default that its description names, or else that of etcd.
                       x-kubernetes-validations:
                         - rule: "!has(self.autoCompactionMode) || self.autoCompactionMode != 'revision' || !has(self.autoCompactionRetention) || self.autoCompactionRetention.matches('^[0-9]+$')"
                           fieldPath: .autoCompactionRetention

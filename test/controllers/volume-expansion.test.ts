@@ -68,3 +68,21 @@ it(
     assert.equal(stage.volumes[0]?.spec?.resources?.requests?.storage, '5Gi');
   }),
 );
+
+it(
+  'replaces a deleted member with a larger volume while an expansion is stuck',
+  withCluster({ replicas: 3, storage: { size: '1Gi' } }, async (stage) => {
+    driverReports(stage, '1Gi');
+    stage.edit({ storage: { size: '2Gi' } });
+    await stage.pass(320_000);
+    assert.equal(condition(stage, 'Stalled')?.reason, 'VolumeNotGrown');
+    const stuck = stage.podOf(0).metadata.name;
+    stage.remove(resources.etcdmembers, 'demo-0');
+    await stage.until((now) => now.volumes.every(({ metadata }) => metadata.name !== stuck), 'the volume is gone');
+    await stage.settled();
+    assert.deepEqual(
+      stage.volumes.map(({ spec }) => spec?.resources?.requests?.storage),
+      ['2Gi', '2Gi', '2Gi'],
+    );
+  }),
+);
