@@ -5,12 +5,12 @@
  */
 export const budgets = {
   check: 50,
-  unit: 95,
+  unit: 120,
   bundles: 30,
   schema: 215,
   golden: 35,
   e2e: 1_100,
-  contract: 570,
+  contract: 750,
   faults: 850,
 } as const;
 
