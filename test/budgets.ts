@@ -7,9 +7,9 @@ export const budgets = {
   check: 50,
   unit: 120,
   bundles: 30,
-  schema: 215,
+  schema: 170,
   golden: 35,
-  e2e: 1_100,
+  e2e: 940,
   contract: 750,
   faults: 850,
 } as const;
