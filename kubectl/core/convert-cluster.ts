@@ -2,6 +2,7 @@
  * Makes the spec of an EtcdCluster from one of `etcd.aenix.io/v1alpha1`. That operator ran a StatefulSet. It set some flags of etcd
  * itself, and here these are fields of the claim.
  */
+import { bytes } from '../../api/bytes.ts';
 import { databaseLimitOfVolume } from '../../api/default-quota.ts';
 import { accepts, ETCD_OPTIONS, type EtcdOption, FIXED_FLAGS } from '../../api/etcd-options.ts';
 import type { EtcdClusterSpec } from '../../api/etcdcluster.gen.ts';
@@ -152,8 +153,6 @@ const QUOTA = 0.95;
 
 const OPTIONS = Object.entries<EtcdOption>(ETCD_OPTIONS);
 
-const inMiB = (bytes: number): string => `${Math.floor(bytes / 2 ** 20)} MiB`;
-
 const optionsOf = ({ fields, warn }: Subject, { storage, limited }: Storage): EtcdClusterSpec['options'] => {
   const given = fields.take('spec.options', isRecord) ?? {};
   const room = limited ? amountOf(storage.size ?? '') : undefined;
@@ -187,10 +186,10 @@ const optionsOf = ({ fields, warn }: Subject, { storage, limited }: Storage): Et
   }
   const quota = Number(options.quotaBackendBytes);
   if (room !== undefined && quota > databaseLimitOfVolume(room)) {
-    const holds = `a volume of ${storage.size} holds a database of ${inMiB(databaseLimitOfVolume(room))}`;
+    const holds = `a volume of ${storage.size} holds a database of ${bytes(databaseLimitOfVolume(room))}`;
     warn(
       'spec.options.quota-backend-bytes',
-      `is ${inMiB(quota)} as before, but ${holds}. Raise spec.storage.size or lower spec.options.quotaBackendBytes, or the volume fills up first`,
+      `is ${bytes(quota)} as before, but ${holds}. Raise spec.storage.size or lower spec.options.quotaBackendBytes, or the volume fills up first`,
     );
   }
   return options;

@@ -1,5 +1,5 @@
 # EtcdCluster guarded: spec.podTemplate.spec.containers[etcd].image is absent, and the default was etcd 3.5.12. If another version runs, write that into spec.version.
-# EtcdCluster guarded: spec.options.quota-backend-bytes is 3891 MiB as before, but a volume of 4Gi holds a database of 1864 MiB. Raise spec.storage.size or lower spec.options.quotaBackendBytes, or the volume fills up first.
+# EtcdCluster guarded: spec.options.quota-backend-bytes is 3.7 GiB as before, but a volume of 4Gi holds a database of 1.8 GiB. Raise spec.storage.size or lower spec.options.quotaBackendBytes, or the volume fills up first.
 # EtcdCluster guarded: spec.security.tls.peerSecret is absent, and members made certificates for each other (peer-auto-tls). Now they replicate unencrypted, unless you set spec.tls.peer.
 # EtcdCluster guarded: spec.podDisruptionBudgetTemplate has no place in the new object, so it was left out; the operator always keeps a majority of the members running during drains.
 # EtcdCluster guarded: spec.serviceTemplate has no place in the new object, so it was left out; clients use the Service that the operator makes. If you need another type, make a Service of your own.

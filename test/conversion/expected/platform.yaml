@@ -1,5 +1,5 @@
 # EtcdCluster etcd: spec.podTemplate.spec.containers[etcd].image is absent, and the default was etcd 3.5.12. If another version runs, write that into spec.version.
-# EtcdCluster etcd: spec.options.quota-backend-bytes is 3891 MiB as before, but a volume of 4Gi holds a database of 1864 MiB. Raise spec.storage.size or lower spec.options.quotaBackendBytes, or the volume fills up first.
+# EtcdCluster etcd: spec.options.quota-backend-bytes is 3.7 GiB as before, but a volume of 4Gi holds a database of 1.8 GiB. Raise spec.storage.size or lower spec.options.quotaBackendBytes, or the volume fills up first.
 # EtcdCluster etcd: spec.security.tls.serverSecret needs a certificate for the names of the new cluster: *.etcd-new.tenant-a.svc and etcd-new-client.tenant-a.svc.
 # EtcdCluster etcd: spec.security.tls.peerSecret needs a certificate for the names of the new cluster: *.etcd-new.tenant-a.svc and etcd-new.tenant-a.svc.
 # EtcdCluster etcd: spec.security.tls.serverTrustedCASecret has no place in the new object, so it was left out; the ca.crt of Secret etcd-server-tls is used, so it must have the CA of etcd-ca-tls.

@@ -1,5 +1,5 @@
 # EtcdCluster short: spec.podTemplate.spec.containers[etcd].image is absent, and the default was etcd 3.5.12. If another version runs, write that into spec.version.
-# EtcdCluster short: spec.options.quota-backend-bytes is 3891 MiB as before, but a volume of 4Gi holds a database of 1864 MiB. Raise spec.storage.size or lower spec.options.quotaBackendBytes, or the volume fills up first.
+# EtcdCluster short: spec.options.quota-backend-bytes is 3.7 GiB as before, but a volume of 4Gi holds a database of 1.8 GiB. Raise spec.storage.size or lower spec.options.quotaBackendBytes, or the volume fills up first.
 # EtcdCluster short: spec.security.tls.peerSecret is absent, and members made certificates for each other (peer-auto-tls). Now they replicate unencrypted, unless you set spec.tls.peer.
 apiVersion: etcd-operator.cozystack.io/v1alpha2
 kind: EtcdCluster
