@@ -32,7 +32,7 @@ const withPods = (seen: Observed, uids: readonly string[], what: ForeseenStep['d
     }));
 
 /**
- * A step in the words of the answer. None if it changes nothing that a person sees. `leader` is given if the step before has
+ * A step as `plan` reports it. None if it changes nothing that the user sees. `leader` is given if the step before has
  * transferred leadership away from it, which counts as part of its restart.
  */
 export const toldOf = (seen: Observed, step: Step, leader: string = leaderIn(seen)): ForeseenStep[] => {

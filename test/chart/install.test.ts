@@ -75,7 +75,7 @@ for (const [helmVersion, kubernetes] of [
       assert.equal(await field('etcdpolicy/baseline', '.spec.mode'), 'Enforce');
     });
 
-    test('an upgrade keeps what a person has changed in the baseline', async () => {
+    test('an upgrade keeps what the user has changed in the baseline', async () => {
       const turn = (mode: string): Promise<string> =>
         server.kubectl('patch', 'etcdpolicy/baseline', '--type=merge', '-p', JSON.stringify({ spec: { mode } }));
       const first = await field('etcdpolicy/baseline', '.metadata.uid');
@@ -123,7 +123,7 @@ for (const [helmVersion, kubernetes] of [
       });
     }
 
-    test('the chart leaves a baseline alone that a person has made', async () => {
+    test('the chart leaves a baseline alone that the user has created', async () => {
       await server.kubectl('annotate', 'etcdpolicy/baseline', 'etcd-operator.cozystack.io/chart-digest-');
       const plan = await install('--dry-run=server', '--set', 'baseline=Enforce');
       assert.deepEqual(plan.match(/^kind: EtcdPolicy$/m), null);
