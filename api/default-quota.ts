@@ -2,7 +2,7 @@
 
 const MIB = 1 << 20;
 
-/** The quota that etcd uses when none is set. */
+/** The quota that etcd uses if none or 0 is set. */
 export const ETCD_DEFAULT_QUOTA = 2048 * MIB;
 
 const WAL_SEGMENT = 64_000_000;

@@ -6,6 +6,8 @@
  *   test/contract/etcd-options.test.ts. Run both files: each minor version may read an option differently.
  */
 
+import type { EtcdMemberOptions } from './etcdmember.gen.ts';
+
 type Schema = { readonly description: string } & (
   | { readonly type: 'integer'; readonly format: 'int64'; readonly minimum: number; readonly maximum: number }
   | { readonly type: 'string'; readonly enum: readonly string[] }
@@ -126,6 +128,13 @@ export const ETCD_OPTIONS = {
     sameAsAbsent: 128,
   },
 } as const satisfies Readonly<Record<string, EtcdOption>>;
+
+/** The options that the claim sets, in the order of the table, so that equal options give equal files. */
+export const givenOptions = (options: EtcdMemberOptions = {}) =>
+  Object.entries<EtcdOption>(ETCD_OPTIONS).flatMap(([name, option]) => {
+    const value = options[name as keyof EtcdMemberOptions];
+    return value === undefined ? [] : [{ name, option, value }];
+  });
 
 /** Whether a claim may set the option to this value. */
 export const accepts = ({ schema }: EtcdOption, value: number | string): boolean => {

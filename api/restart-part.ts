@@ -1,4 +1,4 @@
-import { ETCD_OPTIONS, type EtcdOption } from './etcd-options.ts';
+import { givenOptions } from './etcd-options.ts';
 import type { EtcdMemberOptions, EtcdMemberSpec } from './etcdmember.gen.ts';
 import { oneSpelling } from './quantity.ts';
 
@@ -17,11 +17,10 @@ const amounts = (map: Readonly<Record<string, unknown>> | undefined): unknown =>
  * option with etcd's default value equals an absent one.
  */
 export const restartPart = ({ template, options, version }: EtcdMemberSpec): unknown => {
-  const changed = Object.entries<EtcdOption>(ETCD_OPTIONS).flatMap(([name, { sameAsAbsent }]) => {
-    const value = options?.[name as keyof EtcdMemberOptions];
-    return value === undefined || value === sameAsAbsent ? [] : [[name, value] as const];
-  });
-  const { autoCompactionMode, ...others }: EtcdMemberOptions = Object.fromEntries(changed);
+  const changed = givenOptions(options).filter(({ option, value }) => value !== option.sameAsAbsent);
+  const { autoCompactionMode, ...others }: EtcdMemberOptions = Object.fromEntries(
+    changed.map(({ name, value }) => [name, value]),
+  );
   return {
     version,
     // Without a retention etcd never compacts, so the mode does not matter.

@@ -4,7 +4,7 @@ import { equalJson } from '../../api/equal-json.ts';
 import type { EtcdMember } from '../../api/etcdmember.gen.ts';
 import type { EtcdPolicy } from '../../api/etcdpolicy.gen.ts';
 import type { EtcdQuorum } from '../../api/etcdquorum.gen.ts';
-import { restartPart } from '../../runtime/core/pods/template-metadata.ts';
+import { restartPart } from '../../api/restart-part.ts';
 import type { Struct } from '../composing/exchange.ts';
 import { QUORUM_KEY } from '../composing/settling.ts';
 import { decide, differences } from './decide.ts';

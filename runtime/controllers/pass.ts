@@ -6,7 +6,7 @@ import { type Decision, plan } from '../core/plan.ts';
 import { ESSENTIAL, wordsFor } from '../core/report/step-events.ts';
 import { withLimit } from '../ports/clock.ts';
 import { EtcdFault } from '../ports/etcd.ts';
-import { isFault, KubeFault } from '../ports/kube.ts';
+import { isFault, KubeFault, REFUSALS } from '../ports/kube.ts';
 import type { FinishedSpan } from '../ports/tracing.ts';
 import { act } from './act.ts';
 import { createSecretOwnership } from './certificates/issued-secrets.ts';
@@ -16,7 +16,7 @@ import { preflight } from './preflight.ts';
 import { claimOf, type Recorded, record, STALE, STALE_MS } from './record.ts';
 import { errorType, recordingCalls } from './recorded-calls.ts';
 import { type ClusterName, clusterKey, type World } from './world.ts';
-import { type Outcome, REFUSALS } from './writes.ts';
+import type { Outcome } from './writes.ts';
 
 export type PassResult = {
   readonly decision: Decision;

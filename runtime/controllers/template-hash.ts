@@ -1,8 +1,8 @@
 /** Hashes of the part of an EtcdMember's spec that its Pod was made from. They are written on the Pod, to find later changes. */
 import { createHash } from 'node:crypto';
 import type { EtcdMember } from '../../api/etcdmember.gen.ts';
+import { restartPart } from '../../api/restart-part.ts';
 import { sortedJson } from '../../api/sorted-json.ts';
-import { restartPart } from '../core/pods/template-metadata.ts';
 
 const contentHash = (value: unknown): string =>
   createHash('sha256').update(sortedJson(value)).digest('hex').slice(0, 32);

@@ -245,8 +245,6 @@ export const createOnce = async <T extends KubeObject>(
   }
 };
 
-export const REFUSALS = ['Invalid', 'Forbidden', 'BadRequest'] as const;
-
 /** Without the cluster's label, the volume belongs to no member. With `of`, a later cluster of this name can continue on it. */
 export const retain = (scene: Scene, volume: ObjectName, { until, of }: Partial<Retention> = {}): Promise<boolean> =>
   patchVolume(scene, volume, {

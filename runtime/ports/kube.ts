@@ -362,10 +362,11 @@ export class KubeFault extends Error {
 export const isFault = (error: unknown, ...reasons: KubeFaultReason[]): error is KubeFault =>
   error instanceof KubeFault && (reasons.length === 0 || reasons.includes(error.reason));
 
+export const REFUSALS = ['Invalid', 'Forbidden', 'BadRequest'] as const;
+
 /**
  * Whether the API server has certainly not stored the object, and will refuse it again until someone acts. That includes an admission
  * webhook that fails closed and is down, which differs from other internal errors only by its message.
  */
 export const isRejection = (error: unknown): error is KubeFault =>
-  isFault(error, 'Invalid', 'Forbidden', 'BadRequest') ||
-  (isFault(error, 'Unavailable') && error.message.includes('failed calling webhook'));
+  isFault(error, ...REFUSALS) || (isFault(error, 'Unavailable') && error.message.includes('failed calling webhook'));

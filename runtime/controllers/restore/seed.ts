@@ -5,9 +5,9 @@ import type { ObjectName, SeedSource } from '../../core/cluster/steps.ts';
 import { incarnationRefs, memberVolume } from '../../core/pods/member-pod.ts';
 import { restoreRecord, seedPod, seedPodName } from '../../core/restore/seeding.ts';
 import { agentImageUnknown } from '../../core/store/agent-image.ts';
-import { isFault, resources } from '../../ports/kube.ts';
+import { isFault, REFUSALS, resources } from '../../ports/kube.ts';
 import { rootSecretOf } from '../certificates/in-use-secrets.ts';
-import { claimSlot, createOnce, DONE, type Outcome, REFUSALS, type Scene } from '../writes.ts';
+import { claimSlot, createOnce, DONE, type Outcome, type Scene } from '../writes.ts';
 
 export type SeedOf = {
   readonly member: ObjectName;

@@ -3,10 +3,10 @@ import type { PersistentVolumeClaim } from 'kubernetes-types/core/v1.js';
 import { ANNOTATIONS } from '../../../api/names.ts';
 import type { StepOf } from '../../core/cluster/steps.ts';
 import { EtcdFault } from '../../ports/etcd.ts';
-import { isFault, resources } from '../../ports/kube.ts';
+import { isFault, REFUSALS, resources } from '../../ports/kube.ts';
 import { callInTurn, provenClients } from '../member-calls.ts';
 import { FIELD_MANAGER } from '../world.ts';
-import { DONE, keep, type Outcome, patchPod, patchVolume, REFUSALS, type Scene } from '../writes.ts';
+import { DONE, keep, type Outcome, patchPod, patchVolume, type Scene } from '../writes.ts';
 
 export const writeMetadata = async (scene: Scene, step: StepOf<'WriteMetadata'>): Promise<Outcome> => {
   await Promise.all([

@@ -1,4 +1,5 @@
 /** Reads etcd's alarms NOSPACE and CORRUPT, and what the members report about their space and the hash of their data. */
+import { ETCD_DEFAULT_QUOTA } from '../../../api/default-quota.ts';
 import { DATA_VOLUME } from '../../../api/names.ts';
 import { amountOf } from '../../../api/quantity.ts';
 import type { EtcdAlarm, EtcdMemberStatus } from '../../ports/etcd.ts';
@@ -45,8 +46,7 @@ export const alarmsIn = ({ occupied, clusterID }: Situation): readonly EtcdAlarm
 
 // Space in the database
 
-/** The quota that etcd uses if none or 0 is set. */
-export const DEFAULT_QUOTA = 2_147_483_648n;
+const DEFAULT_QUOTA = BigInt(ETCD_DEFAULT_QUOTA);
 
 export type Space = {
   /** Size of the database file with its free pages. etcd compares this with the quota. */

@@ -2,7 +2,7 @@
  * Writes etcd's configuration file from typed values. etcd silently ignores an unknown key, and refuses to start with a value of
  * the wrong type. So this file chooses each key by minor version, and writes each value by its type.
  */
-import { accepts, ETCD_OPTIONS, type EtcdOption } from '../../../api/etcd-options.ts';
+import { accepts, givenOptions } from '../../../api/etcd-options.ts';
 import type { EtcdMemberOptions } from '../../../api/etcdmember.gen.ts';
 import { present } from '../../../api/present.ts';
 
@@ -73,13 +73,6 @@ export const lockedConfig = (config: EtcdConfig): EtcdConfig => ({
   initialCluster: [{ name: config.name, peerURL: config.peerURL }],
   initialClusterState: 'existing',
 });
-
-/** The options that the claim sets, in the order of the table, so that equal options give equal files. */
-export const givenOptions = (options: EtcdMemberOptions = {}) =>
-  Object.entries<EtcdOption>(ETCD_OPTIONS).flatMap(([name, option]) => {
-    const value = options[name as keyof EtcdMemberOptions];
-    return value === undefined ? [] : [{ name, option, value }];
-  });
 
 /** The most hours that a Go duration can hold (292 years). With more, the value overflows and etcd compacts at once. */
 const MOST_HOURS = 2_562_047;

@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import type { EtcdMemberOptions, EtcdMemberSpec } from '../../../api/etcdmember.gen.ts';
+import { restartPart } from '../../../api/restart-part.ts';
 import { observed } from '../../../test/scenarios/world.ts';
 import { plan } from '../plan.ts';
-import { restartPart } from './template-metadata.ts';
 
 const MODE = /^auto-compaction-mode: "periodic"\n/m;
 

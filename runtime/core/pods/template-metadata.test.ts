@@ -4,7 +4,8 @@ import { ETCD_OPTIONS, type EtcdOption } from '../../../api/etcd-options.ts';
 import type { EtcdMemberSpec } from '../../../api/etcdmember.gen.ts';
 import { ANNOTATIONS, LABELS } from '../../../api/names.ts';
 import { present } from '../../../api/present.ts';
-import { metadataPatch, metadataRecord, restartPart } from './template-metadata.ts';
+import { restartPart } from '../../../api/restart-part.ts';
+import { metadataPatch, metadataRecord } from './template-metadata.ts';
 
 describe('metadata that changes in place', () => {
   const before = metadataRecord({ labels: { team: 'a', kept: 'x' }, annotations: { note: 'n' } });

@@ -2,8 +2,6 @@
 
 import { ANNOTATIONS, GROUP, LABELS } from '../../../api/names.ts';
 
-export { restartPart } from '../../../api/restart-part.ts';
-
 type Text = Readonly<Record<string, string>>;
 export type Metadata = { readonly labels?: Text | undefined; readonly annotations?: Text | undefined };
 

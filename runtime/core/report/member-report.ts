@@ -9,6 +9,7 @@ import { present } from '../../../api/present.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import { agreementOf, alarmsIn, hasRoom, isNearQuota, type Space, spaceOf, volumeBytes } from '../cluster/alarms.ts';
 import { conditions, truth } from '../cluster/conditions.ts';
+import { handshakeMessage } from '../cluster/handshakes.ts';
 import type { SeenPod } from '../cluster/observed.ts';
 import { isPaused } from '../cluster/old-members.ts';
 import { isLeader, type Situation, type Slot } from '../cluster/situation.ts';
@@ -301,12 +302,7 @@ export const memberReport = (s: Situation, slot: Slot): MemberReport => {
   }
   if (pod?.tlsFailure !== undefined) {
     const phase = slot.serving ? 'Voter' : slot.volume?.memberID === undefined ? 'Provisioning' : 'Restarting';
-    return report(
-      phase,
-      'TLSHandshakeFailed',
-      `a new TLS connection to Pod ${pod.name} fails: ${pod.tlsFailure}`,
-      true,
-    );
+    return report(phase, 'TLSHandshakeFailed', handshakeMessage(pod), true);
   }
   const alarmed = alarmReport(s, slot);
   if (alarmed !== undefined) return alarmed;

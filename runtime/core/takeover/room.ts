@@ -1,9 +1,10 @@
 /** Checks whether the data of the old members fits into the new ones. */
+
+import { ETCD_DEFAULT_QUOTA } from '../../../api/default-quota.ts';
 import type { EtcdMemberSpec } from '../../../api/etcdmember.gen.ts';
 import { DATA_VOLUME } from '../../../api/names.ts';
 import { amountOf } from '../../../api/quantity.ts';
 import type { EtcdMemberStatus } from '../../ports/etcd.ts';
-import { DEFAULT_QUOTA } from '../cluster/alarms.ts';
 import type { Situation } from '../cluster/situation.ts';
 
 const MIB = 1 << 20;
@@ -18,7 +19,7 @@ export const roomProblem = ({ slots: [slot] }: Situation, answers: readonly Etcd
   // A new member gets the whole file of the leader, with its free pages.
   const bytes = Math.max(...answers.map(({ dbSize }) => Number(dbSize)));
   const has = `the database of the old members has ${Math.ceil(bytes / MIB)} MiB`;
-  if (bytes >= (spec.options?.quotaBackendBytes || Number(DEFAULT_QUOTA))) {
+  if (bytes >= (spec.options?.quotaBackendBytes || ETCD_DEFAULT_QUOTA)) {
     return `${has}, which is above the quota of new members. Their alarm would stop all writes; raise spec.options.quotaBackendBytes`;
   }
   const storage = storageOf(spec);
