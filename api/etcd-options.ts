@@ -6,7 +6,7 @@
  *   test/contract/etcd-options.test.ts. Run both files: each minor version may read an option differently.
  */
 
-import type { EtcdMemberOptions } from './etcdmember.gen.ts';
+import type { EtcdMemberOptions } from './generated/etcdmember.gen.ts';
 
 type Schema = { readonly description: string } & (
   | { readonly type: 'integer'; readonly format: 'int64'; readonly minimum: number; readonly maximum: number }

@@ -1,5 +1,5 @@
 import { givenOptions } from './etcd-options.ts';
-import type { EtcdMemberOptions, EtcdMemberSpec } from './etcdmember.gen.ts';
+import type { EtcdMemberOptions, EtcdMemberSpec } from './generated/etcdmember.gen.ts';
 import { oneSpelling } from './quantity.ts';
 
 const amounts = (map: Readonly<Record<string, unknown>> | undefined): unknown =>

@@ -9,13 +9,13 @@ WORKDIR /source
 COPY package.json package-lock.json .npmrc ./
 RUN npm ci
 COPY . .
-RUN node deploy/bundle-all.ts
+RUN node scripts/release/bundle-all.ts
 
 FROM gcr.io/distroless/nodejs24-debian12:nonroot AS base
 ENV NODE_ENV=production
 WORKDIR /opt/etcd-operator
 USER 65532:65532
-# Sizes the heap by the container's memory limit, as in deploy/bundle.ts.
+# Sizes the heap by the container's memory limit, as in scripts/release/bundle.ts.
 ENTRYPOINT ["/nodejs/bin/node", "--max-old-space-size-percentage=65", "/opt/etcd-operator/lib/main.mjs"]
 
 FROM base AS runtime

@@ -3,8 +3,8 @@ import { readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { parseAllDocuments } from 'yaml';
-import { root } from './bundle.ts';
-import { functionPackage, release, runtimeImage, runtimeName, systemNamespace } from './names.ts';
+import { root } from '../scripts/release/bundle.ts';
+import { functionPackage, release, runtimeImage, runtimeName, systemNamespace } from '../scripts/release/names.ts';
 
 type Manifest = {
   readonly apiVersion: string;

@@ -5,7 +5,7 @@ import { test } from 'node:test';
 import type { ClusterRole, PolicyRule, Role } from 'kubernetes-types/rbac/v1.js';
 import { parseAllDocuments } from 'yaml';
 import { resources } from '../runtime/ports/kube.ts';
-import { root } from './bundle.ts';
+import { root } from '../scripts/release/bundle.ts';
 
 const WATCHED = ['get', 'list', 'watch'];
 

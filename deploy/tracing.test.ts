@@ -3,7 +3,7 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { parse, parseAllDocuments } from 'yaml';
-import { root } from './bundle.ts';
+import { root } from '../scripts/release/bundle.ts';
 
 test('the patch in docs/tracing.md fits the Deployment', async () => {
   const text = await readFile(join(root, 'docs/tracing.md'), 'utf8');

@@ -9,8 +9,8 @@ import { after, before, describe, it } from 'node:test';
 import { setTimeout } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { parse } from 'yaml';
-import { bundlePlugin } from '../deploy/plugin.ts';
 import { resources } from '../runtime/ports/kube.ts';
+import { bundlePlugin } from '../scripts/release/plugin.ts';
 import { type FakeKube, startFakeKube } from '../test/fakes/fake-kube.ts';
 
 let folder: string;

@@ -12,11 +12,11 @@ import { isFault } from '../runtime/ports/kube.ts';
 import { connect } from './access/access.ts';
 import type { AccessFlags } from './access/kubeconfig.ts';
 import { askKubectl, kubectlArguments, readKubectl, runKubectl, streamKubectl } from './access/run-kubectl.ts';
-import type { Kubectl } from './core/actions.ts';
+import type { Kubectl } from './advice/actions.ts';
+import type { Connection, Surroundings } from './cli/command.ts';
+import { complete } from './cli/complete.ts';
+import { save } from './cli/save.ts';
 import { type Flags, grammar, runProgram } from './program.ts';
-import type { Connection, Surroundings } from './shell/command.ts';
-import { complete } from './shell/complete.ts';
-import { save } from './shell/save.ts';
 
 const { env, stdin, stdout, stderr } = process;
 

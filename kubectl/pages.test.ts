@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { glob, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { callOf } from './core/etcdctl.ts';
 import { runProgram } from './program.ts';
+import { callOf } from './util/etcdctl.ts';
 
 const root = join(import.meta.dirname, '..');
 const pages = ['README.md'];

@@ -2,30 +2,30 @@
 
 import { CommanderError, InvalidArgumentError, Option, Command as Parser } from 'commander';
 import type { AccessFlags } from './access/kubeconfig.ts';
-import { certs } from './commands/certs.ts';
-import { check } from './commands/check.ts';
-import { convert } from './commands/convert.ts';
-import { ctl } from './commands/ctl.ts';
-import { defrag } from './commands/defrag.ts';
-import { snapshotDownload } from './commands/download.ts';
-import { explain } from './commands/explain.ts';
-import { lead } from './commands/lead.ts';
-import { logs } from './commands/logs.ts';
-import { manifests } from './commands/manifests.ts';
-import { plan } from './commands/plan.ts';
-import { policy } from './commands/policy.ts';
-import { recover } from './commands/recover.ts';
-import { replace, retry } from './commands/replace.ts';
-import { report } from './commands/report.ts';
-import { restore } from './commands/restore.ts';
-import { snapshotListing, snapshotProving, snapshotTaking } from './commands/snapshot.ts';
-import { space } from './commands/space.ts';
-import { status } from './commands/status.ts';
-import { timeline } from './commands/timeline.ts';
-import { ui } from './commands/ui.ts';
-import { version } from './commands/version.ts';
-import type { Flag, Grammar } from './core/complete.ts';
-import type { Command, Given, Output } from './shell/command.ts';
+import type { Command, Given, Output } from './cli/command.ts';
+import { certs } from './commands/certs/command.ts';
+import { check } from './commands/check/command.ts';
+import { convert } from './commands/convert/command.ts';
+import { ctl } from './commands/ctl/command.ts';
+import { defrag } from './commands/defrag/command.ts';
+import { explain } from './commands/explain/command.ts';
+import { lead } from './commands/lead/command.ts';
+import { logs } from './commands/logs/command.ts';
+import { manifests } from './commands/manifests/command.ts';
+import { plan } from './commands/plan/command.ts';
+import { policy } from './commands/policy/command.ts';
+import { recover } from './commands/recover/command.ts';
+import { replace, retry } from './commands/replace/command.ts';
+import { report } from './commands/report/command.ts';
+import { restore } from './commands/restore/command.ts';
+import { snapshotListing, snapshotProving, snapshotTaking } from './commands/snapshot/command.ts';
+import { snapshotDownload } from './commands/snapshot/download.ts';
+import { space } from './commands/space/command.ts';
+import { status } from './commands/status/command.ts';
+import { timeline } from './commands/timeline/command.ts';
+import { ui } from './commands/ui/command.ts';
+import { version } from './commands/version/command.ts';
+import type { Flag, Grammar } from './util/completion.ts';
 
 /** In the order of the help: first what is needed most. */
 const COMMANDS: readonly Command[] = [

@@ -34,7 +34,7 @@ const program = (name: string): string => join(root, 'node_modules/.bin', name);
 const steps: Record<string, () => Promise<Outcome>> = {
   types: command(program('tsc'), '-p', root),
   // The types of the page of `kubectl etcd ui`, since a browser has other globals than Node.js.
-  page: command(program('tsc'), '-p', join(root, 'kubectl/browser')),
+  page: command(program('tsc'), '-p', join(root, 'kubectl/commands/ui/browser')),
   // A warning fails the check. If it is wrong, a comment beside the code turns it off.
   lint: command(program('biome'), 'check', '--error-on-warnings', root),
   generated: command(process.execPath, join(root, 'scripts/generate.ts'), '--check'),

@@ -26,7 +26,7 @@ export const generated = async (root: string): Promise<Map<string, string>> => {
     throw new Error('EtcdCluster or EtcdPolicy has no definition');
   files.set(POLICY, withDefaults(policy, claim.schema.properties.spec));
   const all = kindsOf(files);
-  for (const kind of all) files.set(`api/${kind.kind.toLowerCase()}.gen.ts`, await typesOf(kind));
+  for (const kind of all) files.set(`api/generated/${kind.kind.toLowerCase()}.gen.ts`, await typesOf(kind));
   files.set('deploy/policy/admission.gen.yaml', admissionManifests());
   files.set('deploy/argocd/argocd-cm.yaml', await argocdSettings(root));
   files.set('deploy/monitoring/prometheusrule.yaml', await prometheusRule(root));

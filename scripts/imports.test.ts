@@ -9,14 +9,14 @@ import { allWrongImports, wrongImports } from './imports.ts';
 const root = join(import.meta.dirname, '..');
 
 describe('rooms', () => {
-  const members = 'runtime/core/members/forming.ts';
+  const members = 'runtime/core/bootstrap/rules.ts';
   it('are imported from above, and within themselves', () => {
     const down = [`import { named } from '../cluster/rule.ts';`, `import { allPods } from './standing.ts';`];
     assert.deepEqual(wrongImports(members, down.join('\n')), []);
   });
   it('are not imported from below, not even for a type, since that would make a circle', () => {
     assert.deepEqual(wrongImports(members, `import type {\n  Consent,\n} from '../quorum-loss/consent.ts';`), [
-      `${members} imports runtime/core/quorum-loss/consent.ts, which is above it in the list ROOMS: move what both need down to members`,
+      `${members} imports runtime/core/quorum-loss/consent.ts, which is above it in the list ROOMS: move what both need down to bootstrap`,
     ]);
     for (const source of [
       `import { observe } from '../../controllers/observe/observe.ts';`,
@@ -31,28 +31,28 @@ describe('rooms', () => {
   });
   it('are closed to all other folders if they are for the machines of people', () => {
     assert.match(
-      wrongImports('runtime/core/plan.ts', `import { judge } from '../../kubectl/core/judge.ts';`).join(),
+      wrongImports('runtime/core/plan.ts', `import { judge } from '../../kubectl/cluster/health.ts';`).join(),
       /nothing outside kubectl\/ may do that/,
     );
     assert.match(
-      wrongImports('kubectl/core/judge.ts', `import { plan } from '../../runtime/core/plan.ts';`).join(),
+      wrongImports('kubectl/cluster/health.ts', `import { plan } from '../../runtime/core/plan.ts';`).join(),
       /kubectl\/ may import only api\//,
     );
-    assert.deepEqual(wrongImports('kubectl/core/judge.ts', `import { REASONS } from '../../api/reasons.ts';`), []);
+    assert.deepEqual(wrongImports('kubectl/cluster/health.ts', `import { REASONS } from '../../api/reasons.ts';`), []);
   });
   it('hold the rules of the operator for one command of kubectl, which loads them when it needs them', () => {
     const rules = `import { plan } from '../../runtime/core/plan.ts';`;
-    assert.deepEqual(wrongImports('kubectl/foresight/foresee.ts', rules), []);
-    const command = 'kubectl/commands/plan.ts';
+    assert.deepEqual(wrongImports('kubectl/simulate/simulate.ts', rules), []);
+    const command = 'kubectl/commands/plan/command.ts';
     for (const late of [
-      `import type { Installed } from '../foresight/foresee.ts';`,
-      `const { foresee } = await import('../rules.ts');`,
+      `import type { Installed } from '../../simulate/simulate.ts';`,
+      `const { foresee } = await import('../../lazy.ts');`,
     ]) {
       assert.deepEqual(wrongImports(command, late), []);
     }
     assert.match(
-      wrongImports(command, `import { foresee } from '../rules.ts';`).join(),
-      /loads kubectl\/rules\.ts at each start/,
+      wrongImports(command, `import { foresee } from '../../lazy.ts';`).join(),
+      /loads kubectl\/lazy\.ts at each start/,
     );
   });
   it('are all in the list, so that a new one gets its place', () => {
@@ -119,7 +119,7 @@ describe('the linter', () => {
       'api',
       'functions/composing',
       'functions/members',
-      'kubectl/core',
+      'kubectl/cluster',
       'runtime/core',
       'runtime/ports',
     ]);

@@ -25,20 +25,22 @@ const ROOMS: Readonly<Record<string, readonly string[]>> = {
     'defragmentation',
     'takeover',
     'members',
+    'bootstrap',
+    'deletion',
+    'repair',
     'pods',
     'cluster',
     'store',
   ],
   'runtime/controllers/': [
     'queues.ts',
-    'wakes.ts',
+    'event-handlers.ts',
     'watches.ts',
-    'pass.ts',
+    'reconcile.ts',
     'preflight.ts',
-    'record.ts',
-    'act.ts',
-    'change-trail.ts',
-    'recorded-calls.ts',
+    'update-status.ts',
+    'execute.ts',
+    'tracing',
     'updates',
     'snapshots',
     'policies',
@@ -54,20 +56,20 @@ const ROOMS: Readonly<Record<string, readonly string[]>> = {
     'writes.ts',
     'status-patch.ts',
     'template-hash.ts',
-    'world.ts',
-    'process',
+    'context.ts',
+    'manager',
   ],
   'kubectl/': [
     'main.ts',
     'program.ts',
     'commands',
-    'rules.ts',
-    'foresight',
-    'browser.ts',
-    'browser',
-    'shell',
+    'lazy.ts',
+    'cli',
     'access',
-    'core',
+    'advice',
+    'simulate',
+    'cluster',
+    'util',
   ],
 };
 
@@ -80,20 +82,20 @@ const APART: Readonly<Record<string, readonly string[]>> = {
 };
 
 /**
- * The rooms of `kubectl` that only one command needs. The rest of the program loads them only then: `foresight` carries out an edit on a
+ * The rooms of `kubectl` that only one command needs. The rest of the program loads them only then: `simulate` carries out an edit on a
  * copy of a cluster, by the operator's own rules, and these are more code than all other commands together. `browser` is a page.
  */
 const LATE: Readonly<Record<string, readonly string[]>> = {
-  'kubectl/foresight/': ['functions/', 'runtime/core/', 'runtime/ports/'],
-  'kubectl/rules.ts': [
+  'kubectl/simulate/': ['functions/', 'runtime/core/', 'runtime/ports/'],
+  'kubectl/lazy.ts': [
     'runtime/controllers/preflight.ts',
     'runtime/controllers/template-hash.ts',
     'runtime/core/snapshots/download-pod.ts',
     'runtime/core/successors.ts',
     'runtime/agent/verified-database.ts',
   ],
-  'kubectl/browser.ts': [],
-  'kubectl/browser/': [],
+  'kubectl/commands/ui/assets.ts': [],
+  'kubectl/commands/ui/browser/': [],
 };
 
 const isTest = (path: string): boolean => /\.test\.ts$|\.fixture\.ts$/.test(path);

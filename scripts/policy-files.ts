@@ -2,7 +2,7 @@
 import { readdir, readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Ajv, type ErrorObject, type ValidateFunction } from 'ajv';
-import type { EtcdPolicy } from '../api/etcdpolicy.gen.ts';
+import type { EtcdPolicy } from '../api/generated/etcdpolicy.gen.ts';
 import { API_VERSION, GROUP } from '../api/names.ts';
 import type { LimitedKind } from '../functions/policy/limits.ts';
 import { decodeText, parseDocuments } from './kubectl-yaml.ts';

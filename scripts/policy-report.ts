@@ -1,5 +1,5 @@
 /** The output of `npm run policy`, as text and as JSON. Pipelines read the JSON, so add fields, but do not rename or remove any. */
-import type { Change, Preview, Rollout } from '../functions/policy/preview.ts';
+import type { Change, Preview, Rollout } from './policy-preview.ts';
 
 export type Line = {
   readonly kind: string;

@@ -6,11 +6,11 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Command, Option } from 'commander';
 import { parse } from 'yaml';
-import type { EtcdClusterSpec } from '../api/etcdcluster.gen.ts';
-import type { EtcdPolicy } from '../api/etcdpolicy.gen.ts';
+import type { EtcdClusterSpec } from '../api/generated/etcdcluster.gen.ts';
+import type { EtcdPolicy } from '../api/generated/etcdpolicy.gen.ts';
 import type { Struct } from '../functions/composing/exchange.ts';
-import { NOTHING, previewCluster, previewObject, previewRollout } from '../functions/policy/preview.ts';
 import { createCheck, type Files, type Judged, readFiles } from './policy-files.ts';
+import { NOTHING, previewCluster, previewObject, previewRollout } from './policy-preview.ts';
 import { type Line, type Report, summaryOf, textOf } from './policy-report.ts';
 
 const root = join(import.meta.dirname, '..');

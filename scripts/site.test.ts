@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { project } from '../deploy/names.ts';
+import { project } from './release/names.ts';
 import { linkOnSite, menuOf } from './site.ts';
 
 test('links to pages stay on the site, and links to other files lead to the forge', () => {

@@ -1,6 +1,6 @@
 /** What the site needs to know about docs/: its menu, and where links lead. The pages themselves are written for a forge. */
 import { posix } from 'node:path';
-import { project } from '../deploy/names.ts';
+import { project } from './release/names.ts';
 
 /** The anchor that GitHub makes from a heading. The site makes the same, so one link serves both. */
 export const anchorOf = (heading: string): string =>

@@ -187,7 +187,8 @@ const needPrograms = [
 
 /** These tests bundle or start whole programs of the project. */
 const wholePrograms = [
-  'deploy/{bill-of-materials,build,image-archive,plugin-files,argocd/health}.test.ts',
+  'scripts/release/{bill-of-materials,build,image-archive,plugin-files}.test.ts',
+  'deploy/argocd/health.test.ts',
   'kubectl/main.test.ts',
   'scripts/policy.test.ts',
 ];

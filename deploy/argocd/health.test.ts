@@ -4,9 +4,9 @@ import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, test } from 'node:test';
 import { REASONS } from '../../api/reasons.ts';
+import { root } from '../../scripts/release/bundle.ts';
 import { definitions, kindsOf } from '../../scripts/schema.ts';
 import { fc } from '../../test/property.ts';
-import { root } from '../bundle.ts';
 import { checked, type Health, healthChecks, healthOf, type Live, readYaml } from './health.fixture.ts';
 
 type Golden = { readonly inputPath: string; readonly healthStatus: Health };

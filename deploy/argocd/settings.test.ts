@@ -4,7 +4,7 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { GROUP } from '../../api/names.ts';
-import { root } from '../bundle.ts';
+import { root } from '../../scripts/release/bundle.ts';
 import { healthChecks, readYaml } from './health.fixture.ts';
 
 const page = await readFile(join(root, 'docs/gitops.md'), 'utf8');

@@ -4,10 +4,10 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { parse } from 'yaml';
-import { createMetrics } from '../../runtime/controllers/process/metrics.ts';
+import { createMetrics } from '../../runtime/controllers/manager/metrics.ts';
 import { createBackupMetrics } from '../../runtime/controllers/snapshots/backup-metrics.ts';
-import { root } from '../bundle.ts';
-import { project } from '../names.ts';
+import { root } from '../../scripts/release/bundle.ts';
+import { project } from '../../scripts/release/names.ts';
 
 type Rule = { readonly alert: string; readonly expr: string; readonly annotations: { readonly runbook_url: string } };
 

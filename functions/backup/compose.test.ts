@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import type { EtcdClusterSpec } from '../../api/etcdcluster.gen.ts';
+import type { EtcdClusterSpec } from '../../api/generated/etcdcluster.gen.ts';
 import { API_VERSION } from '../../api/names.ts';
 import type { RunFunctionResponse } from '../composing/exchange.ts';
 import { observedClaim } from '../composing/observed-claim.fixture.ts';

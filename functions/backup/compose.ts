@@ -1,5 +1,5 @@
 /** The step `Backup` makes the claim's EtcdSnapshotSchedule and copies its state into the claim. */
-import type { EtcdSnapshotScheduleStatus } from '../../api/etcdsnapshotschedule.gen.ts';
+import type { EtcdSnapshotScheduleStatus } from '../../api/generated/etcdsnapshotschedule.gen.ts';
 import { API_VERSION, clusterLabels } from '../../api/names.ts';
 import type { Reason } from '../../api/reasons.ts';
 import { metadataWith } from '../composing/additional-metadata.ts';

@@ -1,5 +1,5 @@
-import type { EtcdCluster, EtcdClusterSpec } from '../../api/etcdcluster.gen.ts';
-import type { EtcdQuorum } from '../../api/etcdquorum.gen.ts';
+import type { EtcdCluster, EtcdClusterSpec } from '../../api/generated/etcdcluster.gen.ts';
+import type { EtcdQuorum } from '../../api/generated/etcdquorum.gen.ts';
 import { GROUP, LONGEST_CLUSTER_NAME } from '../../api/names.ts';
 import type { Reason } from '../../api/reasons.ts';
 import type { RunFunctionRequest } from './exchange.ts';

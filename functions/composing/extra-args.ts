@@ -4,7 +4,7 @@
  */
 
 import { ETCD_OPTIONS, type EtcdOption, FIXED_FLAGS } from '../../api/etcd-options.ts';
-import type { EtcdClusterSpec } from '../../api/etcdcluster.gen.ts';
+import type { EtcdClusterSpec } from '../../api/generated/etcdcluster.gen.ts';
 
 const OPTIONS = Object.entries<EtcdOption>(ETCD_OPTIONS);
 

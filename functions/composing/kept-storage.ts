@@ -2,7 +2,7 @@
  * Keeps the storage of a cluster that has formed. The API server refuses such an edit as soon as the claim's status has the cluster
  * ID. But the cluster may have formed a moment earlier, and a policy may ask for other volumes than there are.
  */
-import type { EtcdClusterStorage } from '../../api/etcdcluster.gen.ts';
+import type { EtcdClusterStorage } from '../../api/generated/etcdcluster.gen.ts';
 import { DATA_VOLUME } from '../../api/names.ts';
 import { present } from '../../api/present.ts';
 import { compare } from '../../api/quantity.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import type { EtcdClusterSpec } from '../../api/etcdcluster.gen.ts';
+import type { EtcdClusterSpec } from '../../api/generated/etcdcluster.gen.ts';
 import { present } from '../../api/present.ts';
 import { composeMembers } from '../members/compose.ts';
 import { composeStatus } from '../status/compose.ts';

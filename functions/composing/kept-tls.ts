@@ -9,8 +9,8 @@ import type {
   EtcdClusterTlsClient,
   EtcdClusterTlsClientCertManager,
   EtcdClusterTlsPeer,
-} from '../../api/etcdcluster.gen.ts';
-import type { EtcdQuorumTlsClient, EtcdQuorumTlsPeer } from '../../api/etcdquorum.gen.ts';
+} from '../../api/generated/etcdcluster.gen.ts';
+import type { EtcdQuorumTlsClient, EtcdQuorumTlsPeer } from '../../api/generated/etcdquorum.gen.ts';
 import { type CertificatePurpose, certificateName } from '../../api/names.ts';
 import { present } from '../../api/present.ts';
 import { type Claim, record, Unrenderable } from './claim.ts';

@@ -1,4 +1,4 @@
-import type { EtcdQuorum } from '../../api/etcdquorum.gen.ts';
+import type { EtcdQuorum } from '../../api/generated/etcdquorum.gen.ts';
 import { ordinalOf } from '../../api/names.ts';
 import { type Claim, record } from './claim.ts';
 import { conditionOf, isTrue, transitionsOf } from './conditions.ts';

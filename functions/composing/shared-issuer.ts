@@ -2,7 +2,7 @@
  * What a certificate of a ClusterIssuer must not contain. Its CA signs for every namespace, and clients and members in all of them
  * trust it. So a certificate with the name of another namespace's Service could stand for that Service.
  */
-import type { EtcdClusterTlsClientCertManager } from '../../api/etcdcluster.gen.ts';
+import type { EtcdClusterTlsClientCertManager } from '../../api/generated/etcdcluster.gen.ts';
 import type { Claim } from './claim.ts';
 
 /** An Issuer is in one namespace. Every other kind is taken to sign for all of them. */

@@ -1,4 +1,4 @@
-import type { EtcdMember } from '../../api/etcdmember.gen.ts';
+import type { EtcdMember } from '../../api/generated/etcdmember.gen.ts';
 import { API_VERSION, LABELS, memberName, ordinalOf } from '../../api/names.ts';
 import { type Claim, record } from './claim.ts';
 import type { ResourceSelector, RunFunctionRequest } from './exchange.ts';

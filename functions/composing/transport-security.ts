@@ -5,7 +5,7 @@ import type {
   EtcdQuorumTls,
   EtcdQuorumTlsClient,
   EtcdQuorumTlsPeer,
-} from '../../api/etcdquorum.gen.ts';
+} from '../../api/generated/etcdquorum.gen.ts';
 import { certificateSecretName } from '../../api/names.ts';
 import { present } from '../../api/present.ts';
 import type { Claim } from './claim.ts';

@@ -1,9 +1,9 @@
 /** The step `Members` makes the EtcdQuorum, one EtcdMember per slot, and the schedule by which members are defragmented. */
 
 import { ETCD_DEFAULT_QUOTA } from '../../api/default-quota.ts';
-import type { EtcdMember, EtcdMemberSpec } from '../../api/etcdmember.gen.ts';
-import type { EtcdQuorum, EtcdQuorumSpec } from '../../api/etcdquorum.gen.ts';
 import { fingerprint } from '../../api/fingerprint.ts';
+import type { EtcdMember, EtcdMemberSpec } from '../../api/generated/etcdmember.gen.ts';
+import type { EtcdQuorum, EtcdQuorumSpec } from '../../api/generated/etcdquorum.gen.ts';
 import { ANNOTATIONS, API_VERSION, clusterLabels, LABELS } from '../../api/names.ts';
 import { present } from '../../api/present.ts';
 import { accepted } from '../composing/accepted.ts';

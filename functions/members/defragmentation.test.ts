@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { EtcdClusterSpec } from '../../api/etcdcluster.gen.ts';
-import type { EtcdDefragPolicy } from '../../api/etcddefragpolicy.gen.ts';
+import type { EtcdClusterSpec } from '../../api/generated/etcdcluster.gen.ts';
+import type { EtcdDefragPolicy } from '../../api/generated/etcddefragpolicy.gen.ts';
 import { observedClaim } from '../composing/observed-claim.fixture.ts';
 import { INPUT_API_VERSION } from '../composing/step-input.ts';
 import { composeMembers } from './compose.ts';

@@ -1,5 +1,5 @@
 /** Makes the EtcdDefragPolicy of a claim with `defragmentation`. */
-import type { EtcdDefragPolicy } from '../../api/etcddefragpolicy.gen.ts';
+import type { EtcdDefragPolicy } from '../../api/generated/etcddefragpolicy.gen.ts';
 import { API_VERSION, clusterLabels } from '../../api/names.ts';
 import type { Reason } from '../../api/reasons.ts';
 import { metadataWith } from '../composing/additional-metadata.ts';

@@ -6,7 +6,7 @@ import type {
   ResourceRequirements,
   Volume,
 } from 'kubernetes-types/core/v1.js';
-import type { EtcdMemberTemplate, EtcdMemberVolumeClaimTemplate } from '../../api/etcdmember.gen.ts';
+import type { EtcdMemberTemplate, EtcdMemberVolumeClaimTemplate } from '../../api/generated/etcdmember.gen.ts';
 import {
   ANNOTATIONS,
   CLIENT_TLS_MOUNT,

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import type { EtcdClusterSpec } from '../../api/etcdcluster.gen.ts';
-import type { EtcdMember } from '../../api/etcdmember.gen.ts';
-import type { EtcdQuorum } from '../../api/etcdquorum.gen.ts';
+import type { EtcdClusterSpec } from '../../api/generated/etcdcluster.gen.ts';
+import type { EtcdMember } from '../../api/generated/etcdmember.gen.ts';
+import type { EtcdQuorum } from '../../api/generated/etcdquorum.gen.ts';
 import { observedClaim } from '../composing/observed-claim.fixture.ts';
 import { INPUT_API_VERSION } from '../composing/step-input.ts';
 import { composeMembers } from './compose.ts';

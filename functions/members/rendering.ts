@@ -7,8 +7,8 @@
  */
 
 import { equalJson } from '../../api/equal-json.ts';
-import type { EtcdMember, EtcdMemberSpec } from '../../api/etcdmember.gen.ts';
 import { fingerprint } from '../../api/fingerprint.ts';
+import type { EtcdMember, EtcdMemberSpec } from '../../api/generated/etcdmember.gen.ts';
 import { ANNOTATIONS } from '../../api/names.ts';
 import { present } from '../../api/present.ts';
 import { restartPart } from '../../api/restart-part.ts';

@@ -1,6 +1,6 @@
 /** Makes the NetworkPolicy of a claim with `networkPolicy`. */
 import type { NetworkPolicy, NetworkPolicyIngressRule, NetworkPolicyPeer } from 'kubernetes-types/networking/v1.js';
-import type { EtcdClusterNetworkPolicy } from '../../api/etcdcluster.gen.ts';
+import type { EtcdClusterNetworkPolicy } from '../../api/generated/etcdcluster.gen.ts';
 import { clusterLabels, memberSelector, networkPolicyName, PORTS, snapshotSelector } from '../../api/names.ts';
 import { metadataWith } from '../composing/additional-metadata.ts';
 import type { Claim } from '../composing/claim.ts';

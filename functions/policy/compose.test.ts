@@ -1,10 +1,10 @@
 /** The policies fail closed. These tests run the whole pipeline, with Crossplane's repeated calls of each step. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import type { EtcdClusterSpec } from '../../api/etcdcluster.gen.ts';
-import type { EtcdMember } from '../../api/etcdmember.gen.ts';
-import type { EtcdPolicy, EtcdPolicyPatchTarget } from '../../api/etcdpolicy.gen.ts';
-import type { EtcdQuorum } from '../../api/etcdquorum.gen.ts';
+import type { EtcdClusterSpec } from '../../api/generated/etcdcluster.gen.ts';
+import type { EtcdMember } from '../../api/generated/etcdmember.gen.ts';
+import type { EtcdPolicy, EtcdPolicyPatchTarget } from '../../api/generated/etcdpolicy.gen.ts';
+import type { EtcdQuorum } from '../../api/generated/etcdquorum.gen.ts';
 import { EFFECTIVE_CLAIM } from '../composing/claim.ts';
 import type { Compose, Resource } from '../composing/exchange.ts';
 import type { PipelineResult } from '../run-pipeline.ts';

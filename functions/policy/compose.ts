@@ -1,7 +1,7 @@
 /** The step `Policy` gives the later steps the effective claim, and refuses what the limits of the platform team do not allow. */
-import type { EtcdCluster, EtcdClusterSpec } from '../../api/etcdcluster.gen.ts';
-import type { EtcdPolicy } from '../../api/etcdpolicy.gen.ts';
-import type { EtcdQuorum } from '../../api/etcdquorum.gen.ts';
+import type { EtcdCluster, EtcdClusterSpec } from '../../api/generated/etcdcluster.gen.ts';
+import type { EtcdPolicy } from '../../api/generated/etcdpolicy.gen.ts';
+import type { EtcdQuorum } from '../../api/generated/etcdquorum.gen.ts';
 import { API_VERSION, GROUP } from '../../api/names.ts';
 import { present } from '../../api/present.ts';
 import {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import type { EtcdPolicy } from '../../api/etcdpolicy.gen.ts';
+import type { EtcdPolicy } from '../../api/generated/etcdpolicy.gen.ts';
 import { type Accepted, decide, type Situation } from './decide.ts';
 import { claimSpec, policy } from './policy.fixture.ts';
 

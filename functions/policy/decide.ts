@@ -1,7 +1,7 @@
 /** Decides what a cluster gets, and which changes of its claim are refused, from the policies of the platform team. */
 import { equalJson } from '../../api/equal-json.ts';
-import type { EtcdClusterPolicy, EtcdClusterSpec } from '../../api/etcdcluster.gen.ts';
-import type { EtcdPolicy } from '../../api/etcdpolicy.gen.ts';
+import type { EtcdClusterPolicy, EtcdClusterSpec } from '../../api/generated/etcdcluster.gen.ts';
+import type { EtcdPolicy } from '../../api/generated/etcdpolicy.gen.ts';
 import { present } from '../../api/present.ts';
 import { compare } from '../../api/quantity.ts';
 import type { Reason } from '../../api/reasons.ts';

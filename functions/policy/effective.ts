@@ -1,6 +1,6 @@
 /** Makes the effective spec of a claim: what its user wrote, with the defaults and patches of policies. */
-import type { EtcdClusterSpec } from '../../api/etcdcluster.gen.ts';
-import type { EtcdPolicy } from '../../api/etcdpolicy.gen.ts';
+import type { EtcdClusterSpec } from '../../api/generated/etcdcluster.gen.ts';
+import type { EtcdPolicy } from '../../api/generated/etcdpolicy.gen.ts';
 import { compare } from '../../api/quantity.ts';
 import { record } from '../composing/claim.ts';
 import { type Protected, patched } from './patches.ts';

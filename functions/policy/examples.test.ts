@@ -1,8 +1,8 @@
 /** Shows that the policies in examples/ do what docs/policy.md says, and that its table has all limits. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { EtcdClusterSpec } from '../../api/etcdcluster.gen.ts';
-import type { EtcdPolicy } from '../../api/etcdpolicy.gen.ts';
+import type { EtcdClusterSpec } from '../../api/generated/etcdcluster.gen.ts';
+import type { EtcdPolicy } from '../../api/generated/etcdpolicy.gen.ts';
 import { record } from '../composing/claim.ts';
 import { decide } from './decide.ts';
 import { judge } from './judge.ts';

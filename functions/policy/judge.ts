@@ -1,5 +1,5 @@
 /** Judges a spec by the limits of an EtcdPolicy. The API server does the same when the spec is written: see `admission.ts`. */
-import type { EtcdPolicyLimits } from '../../api/etcdpolicy.gen.ts';
+import type { EtcdPolicyLimits } from '../../api/generated/etcdpolicy.gen.ts';
 import { type Expression, parse } from './cel.ts';
 import { LIMITS, type LimitedKind, type LimitName, refusals } from './limits.ts';
 

@@ -5,7 +5,7 @@
  * To add a limit, add it here and to the schema in runtime/crds/etcdpolicy.yaml, then run `npm run generate`. Its expressions are in
  * CEL, as Kubernetes 1.30 knows it.
  */
-import type { EtcdPolicyLimits } from '../../api/etcdpolicy.gen.ts';
+import type { EtcdPolicyLimits } from '../../api/generated/etcdpolicy.gen.ts';
 import type { StoreKind, Stores } from '../../api/stores.ts';
 
 /** The kinds that are limited. `kubectl scale` and autoscalers write a `Scale` in place of an EtcdCluster. */

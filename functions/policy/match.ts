@@ -1,5 +1,5 @@
 /** Which namespaces an EtcdPolicy is for. Function and API server use the same expression, as for `limits.ts`. */
-import type { EtcdPolicy } from '../../api/etcdpolicy.gen.ts';
+import type { EtcdPolicy } from '../../api/generated/etcdpolicy.gen.ts';
 import { parse } from './cel.ts';
 
 /** Writes the CEL that tells whether the selector matches the labels. Both are names of maps in the expression. */

@@ -1,7 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { EtcdMember } from '../../api/etcdmember.gen.ts';
-import type { EtcdPolicy, EtcdPolicyPatchOperation, EtcdPolicyPatchTarget } from '../../api/etcdpolicy.gen.ts';
+import type { EtcdMember } from '../../api/generated/etcdmember.gen.ts';
+import type {
+  EtcdPolicy,
+  EtcdPolicyPatchOperation,
+  EtcdPolicyPatchTarget,
+} from '../../api/generated/etcdpolicy.gen.ts';
 import { API_VERSION } from '../../api/names.ts';
 import type { Resource } from '../composing/exchange.ts';
 import type { PipelineResult } from '../run-pipeline.ts';

@@ -1,6 +1,6 @@
 /** The step `Overrides` applies the patches of policies to the objects that the steps before it have made. */
-import type { EtcdMember } from '../../api/etcdmember.gen.ts';
-import type { EtcdPolicyPatch, EtcdPolicyPatchTarget } from '../../api/etcdpolicy.gen.ts';
+import type { EtcdMember } from '../../api/generated/etcdmember.gen.ts';
+import type { EtcdPolicyPatch, EtcdPolicyPatchTarget } from '../../api/generated/etcdpolicy.gen.ts';
 import { CONTAINER, GROUP, LABELS } from '../../api/names.ts';
 import type { Refusal } from '../composing/accepted.ts';
 import { claimAsWritten, isNotBegun, policyVerdict, record } from '../composing/claim.ts';

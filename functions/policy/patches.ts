@@ -1,7 +1,7 @@
 /** Applies the patches of policies to an object. */
 import patches, { type Operation } from 'fast-json-patch';
 import { equalJson } from '../../api/equal-json.ts';
-import type { EtcdPolicyPatch } from '../../api/etcdpolicy.gen.ts';
+import type { EtcdPolicyPatch } from '../../api/generated/etcdpolicy.gen.ts';
 
 export type Patched<T extends object> = {
   readonly object: T;

@@ -1,6 +1,6 @@
 /** Runs the steps of the Composition for one claim, as Crossplane does. So a preview has the objects that a cluster would get. */
-import type { EtcdClusterSpec } from '../../api/etcdcluster.gen.ts';
-import type { EtcdPolicy } from '../../api/etcdpolicy.gen.ts';
+import type { EtcdClusterSpec } from '../../api/generated/etcdcluster.gen.ts';
+import type { EtcdPolicy } from '../../api/generated/etcdpolicy.gen.ts';
 import { API_VERSION, GROUP } from '../../api/names.ts';
 import type { Reason } from '../../api/reasons.ts';
 import { EFFECTIVE_CLAIM, record } from '../composing/claim.ts';

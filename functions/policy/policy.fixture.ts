@@ -1,5 +1,5 @@
-import type { EtcdClusterSpec } from '../../api/etcdcluster.gen.ts';
-import type { EtcdPolicy } from '../../api/etcdpolicy.gen.ts';
+import type { EtcdClusterSpec } from '../../api/generated/etcdcluster.gen.ts';
+import type { EtcdPolicy } from '../../api/generated/etcdpolicy.gen.ts';
 import { API_VERSION } from '../../api/names.ts';
 import type { Resource } from '../composing/exchange.ts';
 import { INPUT_API_VERSION } from '../composing/step-input.ts';

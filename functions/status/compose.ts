@@ -1,7 +1,7 @@
 /** The step `Status` writes the claim's status, conditions and readiness. It reads them from the EtcdQuorum only. */
 
-import type { EtcdClusterStatus } from '../../api/etcdcluster.gen.ts';
-import type { EtcdQuorumStatus } from '../../api/etcdquorum.gen.ts';
+import type { EtcdClusterStatus } from '../../api/generated/etcdcluster.gen.ts';
+import type { EtcdQuorumStatus } from '../../api/generated/etcdquorum.gen.ts';
 import { API_VERSION, memberSelector } from '../../api/names.ts';
 import { present } from '../../api/present.ts';
 import type { Reason } from '../../api/reasons.ts';

@@ -2,7 +2,7 @@
  * What an EtcdCertificateSet may ask of cert-manager. The operator writes these objects, but a person with rights in the namespace
  * may write one as well. Crossplane then makes the Certificate with its own rights, whether that person may or not.
  */
-import type { EtcdCertificateSetCertificateSpec } from '../../api/etcdcertificateset.gen.ts';
+import type { EtcdCertificateSetCertificateSpec } from '../../api/generated/etcdcertificateset.gen.ts';
 import { quoted, record } from '../composing/claim.ts';
 import { isForeignAddress, isForeignName, isShared } from '../composing/shared-issuer.ts';
 

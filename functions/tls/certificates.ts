@@ -10,8 +10,11 @@ import type {
   EtcdCertificateSetCertificateSpec,
   EtcdCertificateSetCertificateSpecSecretTemplate,
   EtcdCertificateSetCertificateSpecUsage,
-} from '../../api/etcdcertificateset.gen.ts';
-import type { EtcdClusterTlsClientCertManager, EtcdClusterTlsPeerCertManager } from '../../api/etcdcluster.gen.ts';
+} from '../../api/generated/etcdcertificateset.gen.ts';
+import type {
+  EtcdClusterTlsClientCertManager,
+  EtcdClusterTlsPeerCertManager,
+} from '../../api/generated/etcdcluster.gen.ts';
 import {
   API_VERSION,
   type CertificatePurpose,

@@ -1,6 +1,6 @@
 /** The step `Certificates` makes cert-manager's Certificates from an EtcdCertificateSet. */
 
-import type { EtcdCertificateSetCertificate } from '../../api/etcdcertificateset.gen.ts';
+import type { EtcdCertificateSetCertificate } from '../../api/generated/etcdcertificateset.gen.ts';
 import { present } from '../../api/present.ts';
 import type { Reason } from '../../api/reasons.ts';
 import { record, Unrenderable } from '../composing/claim.ts';

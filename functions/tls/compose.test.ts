@@ -1,7 +1,10 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import type { EtcdCertificateSet, EtcdCertificateSetCertificateSpec } from '../../api/etcdcertificateset.gen.ts';
-import type { EtcdClusterSpec } from '../../api/etcdcluster.gen.ts';
+import type {
+  EtcdCertificateSet,
+  EtcdCertificateSetCertificateSpec,
+} from '../../api/generated/etcdcertificateset.gen.ts';
+import type { EtcdClusterSpec } from '../../api/generated/etcdcluster.gen.ts';
 import { present } from '../../api/present.ts';
 import { record } from '../composing/claim.ts';
 import type { RunFunctionRequest, RunFunctionResponse } from '../composing/exchange.ts';

@@ -1,6 +1,6 @@
 /** The step `Tls` makes the EtcdCertificateSet, the ConfigMap for applications, and the conditions CertificatesValid and Exposed. */
 
-import type { EtcdCertificateSet } from '../../api/etcdcertificateset.gen.ts';
+import type { EtcdCertificateSet } from '../../api/generated/etcdcertificateset.gen.ts';
 import { certificateName, connectionName, inUseName } from '../../api/names.ts';
 import { accepted } from '../composing/accepted.ts';
 import { claimOf, quoted, record, Unrenderable } from '../composing/claim.ts';

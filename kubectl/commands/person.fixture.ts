@@ -5,7 +5,7 @@ import { buffer } from 'node:stream/consumers';
 import { resources } from '../../runtime/ports/kube.ts';
 import { type InProcessKube, kubeInProcess } from '../../test/fakes/fake-kube-in-process.ts';
 import { fakeKubeStore, type Store } from '../../test/fakes/fake-kube-store.ts';
-import type { Command, Given, Output, Surroundings } from '../shell/command.ts';
+import type { Command, Given, Output, Surroundings } from '../cli/command.ts';
 
 export const NAMESPACE = 'team-a';
 export const NOW = Date.parse('2026-01-01T00:30:00Z');

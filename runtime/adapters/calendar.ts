@@ -1,6 +1,6 @@
 /** Computes the times of cron schedules. It keeps no timers. */
 import { Cron } from 'croner';
-import type { Instant } from '../core/cluster/observed.ts';
+import type { Instant } from '../core/cluster/fact.ts';
 import type { Times } from '../core/cluster/times.ts';
 
 const isTimeZone = (name: string): boolean => {

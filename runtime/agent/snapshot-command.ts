@@ -3,7 +3,7 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:http';
 import { join } from 'node:path';
-import type { EtcdSnapshotStatus } from '../../api/etcdsnapshot.gen.ts';
+import type { EtcdSnapshotStatus } from '../../api/generated/etcdsnapshot.gen.ts';
 import { present } from '../../api/present.ts';
 import { createEtcdClients } from '../adapters/etcd/clients.ts';
 import { HOPELESS } from '../core/snapshots/agent-job.ts';

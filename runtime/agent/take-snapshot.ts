@@ -1,7 +1,7 @@
 /** Takes a snapshot from a member, stores it, and writes its manifest last. After a crash at any point it can run again. */
 
 import { present } from '../../api/present.ts';
-import { known, unknownBy } from '../core/cluster/observed.ts';
+import { known, unknownBy } from '../core/cluster/fact.ts';
 import type { SnapshotAgentOrder } from '../core/snapshots/snapshot-job.ts';
 import { type Candidate, chooseSource } from '../core/snapshots/source.ts';
 import {

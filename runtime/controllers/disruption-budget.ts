@@ -1,12 +1,12 @@
 /** Writes the PodDisruptionBudget of a cluster. The plan decides how many voters it protects. */
 import type { PodDisruptionBudget } from 'kubernetes-types/policy/v1.js';
-import type { EtcdQuorum } from '../../api/etcdquorum.gen.ts';
+import type { EtcdQuorum } from '../../api/generated/etcdquorum.gen.ts';
 import { ANNOTATIONS, API_VERSION, clusterLabels, GROUP, voterSelector } from '../../api/names.ts';
 import type { StepOf } from '../core/cluster/steps.ts';
 import { controlledBy } from '../core/pods/member-pod.ts';
 import { metadataRecord } from '../core/pods/template-metadata.ts';
 import { resources } from '../ports/kube.ts';
-import { FIELD_MANAGER, kinds } from './world.ts';
+import { FIELD_MANAGER, kinds } from './context.ts';
 import { DONE, deleteObject, keep, type Outcome, type Scene } from './writes.ts';
 
 /** Adds the budget to the quorum's references, because `crossplane resource trace` shows what they name. */

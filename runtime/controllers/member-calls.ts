@@ -2,7 +2,7 @@
 import { healthyOldMember, oldMembersIn } from '../core/cluster/old-members.ts';
 import { EtcdFault, type EtcdMemberClient } from '../ports/etcd.ts';
 import { KubeFault } from '../ports/kube.ts';
-import type { Dialled } from './world.ts';
+import type { Dialled } from './context.ts';
 import { DONE, type Outcome, type Scene } from './writes.ts';
 
 const LEARNER_AGAIN_MS = 200;

@@ -6,8 +6,8 @@ import { fitsAfterRelease, isQuotaExceeded } from '../core/pods/resource-quota.t
 import { placementConflict } from '../core/pods/scheduling.ts';
 import { type Refusal, type Successors, stepAfterRefusal, successorsOf } from '../core/successors.ts';
 import { isFault, isRejection, type Kube, type KubeObject, type Resource, resources } from '../ports/kube.ts';
+import type { World } from './context.ts';
 import { nodesOfVolume } from './observe/nodes.ts';
-import type { World } from './world.ts';
 
 /** The Pods that the dry run has returned, or why it has refused an object. */
 export type Admission = { readonly admitted: readonly Pod[]; readonly refusal?: Refusal };

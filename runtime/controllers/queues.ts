@@ -1,18 +1,18 @@
 /** The queues of passes: over clusters, and over the restores, defragmentations, snapshots and schedules that have passes of their own. */
 import type { WatchCache } from '../adapters/kube/watch-cache.ts';
 import type { KubeObject } from '../ports/kube.ts';
+import { clusterOf, isGone, type World } from './context.ts';
 import { passOverDefrag } from './defragmentation/defrags.ts';
 import { type DefragPolicyWorld, passOverDefragPolicy } from './defragmentation/policies.ts';
-import { createPasses } from './pass.ts';
-import type { Metrics } from './process/metrics.ts';
-import { createWorkQueue, type WorkOutcome, type WorkQueue } from './process/work-queue.ts';
+import type { Queue } from './event-handlers.ts';
+import type { Metrics } from './manager/metrics.ts';
+import { createWorkQueue, type WorkOutcome, type WorkQueue } from './manager/work-queue.ts';
+import { createPasses } from './reconcile.ts';
 import { passOverRestore, type RestoreWorld } from './restore/restores.ts';
 import { type LastSnapshotWorld, passOverClaim } from './snapshots/last-snapshots.ts';
 import { passOverSchedule, type ScheduleWorld } from './snapshots/schedules.ts';
 import { passOverSnapshot } from './snapshots/snapshots.ts';
-import type { Queue } from './wakes.ts';
 import type { Watches } from './watches.ts';
-import { clusterOf, isGone, type World } from './world.ts';
 
 /** What all kinds of passes need. */
 export type PassWorld = World &

@@ -1,6 +1,6 @@
 /** Writes the status of objects that people make, such as EtcdSnapshots and EtcdDefrags. */
 import type { Kube, KubeObject, Resource } from '../ports/kube.ts';
-import { type Cache, FIELD_MANAGER } from './world.ts';
+import { type Cache, FIELD_MANAGER } from './context.ts';
 
 type Read = {
   readonly metadata: {

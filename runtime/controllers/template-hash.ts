@@ -1,6 +1,6 @@
 /** Hashes of the part of an EtcdMember's spec that its Pod was made from. They are written on the Pod, to find later changes. */
 import { createHash } from 'node:crypto';
-import type { EtcdMember } from '../../api/etcdmember.gen.ts';
+import type { EtcdMember } from '../../api/generated/etcdmember.gen.ts';
 import { restartPart } from '../../api/restart-part.ts';
 import { sortedJson } from '../../api/sorted-json.ts';
 

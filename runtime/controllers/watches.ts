@@ -1,11 +1,12 @@
 /** The objects that the runtime watches, and how it finds the cluster that each belongs to. */
 import type { Node, PersistentVolumeClaim, Pod } from 'kubernetes-types/core/v1.js';
-import type { EtcdMember } from '../../api/etcdmember.gen.ts';
+import type { EtcdMember } from '../../api/generated/etcdmember.gen.ts';
 import { LABELS } from '../../api/names.ts';
 import { startWatchCache, type WatchCache } from '../adapters/kube/watch-cache.ts';
 import type { WatchIncident } from '../adapters/kube/watch-loop.ts';
 import { SNAPSHOT_LABEL, SNAPSHOT_OF_LABEL } from '../core/snapshots/agent-job.ts';
 import { type Kube, type KubeObject, type Resource, resources, type Stored } from '../ports/kube.ts';
+import { clusterKey, kinds, SELECTORS } from './context.ts';
 import { defragPolicyKind } from './defragmentation/policies.ts';
 import { defragKind } from './defragmentation/status.ts';
 import { trimNode } from './observe/nodes.ts';
@@ -13,7 +14,6 @@ import { restoreKind } from './restore/restores.ts';
 import { trimClaim } from './snapshots/last-snapshots.ts';
 import { scheduleKind } from './snapshots/schedules.ts';
 import { snapshotKind } from './snapshots/snapshot-jobs.ts';
-import { clusterKey, kinds, SELECTORS } from './world.ts';
 
 /** An EtcdQuorum and a disruption budget have the name of their cluster, so this is the cluster's key, too. */
 export const ownKey = ({ metadata }: Stored<KubeObject>): string =>

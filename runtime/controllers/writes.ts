@@ -3,8 +3,8 @@
  * that it calls decide which step makes which writes.
  */
 import type { PersistentVolumeClaim, Pod } from 'kubernetes-types/core/v1.js';
-import type { EtcdMember, EtcdMemberResourceRef, EtcdMemberStatus } from '../../api/etcdmember.gen.ts';
-import type { EtcdQuorum, EtcdQuorumStatus } from '../../api/etcdquorum.gen.ts';
+import type { EtcdMember, EtcdMemberResourceRef, EtcdMemberStatus } from '../../api/generated/etcdmember.gen.ts';
+import type { EtcdQuorum, EtcdQuorumStatus } from '../../api/generated/etcdquorum.gen.ts';
 import { ANNOTATIONS, API_VERSION, LABELS, MEMBER_FINALIZER } from '../../api/names.ts';
 import { memberNote, untilLabel } from '../../api/retained-notes.ts';
 import type { Observed } from '../core/cluster/observed.ts';
@@ -15,8 +15,8 @@ import { withPastChange } from '../core/report/past-changes.ts';
 import type { Cause } from '../core/report/picture.ts';
 import { quorumStatus } from '../core/report/report.ts';
 import { isFault, KubeFault, type KubeObject, type Resource, resources, type Stored } from '../ports/kube.ts';
+import { type Cache, FIELD_MANAGER, kinds, type World } from './context.ts';
 import { mergeTo } from './status-patch.ts';
-import { type Cache, FIELD_MANAGER, kinds, type World } from './world.ts';
 
 export const DONE: Outcome = { was: 'done' };
 /**

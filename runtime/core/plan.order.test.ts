@@ -5,15 +5,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { observed } from '../../test/scenarios/world.ts';
-import {
-  known,
-  type Observed,
-  type SeenMember,
-  type SeenPod,
-  type SeenQuorum,
-  type SeenRetained,
-  unknown,
-} from './cluster/observed.ts';
+import { known, unknown } from './cluster/fact.ts';
+import type { Observed, SeenMember, SeenPod, SeenQuorum, SeenRetained } from './cluster/observed.ts';
 import { classify } from './cluster/situation.ts';
 import type { SeenCertificate, SeenSecret } from './cluster/trust.ts';
 import { PHASES, plan } from './plan.ts';

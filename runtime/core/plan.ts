@@ -6,6 +6,8 @@
  */
 
 import { present } from '../../api/present.ts';
+import { foreignMembers } from './bootstrap/foreign-members.ts';
+import { formCluster } from './bootstrap/rules.ts';
 import { checkPassword, configureAuth } from './certificates/passwords.ts';
 import { collectCaChanges, useCertificates, waitForNewCertificates } from './certificates/rules.ts';
 import type { Observed } from './cluster/observed.ts';
@@ -23,24 +25,22 @@ import {
 } from './cluster/situation.ts';
 import type { Step } from './cluster/steps.ts';
 import { defragment } from './defragmentation/run.ts';
+import { deleteCluster, dropFinalizer, keepLostVolumes } from './deletion/rules.ts';
+import { bringBack, deleteExpired } from './deletion/undelete.ts';
 import { commitEntry } from './members/commit-entry.ts';
-import { clearCorruptAlarm } from './members/corrupt.ts';
-import { deleteCluster, dropFinalizer, keepLostVolumes } from './members/deletion.ts';
 import { deleteUnusedEarly } from './members/early-volume.ts';
 import { afterEnd } from './members/ending.ts';
-import { foreignMembers } from './members/foreign-members.ts';
-import { formCluster } from './members/forming.ts';
 import { adoptRecords, closeToClients, lockConfig, openToClients, stopWrongData } from './members/identity.ts';
 import { removeOldMembers } from './members/old-members.ts';
 import { continueChange } from './members/operation.ts';
 import { unknownMembers } from './members/orphans.ts';
 import { deleteLeftovers, replaceMember, replacementBlocked, returnUnusedSlot, scale } from './members/replacement.ts';
 import { pause, recreatePods } from './members/restart.ts';
-import { bringBack, deleteExpired } from './members/return.ts';
-import { clearSpaceAlarm, spaceExhausted } from './members/space.ts';
 import { labelAgain } from './members/unlabelled.ts';
 import { dataLost, quorumLost, setBudget, waitForMemberList } from './quorum-loss/quorum.ts';
 import { deleteLostVolumes, recoverQuorum } from './quorum-loss/recovery.ts';
+import { clearCorruptAlarm } from './repair/corrupt.ts';
+import { clearSpaceAlarm, spaceExhausted } from './repair/space.ts';
 import { prepareRestore, restoreInPlace } from './restore/in-place.ts';
 import { formFromSnapshot } from './restore/rules.ts';
 import { takeOver } from './takeover/begin.ts';

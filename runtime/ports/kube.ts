@@ -21,15 +21,15 @@ import type { EndpointSlice } from 'kubernetes-types/discovery/v1.js';
 import type { ObjectMeta } from 'kubernetes-types/meta/v1.js';
 import type { PodDisruptionBudget } from 'kubernetes-types/policy/v1.js';
 import type { StorageClass } from 'kubernetes-types/storage/v1.js';
-import type { EtcdCluster } from '../../api/etcdcluster.gen.ts';
-import type { EtcdDefrag } from '../../api/etcddefrag.gen.ts';
-import type { EtcdDefragPolicy } from '../../api/etcddefragpolicy.gen.ts';
-import type { EtcdMember } from '../../api/etcdmember.gen.ts';
-import type { EtcdPolicy } from '../../api/etcdpolicy.gen.ts';
-import type { EtcdQuorum } from '../../api/etcdquorum.gen.ts';
-import type { EtcdRestore } from '../../api/etcdrestore.gen.ts';
-import type { EtcdSnapshot } from '../../api/etcdsnapshot.gen.ts';
-import type { EtcdSnapshotSchedule } from '../../api/etcdsnapshotschedule.gen.ts';
+import type { EtcdCluster } from '../../api/generated/etcdcluster.gen.ts';
+import type { EtcdDefrag } from '../../api/generated/etcddefrag.gen.ts';
+import type { EtcdDefragPolicy } from '../../api/generated/etcddefragpolicy.gen.ts';
+import type { EtcdMember } from '../../api/generated/etcdmember.gen.ts';
+import type { EtcdPolicy } from '../../api/generated/etcdpolicy.gen.ts';
+import type { EtcdQuorum } from '../../api/generated/etcdquorum.gen.ts';
+import type { EtcdRestore } from '../../api/generated/etcdrestore.gen.ts';
+import type { EtcdSnapshot } from '../../api/generated/etcdsnapshot.gen.ts';
+import type { EtcdSnapshotSchedule } from '../../api/generated/etcdsnapshotschedule.gen.ts';
 import { GROUP, VERSION } from '../../api/names.ts';
 
 /** The fields that all Kubernetes objects have. */

@@ -3,7 +3,7 @@ import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { defineConfig } from 'vitepress';
-import { project } from '../../deploy/names.ts';
+import { project } from '../../scripts/release/names.ts';
 import { anchorOf, asIndex, menuOf } from '../../scripts/site.ts';
 import { asOnAForge, wideTablesAsCards } from './markdown.js';
 

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setTimeout as pause } from 'node:timers/promises';
-import type { EtcdClusterSpec } from '../../api/etcdcluster.gen.ts';
+import type { EtcdClusterSpec } from '../../api/generated/etcdcluster.gen.ts';
 import { LABELS } from '../../api/names.ts';
 import {
   claim,

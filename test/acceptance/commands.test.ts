@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import { glob, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { root } from '../../deploy/bundle.ts';
+import { root } from '../../scripts/release/bundle.ts';
 import { CommandFailed } from '../cluster/command.ts';
 import { connected } from '../e2e/place.ts';
 

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { loadavg } from 'node:os';
 import { type TestContext, test } from 'node:test';
-import type { EtcdDefrag } from '../../api/etcddefrag.gen.ts';
+import type { EtcdDefrag } from '../../api/generated/etcddefrag.gen.ts';
 import { API_VERSION } from '../../api/names.ts';
 import type { KubeObject } from '../../runtime/ports/kube.ts';
 import { claim, ready } from '../e2e/claim.ts';

@@ -1,8 +1,8 @@
 /** Takes a cluster to the newest minor version of etcd and back, with the backup path tested on that version. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { EtcdRestore } from '../../api/etcdrestore.gen.ts';
-import type { EtcdSnapshot } from '../../api/etcdsnapshot.gen.ts';
+import type { EtcdRestore } from '../../api/generated/etcdrestore.gen.ts';
+import type { EtcdSnapshot } from '../../api/generated/etcdsnapshot.gen.ts';
 import { ANNOTATIONS, API_VERSION } from '../../api/names.ts';
 import { memberEtcdVersions } from '../cluster/versions.ts';
 import { bucketIn } from '../e2e/bucket.ts';

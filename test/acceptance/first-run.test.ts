@@ -4,7 +4,7 @@ import { mkdtempDisposable, rm } from 'node:fs/promises';
 import { availableParallelism, loadavg, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { root } from '../../deploy/bundle.ts';
+import { root } from '../../scripts/release/bundle.ts';
 import { run } from '../cluster/command.ts';
 import { down, neededBuilds } from '../cluster/lifecycle.ts';
 import { startMirror } from './mirror.ts';

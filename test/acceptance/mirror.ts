@@ -4,7 +4,7 @@ import { readFile } from 'node:fs/promises';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { basename } from 'node:path';
-import { checksumLine, tarGz } from '../../deploy/archive.ts';
+import { checksumLine, tarGz } from '../../scripts/release/archive.ts';
 import { ensureBuilds, type GoBuild, programPath } from '../cluster/builds.ts';
 import type { Published } from '../cluster/downloads.ts';
 

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { after, type TestContext, test } from 'node:test';
 import { setTimeout as pause } from 'node:timers/promises';
 import { ANNOTATIONS, LABELS } from '../../api/names.ts';
-import { runtimeName, systemNamespace } from '../../deploy/names.ts';
+import { runtimeName, systemNamespace } from '../../scripts/release/names.ts';
 import { installOperator } from '../cluster/install.ts';
 import { down } from '../cluster/lifecycle.ts';
 import { secondsSince } from '../cluster/progress.ts';

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { dirname, join } from 'node:path';
 import { test } from 'node:test';
-import { root } from '../../deploy/bundle.ts';
+import { root } from '../../scripts/release/bundle.ts';
 import { connect } from '../cluster/cluster.ts';
 import { bucketIn } from '../e2e/bucket.ts';
 import { claim, claimIn, condition, OLDER_VERSION, podsOf, ready, VERSION } from '../e2e/claim.ts';

@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { EtcdRestore } from '../../api/etcdrestore.gen.ts';
+import type { EtcdRestore } from '../../api/generated/etcdrestore.gen.ts';
 import { API_VERSION } from '../../api/names.ts';
 import { bucketIn } from '../e2e/bucket.ts';
 import { claim, claimIn, condition, edit, podsOf, ready, uidsOf } from '../e2e/claim.ts';

@@ -1,12 +1,12 @@
 /** Puts this commit and earlier releases into the registry of a new local cluster, so that tests install them as people do. */
 import { mkdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { root } from '../../deploy/bundle.ts';
-import { cachedFolder } from '../../deploy/cached-folder.ts';
-import { architecture, nodeRuntimeFiles } from '../../deploy/image-archive.ts';
-import { functionName, release, runtimeName, systemNamespace } from '../../deploy/names.ts';
-import { crossplane, operatorFiles, pushImages } from '../../deploy/operator-files.ts';
-import type { Architecture } from '../../deploy/pinned-node-files.ts';
+import { root } from '../../scripts/release/bundle.ts';
+import { cachedFolder } from '../../scripts/release/cached-folder.ts';
+import { architecture, nodeRuntimeFiles } from '../../scripts/release/image-archive.ts';
+import { functionName, release, runtimeName, systemNamespace } from '../../scripts/release/names.ts';
+import { crossplane, operatorFiles, pushImages } from '../../scripts/release/operator-files.ts';
+import type { Architecture } from '../../scripts/release/pinned-node-files.ts';
 import { type Cluster, namedKubeconfig, type OptionalAddon } from '../cluster/cluster.ts';
 import { run, succeeds } from '../cluster/command.ts';
 import { ensureProgram } from '../cluster/debian.ts';
@@ -69,7 +69,9 @@ async function publishRelease(commit: string): Promise<Published> {
   });
   await run([process.execPath, 'scripts/ready.cjs'], { cwd: folder, ...patience });
   // Its `npm run build` would compile Crossplane's CLI again, and replace ours in the cache.
-  const build = (await import(join(folder, 'deploy/build.ts'))) as typeof import('../../deploy/build.ts');
+  const build = (await import(
+    join(folder, 'scripts/release/build.ts')
+  )) as typeof import('../../scripts/release/build.ts');
   const options = { prefix, tag: commit };
   for (const image of [await build.buildRuntime(options), await build.buildFunctionPackage(crossplane, options)]) {
     await crossplane(['xpkg', 'push', '-f', image.archive, `${image.name}:${image.tag}`]);

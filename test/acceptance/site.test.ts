@@ -5,7 +5,7 @@ import { glob, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
 import type { BrowserContextOptions } from 'playwright-core';
-import { root } from '../../deploy/bundle.ts';
+import { root } from '../../scripts/release/bundle.ts';
 import { run } from '../cluster/command.ts';
 import { barriers, isTooWide, openIn, startBrowser } from '../contract/browser.ts';
 import { eventually } from '../e2e/eventually.ts';

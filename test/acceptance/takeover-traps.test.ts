@@ -1,7 +1,7 @@
 /** Each claim here consents to a takeover that would ruin the old cluster or get stuck. The runtime refuses it and changes nothing. */
 import assert from 'node:assert/strict';
 import { describe, type TestContext, test } from 'node:test';
-import type { EtcdClusterSpec } from '../../api/etcdcluster.gen.ts';
+import type { EtcdClusterSpec } from '../../api/generated/etcdcluster.gen.ts';
 import { claim, claimIn, OLDER_VERSION, podsOf, quorumIn, said } from '../e2e/claim.ts';
 import { membersBehind } from '../e2e/client.ts';
 import { eventually, notYet } from '../e2e/eventually.ts';

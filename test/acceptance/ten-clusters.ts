@@ -1,7 +1,7 @@
 /** Ten clusters that together use each step of the Composition and each kind of member. */
 import assert from 'node:assert/strict';
-import type { EtcdCluster } from '../../api/etcdcluster.gen.ts';
-import type { EtcdSnapshot } from '../../api/etcdsnapshot.gen.ts';
+import type { EtcdCluster } from '../../api/generated/etcdcluster.gen.ts';
+import type { EtcdSnapshot } from '../../api/generated/etcdsnapshot.gen.ts';
 import { API_VERSION } from '../../api/names.ts';
 import { type Bucket, bucketIn } from '../e2e/bucket.ts';
 import { claim, claimIn, inMemory, OLDER_VERSION, podsOf, ready } from '../e2e/claim.ts';

@@ -1,7 +1,7 @@
 /** The versions in the support table of docs/install.md that `npm test` does not run. These tests need only an API server. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { root } from '../../deploy/bundle.ts';
+import { root } from '../../scripts/release/bundle.ts';
 import {
   applyOlderXrd,
   connectionFlags,

@@ -1,6 +1,6 @@
 /** Measures how many tokens of Crossplane's circuit breaker each kind of change takes, and whether many changes open it. */
 import { setTimeout as pause } from 'node:timers/promises';
-import type { EtcdClusterSpec } from '../../api/etcdcluster.gen.ts';
+import type { EtcdClusterSpec } from '../../api/generated/etcdcluster.gen.ts';
 import { claim, edit, inMemory, OLDER_VERSION, ready, VERSION } from '../e2e/claim.ts';
 import type { Place } from '../e2e/place.ts';
 import { watchBreaker } from '../e2e/traffic.ts';

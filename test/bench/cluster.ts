@@ -4,7 +4,7 @@
  */
 import { randomBytes } from 'node:crypto';
 import { setTimeout as pause } from 'node:timers/promises';
-import type { EtcdCluster } from '../../api/etcdcluster.gen.ts';
+import type { EtcdCluster } from '../../api/generated/etcdcluster.gen.ts';
 import { clientServiceName } from '../../api/names.ts';
 import type { Resource } from '../../runtime/ports/kube.ts';
 import { claim, conditionOf, inMemory, nothingLeft, podOf, podsOf, ready } from '../e2e/claim.ts';

@@ -11,11 +11,11 @@ import { RunFunctionRequest } from '@crossplane-org/function-sdk-typescript';
 import { Client, credentials, Metadata } from '@grpc/grpc-js';
 import { parse } from 'yaml';
 import { API_VERSION } from '../../api/names.ts';
-import { bundle, bundleEntry, programs, root } from '../../deploy/bundle.ts';
 import { INPUT_API_VERSION } from '../../functions/composing/step-input.ts';
 import { REQUIRED } from '../../functions/policy/compose.ts';
 import { crossplaneAuthority, crossplaneClient, functionServer } from '../../functions/server/certificates.fixture.ts';
 import { compose, type StepName, stepNames } from '../../functions/steps.ts';
+import { bundle, bundleEntry, programs, root } from '../../scripts/release/bundle.ts';
 
 export type Measurement = {
   readonly what: string;

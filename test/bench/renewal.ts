@@ -3,7 +3,7 @@
  * hour. So the claims tell it to renew them 59 minutes before their end.
  */
 import { setTimeout as pause } from 'node:timers/promises';
-import type { EtcdCluster } from '../../api/etcdcluster.gen.ts';
+import type { EtcdCluster } from '../../api/generated/etcdcluster.gen.ts';
 import { certificateSecretName, LABELS, PORTS } from '../../api/names.ts';
 import type { Resource } from '../../runtime/ports/kube.ts';
 import { claim, conditionOf, podsOf, ready } from '../e2e/claim.ts';

@@ -1,8 +1,8 @@
 /** Measures what many clusters cost while none of them changes. Each has one member, so that they fit on a small machine. */
 import { setTimeout as pause } from 'node:timers/promises';
-import { functionName, runtimeName } from '../../deploy/names.ts';
 import { BREAKER_OPEN_MS, CALM_SECONDS, SETTLED_SECONDS } from '../../functions/composing/settling.ts';
 import type { KubeObject, Stored } from '../../runtime/ports/kube.ts';
+import { functionName, runtimeName } from '../../scripts/release/names.ts';
 import { claim, ready } from '../e2e/claim.ts';
 import { type Place, seenKinds } from '../e2e/place.ts';
 import { versionsIn } from '../e2e/traffic.ts';

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { delimiter, dirname, join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
-import { root } from '../../deploy/bundle.ts';
-import { systemNamespace } from '../../deploy/names.ts';
+import { root } from '../../scripts/release/bundle.ts';
+import { systemNamespace } from '../../scripts/release/names.ts';
 import { run } from '../cluster/command.ts';
 import { helmVersions, oldestKubernetes, versions } from '../cluster/versions.ts';
 import { type ApiServer, startApiServer } from '../schema/apiserver.ts';

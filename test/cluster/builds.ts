@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { cp, mkdir, readFile, rename, rm, rmdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { architecture } from '../../deploy/image-archive.ts';
+import { architecture } from '../../scripts/release/image-archive.ts';
 import { cacheFolder } from './cache.ts';
 import { CommandFailed, run } from './command.ts';
 import { compile } from './compiling.ts';

@@ -9,7 +9,7 @@ import { createInterface } from 'node:readline';
 import { Command } from 'commander';
 import { parseAllDocuments } from 'yaml';
 import { present } from '../../api/present.ts';
-import { root } from '../../deploy/bundle.ts';
+import { root } from '../../scripts/release/bundle.ts';
 import { type Cluster, connect, namedKubeconfig } from './cluster.ts';
 import { installOperator } from './install.ts';
 import { type Progress, secondsSince } from './progress.ts';

@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { readdir, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { present } from '../../api/present.ts';
-import { folderContent, type ImageContent, writeImageArchive } from '../../deploy/image-archive.ts';
+import { folderContent, type ImageContent, writeImageArchive } from '../../scripts/release/image-archive.ts';
 import { buildFolder, builds, etcdBuild, type GoBuild, programPath } from './builds.ts';
 import { cacheFolder } from './cache.ts';
 import { run } from './command.ts';

@@ -1,9 +1,9 @@
 /** Builds the operator and installs it in the same steps as a user: images, function package, `kubectl apply -k`. */
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join, relative } from 'node:path';
-import { type BuiltImage, buildFunctionPackage, buildRuntime } from '../../deploy/build.ts';
-import { root } from '../../deploy/bundle.ts';
-import { functionName, runtimeName, systemNamespace } from '../../deploy/names.ts';
+import { type BuiltImage, buildFunctionPackage, buildRuntime } from '../../scripts/release/build.ts';
+import { root } from '../../scripts/release/bundle.ts';
+import { functionName, runtimeName, systemNamespace } from '../../scripts/release/names.ts';
 import { type Cluster, CommandFailed } from './cluster.ts';
 import { type Registry, registryNamespace, startDemoRegistry } from './demo-registry.ts';
 import { withLock } from './lock.ts';

@@ -11,7 +11,7 @@ import { kubeconfigAccess } from '../../runtime/adapters/kube/kube-access.ts';
 import { createKube } from '../../runtime/adapters/kube/kube-client.ts';
 import { startWatchCache } from '../../runtime/adapters/kube/watch-cache.ts';
 import { systemClock } from '../../runtime/adapters/system-clock.ts';
-import { createWorkQueue } from '../../runtime/controllers/process/work-queue.ts';
+import { createWorkQueue } from '../../runtime/controllers/manager/work-queue.ts';
 import { isFault, type KubeObject, type Resource, resources, type Stored } from '../../runtime/ports/kube.ts';
 import { adminKubeconfig, diskInNode, nodeDisks, provisioner } from './places.ts';
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { minorOf, NEEDED } from '../../kubectl/core/versions.ts';
+import { minorOf, NEEDED } from '../../kubectl/commands/version/model.ts';
 import { kubernetesVersions, oldestKubernetes, requestedKubernetes, resolveKubernetes } from './versions.ts';
 
 test('a minor version of Kubernetes resolves to the tested patch release, and a full version to itself', () => {

@@ -17,7 +17,7 @@ import {
 } from '../../functions/server/certificates.fixture.ts';
 import { createMemberClient } from '../../runtime/adapters/etcd/member-client.ts';
 import { normalizedKeyPair, readTlsSecret } from '../../runtime/adapters/tls-secret.ts';
-import { known } from '../../runtime/core/cluster/observed.ts';
+import { known } from '../../runtime/core/cluster/fact.ts';
 import { certificateProblem } from '../../runtime/core/cluster/trust.ts';
 import { etcdConfigFile } from '../../runtime/core/pods/etcd-config.ts';
 import { EtcdFault } from '../../runtime/ports/etcd.ts';

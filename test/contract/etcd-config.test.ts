@@ -7,7 +7,7 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { parse, stringify } from 'yaml';
 import { ETCD_OPTIONS } from '../../api/etcd-options.ts';
-import type { EtcdMemberOptions } from '../../api/etcdmember.gen.ts';
+import type { EtcdMemberOptions } from '../../api/generated/etcdmember.gen.ts';
 import { createEtcdClients } from '../../runtime/adapters/etcd/clients.ts';
 import { createEtcdHealthProbe } from '../../runtime/adapters/etcd/health-probe.ts';
 import {

@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { Etcd3 } from 'etcd3';
 import { ETCD_OPTIONS, type EtcdOption } from '../../api/etcd-options.ts';
-import type { EtcdMemberOptions } from '../../api/etcdmember.gen.ts';
+import type { EtcdMemberOptions } from '../../api/generated/etcdmember.gen.ts';
 import { createEtcdClients } from '../../runtime/adapters/etcd/clients.ts';
 import { createEtcdHealthProbe } from '../../runtime/adapters/etcd/health-probe.ts';
 import { type EtcdConfig, etcdConfigFile, lockedConfig } from '../../runtime/core/pods/etcd-config.ts';

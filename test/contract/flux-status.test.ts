@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { before, test } from 'node:test';
 import { parse } from 'yaml';
 import { checked, healthOf, type Live, readYaml } from '../../deploy/argocd/health.fixture.ts';
-import { root } from '../../deploy/bundle.ts';
+import { root } from '../../scripts/release/bundle.ts';
 import { builds, ensureBuilds, programPath } from '../cluster/builds.ts';
 import { run } from '../cluster/command.ts';
 

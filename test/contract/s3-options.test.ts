@@ -9,13 +9,13 @@ import type { AddressInfo, Server } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, test } from 'node:test';
-import { bundle, programs } from '../../deploy/bundle.ts';
 import { issue, SERVER_AUTH } from '../../functions/server/certificates.fixture.ts';
 import { createS3Store, type S3Destination } from '../../runtime/adapters/s3/s3-store.ts';
 import type { FetchOrder } from '../../runtime/agent/fetch-snapshot.ts';
 import { RESTORE_ORDER } from '../../runtime/core/restore/seeding.ts';
 import { WITHOUT_NODE_IDENTITY } from '../../runtime/core/store/s3.ts';
 import { StoreFault } from '../../runtime/ports/snapshot-store.ts';
+import { bundle, programs } from '../../scripts/release/bundle.ts';
 
 const folder = await mkdtemp(join(tmpdir(), 's3-options-'));
 after(() => rm(folder, { recursive: true, force: true }));

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { inUseName, LABELS, ROLE_VOTER } from '../../api/names.ts';
 import { resources } from '../../runtime/ports/kube.ts';
+import type { Story } from './scenario.ts';
 import { CLUSTER, NAMESPACE, type Stage } from './stage.ts';
-import type { Story } from './stories.ts';
 import { both, bringCertificates, formedWithTls as formed } from './tls-secrets.ts';
 import { condition } from './tls-stories.ts';
 

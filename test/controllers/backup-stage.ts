@@ -4,15 +4,15 @@
  */
 import assert from 'node:assert/strict';
 import type { Job } from 'kubernetes-types/batch/v1.js';
-import type { EtcdSnapshot } from '../../api/etcdsnapshot.gen.ts';
-import type { EtcdSnapshotSchedule, EtcdSnapshotScheduleSpec } from '../../api/etcdsnapshotschedule.gen.ts';
+import type { EtcdSnapshot } from '../../api/generated/etcdsnapshot.gen.ts';
+import type { EtcdSnapshotSchedule, EtcdSnapshotScheduleSpec } from '../../api/generated/etcdsnapshotschedule.gen.ts';
 import { ANNOTATIONS, API_VERSION, LABELS, MEMBER_FINALIZER, ROLE_VOTER } from '../../api/names.ts';
 import { timesOf } from '../../runtime/adapters/calendar.ts';
+import { type Cache, clusterKey } from '../../runtime/controllers/context.ts';
 import { type LastSnapshotWorld, passOverClaim } from '../../runtime/controllers/snapshots/last-snapshots.ts';
 import { passOverSchedule, type ScheduleWorld, scheduleKind } from '../../runtime/controllers/snapshots/schedules.ts';
 import { snapshotKind } from '../../runtime/controllers/snapshots/snapshot-jobs.ts';
 import { passOverSnapshot } from '../../runtime/controllers/snapshots/snapshots.ts';
-import { type Cache, clusterKey } from '../../runtime/controllers/world.ts';
 import { SNAPSHOT_OF_LABEL } from '../../runtime/core/snapshots/agent-job.ts';
 import type { ProofReport } from '../../runtime/core/snapshots/proof-plan.ts';
 import type { AgentReport } from '../../runtime/core/snapshots/snapshot-plan.ts';

@@ -4,9 +4,9 @@ import { ANNOTATIONS, certificateSecretName, inUseName, PORTS } from '../../api/
 import type { Authority } from '../../functions/server/certificates.fixture.ts';
 import { resources } from '../../runtime/ports/kube.ts';
 import { authority, clientIdentity, serverIdentity } from '../e2e/own-secrets.ts';
+import type { Story } from './scenario.ts';
 import { fingerprintOf } from './shown-certificates.ts';
 import { CLUSTER, NAMESPACE, type Stage } from './stage.ts';
-import type { Story } from './stories.ts';
 import { both, bring, bringAll, ca, formedWithTls, lasting, of, peerCA } from './tls-secrets.ts';
 
 const nextClients = authority('clients-next');

@@ -1,11 +1,12 @@
 /** A planned change must not alarm a person: `Degraded` and `Stalled` stay False from its first to its last write. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import type { EtcdCluster } from '../../api/etcdcluster.gen.ts';
-import type { EtcdQuorumStatus } from '../../api/etcdquorum.gen.ts';
+import type { EtcdCluster } from '../../api/generated/etcdcluster.gen.ts';
+import type { EtcdQuorumStatus } from '../../api/generated/etcdquorum.gen.ts';
 import { resources, type Stored } from '../../runtime/ports/kube.ts';
+import type { Story } from './scenario.ts';
 import { CLUSTER, openStage, type Stage } from './stage.ts';
-import { type Story, stories } from './stories.ts';
+import { stories } from './stories.ts';
 
 /** A change that only the EtcdMembers show. */
 const more = { resources: { requests: { cpu: '200m', memory: '256Mi' } } };

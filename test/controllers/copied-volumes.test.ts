@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { ANNOTATIONS } from '../../api/names.ts';
 import { runAs } from '../../kubectl/commands/person.fixture.ts';
-import { recover } from '../../kubectl/commands/recover.ts';
+import { recover } from '../../kubectl/commands/recover/command.ts';
 import { resources } from '../../runtime/ports/kube.ts';
 import type { Obj } from '../fakes/fake-kube-store.ts';
 import { authOn, password } from './auth-stories.ts';

@@ -1,8 +1,8 @@
 /** Stories in which a claim cannot start as it was written, and one edit of the claim corrects it. */
 import assert from 'node:assert/strict';
+import type { Story } from './scenario.ts';
 import { claimWithSnapshot, hasBegun, KEY } from './seeding-stories.ts';
 import { CLUSTER, type Stage } from './stage.ts';
-import type { Story } from './stories.ts';
 import { both, bringCertificates } from './tls-secrets.ts';
 
 const source = (claimName: string) => ({ restore: { source: { pvc: { claimName, subPath: 'last.db' } } } });

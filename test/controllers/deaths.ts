@@ -1,8 +1,8 @@
 /** Plays a story in which the runtime's process dies at some of its writes, and a new process continues. */
 import assert from 'node:assert/strict';
 import { assertSound, type Ending, endingOf } from './ending.ts';
+import type { Story } from './scenario.ts';
 import { openStage, type Stage } from './stage.ts';
-import type { Story } from './stories.ts';
 
 /**
  * `before`: the runtime dies before the write, and a new process starts at once. This also covers a death after the previous write.

@@ -1,17 +1,17 @@
 /** Plays an EtcdDefragPolicy over some hours on a fake clock, with the real calendar. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { EtcdDefrag } from '../../api/etcddefrag.gen.ts';
-import type { EtcdDefragPolicySpec } from '../../api/etcddefragpolicy.gen.ts';
+import type { EtcdDefrag } from '../../api/generated/etcddefrag.gen.ts';
+import type { EtcdDefragPolicySpec } from '../../api/generated/etcddefragpolicy.gen.ts';
 import { API_VERSION } from '../../api/names.ts';
 import { timesOf } from '../../runtime/adapters/calendar.ts';
+import { type Cache, clusterKey } from '../../runtime/controllers/context.ts';
 import {
   type DefragPolicyWorld,
   defragPolicyKind,
   passOverDefragPolicy,
 } from '../../runtime/controllers/defragmentation/policies.ts';
 import { defragKind } from '../../runtime/controllers/defragmentation/status.ts';
-import { type Cache, clusterKey } from '../../runtime/controllers/world.ts';
 import { type KubeObject, type Resource, resources, type Stored } from '../../runtime/ports/kube.ts';
 import { kubeInProcess } from '../fakes/fake-kube-in-process.ts';
 import { fakeKubeStore, type Obj } from '../fakes/fake-kube-store.ts';

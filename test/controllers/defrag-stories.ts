@@ -1,12 +1,12 @@
 /** Stories in which a person asks for a defragmentation with an EtcdDefrag. */
 import assert from 'node:assert/strict';
-import type { EtcdDefrag, EtcdDefragStatus } from '../../api/etcddefrag.gen.ts';
+import type { EtcdDefrag, EtcdDefragStatus } from '../../api/generated/etcddefrag.gen.ts';
 import { API_VERSION } from '../../api/names.ts';
 import { defragKind } from '../../runtime/controllers/defragmentation/status.ts';
 import type { Obj } from '../fakes/fake-kube-store.ts';
 import { canaryLives, formed } from './canary.ts';
+import type { Story } from './scenario.ts';
 import { CLUSTER, NAMESPACE, type Stage } from './stage.ts';
-import type { Story } from './stories.ts';
 
 const GIB = 1n << 30n;
 

@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { ANNOTATIONS, LABELS, PLACEHOLDER_ROLE } from '../../api/names.ts';
 import { KubeFault, resources } from '../../runtime/ports/kube.ts';
 import { canaryLives, formed } from './canary.ts';
+import type { Story } from './scenario.ts';
 import { CLUSTER, type Stage } from './stage.ts';
-import type { Story } from './stories.ts';
 
 const early = ({ volumes }: Stage) =>
   volumes.find(({ metadata }) => metadata.annotations?.[ANNOTATIONS.madeEarly] !== undefined);

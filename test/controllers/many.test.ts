@@ -6,12 +6,12 @@ import { createNamedSecrets } from '../../runtime/adapters/kube/named-secrets.ts
 import { startWatchCache } from '../../runtime/adapters/kube/watch-cache.ts';
 import { readTlsSecret } from '../../runtime/adapters/tls-secret.ts';
 import { createDialler } from '../../runtime/controllers/certificates/dialler.ts';
+import { clusterKey, kinds, SELECTORS, type World } from '../../runtime/controllers/context.ts';
 import { createDataHashes } from '../../runtime/controllers/observe/data-hashes.ts';
 import { createFreePages } from '../../runtime/controllers/observe/free-pages.ts';
-import { createPasses } from '../../runtime/controllers/pass.ts';
+import { createPasses } from '../../runtime/controllers/reconcile.ts';
 import { scheduleKind } from '../../runtime/controllers/snapshots/schedules.ts';
 import { restartHash, templateHash } from '../../runtime/controllers/template-hash.ts';
-import { clusterKey, kinds, SELECTORS, type World } from '../../runtime/controllers/world.ts';
 import { DEFAULT_INSTALLATION } from '../../runtime/core/store/installation.ts';
 import type { EtcdClients, EtcdMembership } from '../../runtime/ports/etcd.ts';
 import { type KubeObject, type Resource, resources, type Stored } from '../../runtime/ports/kube.ts';

@@ -4,8 +4,8 @@ import { EtcdFault } from '../../runtime/ports/etcd.ts';
 import { resources } from '../../runtime/ports/kube.ts';
 import { canaryLives, formedWith } from './canary.ts';
 import { assertGone } from './ending.ts';
+import type { Story } from './scenario.ts';
 import { CLUSTER, type Stage } from './stage.ts';
-import type { Story } from './stories.ts';
 
 const MINUTE = 60_000;
 

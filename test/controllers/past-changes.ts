@@ -1,5 +1,5 @@
 /** Checks each write of an EtcdQuorum: an operation that ends is added to the past changes by the same write, and only then. */
-import type { EtcdQuorum } from '../../api/etcdquorum.gen.ts';
+import type { EtcdQuorum } from '../../api/generated/etcdquorum.gen.ts';
 import type { Change } from '../fakes/fake-kube-store.ts';
 
 /** `wrong` is called with what a write has lost or told twice. */

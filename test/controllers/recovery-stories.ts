@@ -4,8 +4,8 @@ import { API_VERSION, inUseName, LABELS, memberName } from '../../api/names.ts';
 import { resources } from '../../runtime/ports/kube.ts';
 import type { Obj } from '../fakes/fake-kube-store.ts';
 import { accepts, authOn, base64, forget, keptPasswords, password, untilStalled } from './auth-stories.ts';
+import type { Story } from './scenario.ts';
 import { CLUSTER, NAMESPACE, type Stage } from './stage.ts';
-import type { Story } from './stories.ts';
 import { both, bringCertificates } from './tls-secrets.ts';
 import { condition } from './tls-stories.ts';
 

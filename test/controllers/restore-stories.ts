@@ -1,12 +1,12 @@
 /** Stories in which a snapshot replaces the data of a running cluster, and stories in which this fails. */
 import assert from 'node:assert/strict';
-import type { EtcdRestoreStatus } from '../../api/etcdrestore.gen.ts';
+import type { EtcdRestoreStatus } from '../../api/generated/etcdrestore.gen.ts';
 import { ANNOTATIONS, incarnationName } from '../../api/names.ts';
 import { REVISION_BUMP } from '../../runtime/core/restore/seeding.ts';
 import { resources } from '../../runtime/ports/kube.ts';
 import { accepts, authOn, password } from './auth-stories.ts';
+import type { Story } from './scenario.ts';
 import type { Stage } from './stage.ts';
-import type { Story } from './stories.ts';
 import { both, bringCertificates } from './tls-secrets.ts';
 
 const KEY = 'backups/last.db';

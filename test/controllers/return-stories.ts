@@ -5,8 +5,8 @@ import { KubeFault, resources } from '../../runtime/ports/kube.ts';
 import type { Obj } from '../fakes/fake-kube-store.ts';
 import { canaryLives, formedWith } from './canary.ts';
 import { assertGone } from './ending.ts';
+import type { Story } from './scenario.ts';
 import { CLUSTER, type Stage } from './stage.ts';
-import type { Story } from './stories.ts';
 
 const DAY = 86_400_000;
 

@@ -4,8 +4,8 @@ import type { Pod } from 'kubernetes-types/core/v1.js';
 import { incarnationName } from '../../api/names.ts';
 import { isSeedPod, seedPodName } from '../../runtime/core/restore/seeding.ts';
 import { resources, type Stored } from '../../runtime/ports/kube.ts';
+import type { Story } from './scenario.ts';
 import { CLUSTER, type Stage } from './stage.ts';
-import type { Story } from './stories.ts';
 
 export const KEY = 'backups/last.db';
 export const URI = `pvc://backups/${KEY}`;

@@ -17,22 +17,11 @@ import { nodeStories } from './node-stories.ts';
 import { recoveryStories } from './recovery-stories.ts';
 import { restoreStories } from './restore-stories.ts';
 import { returnStories } from './return-stories.ts';
+import type { Story } from './scenario.ts';
 import { seedingStories } from './seeding-stories.ts';
 import { CLUSTER, NAMESPACE, type Stage } from './stage.ts';
 import { takeoverStories } from './takeover-stories.ts';
 import { tlsStories } from './tls-stories.ts';
-
-export type Story = {
-  /** The name of the test: what the runtime does, in the present tense. */
-  readonly name: string;
-  /** Prepares the cluster. The runtime does not die here, because other stories cover these steps. */
-  readonly before?: (stage: Stage) => Promise<void>;
-  readonly play: (stage: Stage) => Promise<void>;
-  /** Checks the end of the story. It must hold even if the runtime died on the way. */
-  readonly ends?: (stage: Stage) => Promise<void> | void;
-  /** The runtime does not die in this story, because another one makes the same calls. */
-  readonly immortal?: true;
-};
 
 const writable = (stage: Stage): Promise<boolean> =>
   stage.put('probe', 'written').then(

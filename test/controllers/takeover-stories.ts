@@ -4,8 +4,8 @@ import { LABELS, ROLE_LEAVING, ROLE_VOTER } from '../../api/names.ts';
 import { resources } from '../../runtime/ports/kube.ts';
 import { canaryLives } from './canary.ts';
 import { assertGone } from './ending.ts';
+import type { Story } from './scenario.ts';
 import { CLUSTER, NAMESPACE, type Stage } from './stage.ts';
-import type { Story } from './stories.ts';
 
 const SERVICE = 'mydb';
 

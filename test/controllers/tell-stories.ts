@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import type { Cases } from '../apart.ts';
 import { deathsOf, playStory } from './deaths.ts';
-import { type Story, stories } from './stories.ts';
+import type { Story } from './scenario.ts';
+import { stories } from './stories.ts';
 
 /** Plays the story again until the runtime has died at all its writes. The end must always be the same. */
 const playWithDeaths = async (story: Story): Promise<void> => {

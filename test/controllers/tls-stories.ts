@@ -4,8 +4,8 @@ import { ANNOTATIONS } from '../../api/names.ts';
 import { resources } from '../../runtime/ports/kube.ts';
 import { authority, clientIdentity, peerIdentity, serverIdentity } from '../e2e/own-secrets.ts';
 import { formed as canaryFormed, canaryLives } from './canary.ts';
+import type { Story } from './scenario.ts';
 import { CLUSTER, NAMESPACE, type Stage } from './stage.ts';
-import type { Story } from './stories.ts';
 import {
   both,
   bring,

@@ -8,9 +8,9 @@ import { readdirSync } from 'node:fs';
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, test } from 'node:test';
-import { convert } from '../../kubectl/commands/convert.ts';
+import { convert } from '../../kubectl/commands/convert/command.ts';
+import { convert as convertDocuments } from '../../kubectl/commands/convert/model.ts';
 import { openPlace, runAs } from '../../kubectl/commands/person.fixture.ts';
-import { convert as convertDocuments } from '../../kubectl/core/convert.ts';
 
 const here = import.meta.dirname;
 const files = readdirSync(here).filter((name) => name.endsWith('.yaml'));

@@ -1,8 +1,8 @@
 /** EtcdCluster claims for tests, and functions that wait for their state. */
 import type { PersistentVolumeClaim, Pod } from 'kubernetes-types/core/v1.js';
-import type { EtcdCluster, EtcdClusterCondition, EtcdClusterSpec } from '../../api/etcdcluster.gen.ts';
-import type { EtcdMember } from '../../api/etcdmember.gen.ts';
-import type { EtcdQuorum } from '../../api/etcdquorum.gen.ts';
+import type { EtcdCluster, EtcdClusterCondition, EtcdClusterSpec } from '../../api/generated/etcdcluster.gen.ts';
+import type { EtcdMember } from '../../api/generated/etcdmember.gen.ts';
+import type { EtcdQuorum } from '../../api/generated/etcdquorum.gen.ts';
 import { API_VERSION, clientServiceName, LABELS, PLACEHOLDER_ROLE } from '../../api/names.ts';
 import type { Reason } from '../../api/reasons.ts';
 import type { Resource, Stored } from '../../runtime/ports/kube.ts';

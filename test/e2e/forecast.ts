@@ -1,6 +1,6 @@
 /** Asks `kubectl etcd plan` what an edit would do, as a person does before making it. */
 import { join } from 'node:path';
-import type { ClusterForecast } from '../../kubectl/core/forecast.ts';
+import type { ClusterForecast } from '../../kubectl/cluster/forecast.ts';
 import type { KubeObject } from '../../runtime/ports/kube.ts';
 import { run } from '../cluster/command.ts';
 import type { Place } from './place.ts';

@@ -1,6 +1,6 @@
 /** Free pages in the database files of the cluster `demo`. */
 import assert from 'node:assert/strict';
-import type { EtcdDefragMember } from '../../api/etcddefrag.gen.ts';
+import type { EtcdDefragMember } from '../../api/generated/etcddefrag.gen.ts';
 import { podsOf } from './claim.ts';
 import { put } from './client.ts';
 import { askMember, reachable, selfOf } from './identity.ts';

@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
-import type { EtcdClusterSpec } from '../../api/etcdcluster.gen.ts';
+import type { EtcdClusterSpec } from '../../api/generated/etcdcluster.gen.ts';
 import { PORTS, peerHost } from '../../api/names.ts';
 import { createMemberClient } from '../../runtime/adapters/etcd/member-client.ts';
 import { EtcdFault, type EtcdMemberClient } from '../../runtime/ports/etcd.ts';

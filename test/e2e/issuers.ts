@@ -1,5 +1,5 @@
 /** Issuers of cert-manager for tests. */
-import type { EtcdClusterSpec } from '../../api/etcdcluster.gen.ts';
+import type { EtcdClusterSpec } from '../../api/generated/etcdcluster.gen.ts';
 import type { KubeObject } from '../../runtime/ports/kube.ts';
 import { intermediateAuthority, tlsSecret } from './own-secrets.ts';
 

@@ -1,5 +1,5 @@
 /** EtcdPolicies for tests. They belong to no namespace, so the test has to delete them. */
-import type { EtcdPolicy } from '../../api/etcdpolicy.gen.ts';
+import type { EtcdPolicy } from '../../api/generated/etcdpolicy.gen.ts';
 import { API_VERSION } from '../../api/names.ts';
 import type { KubeObject } from '../../runtime/ports/kube.ts';
 import type { Place } from './place.ts';

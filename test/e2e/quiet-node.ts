@@ -1,7 +1,7 @@
 /** Finds a node that a test may stop without stopping Pods of the system. */
 import type { Node } from 'kubernetes-types/core/v1.js';
-import { systemNamespace } from '../../deploy/names.ts';
 import { resources } from '../../runtime/ports/kube.ts';
+import { systemNamespace } from '../../scripts/release/names.ts';
 import type { NodeName } from '../cluster/cluster.ts';
 import { eventually, notYet } from './eventually.ts';
 import type { Connection } from './place.ts';

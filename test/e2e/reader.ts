@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
-import { root } from '../../deploy/bundle.ts';
-import { bundlePlugin, pluginName } from '../../deploy/plugin.ts';
+import { root } from '../../scripts/release/bundle.ts';
+import { bundlePlugin, pluginName } from '../../scripts/release/plugin.ts';
 import { run } from '../cluster/command.ts';
 import type { Place } from './place.ts';
 

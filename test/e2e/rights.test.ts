@@ -1,8 +1,8 @@
 /** Checks at a real API server which rights the manifests in deploy/ give. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { runtimeName, systemNamespace } from '../../deploy/names.ts';
 import { OLD_OPERATOR_LEASES } from '../../runtime/core/takeover/old-operators.ts';
+import { runtimeName, systemNamespace } from '../../scripts/release/names.ts';
 import { type Cluster, CommandFailed } from '../cluster/cluster.ts';
 import { claim } from './claim.ts';
 import { connected, inNamespace, refusal } from './place.ts';

@@ -3,7 +3,7 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { parse, stringify } from 'yaml';
-import { runtimeName, systemNamespace } from '../../deploy/names.ts';
+import { runtimeName, systemNamespace } from '../../scripts/release/names.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import { run } from '../cluster/command.ts';
 

@@ -1,5 +1,5 @@
 /** The steps of docs/takeover.md. */
-import type { EtcdCluster } from '../../api/etcdcluster.gen.ts';
+import type { EtcdCluster } from '../../api/generated/etcdcluster.gen.ts';
 import { LABELS, ROLE_VOTER } from '../../api/names.ts';
 import type { KubeObject } from '../../runtime/ports/kube.ts';
 import { claimIn, condition } from './claim.ts';

@@ -1,5 +1,5 @@
 /** Measures the cost of claims: tokens of Crossplane's circuit breaker, and writes to the API server while nothing changes. */
-import type { EtcdCluster } from '../../api/etcdcluster.gen.ts';
+import type { EtcdCluster } from '../../api/generated/etcdcluster.gen.ts';
 import type { KubeObject, Resource } from '../../runtime/ports/kube.ts';
 import { conditionOf } from './claim.ts';
 import { follow, type Happening } from './history.ts';

@@ -1,7 +1,7 @@
 /** Tests of what the contract tests cannot check with a real API server: our own kinds, the simulated controllers, and `state`. */
 import assert from 'node:assert/strict';
 import { afterEach, describe, test } from 'node:test';
-import type { EtcdMember } from '../../api/etcdmember.gen.ts';
+import type { EtcdMember } from '../../api/generated/etcdmember.gen.ts';
 import { API_VERSION } from '../../api/names.ts';
 import { isFault, resources } from '../../runtime/ports/kube.ts';
 import { type FakeKube, type FakeKubeOptions, startFakeKube } from './fake-kube.ts';

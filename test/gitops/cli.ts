@@ -5,7 +5,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
-import { runtimeName, systemNamespace } from '../../deploy/names.ts';
+import { runtimeName, systemNamespace } from '../../scripts/release/names.ts';
 import { installHealthChecks } from '../cluster/argocd.ts';
 import { builds, ensureBuilds } from '../cluster/builds.ts';
 import { type Cluster, connect, namedKubeconfig } from '../cluster/cluster.ts';

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { stringify } from 'yaml';
-import type { EtcdClusterSpec } from '../../api/etcdcluster.gen.ts';
+import type { EtcdClusterSpec } from '../../api/generated/etcdcluster.gen.ts';
 import { resources } from '../../runtime/ports/kube.ts';
 import { claim, claimIn, OLDER_VERSION, podsOf, VERSION } from '../e2e/claim.ts';
 import { eventually, notYet } from '../e2e/eventually.ts';

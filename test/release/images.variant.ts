@@ -4,16 +4,16 @@ import { mkdir, mkdtemp, open, readdir, readFile, rm, writeFile } from 'node:fs/
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { after, before, test } from 'node:test';
-import { buildFunctionPackage } from '../../deploy/build.ts';
-import { architecture as ownArchitecture } from '../../deploy/image-archive.ts';
-import { imageIndex } from '../../deploy/image-index.ts';
+import { buildFunctionPackage } from '../../scripts/release/build.ts';
+import { architecture as ownArchitecture } from '../../scripts/release/image-archive.ts';
+import { imageIndex } from '../../scripts/release/image-index.ts';
 import {
   type Architecture,
   architectures,
   debianPackages,
   pinnedNodeSystem,
   places,
-} from '../../deploy/pinned-node-files.ts';
+} from '../../scripts/release/pinned-node-files.ts';
 import { builds, ensureBuilds, programPath } from '../cluster/builds.ts';
 import { run } from '../cluster/command.ts';
 import { ensureProgram } from '../cluster/debian.ts';

@@ -4,9 +4,9 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { architecture } from '../../deploy/image-archive.ts';
-import { release } from '../../deploy/names.ts';
-import { singleExecutable } from '../../deploy/plugin-files.ts';
+import { architecture } from '../../scripts/release/image-archive.ts';
+import { release } from '../../scripts/release/names.ts';
+import { singleExecutable } from '../../scripts/release/plugin-files.ts';
 import { run } from '../cluster/command.ts';
 import { startFakeKube } from '../fakes/fake-kube.ts';
 

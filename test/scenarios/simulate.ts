@@ -6,8 +6,12 @@
  * die between any two. After each effect, `check` looks for states that must never exist.
  */
 
-import type { EtcdMember as EtcdMemberObject, EtcdMemberSpec, EtcdMemberStatus } from '../../api/etcdmember.gen.ts';
-import type { EtcdQuorumSpec, EtcdQuorumStatus } from '../../api/etcdquorum.gen.ts';
+import type {
+  EtcdMember as EtcdMemberObject,
+  EtcdMemberSpec,
+  EtcdMemberStatus,
+} from '../../api/generated/etcdmember.gen.ts';
+import type { EtcdQuorumSpec, EtcdQuorumStatus } from '../../api/generated/etcdquorum.gen.ts';
 import { ANNOTATIONS, clientURL, incarnationName, LABELS, memberName, ordinalOf, peerURL } from '../../api/names.ts';
 import { present } from '../../api/present.ts';
 import type { RetainedMember } from '../../api/retained-notes.ts';
@@ -17,8 +21,9 @@ import type { RunFunctionRequest } from '../../functions/composing/exchange.ts';
 import { QUORUM_KEY } from '../../functions/composing/settling.ts';
 import { memberKey, wantedOrdinals } from '../../functions/composing/slots.ts';
 import { mustReadClaim } from '../../runtime/controllers/observe/claim.ts';
+import type { Fact } from '../../runtime/core/cluster/fact.ts';
+import { known, unknown } from '../../runtime/core/cluster/fact.ts';
 import type {
-  Fact,
   Observed,
   SeenForeign,
   SeenPod,
@@ -26,7 +31,6 @@ import type {
   SeenSeed,
   SeenVolume,
 } from '../../runtime/core/cluster/observed.ts';
-import { known, unknown } from '../../runtime/core/cluster/observed.ts';
 import { mayHaveOldMembers } from '../../runtime/core/cluster/old-members.ts';
 import { classify, replacedIncarnation, type Situation } from '../../runtime/core/cluster/situation.ts';
 import type {
@@ -40,12 +44,12 @@ import type {
 import { listedIncarnation, strangersIn } from '../../runtime/core/cluster/strangers.ts';
 import { brokenInvariant } from '../../runtime/core/invariants.ts';
 import { afterEnd, emptiedStatus, isEmptied } from '../../runtime/core/members/ending.ts';
-import { withRepair } from '../../runtime/core/members/repair-budget.ts';
-import { isStanding } from '../../runtime/core/members/standing.ts';
 import { type Decision, plan } from '../../runtime/core/plan.ts';
 import { isLocked } from '../../runtime/core/pods/member-config.ts';
 import { volumeRecord } from '../../runtime/core/pods/member-pod.ts';
+import { isStanding } from '../../runtime/core/pods/member-predicates.ts';
 import { recoveryBegun, recoveryRecord } from '../../runtime/core/quorum-loss/recovery-record.ts';
+import { withRepair } from '../../runtime/core/repair/repair-budget.ts';
 import { memberStatus } from '../../runtime/core/report/member-report.ts';
 import type { Cause } from '../../runtime/core/report/picture.ts';
 import { quorumStatus } from '../../runtime/core/report/report.ts';

@@ -13,11 +13,12 @@
  * The line of a slot begins with the facts of its EtcdMember. Then come its Pods and volumes. `answers` belongs to the Pod before it.
  */
 
-import type { EtcdDefragMember } from '../../api/etcddefrag.gen.ts';
-import type { EtcdMemberSpec, EtcdMemberStatus } from '../../api/etcdmember.gen.ts';
-import type { EtcdQuorumStatus } from '../../api/etcdquorum.gen.ts';
+import type { EtcdDefragMember } from '../../api/generated/etcddefrag.gen.ts';
+import type { EtcdMemberSpec, EtcdMemberStatus } from '../../api/generated/etcdmember.gen.ts';
+import type { EtcdQuorumStatus } from '../../api/generated/etcdquorum.gen.ts';
 import { clientURL, incarnationName, memberName, peerURL } from '../../api/names.ts';
 import { present } from '../../api/present.ts';
+import { known, unknown } from '../../runtime/core/cluster/fact.ts';
 import type {
   Observed,
   SeenDefrag,
@@ -26,7 +27,6 @@ import type {
   SeenPod,
   SeenVolume,
 } from '../../runtime/core/cluster/observed.ts';
-import { known, unknown } from '../../runtime/core/cluster/observed.ts';
 import { classify } from '../../runtime/core/cluster/situation.ts';
 import { formingConfig, joiningConfig, settledConfig } from '../../runtime/core/pods/member-config.ts';
 import { metadataRecord } from '../../runtime/core/pods/template-metadata.ts';

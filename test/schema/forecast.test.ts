@@ -6,7 +6,7 @@ import { dirname, join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { after, before, it } from 'node:test';
 import { parse } from 'yaml';
-import type { EtcdCluster } from '../../api/etcdcluster.gen.ts';
+import type { EtcdCluster } from '../../api/generated/etcdcluster.gen.ts';
 import { API_VERSION } from '../../api/names.ts';
 import type { Struct } from '../../functions/composing/exchange.ts';
 import { render } from '../../functions/policy/pipeline.ts';

@@ -51,7 +51,7 @@ describe('generated files', async () => {
     assert.deepEqual(
       [...files.keys()].filter((path) => /\.(ts|md)$/.test(path)),
       [
-        ...kinds.map((kind) => `api/etcd${kind}.gen.ts`),
+        ...kinds.map((kind) => `api/generated/etcd${kind}.gen.ts`),
         ...kinds.map((kind) => `docs/api/etcd${kind}.md`),
         'docs/api.md',
       ],
@@ -81,7 +81,7 @@ describe('generated files', async () => {
     const xrd = join(copy, 'xrds/etcdcluster.yaml');
     const text = await readFile(xrd, 'utf8');
     await writeFile(xrd, text.replace('Where members keep their data.', 'Where the data is.'));
-    const types = join(copy, 'api/etcdcluster.gen.ts');
+    const types = join(copy, 'api/generated/etcdcluster.gen.ts');
     const before = await readFile(types, 'utf8');
 
     const checked = await generate('--check', copy);

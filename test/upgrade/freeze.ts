@@ -5,7 +5,7 @@
 import { existsSync } from 'node:fs';
 import { mkdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { root } from '../../deploy/bundle.ts';
+import { root } from '../../scripts/release/bundle.ts';
 import { run } from '../cluster/command.ts';
 import { type Frozen, membersIn, pipelineOf } from './pipeline.ts';
 import { CLUSTERS } from './specs.ts';

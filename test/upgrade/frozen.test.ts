@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, test } from 'node:test';
-import type { EtcdMember } from '../../api/etcdmember.gen.ts';
+import type { EtcdMember } from '../../api/generated/etcdmember.gen.ts';
 import { compose } from '../../functions/steps.ts';
 import { restartHash, templateHash } from '../../runtime/controllers/template-hash.ts';
 import { type Composed, type Frozen, membersIn, pipelineOf, running } from './pipeline.ts';

@@ -2,9 +2,9 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parse } from 'yaml';
-import type { EtcdMember } from '../../api/etcdmember.gen.ts';
-import type { EtcdPolicy } from '../../api/etcdpolicy.gen.ts';
-import type { EtcdQuorum } from '../../api/etcdquorum.gen.ts';
+import type { EtcdMember } from '../../api/generated/etcdmember.gen.ts';
+import type { EtcdPolicy } from '../../api/generated/etcdpolicy.gen.ts';
+import type { EtcdQuorum } from '../../api/generated/etcdquorum.gen.ts';
 import { API_VERSION } from '../../api/names.ts';
 import type { Compose, RunFunctionRequest, Struct } from '../../functions/composing/exchange.ts';
 

@@ -1,5 +1,5 @@
 /** Finds in a cluster's Secrets how the runtime gets into its members: with which certificates, and with which passwords. */
-import type { EtcdQuorumSpec } from '../../../api/etcdquorum.gen.ts';
+import type { EtcdQuorumSpec } from '../../../api/generated/etcdquorum.gen.ts';
 import { IN_USE_TYPE, inUseName } from '../../../api/names.ts';
 import { present } from '../../../api/present.ts';
 import { PURPOSES } from '../../core/certificates/ca-change.ts';
@@ -9,11 +9,12 @@ import {
   MAX_NEW_PASSWORD_BYTES,
   type RootPasswords,
 } from '../../core/certificates/in-use-secret.ts';
-import { known, type SeenAuth, unknown } from '../../core/cluster/observed.ts';
+import { known, unknown } from '../../core/cluster/fact.ts';
+import type { SeenAuth } from '../../core/cluster/observed.ts';
 import { type CertificateRole, inUseOf, type SeenCertificate } from '../../core/cluster/trust.ts';
 import type { EtcdTls } from '../../ports/etcd.ts';
 import { type SecretView, secretBytes } from '../../ports/secrets.ts';
-import type { ClusterName, Prepared } from '../world.ts';
+import type { ClusterName, Prepared } from '../context.ts';
 import { issuedSecretNames } from './issued-secrets.ts';
 import type { ReadSecret } from './seen-certificates.ts';
 

@@ -5,7 +5,7 @@
 
 import { addressURL, PORTS, peerHost, type Scheme } from '../../../api/names.ts';
 import { rootData } from '../../core/certificates/in-use-secret.ts';
-import { unknown } from '../../core/cluster/observed.ts';
+import { unknown } from '../../core/cluster/fact.ts';
 import {
   authoritiesOf,
   inUseOf,
@@ -15,7 +15,7 @@ import {
 } from '../../core/cluster/trust.ts';
 import { type EtcdClients, EtcdFault, type EtcdLoginPlace, type EtcdTls } from '../../ports/etcd.ts';
 import type { NamedSecrets, SecretView } from '../../ports/secrets.ts';
-import { type ClusterName, clusterKey, type Dialled, type Dialler } from '../world.ts';
+import { type ClusterName, clusterKey, type Dialled, type Dialler } from '../context.ts';
 import { type Access, accessOf, keptSeen, secretNames } from './access.ts';
 import { type ReadSecret, seenCertificates } from './seen-certificates.ts';
 import { createTlsProbe, type TlsProbe } from './tls-probe.ts';

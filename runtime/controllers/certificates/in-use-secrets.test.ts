@@ -6,7 +6,7 @@ import { fakeKubeStore } from '../../../test/fakes/fake-kube-store.ts';
 import { createNamedSecrets } from '../../adapters/kube/named-secrets.ts';
 import type { Observed } from '../../core/cluster/observed.ts';
 import { isFault, resources } from '../../ports/kube.ts';
-import type { World } from '../world.ts';
+import type { World } from '../context.ts';
 import { rootSecretOf, writeInUse } from './in-use-secrets.ts';
 
 const NAME = 'demo-root-in-use';

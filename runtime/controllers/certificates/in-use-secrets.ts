@@ -4,14 +4,14 @@
  */
 
 import type { Secret } from 'kubernetes-types/core/v1.js';
-import type { EtcdQuorumSpec, EtcdQuorumStatus } from '../../../api/etcdquorum.gen.ts';
+import type { EtcdQuorumSpec, EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
 import { IN_USE_TYPE, inUseName } from '../../../api/names.ts';
 import { present } from '../../../api/present.ts';
 import { type InUse, inUseSecret } from '../../core/certificates/in-use-secret.ts';
 import type { Observed } from '../../core/cluster/observed.ts';
 import { KubeFault, resources } from '../../ports/kube.ts';
 import { type NamedSecrets, secretBytes } from '../../ports/secrets.ts';
-import { type ClusterName, FIELD_MANAGER, type World } from '../world.ts';
+import { type ClusterName, FIELD_MANAGER, type World } from '../context.ts';
 
 /**
  * The Secret from which a Pod of the runtime takes root's password. That is the runtime's own copy of the password in force,

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
-import type { EtcdQuorumTls } from '../../../api/etcdquorum.gen.ts';
+import type { EtcdQuorumTls } from '../../../api/generated/etcdquorum.gen.ts';
 import { ANNOTATIONS, API_VERSION, LABELS } from '../../../api/names.ts';
 import { fakeClock } from '../../../test/fakes/fake-clock.ts';
 import { kubeInProcess } from '../../../test/fakes/fake-kube-in-process.ts';
@@ -9,7 +9,7 @@ import { fakeKubeStore } from '../../../test/fakes/fake-kube-store.ts';
 import { createNamedSecrets } from '../../adapters/kube/named-secrets.ts';
 import type { Observed } from '../../core/cluster/observed.ts';
 import { type Kube, KubeFault, type Resource, resources } from '../../ports/kube.ts';
-import type { World } from '../world.ts';
+import type { World } from '../context.ts';
 import { createSecretOwnership, issuedSecretNames } from './issued-secrets.ts';
 
 const AT = { namespace: 'ns', name: 'demo' };

@@ -9,11 +9,11 @@
 
 import type { Secret } from 'kubernetes-types/core/v1.js';
 import type { OwnerReference } from 'kubernetes-types/meta/v1.js';
-import type { EtcdQuorumTls } from '../../../api/etcdquorum.gen.ts';
+import type { EtcdQuorumTls } from '../../../api/generated/etcdquorum.gen.ts';
 import { ANNOTATIONS, type CertificatePurpose, certificateSecretName, LABELS } from '../../../api/names.ts';
 import type { Observed } from '../../core/cluster/observed.ts';
 import { apiVersionOf, isFault, type KubeObject, type Resource, resources, type Stored } from '../../ports/kube.ts';
-import { type ClusterName, clusterKey, FIELD_MANAGER, type World } from '../world.ts';
+import { type ClusterName, clusterKey, FIELD_MANAGER, type World } from '../context.ts';
 
 /** After a refusal, which is most often a missing permission, and while a Certificate is missing. Asking every second would not help. */
 const AGAIN_MS = 60_000;

@@ -5,16 +5,9 @@
 
 import { PORTS, peerHost } from '../../../api/names.ts';
 import { present } from '../../../api/present.ts';
-import {
-  type Fact,
-  known,
-  type Observed,
-  type SeenMember,
-  type SeenPod,
-  unknown,
-  unknownBy,
-} from '../../core/cluster/observed.ts';
-import type { World } from '../world.ts';
+import { type Fact, known, unknown, unknownBy } from '../../core/cluster/fact.ts';
+import type { Observed, SeenMember, SeenPod } from '../../core/cluster/observed.ts';
+import type { World } from '../context.ts';
 
 const DEADLINE_MS = 1_000;
 

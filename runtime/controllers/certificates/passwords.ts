@@ -1,8 +1,8 @@
 /** Carries out the steps that turn etcd's authentication on or off, and that change root's password. */
 import type { StepOf } from '../../core/cluster/steps.ts';
 import { EtcdFault } from '../../ports/etcd.ts';
+import type { ClusterName } from '../context.ts';
 import { callInTurn, provenClients } from '../member-calls.ts';
-import type { ClusterName } from '../world.ts';
 import { changeQuorum, DONE, type Outcome, type Scene } from '../writes.ts';
 import { writeInUse } from './in-use-secrets.ts';
 

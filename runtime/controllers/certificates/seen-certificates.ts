@@ -1,9 +1,9 @@
 /** Reads the certificates of a cluster from its Secrets: those that its issuer made, and those in use. */
 import type { Secret } from 'kubernetes-types/core/v1.js';
-import type { EtcdQuorumSpec } from '../../../api/etcdquorum.gen.ts';
+import type { EtcdQuorumSpec } from '../../../api/generated/etcdquorum.gen.ts';
 import { ANNOTATIONS, IN_USE_TYPE, inUseName } from '../../../api/names.ts';
 import { PURPOSES } from '../../core/certificates/ca-change.ts';
-import { known, unknown } from '../../core/cluster/observed.ts';
+import { known, unknown } from '../../core/cluster/fact.ts';
 import type { SeenCertificate, SeenSecret } from '../../core/cluster/trust.ts';
 import type { SecretView } from '../../ports/secrets.ts';
 

@@ -4,7 +4,7 @@
  */
 import { present } from '../../../api/present.ts';
 import { EtcdFault, type EtcdFaultReason } from '../../ports/etcd.ts';
-import type { TlsCheck } from '../world.ts';
+import type { TlsCheck } from '../context.ts';
 
 /** Between two probes of a healthy member. */
 const STEADY_MS = 300_000;

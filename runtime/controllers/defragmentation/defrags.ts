@@ -6,8 +6,8 @@
 import { nextDefrag } from '../../core/defragmentation/run.ts';
 import { dueAt, isOver, waitingStatus } from '../../core/defragmentation/waiting.ts';
 import { isFault } from '../../ports/kube.ts';
+import type { World } from '../context.ts';
 import { seenDefrag, seenDefrags } from '../observe/defrags.ts';
-import type { World } from '../world.ts';
 import { defragKind, writeDefrag } from './status.ts';
 
 const RETRY_MS = 200;

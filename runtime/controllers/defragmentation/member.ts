@@ -1,5 +1,5 @@
 /** Defragments members for an EtcdDefrag, and records in its status what became of them. */
-import type { EtcdDefragStatus } from '../../../api/etcddefrag.gen.ts';
+import type { EtcdDefragStatus } from '../../../api/generated/etcddefrag.gen.ts';
 import type { StepOf } from '../../core/cluster/steps.ts';
 import { defragmented, failed, isAtWork, progress } from '../../core/defragmentation/progress.ts';
 import { EtcdFault, type EtcdMemberClient } from '../../ports/etcd.ts';

@@ -1,14 +1,14 @@
 /** Passes over EtcdDefragPolicies. */
-import type { EtcdDefrag } from '../../../api/etcddefrag.gen.ts';
-import type { EtcdDefragPolicy, EtcdDefragPolicyStatus } from '../../../api/etcddefragpolicy.gen.ts';
+import type { EtcdDefrag } from '../../../api/generated/etcddefrag.gen.ts';
+import type { EtcdDefragPolicy, EtcdDefragPolicyStatus } from '../../../api/generated/etcddefragpolicy.gen.ts';
 import { API_VERSION } from '../../../api/names.ts';
 import { present } from '../../../api/present.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import { type PolicyObserved, planPolicy, zoneIn } from '../../core/defragmentation/policy.ts';
 import { isFault, type Resource, resources, type Stored } from '../../ports/kube.ts';
+import { type Cache, clusterKey, FIELD_MANAGER, type World } from '../context.ts';
 import { milliseconds } from '../observe/metadata.ts';
 import { patchStatus } from '../status-patch.ts';
-import { type Cache, clusterKey, FIELD_MANAGER, type World } from '../world.ts';
 import { defragKind } from './status.ts';
 
 export const defragPolicyKind = resources.etcddefragpolicies as Resource<EtcdDefragPolicy>;

@@ -1,11 +1,11 @@
 /** Writes the status of an EtcdDefrag. Passes over the cluster and passes over the EtcdDefrag both do. */
-import type { EtcdDefrag, EtcdDefragStatus } from '../../../api/etcddefrag.gen.ts';
+import type { EtcdDefrag, EtcdDefragStatus } from '../../../api/generated/etcddefrag.gen.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import type { SeenDefrag } from '../../core/cluster/observed.ts';
 import { isOver } from '../../core/defragmentation/waiting.ts';
 import { type Resource, resources } from '../../ports/kube.ts';
+import type { World } from '../context.ts';
 import { patchStatus } from '../status-patch.ts';
-import type { World } from '../world.ts';
 
 export const defragKind = resources.etcddefrags as Resource<EtcdDefrag>;
 

@@ -1,9 +1,9 @@
 /** Deletes a cluster or one of its members, and removes the finalizers of EtcdMembers. */
-import type { EtcdMember } from '../../../api/etcdmember.gen.ts';
+import type { EtcdMember } from '../../../api/generated/etcdmember.gen.ts';
 import { LABELS, MEMBER_FINALIZER } from '../../../api/names.ts';
 import type { ObjectName, StepOf } from '../../core/cluster/steps.ts';
 import { isFault, type KubeObject, resources, type Stored } from '../../ports/kube.ts';
-import { FIELD_MANAGER, kinds } from '../world.ts';
+import { FIELD_MANAGER, kinds } from '../context.ts';
 import { ASKED_TO_GO, DONE, deleteAll, deleteObject, keep, type Outcome, retain, type Scene } from '../writes.ts';
 
 const dropFinalizer = async ({ world, seen, signal }: Scene, member: ObjectName): Promise<void> => {

@@ -2,11 +2,11 @@
 import type { PodDisruptionBudget } from 'kubernetes-types/policy/v1.js';
 import { ANNOTATIONS, LABELS, ROLE_LEAVING, ROLE_VOTER } from '../../../api/names.ts';
 import type { StepOf } from '../../core/cluster/steps.ts';
-import { isStanding } from '../../core/members/standing.ts';
 import { controlledBy, incarnationRefs } from '../../core/pods/member-pod.ts';
+import { isStanding } from '../../core/pods/member-predicates.ts';
 import { memberStatus } from '../../core/report/member-report.ts';
 import { resources } from '../../ports/kube.ts';
-import { FIELD_MANAGER } from '../world.ts';
+import { FIELD_MANAGER } from '../context.ts';
 import {
   ASKED_TO_GO,
   changeQuorum,

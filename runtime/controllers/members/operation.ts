@@ -1,12 +1,12 @@
 /** Carries out membership changes: their record, the calls to etcd, and the deletion of what a removed member leaves. */
 import { randomUUID } from 'node:crypto';
-import type { EtcdQuorumStatus } from '../../../api/etcdquorum.gen.ts';
+import type { EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
 import { ANNOTATIONS } from '../../../api/names.ts';
 import { present } from '../../../api/present.ts';
 import { classify, type Situation } from '../../core/cluster/situation.ts';
 import type { BeginOperation, StepOf } from '../../core/cluster/steps.ts';
 import { afterEnd, type EndOperation, emptiedStatus, isEmptied } from '../../core/members/ending.ts';
-import { withRepair } from '../../core/members/repair-budget.ts';
+import { withRepair } from '../../core/repair/repair-budget.ts';
 import { resources } from '../../ports/kube.ts';
 import { callInTurn, provenClients } from '../member-calls.ts';
 import {

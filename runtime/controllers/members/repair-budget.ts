@@ -1,11 +1,11 @@
 /** Counts repairs, and ends the permission for one more that a person gave with the `retry` annotation. */
-import type { EtcdMember } from '../../../api/etcdmember.gen.ts';
+import type { EtcdMember } from '../../../api/generated/etcdmember.gen.ts';
 import { ANNOTATIONS } from '../../../api/names.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import type { ObjectName } from '../../core/cluster/steps.ts';
-import { withRepair } from '../../core/members/repair-budget.ts';
+import { withRepair } from '../../core/repair/repair-budget.ts';
 import { isFault } from '../../ports/kube.ts';
-import { FIELD_MANAGER, kinds } from '../world.ts';
+import { FIELD_MANAGER, kinds } from '../context.ts';
 import { changeQuorum, keep, type Scene } from '../writes.ts';
 
 /** Removes the annotation by which a person has asked for something, since each request counts once. */

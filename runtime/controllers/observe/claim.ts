@@ -1,15 +1,9 @@
 /** Asks the API server whether the claim and its namespace still exist, but only in a pass that may do harm without knowing. */
-import {
-  type Fact,
-  known,
-  type Observed,
-  type SeenClaim,
-  type SeenRestore,
-  unknown,
-  unknownBy,
-} from '../../core/cluster/observed.ts';
+
+import { type Fact, known, unknown, unknownBy } from '../../core/cluster/fact.ts';
+import type { Observed, SeenClaim, SeenRestore } from '../../core/cluster/observed.ts';
 import { resources } from '../../ports/kube.ts';
-import type { ClusterName, World } from '../world.ts';
+import type { ClusterName, World } from '../context.ts';
 
 const readClaim = async (world: World, cluster: ClusterName, signal: AbortSignal): Promise<Fact<SeenClaim>> => {
   try {

@@ -1,5 +1,5 @@
 /** Reads from the caches what the EtcdQuorum, the EtcdMembers, the EtcdRestores and the disruption budget of a cluster say. */
-import type { EtcdMember } from '../../../api/etcdmember.gen.ts';
+import type { EtcdMember } from '../../../api/generated/etcdmember.gen.ts';
 import { ANNOTATIONS, LABELS, MEMBER_FINALIZER, ordinalOf } from '../../../api/names.ts';
 import type {
   Observed,
@@ -13,8 +13,8 @@ import type {
 import { sourceOf } from '../../core/restore/restores.ts';
 import { isSeedPod } from '../../core/restore/seeding.ts';
 import type { Stored } from '../../ports/kube.ts';
+import { type ClusterName, clusterKey, type World } from '../context.ts';
 import { restartHash, templateHash } from '../template-hash.ts';
-import { type ClusterName, clusterKey, type World } from '../world.ts';
 import { controllerUID, isDeleting, milliseconds } from './metadata.ts';
 
 const byName = (a: { readonly name: string }, b: { readonly name: string }): number => (a.name < b.name ? -1 : 1);

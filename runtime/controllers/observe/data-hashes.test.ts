@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { createFakeEtcd, type FakeEtcd } from '../../../test/fakes/fake-etcd.ts';
-import { known, type SeenPod } from '../../core/cluster/observed.ts';
+import { known } from '../../core/cluster/fact.ts';
+import type { SeenPod } from '../../core/cluster/observed.ts';
 import { createDataHashes } from './data-hashes.ts';
 
 const signal = new AbortController().signal;

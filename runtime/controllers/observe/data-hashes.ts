@@ -3,10 +3,11 @@
  * a member reads its whole database.
  */
 import { tellsOfCorruption } from '../../core/cluster/alarms.ts';
-import { type Fact, known, type SeenPod, unknown, unknownBy } from '../../core/cluster/observed.ts';
+import { type Fact, known, unknown, unknownBy } from '../../core/cluster/fact.ts';
+import type { SeenPod } from '../../core/cluster/observed.ts';
 import { lastExitOf } from '../../core/pods/exit-reasons.ts';
 import type { EtcdHashKv } from '../../ports/etcd.ts';
-import type { DeeperLook } from '../world.ts';
+import type { DeeperLook } from '../context.ts';
 import { AGAIN_MS, REMEMBERED_MS } from './deeper-look.ts';
 
 const HASH_DEADLINE_MS = 30_000;

@@ -1,9 +1,9 @@
 /** Reads the EtcdDefrags of a cluster from the caches. */
-import type { EtcdDefrag } from '../../../api/etcddefrag.gen.ts';
+import type { EtcdDefrag } from '../../../api/generated/etcddefrag.gen.ts';
 import type { Observed, SeenDefrag } from '../../core/cluster/observed.ts';
 import { isOver } from '../../core/defragmentation/waiting.ts';
 import type { Stored } from '../../ports/kube.ts';
-import { type ClusterName, clusterKey, type World } from '../world.ts';
+import { type ClusterName, clusterKey, type World } from '../context.ts';
 import { milliseconds } from './metadata.ts';
 
 export const seenDefrag = ({ metadata, spec, status = {} }: Stored<EtcdDefrag>): SeenDefrag => ({

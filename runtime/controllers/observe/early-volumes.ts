@@ -4,7 +4,7 @@ import { ANNOTATIONS, LABELS, PLACEHOLDER_ROLE } from '../../../api/names.ts';
 import type { Observed, SeenPlaceholder } from '../../core/cluster/observed.ts';
 import { UNUSED } from '../../core/pods/placeholder.ts';
 import type { KubeObject, Stored } from '../../ports/kube.ts';
-import { type ClusterName, clusterKey, type World } from '../world.ts';
+import { type ClusterName, clusterKey, type World } from '../context.ts';
 import { isDeleting } from './metadata.ts';
 import { SELECTED_NODE } from './nodes.ts';
 

@@ -4,10 +4,11 @@
  */
 import { addressURL, PORTS } from '../../../api/names.ts';
 import { present } from '../../../api/present.ts';
-import { type Fact, known, type SeenMember, type SeenPod, unknown, unknownBy } from '../../core/cluster/observed.ts';
+import { type Fact, known, unknown, unknownBy } from '../../core/cluster/fact.ts';
+import type { SeenMember, SeenPod } from '../../core/cluster/observed.ts';
 import { isBehind, NO_ENTRIES } from '../../core/members/commit-entry.ts';
 import { EtcdFault, type EtcdMemberClient, type EtcdMembership } from '../../ports/etcd.ts';
-import { type ClusterName, clusterKey, type Dialled, type World } from '../world.ts';
+import { type ClusterName, clusterKey, type Dialled, type World } from '../context.ts';
 
 const STATUS_DEADLINE_MS = 1_000;
 /** For a Pod that is being deleted. Most probably it does not answer, and each pass would wait for it. */

@@ -1,6 +1,6 @@
 import type { Observed, SeenQuorum } from '../../core/cluster/observed.ts';
 import { firstSnapshotName } from '../../core/members/first-snapshot.ts';
-import type { ClusterName, World } from '../world.ts';
+import type { ClusterName, World } from '../context.ts';
 
 export const seenFirstSnapshot = (
   { caches }: World,

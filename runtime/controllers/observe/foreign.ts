@@ -4,7 +4,7 @@ import { LABELS, ROLE_LEAVING } from '../../../api/names.ts';
 import type { SeenForeign } from '../../core/cluster/observed.ts';
 import { readLocation, storeOf } from '../../core/store/stores.ts';
 import type { Stored } from '../../ports/kube.ts';
-import { type ClusterName, clusterKey, type World } from '../world.ts';
+import { type ClusterName, clusterKey, type World } from '../context.ts';
 import { isServing } from './pods.ts';
 
 /** A Pod that has ended has no data of its own. Its volume is found separately. */

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { createFakeEtcd } from '../../../test/fakes/fake-etcd.ts';
-import { known, type SeenPod } from '../../core/cluster/observed.ts';
+import { known } from '../../core/cluster/fact.ts';
+import type { SeenPod } from '../../core/cluster/observed.ts';
 import { createFreePages } from './free-pages.ts';
 
 const GIB = 1n << 30n;

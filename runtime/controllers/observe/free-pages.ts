@@ -5,9 +5,10 @@
  * reading after its first piece.
  */
 import { mayHideFreePages } from '../../core/cluster/alarms.ts';
-import { known, type SeenPod } from '../../core/cluster/observed.ts';
+import { known } from '../../core/cluster/fact.ts';
+import type { SeenPod } from '../../core/cluster/observed.ts';
 import type { EtcdMemberClient } from '../../ports/etcd.ts';
-import type { DeeperLook } from '../world.ts';
+import type { DeeperLook } from '../context.ts';
 import { AGAIN_MS, REMEMBERED_MS } from './deeper-look.ts';
 
 /** How long etcd may be silent before the first piece, which normally comes at once. */

@@ -1,6 +1,6 @@
 /** What the runtime reads alike in the metadata of every kind of object. */
 import type { KubeObject, Stored } from '../../ports/kube.ts';
-import type { World } from '../world.ts';
+import type { World } from '../context.ts';
 
 export const milliseconds = (time: string | undefined): number | undefined =>
   time === undefined ? undefined : Date.parse(time);

@@ -5,7 +5,7 @@ import { kubeInProcess } from '../../../test/fakes/fake-kube-in-process.ts';
 import { fakeKubeStore, type Obj } from '../../../test/fakes/fake-kube-store.ts';
 import type { SeenNode } from '../../core/cluster/observed.ts';
 import { KubeFault, resources, type Stored } from '../../ports/kube.ts';
-import type { World } from '../world.ts';
+import type { World } from '../context.ts';
 import { homeOf, hostOf, seenNode, trimNode } from './nodes.ts';
 
 const SINCE = '2030-01-01T00:00:00Z';

@@ -6,10 +6,11 @@ import type {
   PersistentVolume,
   PersistentVolumeClaim,
 } from 'kubernetes-types/core/v1.js';
-import { type Fact, known, type SeenHome, type SeenNode, unknown, unknownBy } from '../../core/cluster/observed.ts';
+import { type Fact, known, unknown, unknownBy } from '../../core/cluster/fact.ts';
+import type { SeenHome, SeenNode } from '../../core/cluster/observed.ts';
 import { isAreaKey, type VolumeNodes } from '../../core/pods/scheduling.ts';
 import { type Kube, resources, type Stored } from '../../ports/kube.ts';
-import type { World } from '../world.ts';
+import type { World } from '../context.ts';
 
 export type NodeWorld = Pick<World, 'kube'> & { readonly caches: Pick<World['caches'], 'nodes'> };
 

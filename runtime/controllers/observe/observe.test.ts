@@ -1,15 +1,15 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import type { Pod } from 'kubernetes-types/core/v1.js';
-import type { EtcdMember, EtcdMemberSpec } from '../../../api/etcdmember.gen.ts';
+import type { EtcdMember, EtcdMemberSpec } from '../../../api/generated/etcdmember.gen.ts';
 import { LABELS, SEED_ROLE } from '../../../api/names.ts';
 import { present } from '../../../api/present.ts';
 import { createNamedSecrets } from '../../adapters/kube/named-secrets.ts';
 import { readTlsSecret } from '../../adapters/tls-secret.ts';
 import type { Stored } from '../../ports/kube.ts';
 import { createDialler } from '../certificates/dialler.ts';
+import type { World } from '../context.ts';
 import { templateHash } from '../template-hash.ts';
-import type { World } from '../world.ts';
 import { observe } from './observe.ts';
 import { unreadyOther } from './pods.ts';
 import { seenSeed } from './seed-pods.ts';

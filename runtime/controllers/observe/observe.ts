@@ -5,12 +5,13 @@
 import { LABELS } from '../../../api/names.ts';
 import { present } from '../../../api/present.ts';
 import { isShowingAsked } from '../../core/certificates/ca-change.ts';
-import { knownOr, type Observed, type SeenPod, type SeenQuorum } from '../../core/cluster/observed.ts';
+import { knownOr } from '../../core/cluster/fact.ts';
+import type { Observed, SeenPod, SeenQuorum } from '../../core/cluster/observed.ts';
 import { knownSnapshot } from '../../core/store/known-snapshots.ts';
 import { readLocation } from '../../core/store/stores.ts';
 import { withLimit } from '../../ports/clock.ts';
 import { withShown } from '../certificates/observe-shown.ts';
-import { type ClusterName, clusterKey, type Dialled, type World } from '../world.ts';
+import { type ClusterName, clusterKey, type Dialled, type World } from '../context.ts';
 import { claimAndNamespace, mustReadClaim } from './claim.ts';
 import { seenBudget, seenMembers, seenQuorum, seenRestores } from './cluster-objects.ts';
 import { seenDefrags } from './defrags.ts';

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { known, type SeenQuorum } from '../../core/cluster/observed.ts';
-import type { World } from '../world.ts';
+import { known } from '../../core/cluster/fact.ts';
+import type { SeenQuorum } from '../../core/cluster/observed.ts';
+import type { World } from '../context.ts';
 import { oldPlaces } from './old-members.ts';
 
 const CLUSTER = { namespace: 'team-a', name: 'demo' };

@@ -1,17 +1,11 @@
 /** Finds the members of the cluster that is to be taken over, and asks them for their status. */
 import type { EndpointSlice } from 'kubernetes-types/discovery/v1.js';
 import { present } from '../../../api/present.ts';
-import {
-  type Fact,
-  known,
-  knownOr,
-  type SeenOldMember,
-  type SeenQuorum,
-  unknownBy,
-} from '../../core/cluster/observed.ts';
+import { type Fact, known, knownOr, unknownBy } from '../../core/cluster/fact.ts';
+import type { SeenOldMember, SeenQuorum } from '../../core/cluster/observed.ts';
 import { mayHaveOldMembers, oldService } from '../../core/cluster/old-members.ts';
 import { resources, type Stored } from '../../ports/kube.ts';
-import { type ClusterName, clusterKey, type World } from '../world.ts';
+import { type ClusterName, clusterKey, type World } from '../context.ts';
 import { askStatus } from './etcd-answers.ts';
 
 /** etcd itself advises at most seven members. A Service with more endpoints leads to something else, too. */

@@ -1,8 +1,9 @@
-import { type Fact, known, type SeenOldOperator, type SeenQuorum, unknownBy } from '../../core/cluster/observed.ts';
+import { type Fact, known, unknownBy } from '../../core/cluster/fact.ts';
+import type { SeenOldOperator, SeenQuorum } from '../../core/cluster/observed.ts';
 import { isBeforeTakeover } from '../../core/cluster/old-members.ts';
 import { OLD_OPERATOR_LEASES } from '../../core/takeover/old-operators.ts';
 import { resources } from '../../ports/kube.ts';
-import type { World } from '../world.ts';
+import type { World } from '../context.ts';
 
 /** The operators that may have made the old members. Undefined unless a takeover is about to begin. */
 export const oldOperators = async (

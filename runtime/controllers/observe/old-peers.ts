@@ -1,12 +1,13 @@
 /** Finds out before a takeover whether new members could connect to the old ones. */
 import { TLS_FILES } from '../../../api/names.ts';
-import { type Fact, known, knownOr, type Observed, type SeenOldPeer, unknownBy } from '../../core/cluster/observed.ts';
+import { type Fact, known, knownOr, unknownBy } from '../../core/cluster/fact.ts';
+import type { Observed, SeenOldPeer } from '../../core/cluster/observed.ts';
 import { isBeforeTakeover } from '../../core/cluster/old-members.ts';
 import { firstProblem } from '../../core/cluster/trust.ts';
 import { withLimit } from '../../ports/clock.ts';
 import type { EtcdMember, EtcdTls } from '../../ports/etcd.ts';
 import { secretBytes } from '../../ports/secrets.ts';
-import type { World } from '../world.ts';
+import type { World } from '../context.ts';
 
 const DEADLINE_MS = 3_000;
 

@@ -1,10 +1,11 @@
 /** Finds out whether etcd asks for passwords, and which members can check them. */
 import type { Pod } from 'kubernetes-types/core/v1.js';
 import { ANNOTATIONS } from '../../../api/names.ts';
-import { type Fact, known, type SeenAuth, type SeenQuorum, unknown, unknownBy } from '../../core/cluster/observed.ts';
+import { type Fact, known, unknown, unknownBy } from '../../core/cluster/fact.ts';
+import type { SeenAuth, SeenQuorum } from '../../core/cluster/observed.ts';
 import { isBeforeTakeover } from '../../core/cluster/old-members.ts';
 import type { Stored } from '../../ports/kube.ts';
-import { type ClusterName, clusterKey, type Dialled, type World } from '../world.ts';
+import { type ClusterName, clusterKey, type Dialled, type World } from '../context.ts';
 import { type Answering, leads, MAJORITY_DEADLINE_MS } from './etcd-answers.ts';
 import { isServing } from './pods.ts';
 

@@ -1,9 +1,10 @@
 /** Finds out what there is to know of a member's Pod: its container, its node, its notes, and what etcd in it answers. */
 import type { ContainerState, ContainerStatus, Pod } from 'kubernetes-types/core/v1.js';
 import { ANNOTATIONS, CONTAINER, LABELS, ROLE_VOTER } from '../../../api/names.ts';
-import { type SeenContainer, type SeenPod, unknown } from '../../core/cluster/observed.ts';
+import { unknown } from '../../core/cluster/fact.ts';
+import type { SeenContainer, SeenPod } from '../../core/cluster/observed.ts';
 import type { Stored } from '../../ports/kube.ts';
-import type { ClusterName, World } from '../world.ts';
+import type { ClusterName, World } from '../context.ts';
 import { askMember } from './etcd-answers.ts';
 import { controllerUID, isDeleting, milliseconds } from './metadata.ts';
 import { hostOf } from './nodes.ts';

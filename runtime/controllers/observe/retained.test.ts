@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import type { SeenQuorum } from '../../core/cluster/observed.ts';
-import type { World } from '../world.ts';
+import type { World } from '../context.ts';
 import { retainedOf } from './retained.ts';
 
 const volume = { metadata: { name: 'demo-0-aaaaa', uid: 'volume', labels: {} } };

@@ -2,9 +2,10 @@
 import type { PersistentVolumeClaim } from 'kubernetes-types/core/v1.js';
 import { ANNOTATIONS, LABELS, memberOfIncarnation } from '../../../api/names.ts';
 import { readMemberNote, readUntil } from '../../../api/retained-notes.ts';
-import { type Fact, known, type SeenQuorum, type SeenRetained, unknownBy } from '../../core/cluster/observed.ts';
+import { type Fact, known, unknownBy } from '../../core/cluster/fact.ts';
+import type { SeenQuorum, SeenRetained } from '../../core/cluster/observed.ts';
 import { resources, type Stored } from '../../ports/kube.ts';
-import { type ClusterName, clusterKey, type World } from '../world.ts';
+import { type ClusterName, clusterKey, type World } from '../context.ts';
 import { isDeleting } from './metadata.ts';
 import { readFloor } from './volumes.ts';
 

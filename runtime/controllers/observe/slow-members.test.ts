@@ -6,7 +6,7 @@ import { fakeClock } from '../../../test/fakes/fake-clock.ts';
 import { pause } from '../../ports/clock.ts';
 import { type EtcdCall, EtcdFault, type EtcdFaultReason, type EtcdMemberClient } from '../../ports/etcd.ts';
 import type { Stored } from '../../ports/kube.ts';
-import type { World } from '../world.ts';
+import type { World } from '../context.ts';
 import { observe } from './observe.ts';
 
 const podOf = (n: number): Stored<Pod> => ({

@@ -3,10 +3,11 @@ import { describe, test } from 'node:test';
 import { ANNOTATIONS, LABELS } from '../../../api/names.ts';
 import { kubeInProcess } from '../../../test/fakes/fake-kube-in-process.ts';
 import { fakeKubeStore, type Obj } from '../../../test/fakes/fake-kube-store.ts';
-import { known, type Observed, unknown } from '../../core/cluster/observed.ts';
+import { known, unknown } from '../../core/cluster/fact.ts';
+import type { Observed } from '../../core/cluster/observed.ts';
 import { EtcdFault, type EtcdFaultReason } from '../../ports/etcd.ts';
 import { KubeFault, resources } from '../../ports/kube.ts';
-import type { World } from '../world.ts';
+import type { World } from '../context.ts';
 import { strangersOf } from './strangers.ts';
 
 const { signal } = new AbortController();

@@ -1,11 +1,12 @@
 /** Looks for what is left of members that etcd lists but that belong to no EtcdMember. */
 import { ANNOTATIONS, LABELS, PORTS, peerHost } from '../../../api/names.ts';
-import { type Fact, known, type Observed, type SeenStranger, unknownBy } from '../../core/cluster/observed.ts';
+import { type Fact, known, unknownBy } from '../../core/cluster/fact.ts';
+import type { Observed, SeenStranger } from '../../core/cluster/observed.ts';
 import { classify } from '../../core/cluster/situation.ts';
 import { type ListedIncarnation, listedIncarnation, strangersIn } from '../../core/cluster/strangers.ts';
 import { EtcdFault } from '../../ports/etcd.ts';
 import { type KubeObject, resources, type Stored } from '../../ports/kube.ts';
-import { kinds, type World } from '../world.ts';
+import { kinds, type World } from '../context.ts';
 
 const PROBE_DEADLINE_MS = 1_000;
 

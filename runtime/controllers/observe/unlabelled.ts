@@ -3,9 +3,10 @@
  * removed, or that a person restored by hand, would count as lost. So a recorded object that is missing is read by its name.
  */
 import { clusterLabels, incarnationName, LABELS, memberSelector, SEED_ROLE } from '../../../api/names.ts';
-import { type Fact, known, type SeenMember, type SeenUnlabelled, unknownBy } from '../../core/cluster/observed.ts';
+import { type Fact, known, unknownBy } from '../../core/cluster/fact.ts';
+import type { SeenMember, SeenUnlabelled } from '../../core/cluster/observed.ts';
 import { type KubeObject, type Resource, resources } from '../../ports/kube.ts';
-import { type ClusterName, clusterKey, type World } from '../world.ts';
+import { type ClusterName, clusterKey, type World } from '../context.ts';
 
 type Missing = { readonly kind: SeenUnlabelled['kind']; readonly member: string; readonly token: string };
 

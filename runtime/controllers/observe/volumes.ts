@@ -3,7 +3,7 @@ import type { PersistentVolumeClaim } from 'kubernetes-types/core/v1.js';
 import { ANNOTATIONS, incarnationName, LABELS, seedOf } from '../../../api/names.ts';
 import type { SeenPod, SeenQuorum, SeenVolume } from '../../core/cluster/observed.ts';
 import { resources, type Stored } from '../../ports/kube.ts';
-import type { World } from '../world.ts';
+import type { World } from '../context.ts';
 import { isDeleting, milliseconds } from './metadata.ts';
 import { homeOf } from './nodes.ts';
 

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { afterEach, describe, test } from 'node:test';
-import type { EtcdClusterPolicy } from '../../../api/etcdcluster.gen.ts';
+import type { EtcdClusterPolicy } from '../../../api/generated/etcdcluster.gen.ts';
 import { fakeClock } from '../../../test/fakes/fake-clock.ts';
 import { startFakeKube } from '../../../test/fakes/fake-kube.ts';
 import { resources } from '../../ports/kube.ts';
-import { createMetrics } from '../process/metrics.ts';
+import { createMetrics } from '../manager/metrics.ts';
 import { keepCounting } from './counting.ts';
 
 const MINUTE = 60_000;

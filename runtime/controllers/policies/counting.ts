@@ -5,12 +5,12 @@
  * from time to time, and writes only numbers that have changed.
  */
 import { equalJson } from '../../../api/equal-json.ts';
-import type { EtcdPolicy } from '../../../api/etcdpolicy.gen.ts';
+import type { EtcdPolicy } from '../../../api/generated/etcdpolicy.gen.ts';
 import { countClusters, type PolicyCounts } from '../../core/policies/counts.ts';
 import { type Clock, pause } from '../../ports/clock.ts';
 import { isFault, type Kube, KubeFault, resources, type Stored } from '../../ports/kube.ts';
-import type { Metrics } from '../process/metrics.ts';
-import { FIELD_MANAGER, type Log } from '../world.ts';
+import { FIELD_MANAGER, type Log } from '../context.ts';
+import type { Metrics } from '../manager/metrics.ts';
 
 export type CountingWorld = {
   readonly kube: Pick<Kube, 'list' | 'mergePatch'>;

@@ -1,8 +1,8 @@
 /** Carries out the steps that replace the data of a running cluster by a snapshot. */
 
 import { randomUUID } from 'node:crypto';
-import type { EtcdQuorumPastRestore, EtcdQuorumRestoring } from '../../../api/etcdquorum.gen.ts';
-import type { EtcdRestore } from '../../../api/etcdrestore.gen.ts';
+import type { EtcdQuorumPastRestore, EtcdQuorumRestoring } from '../../../api/generated/etcdquorum.gen.ts';
+import type { EtcdRestore } from '../../../api/generated/etcdrestore.gen.ts';
 import { incarnationName } from '../../../api/names.ts';
 import { present } from '../../../api/present.ts';
 import type { Step, StepOf } from '../../core/cluster/steps.ts';

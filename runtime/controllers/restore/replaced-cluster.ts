@@ -1,6 +1,6 @@
 /** What a recovery and a restore in place share: a new cluster takes the place of one whose Pods may still run. */
 import { LABELS } from '../../../api/names.ts';
-import { isLeftBehind } from '../../core/members/lost-nodes.ts';
+import { isLeftBehind } from '../../core/repair/lost-nodes.ts';
 import { isSeedPod } from '../../core/restore/seeding.ts';
 import { resources } from '../../ports/kube.ts';
 import type { Scene } from '../writes.ts';

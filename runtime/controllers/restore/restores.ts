@@ -1,19 +1,19 @@
 /** Passes over EtcdRestores. Each pass copies the progress of one restore from the status of its EtcdQuorum into its own status. */
 import type { Pod } from 'kubernetes-types/core/v1.js';
-import type { EtcdRestore, EtcdRestoreStatus } from '../../../api/etcdrestore.gen.ts';
+import type { EtcdRestore, EtcdRestoreStatus } from '../../../api/generated/etcdrestore.gen.ts';
 import { ANNOTATIONS } from '../../../api/names.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import type { SeenSeed } from '../../core/cluster/observed.ts';
-import { isAway } from '../../core/members/lost-nodes.ts';
+import { isAway } from '../../core/repair/lost-nodes.ts';
 import { restoreStatus } from '../../core/restore/restore-report.ts';
 import { sourceOf } from '../../core/restore/restores.ts';
 import { isSeedPod, seedPodName } from '../../core/restore/seeding.ts';
 import { isFault, type Resource, resources, type Stored } from '../../ports/kube.ts';
+import { clusterKey, type World } from '../context.ts';
 import { hostOf } from '../observe/nodes.ts';
 import { unschedulable } from '../observe/pods.ts';
 import { seenSeed } from '../observe/seed-pods.ts';
 import { patchStatus } from '../status-patch.ts';
-import { clusterKey, type World } from '../world.ts';
 
 export const restoreKind = resources.etcdrestores as Resource<EtcdRestore>;
 

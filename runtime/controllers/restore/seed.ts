@@ -1,5 +1,5 @@
 /** Creates the volume of a new incarnation and the Pod that fills it, from a snapshot or from a survivor's data. */
-import type { EtcdMemberResourceRef } from '../../../api/etcdmember.gen.ts';
+import type { EtcdMemberResourceRef } from '../../../api/generated/etcdmember.gen.ts';
 import type { SeenQuorum } from '../../core/cluster/observed.ts';
 import type { ObjectName, SeedSource } from '../../core/cluster/steps.ts';
 import { incarnationRefs, memberVolume } from '../../core/pods/member-pod.ts';

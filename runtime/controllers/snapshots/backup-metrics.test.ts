@@ -1,8 +1,11 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { Registry } from 'prom-client';
-import type { EtcdSnapshot } from '../../../api/etcdsnapshot.gen.ts';
-import type { EtcdSnapshotSchedule, EtcdSnapshotScheduleStatus } from '../../../api/etcdsnapshotschedule.gen.ts';
+import type { EtcdSnapshot } from '../../../api/generated/etcdsnapshot.gen.ts';
+import type {
+  EtcdSnapshotSchedule,
+  EtcdSnapshotScheduleStatus,
+} from '../../../api/generated/etcdsnapshotschedule.gen.ts';
 import type { Stored } from '../../ports/kube.ts';
 import { countEndings, createBackupMetrics, tellBackups } from './backup-metrics.ts';
 

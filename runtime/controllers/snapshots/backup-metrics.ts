@@ -3,8 +3,8 @@
  * The counters of snapshots have no names, because there would be a new series for each snapshot.
  */
 import { Counter, Gauge, type Registry } from 'prom-client';
-import type { EtcdSnapshot } from '../../../api/etcdsnapshot.gen.ts';
-import type { EtcdSnapshotSchedule } from '../../../api/etcdsnapshotschedule.gen.ts';
+import type { EtcdSnapshot } from '../../../api/generated/etcdsnapshot.gen.ts';
+import type { EtcdSnapshotSchedule } from '../../../api/generated/etcdsnapshotschedule.gen.ts';
 import type { Stored } from '../../ports/kube.ts';
 
 export type BackupMetrics = ReturnType<typeof createBackupMetrics>;

@@ -1,7 +1,7 @@
 /** Asks for the snapshot that is stored before a takeover. */
 import { RETRY_MS } from '../../core/cluster/rule.ts';
 import type { StepOf } from '../../core/cluster/steps.ts';
-import { clusterKey } from '../world.ts';
+import { clusterKey } from '../context.ts';
 import { changeQuorum, DONE, type Outcome, type Scene } from '../writes.ts';
 import { makeLastingSnapshot } from './last-snapshots.ts';
 

@@ -1,7 +1,7 @@
 /** Passes over EtcdClusters: each sees to it that a cluster is not deleted with its data before a last snapshot is stored. */
-import type { EtcdCluster } from '../../../api/etcdcluster.gen.ts';
-import type { EtcdMember } from '../../../api/etcdmember.gen.ts';
-import type { EtcdSnapshot } from '../../../api/etcdsnapshot.gen.ts';
+import type { EtcdCluster } from '../../../api/generated/etcdcluster.gen.ts';
+import type { EtcdMember } from '../../../api/generated/etcdmember.gen.ts';
+import type { EtcdSnapshot } from '../../../api/generated/etcdsnapshot.gen.ts';
 import { ANNOTATIONS, API_VERSION, clusterLabels, LAST_SNAPSHOT_FINALIZER } from '../../../api/names.ts';
 import { present } from '../../../api/present.ts';
 import {
@@ -13,8 +13,8 @@ import {
 } from '../../core/snapshots/last-snapshot.ts';
 import type { SeenCluster } from '../../core/snapshots/snapshot-plan.ts';
 import { isFault, resources, type Stored } from '../../ports/kube.ts';
+import { type Cache, clusterKey, FIELD_MANAGER, type World } from '../context.ts';
 import { isTerminating } from '../observe/claim.ts';
-import { type Cache, clusterKey, FIELD_MANAGER, type World } from '../world.ts';
 import { LOOK_AGAIN_MS, recorded, type SnapshotWorld, snapshotKind } from './snapshot-jobs.ts';
 import { seenCluster } from './snapshots.ts';
 

@@ -5,11 +5,11 @@
 
 import type { Job } from 'kubernetes-types/batch/v1.js';
 import type { ContainerStatus, Pod } from 'kubernetes-types/core/v1.js';
-import type { EtcdSnapshot, EtcdSnapshotStatus } from '../../../api/etcdsnapshot.gen.ts';
+import type { EtcdSnapshot, EtcdSnapshotStatus } from '../../../api/generated/etcdsnapshot.gen.ts';
 import { ANNOTATIONS, CONTAINER, ordinalOf } from '../../../api/names.ts';
 import { present } from '../../../api/present.ts';
 import type { Reason } from '../../../api/reasons.ts';
-import { type Fact, known, unknown } from '../../core/cluster/observed.ts';
+import { type Fact, known, unknown } from '../../core/cluster/fact.ts';
 import {
   COMPARE,
   FETCH,
@@ -23,7 +23,7 @@ import { type ProofObserved, type ProofReport, planProof, type SeenProofJob } fr
 import { SCHEDULE_LABEL } from '../../core/snapshots/snapshot-job.ts';
 import { knownSnapshot } from '../../core/store/known-snapshots.ts';
 import type { Stored } from '../../ports/kube.ts';
-import { clusterKey } from '../world.ts';
+import { clusterKey } from '../context.ts';
 import {
   jobOf,
   jobState,

@@ -1,17 +1,20 @@
 /** Passes over EtcdSnapshotSchedules. */
 
-import type { EtcdSnapshot } from '../../../api/etcdsnapshot.gen.ts';
-import type { EtcdSnapshotSchedule, EtcdSnapshotScheduleStatus } from '../../../api/etcdsnapshotschedule.gen.ts';
+import type { EtcdSnapshot } from '../../../api/generated/etcdsnapshot.gen.ts';
+import type {
+  EtcdSnapshotSchedule,
+  EtcdSnapshotScheduleStatus,
+} from '../../../api/generated/etcdsnapshotschedule.gen.ts';
 import { ANNOTATIONS, API_VERSION, clusterLabels } from '../../../api/names.ts';
 import { present } from '../../../api/present.ts';
 import type { Reason } from '../../../api/reasons.ts';
-import type { Instant } from '../../core/cluster/observed.ts';
+import type { Instant } from '../../core/cluster/fact.ts';
 import type { Times } from '../../core/cluster/times.ts';
 import { planSchedule, type ScheduledSnapshot, type ScheduleObserved } from '../../core/snapshots/schedule-plan.ts';
 import { SCHEDULE_LABEL } from '../../core/snapshots/snapshot-job.ts';
 import { isFault, type Resource, resources, type Stored } from '../../ports/kube.ts';
+import { clusterKey, FIELD_MANAGER } from '../context.ts';
 import { patchStatus } from '../status-patch.ts';
-import { clusterKey, FIELD_MANAGER } from '../world.ts';
 import { requestOf } from './proofs.ts';
 import { type SnapshotWorld, snapshotKind } from './snapshot-jobs.ts';
 import { seenCluster } from './snapshots.ts';

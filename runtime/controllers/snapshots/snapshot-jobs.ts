@@ -1,13 +1,13 @@
 /** What the passes over snapshots and over proofs share: how they read, start and delete their Jobs, and write the status. */
 import type { Job } from 'kubernetes-types/batch/v1.js';
 import type { Pod } from 'kubernetes-types/core/v1.js';
-import type { EtcdSnapshot, EtcdSnapshotStatus } from '../../../api/etcdsnapshot.gen.ts';
-import type { EtcdSnapshotSchedule } from '../../../api/etcdsnapshotschedule.gen.ts';
+import type { EtcdSnapshot, EtcdSnapshotStatus } from '../../../api/generated/etcdsnapshot.gen.ts';
+import type { EtcdSnapshotSchedule } from '../../../api/generated/etcdsnapshotschedule.gen.ts';
 import type { SeenJob, SnapshotProgress } from '../../core/snapshots/snapshot-plan.ts';
 import { isFault, type KubeObject, type Resource, resources, type Stored } from '../../ports/kube.ts';
+import { type Cache, FIELD_MANAGER, type World } from '../context.ts';
 import { unschedulable } from '../observe/pods.ts';
 import { patchStatus } from '../status-patch.ts';
-import { type Cache, FIELD_MANAGER, type World } from '../world.ts';
 
 export type SnapshotWorld = Pick<World, 'kube' | 'secrets' | 'clock' | 'log' | 'announce' | 'installation'> & {
   readonly caches: Pick<World['caches'], 'quorums' | 'pods' | 'members'> & {

@@ -2,11 +2,11 @@
 
 import type { Job } from 'kubernetes-types/batch/v1.js';
 import type { Pod } from 'kubernetes-types/core/v1.js';
-import type { EtcdSnapshot, EtcdSnapshotStatus } from '../../../api/etcdsnapshot.gen.ts';
+import type { EtcdSnapshot, EtcdSnapshotStatus } from '../../../api/generated/etcdsnapshot.gen.ts';
 import { addressURL, clientURL, inUseName, LABELS } from '../../../api/names.ts';
 import { present } from '../../../api/present.ts';
 import type { Reason } from '../../../api/reasons.ts';
-import { known, unknown } from '../../core/cluster/observed.ts';
+import { known, unknown } from '../../core/cluster/fact.ts';
 import {
   AGENT_PORT,
   SCHEDULE_LABEL,
@@ -24,8 +24,8 @@ import {
 import { ManifestUnreadable, parseManifest } from '../../core/store/manifest.ts';
 import type { Stored } from '../../ports/kube.ts';
 import { rootSecretOf } from '../certificates/in-use-secrets.ts';
+import { clusterKey } from '../context.ts';
 import { isServing } from '../observe/pods.ts';
-import { clusterKey } from '../world.ts';
 import { passOverProof } from './proofs.ts';
 import {
   jobOf,

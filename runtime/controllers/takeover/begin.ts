@@ -1,6 +1,6 @@
 /** Records that a person has consented to a takeover, and which members the cluster had then. */
 import { present } from '../../../api/present.ts';
-import { knownOr } from '../../core/cluster/observed.ts';
+import { knownOr } from '../../core/cluster/fact.ts';
 import type { StepOf } from '../../core/cluster/steps.ts';
 import { changeQuorum, DONE, type Outcome, type Scene } from '../writes.ts';
 

@@ -4,8 +4,8 @@ import { ANNOTATIONS } from '../../../api/names.ts';
 import type { StepOf } from '../../core/cluster/steps.ts';
 import { EtcdFault } from '../../ports/etcd.ts';
 import { isFault, REFUSALS, resources } from '../../ports/kube.ts';
+import { FIELD_MANAGER } from '../context.ts';
 import { callInTurn, provenClients } from '../member-calls.ts';
-import { FIELD_MANAGER } from '../world.ts';
 import { DONE, keep, type Outcome, patchPod, patchVolume, type Scene } from '../writes.ts';
 
 export const writeMetadata = async (scene: Scene, step: StepOf<'WriteMetadata'>): Promise<Outcome> => {

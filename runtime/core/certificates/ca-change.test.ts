@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { type Fact, known, unknown } from '../cluster/observed.ts';
+import { type Fact, known, unknown } from '../cluster/fact.ts';
 import type { Situation } from '../cluster/situation.ts';
 import type { Step } from '../cluster/steps.ts';
 import type { CertificateRole, SeenAuthority, SeenCertificate, SeenSecret } from '../cluster/trust.ts';

@@ -8,9 +8,10 @@
  *
  * The copy also tells how far the change is, so another process of the runtime can continue it.
  */
-import type { EtcdQuorumStatus } from '../../../api/etcdquorum.gen.ts';
+import type { EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
 import type { InUsePurpose } from '../../../api/names.ts';
-import { known, type SeenPod } from '../cluster/observed.ts';
+import { known } from '../cluster/fact.ts';
+import type { SeenPod } from '../cluster/observed.ts';
 import type { Situation, Slot } from '../cluster/situation.ts';
 import type { Step, StepOf } from '../cluster/steps.ts';
 import {

@@ -2,14 +2,14 @@
  * Turns etcd's authentication on once all members serve, and off when the claim says so. Gives root the password from the
  * claim's Secret.
  */
-import type { EtcdQuorumStatus } from '../../../api/etcdquorum.gen.ts';
+import type { EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import type { SeenAuth } from '../cluster/observed.ts';
 import { RETRY_MS, type Rule, wait } from '../cluster/rule.ts';
 import { isFormed, isHealthyVoter, type Listed, type Recorded, type Situation } from '../cluster/situation.ts';
 import type { Step } from '../cluster/steps.ts';
 import { pause } from '../members/restart.ts';
-import { allPods } from '../members/standing.ts';
+import { allPods } from '../pods/member-predicates.ts';
 
 /** Whether members serve without TLS. Then the runtime sends no password. */
 const isWithoutTls = (s: Situation): boolean =>

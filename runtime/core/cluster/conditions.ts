@@ -1,6 +1,6 @@
 /** Makes the conditions of a status from their new values and from the conditions that the status had before. */
 import type { Reason } from '../../../api/reasons.ts';
-import type { Instant } from './observed.ts';
+import type { Instant } from './fact.ts';
 
 export type Truth = 'True' | 'False' | 'Unknown';
 

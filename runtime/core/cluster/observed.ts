@@ -4,33 +4,19 @@
  * equal values.
  */
 
-import type { EtcdDefragSpec, EtcdDefragStatus } from '../../../api/etcddefrag.gen.ts';
-import type { EtcdMemberSpec, EtcdMemberStatus } from '../../../api/etcdmember.gen.ts';
-import type { EtcdQuorumSpec, EtcdQuorumStatus } from '../../../api/etcdquorum.gen.ts';
-import type { EtcdRestoreStatus } from '../../../api/etcdrestore.gen.ts';
-import type { EtcdSnapshotStatus } from '../../../api/etcdsnapshot.gen.ts';
+import type { EtcdDefragSpec, EtcdDefragStatus } from '../../../api/generated/etcddefrag.gen.ts';
+import type { EtcdMemberSpec, EtcdMemberStatus } from '../../../api/generated/etcdmember.gen.ts';
+import type { EtcdQuorumSpec, EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
+import type { EtcdRestoreStatus } from '../../../api/generated/etcdrestore.gen.ts';
+import type { EtcdSnapshotStatus } from '../../../api/generated/etcdsnapshot.gen.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import type { RetainedMember } from '../../../api/retained-notes.ts';
 import type { EtcdMemberStatus as EtcdAnswer, EtcdHashKv, EtcdMembership } from '../../ports/etcd.ts';
 import type { PeerGreeting } from '../../ports/peers.ts';
 import type { KnownSnapshot } from '../store/known-snapshots.ts';
 import type { StoreLocation } from '../store/location.ts';
+import type { Fact, Instant } from './fact.ts';
 import type { SeenCertificate, Trust } from './trust.ts';
-
-export type Fact<T> = { readonly known: true; readonly value: T } | { readonly known: false; readonly why: string };
-
-export const known = <T>(value: T): Fact<T> => ({ known: true, value });
-export const unknown = <T = never>(why: string): Fact<T> => ({ known: false, why });
-/** An unknown fact. The message of the error is its cause. */
-export const unknownBy = <T = never>(error: unknown): Fact<T> =>
-  unknown(error instanceof Error ? error.message : String(error));
-
-/** The value of a known fact, and `otherwise` if it is unknown or was not looked up. */
-export const knownOr = <T>(fact: Fact<T> | undefined, otherwise: T): T =>
-  fact?.known === true ? fact.value : otherwise;
-
-/** Milliseconds since the epoch. */
-export type Instant = number;
 
 export type SeenContainer = {
   /** `containerd://…`. Kubernetes gives each start of the container a new ID. Undefined before the first start. */

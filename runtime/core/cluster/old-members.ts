@@ -3,7 +3,8 @@
  * then they leave. Until the last one has left, they count for the quorum.
  */
 import type { EtcdMember, EtcdMemberStatus } from '../../ports/etcd.ts';
-import { knownOr, type SeenOldMember, type SeenQuorum } from './observed.ts';
+import { knownOr } from './fact.ts';
+import type { SeenOldMember, SeenQuorum } from './observed.ts';
 import { isHealthyVoter, type Situation } from './situation.ts';
 
 /** Whether the claim takes a cluster over, and old members may still be there. A cluster that has formed by itself takes none over. */

@@ -1,7 +1,7 @@
 /** The type of a rule of the plan, and helpers that all rules use. */
 import { present } from '../../../api/present.ts';
 import type { Reason } from '../../../api/reasons.ts';
-import type { Situation } from './situation.ts';
+import type { Situation, Slot } from './situation.ts';
 import type { ObjectName, Step } from './steps.ts';
 
 /**
@@ -38,3 +38,15 @@ export const wait = (reason: Reason, message: string, recheckMs?: number): Step 
   message,
   ...present({ recheckMs }),
 });
+
+export type Replacement = {
+  readonly slot: Slot;
+  readonly why: string;
+  readonly reason: Reason;
+  /** Whether the member can be replaced now. */
+  readonly safe: boolean;
+  /** The trouble that this repairs. The repair budget counts it. */
+  readonly cause?: Reason;
+  /** The step to take instead, while the repair budget does not allow the replacement. */
+  readonly instead?: Step | undefined;
+};

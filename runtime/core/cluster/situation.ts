@@ -2,11 +2,12 @@
  * Turns what a pass observed into one classified slot for each EtcdMember, so that the rules need not read raw objects. Nothing
  * here decides what to do.
  */
-import type { EtcdQuorumStatus } from '../../../api/etcdquorum.gen.ts';
+import type { EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
 import { hasPeerURL, incarnationName, seedOf } from '../../../api/names.ts';
 import type { EtcdMember } from '../../ports/etcd.ts';
-import type { Fact, Observed, SeenMember, SeenPod, SeenQuorum, SeenVolume } from './observed.ts';
-import { known, knownOr, unknown } from './observed.ts';
+import type { Fact } from './fact.ts';
+import { known, knownOr, unknown } from './fact.ts';
+import type { Observed, SeenMember, SeenPod, SeenQuorum, SeenVolume } from './observed.ts';
 import { authoritiesOf, type CertificateRole, type Trust, trustBundle } from './trust.ts';
 
 /** Whether a running member serves the data that it should have. */

@@ -4,13 +4,14 @@
  * made with them.
  */
 
-import type { EtcdDefragStatus } from '../../../api/etcddefrag.gen.ts';
+import type { EtcdDefragStatus } from '../../../api/generated/etcddefrag.gen.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import type { RetainedMember } from '../../../api/retained-notes.ts';
 import type { EtcdAlarm } from '../../ports/etcd.ts';
 import type { StoredSource } from '../store/known-snapshots.ts';
 import type { StoreLocation } from '../store/location.ts';
-import type { Instant, SeenDefrag } from './observed.ts';
+import type { Instant } from './fact.ts';
+import type { SeenDefrag } from './observed.ts';
 import type { CertificateRole, Trust } from './trust.ts';
 
 export type ObjectName = { readonly name: string; readonly uid: string };

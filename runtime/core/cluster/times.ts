@@ -1,4 +1,4 @@
-import type { Instant } from './observed.ts';
+import type { Instant } from './fact.ts';
 
 /** The times of the schedule before and after now. */
 export type Times =

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { known, unknown } from './observed.ts';
+import { known, unknown } from './fact.ts';
 import {
   type CertificateRole,
   certificateProblem,

@@ -4,7 +4,7 @@
  */
 import { clientServiceName, peerServiceName } from '../../../api/names.ts';
 import type { Reason } from '../../../api/reasons.ts';
-import type { Fact, Instant } from './observed.ts';
+import type { Fact, Instant } from './fact.ts';
 import { someOf, tooManyTrusted } from './trust-limits.ts';
 
 /** The side that shows a certificate, and the side that checks it. */

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { EtcdDefragStatus } from '../../../api/etcddefrag.gen.ts';
+import type { EtcdDefragStatus } from '../../../api/generated/etcddefrag.gen.ts';
 import { type PolicyObserved, type PolicyRun, planPolicy, zoneIn } from './policy.ts';
 
 const HOUR = 3_600_000;

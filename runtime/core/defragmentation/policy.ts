@@ -1,11 +1,11 @@
 /** Decides the next step for one EtcdDefragPolicy, and its status. A calendar outside of this file computes the times. */
 
 import { equalJson } from '../../../api/equal-json.ts';
-import type { EtcdDefragStatus } from '../../../api/etcddefrag.gen.ts';
-import type { EtcdDefragPolicySpec, EtcdDefragPolicyStatus } from '../../../api/etcddefragpolicy.gen.ts';
+import type { EtcdDefragStatus } from '../../../api/generated/etcddefrag.gen.ts';
+import type { EtcdDefragPolicySpec, EtcdDefragPolicyStatus } from '../../../api/generated/etcddefragpolicy.gen.ts';
 import { present } from '../../../api/present.ts';
 import { conditions, type Said } from '../cluster/conditions.ts';
-import type { Instant } from '../cluster/observed.ts';
+import type { Instant } from '../cluster/fact.ts';
 import type { Times } from '../cluster/times.ts';
 import { isOver } from './waiting.ts';
 

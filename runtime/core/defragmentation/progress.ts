@@ -1,10 +1,11 @@
 /** Computes the status of an EtcdDefrag from what became of each member. */
 
 import { bytes } from '../../../api/bytes.ts';
-import type { EtcdDefragMember, EtcdDefragStatus } from '../../../api/etcddefrag.gen.ts';
+import type { EtcdDefragMember, EtcdDefragStatus } from '../../../api/generated/etcddefrag.gen.ts';
 import { present } from '../../../api/present.ts';
 import { conditions, type Said } from '../cluster/conditions.ts';
-import type { Instant, SeenDefrag } from '../cluster/observed.ts';
+import type { Instant } from '../cluster/fact.ts';
+import type { SeenDefrag } from '../cluster/observed.ts';
 
 export type Phase = NonNullable<EtcdDefragStatus['phase']>;
 

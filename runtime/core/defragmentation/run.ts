@@ -4,13 +4,13 @@
  */
 
 import { bytes } from '../../../api/bytes.ts';
-import type { EtcdDefragMember } from '../../../api/etcddefrag.gen.ts';
+import type { EtcdDefragMember } from '../../../api/generated/etcddefrag.gen.ts';
 import { alarmsIn } from '../cluster/alarms.ts';
 import type { SeenDefrag } from '../cluster/observed.ts';
 import { named, type Rule } from '../cluster/rule.ts';
 import { isLeader, type Listed } from '../cluster/situation.ts';
 import type { Step } from '../cluster/steps.ts';
-import { type Measured, measured } from '../members/space.ts';
+import { type Measured, measured } from '../repair/space.ts';
 import { defragmented, isAtWork, progress, size, skipped } from './progress.ts';
 import { goesFirst } from './waiting.ts';
 import { isWorthIt } from './worth.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { EtcdDefragStatus } from '../../../api/etcddefrag.gen.ts';
-import type { EtcdQuorumStatus } from '../../../api/etcdquorum.gen.ts';
+import type { EtcdDefragStatus } from '../../../api/generated/etcddefrag.gen.ts';
+import type { EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
 import { restoring } from '../restore/restoring.fixture.ts';
 import { type DefragSeen, dueAt, LONGEST_RUN_MS, waitingStatus } from './waiting.ts';
 

@@ -1,8 +1,9 @@
 /** Tells why an EtcdDefrag has not begun, ends one that takes too long, and knows when one is to be deleted. */
-import type { EtcdDefragStatus } from '../../../api/etcddefrag.gen.ts';
-import type { EtcdQuorumSpec, EtcdQuorumStatus } from '../../../api/etcdquorum.gen.ts';
+import type { EtcdDefragStatus } from '../../../api/generated/etcddefrag.gen.ts';
+import type { EtcdQuorumSpec, EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
 import type { Reason } from '../../../api/reasons.ts';
-import type { Instant, SeenDefrag } from '../cluster/observed.ts';
+import type { Instant } from '../cluster/fact.ts';
+import type { SeenDefrag } from '../cluster/observed.ts';
 import { failed, isAtWork, statusWith } from './progress.ts';
 
 /**

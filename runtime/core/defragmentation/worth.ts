@@ -1,5 +1,5 @@
 /** Decides whether a member has enough free space for a defragmentation, during which it does not answer. */
-import type { EtcdDefragRule } from '../../../api/etcddefrag.gen.ts';
+import type { EtcdDefragRule } from '../../../api/generated/etcddefrag.gen.ts';
 import { amountOf } from '../../../api/quantity.ts';
 import type { Space } from '../cluster/alarms.ts';
 

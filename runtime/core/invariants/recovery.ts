@@ -1,5 +1,5 @@
 /** What must hold before a lost cluster is given up, and while a new one is made from its data or from a snapshot. */
-import type { EtcdQuorumRecovery } from '../../../api/etcdquorum.gen.ts';
+import type { EtcdQuorumRecovery } from '../../../api/generated/etcdquorum.gen.ts';
 import { incarnationName } from '../../../api/names.ts';
 import type { SeenVolume } from '../cluster/observed.ts';
 import type { Situation } from '../cluster/situation.ts';

@@ -3,7 +3,7 @@
  * cluster, so a member started on one would connect to those peers under the ID of a member that is running there.
  */
 import type { Situation, Slot } from '../cluster/situation.ts';
-import { isProvenStart } from './standing.ts';
+import { isProvenStart } from '../pods/member-predicates.ts';
 
 /** The namespace of the original. Undefined if the volume is no copy; a changed annotation does not stop a member that serves. */
 export const copiedFrom = ({ seen }: Situation, { volume, pod }: Slot): string | undefined =>

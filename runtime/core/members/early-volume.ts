@@ -9,7 +9,7 @@ import { named, type Rule } from '../cluster/rule.ts';
 import type { Situation, Slot } from '../cluster/situation.ts';
 import type { Step } from '../cluster/steps.ts';
 import { volumeRecord } from '../pods/member-pod.ts';
-import { freeSlot } from './standing.ts';
+import { freeSlot } from '../pods/member-predicates.ts';
 
 /** The scheduler also reports a Pod as unschedulable for a moment after its volume was bound. */
 const UNSCHEDULABLE_MS = 30_000;

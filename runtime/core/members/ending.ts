@@ -3,7 +3,7 @@
  * in that write and the write itself need the same state.
  */
 
-import type { EtcdMemberStatus } from '../../../api/etcdmember.gen.ts';
+import type { EtcdMemberStatus } from '../../../api/generated/etcdmember.gen.ts';
 import { present } from '../../../api/present.ts';
 import type { Observed, SeenMember } from '../cluster/observed.ts';
 import type { StepOf } from '../cluster/steps.ts';

@@ -9,9 +9,9 @@ import type { Formed, Situation, Slot } from '../cluster/situation.ts';
 import type { ObjectName, Step } from '../cluster/steps.ts';
 import { optionProblems } from '../pods/etcd-config.ts';
 import { blackoutConfig, isLocked, nextConfig, relocked } from '../pods/member-config.ts';
+import { allPods, allVolumes, isProvenStart, isStanding } from '../pods/member-predicates.ts';
 import { isOutdated } from '../pods/outdated.ts';
 import { copiedFrom, copyWarning } from './copied-volumes.ts';
-import { allPods, allVolumes, isProvenStart, isStanding } from './standing.ts';
 
 /** Takes a Pod out of the client Service when its etcd restarts, until its identity is proven again. */
 export const closeToClients: Rule = {

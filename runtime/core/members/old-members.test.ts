@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { observed } from '../../../test/scenarios/world.ts';
-import { known, type SeenForeign, unknown } from '../cluster/observed.ts';
+import { known, unknown } from '../cluster/fact.ts';
+import type { SeenForeign } from '../cluster/observed.ts';
 import { classify } from '../cluster/situation.ts';
 import type { Step } from '../cluster/steps.ts';
 import { removingOldMember } from './old-members.ts';

@@ -14,8 +14,8 @@ import {
 import { RETRY_MS, type Rule, wait } from '../cluster/rule.ts';
 import { isHealthyVoter, type Listed, type Situation } from '../cluster/situation.ts';
 import type { Step } from '../cluster/steps.ts';
+import { safeWithout } from '../pods/member-predicates.ts';
 import { endOf } from './ending.ts';
-import { safeWithout } from './standing.ts';
 
 const isAsked = (s: Situation): boolean =>
   hasConsent(s) && s.quorum?.spec.takeover?.keepOldMembers !== true && s.quorum?.spec.replicas !== 0;

@@ -6,17 +6,6 @@ import { named, RETRY_MS, type Rule, STARTING_RECHECK_MS, wait } from '../cluste
 import { type Formed, isHealthyVoter, type Situation, type Slot } from '../cluster/situation.ts';
 import type { Step } from '../cluster/steps.ts';
 import { joiningConfig, peerScheme } from '../pods/member-config.ts';
-import { awaitsCorrection, isOutdated } from '../pods/outdated.ts';
-import { awaitsEntry } from './commit-entry.ts';
-import { differing, hasCorruptAlarm } from './corrupt.ts';
-import { damagedData, damageOf, isRuinedLearner, isWorthKeeping } from './damaged-data.ts';
-import { cannotReachEarlyVolume, makeVolumeEarly } from './early-volume.ts';
-import { endOf } from './ending.ts';
-import { lockConfig, locked, openToClients } from './identity.ts';
-import { isLostWithNode, lostWithNodes } from './lost-nodes.ts';
-import { removingOldMember } from './old-members.ts';
-import { removingOrphan } from './orphans.ts';
-import { recreatePods } from './restart.ts';
 import {
   isDataless,
   isPodless,
@@ -33,7 +22,18 @@ import {
   untilOldMembersAnswer,
   untilTheyVote,
   wasBegun,
-} from './standing.ts';
+} from '../pods/member-predicates.ts';
+import { awaitsCorrection, isOutdated } from '../pods/outdated.ts';
+import { differing, hasCorruptAlarm } from '../repair/corrupt.ts';
+import { damagedData, damageOf, isRuinedLearner, isWorthKeeping } from '../repair/damaged-data.ts';
+import { isLostWithNode, lostWithNodes } from '../repair/lost-nodes.ts';
+import { awaitsEntry } from './commit-entry.ts';
+import { cannotReachEarlyVolume, makeVolumeEarly } from './early-volume.ts';
+import { endOf } from './ending.ts';
+import { lockConfig, locked, openToClients } from './identity.ts';
+import { removingOldMember } from './old-members.ts';
+import { removingOrphan } from './orphans.ts';
+import { recreatePods } from './restart.ts';
 
 /** Most learners answer within this time after their start. No watch reports that, so the runtime asks often until then. */
 const YOUNG_MS = 4_000;

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { observed } from '../../../test/scenarios/world.ts';
-import { known, type SeenStranger, unknown } from '../cluster/observed.ts';
+import { known, unknown } from '../cluster/fact.ts';
+import type { SeenStranger } from '../cluster/observed.ts';
 import { classify, type Situation } from '../cluster/situation.ts';
 import { brokenInvariant } from '../invariants.ts';
 import { plan } from '../plan.ts';

@@ -5,8 +5,8 @@ import { RETRY_MS, type Rule, wait } from '../cluster/rule.ts';
 import type { Listed, Situation } from '../cluster/situation.ts';
 import type { Step } from '../cluster/steps.ts';
 import { listedIncarnation, strangersIn } from '../cluster/strangers.ts';
+import { safeWithout } from '../pods/member-predicates.ts';
 import { endOf } from './ending.ts';
-import { safeWithout } from './standing.ts';
 
 type Verdict =
   | { readonly is: 'orphan'; readonly name: string }

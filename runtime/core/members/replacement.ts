@@ -1,16 +1,10 @@
 /** Decides which membership change begins next. */
 
 import { present } from '../../../api/present.ts';
-import type { Reason } from '../../../api/reasons.ts';
 import { wantedSize } from '../cluster/old-members.ts';
+import type { Replacement } from '../cluster/rule.ts';
 import { named, RETRY_MS, type Rule, wait } from '../cluster/rule.ts';
 import { isCordoned, isHealthyVoter, isLeader, type Listed, type Situation, type Slot } from '../cluster/situation.ts';
-import type { Step } from '../cluster/steps.ts';
-import { differing } from './corrupt.ts';
-import { damagedData } from './damaged-data.ts';
-import { nextVolume } from './early-volume.ts';
-import { untilSnapshotIsStored } from './first-snapshot.ts';
-import { lostWithNodes } from './lost-nodes.ts';
 import {
   freeSlot,
   isDataless,
@@ -23,7 +17,12 @@ import {
   spareInMs,
   untilOldMembersAnswer,
   untilTheyVote,
-} from './standing.ts';
+} from '../pods/member-predicates.ts';
+import { differing } from '../repair/corrupt.ts';
+import { damagedData } from '../repair/damaged-data.ts';
+import { lostWithNodes } from '../repair/lost-nodes.ts';
+import { nextVolume } from './early-volume.ts';
+import { untilSnapshotIsStored } from './first-snapshot.ts';
 
 /** Deletes Pods and volumes of abandoned operations. Neither the EtcdMember's record nor etcd's list has them. */
 export const deleteLeftovers: Rule<Listed> = {
@@ -36,18 +35,6 @@ export const deleteLeftovers: Rule<Listed> = {
     }
     return undefined;
   },
-};
-
-export type Replacement = {
-  readonly slot: Slot;
-  readonly why: string;
-  readonly reason: Reason;
-  /** Whether the member can be replaced now. */
-  readonly safe: boolean;
-  /** The trouble that this repairs. The repair budget counts it. */
-  readonly cause?: Reason;
-  /** The step to take instead, while the repair budget does not allow the replacement. */
-  readonly instead?: Step | undefined;
 };
 
 /** The members to replace: first those that cannot come back, then those that a person deleted. */

@@ -6,8 +6,8 @@ import { named, RETRY_MS, type Rule, wait } from '../cluster/rule.ts';
 import type { Formed } from '../cluster/situation.ts';
 import type { Placement } from '../cluster/steps.ts';
 import { blackoutConfig, nextConfig } from '../pods/member-config.ts';
+import { allPods, isPodless, isRefused, isTerminal, placement, refusedSpec } from '../pods/member-predicates.ts';
 import { copiedFrom } from './copied-volumes.ts';
-import { allPods, isPodless, isRefused, isTerminal, placement, refusedSpec } from './standing.ts';
 
 /**
  * Whether a Pod keeps its deleted volume in existence. Kubernetes removes such a volume only after the Pod, even if that has

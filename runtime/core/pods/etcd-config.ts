@@ -3,7 +3,7 @@
  * the wrong type. So this file chooses each key by minor version, and writes each value by its type.
  */
 import { accepts, givenOptions } from '../../../api/etcd-options.ts';
-import type { EtcdMemberOptions } from '../../../api/etcdmember.gen.ts';
+import type { EtcdMemberOptions } from '../../../api/generated/etcdmember.gen.ts';
 import { present } from '../../../api/present.ts';
 
 /** The minor versions for which this file can write a configuration. */

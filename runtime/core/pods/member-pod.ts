@@ -1,7 +1,7 @@
 /** Makes the Pod and the volume of one incarnation from the template in its EtcdMember. */
 import type { Container, PersistentVolumeClaim, Pod, Volume } from 'kubernetes-types/core/v1.js';
 import type { OwnerReference } from 'kubernetes-types/meta/v1.js';
-import type { EtcdMemberResourceRef, EtcdMemberSpec } from '../../../api/etcdmember.gen.ts';
+import type { EtcdMemberResourceRef, EtcdMemberSpec } from '../../../api/generated/etcdmember.gen.ts';
 import {
   ANNOTATIONS,
   API_VERSION,

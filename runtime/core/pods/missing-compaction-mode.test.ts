@@ -1,7 +1,7 @@
 /** Pods whose configuration has a compaction retention but no mode, as earlier releases of the operator wrote it. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import type { EtcdMemberOptions, EtcdMemberSpec } from '../../../api/etcdmember.gen.ts';
+import type { EtcdMemberOptions, EtcdMemberSpec } from '../../../api/generated/etcdmember.gen.ts';
 import { restartPart } from '../../../api/restart-part.ts';
 import { observed } from '../../../test/scenarios/world.ts';
 import { plan } from '../plan.ts';

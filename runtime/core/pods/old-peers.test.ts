@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { observed } from '../../../test/scenarios/world.ts';
-import { known, unknown } from '../cluster/observed.ts';
+import { known, unknown } from '../cluster/fact.ts';
 import { classify, type Situation } from '../cluster/situation.ts';
 import type { Trust } from '../cluster/trust.ts';
 import { uncheckedInPeers } from './old-peers.ts';

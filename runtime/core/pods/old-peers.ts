@@ -1,5 +1,5 @@
 /** Decides what new members must not check in the certificates of their peers, while the old members of a takeover are among them. */
-import { knownOr } from '../cluster/observed.ts';
+import { knownOr } from '../cluster/fact.ts';
 import { hasOldMembers } from '../cluster/old-members.ts';
 import type { Situation } from '../cluster/situation.ts';
 import { strangersIn } from '../cluster/strangers.ts';

@@ -1,6 +1,6 @@
 /** The scheduler's hard constraints, as far as they tie a Pod to the nodes that can mount its volume. */
 import type { Affinity, Node, PodAffinityTerm, PodSpec, Taint } from 'kubernetes-types/core/v1.js';
-import type { EtcdMemberTemplate } from '../../../api/etcdmember.gen.ts';
+import type { EtcdMemberTemplate } from '../../../api/generated/etcdmember.gen.ts';
 import { LABELS, ROLE_VOTER } from '../../../api/names.ts';
 import { present } from '../../../api/present.ts';
 import { matchesSelector, meetsRequirement, type Requirement, requirementsOf } from '../../../api/selectors.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { ETCD_OPTIONS, type EtcdOption } from '../../../api/etcd-options.ts';
-import type { EtcdMemberSpec } from '../../../api/etcdmember.gen.ts';
+import type { EtcdMemberSpec } from '../../../api/generated/etcdmember.gen.ts';
 import { ANNOTATIONS, LABELS } from '../../../api/names.ts';
 import { present } from '../../../api/present.ts';
 import { restartPart } from '../../../api/restart-part.ts';

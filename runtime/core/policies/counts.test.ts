@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import type { EtcdCluster, EtcdClusterPolicy } from '../../../api/etcdcluster.gen.ts';
-import type { EtcdPolicy } from '../../../api/etcdpolicy.gen.ts';
+import type { EtcdCluster, EtcdClusterPolicy } from '../../../api/generated/etcdcluster.gen.ts';
+import type { EtcdPolicy } from '../../../api/generated/etcdpolicy.gen.ts';
 import { countClusters } from './counts.ts';
 
 const now = Date.UTC(2030, 0, 1);

@@ -1,7 +1,7 @@
 /** Counts the EtcdClusters that an EtcdPolicy concerns, from what the functions wrote into their statuses. */
-import type { EtcdCluster } from '../../../api/etcdcluster.gen.ts';
-import type { EtcdPolicy, EtcdPolicyStatus } from '../../../api/etcdpolicy.gen.ts';
-import type { Instant } from '../cluster/observed.ts';
+import type { EtcdCluster } from '../../../api/generated/etcdcluster.gen.ts';
+import type { EtcdPolicy, EtcdPolicyStatus } from '../../../api/generated/etcdpolicy.gen.ts';
+import type { Instant } from '../cluster/fact.ts';
 
 export type PolicyCounts = Required<EtcdPolicyStatus>;
 

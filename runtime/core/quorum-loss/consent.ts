@@ -1,6 +1,6 @@
 /** Checks a person's consent to recover a cluster that has lost its quorum. Also tells how to give a valid one. */
 
-import type { EtcdQuorumLoss, EtcdQuorumRecovery } from '../../../api/etcdquorum.gen.ts';
+import type { EtcdQuorumLoss, EtcdQuorumRecovery } from '../../../api/generated/etcdquorum.gen.ts';
 import { present } from '../../../api/present.ts';
 import { compareMinors } from '../../../api/upgrade-path.ts';
 import { mayOldMembersRun } from '../cluster/old-members.ts';

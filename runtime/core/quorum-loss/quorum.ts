@@ -1,13 +1,13 @@
 /** Clusters without a quorum, and the PodDisruptionBudget that keeps evictions from ending the quorum. */
 
 import { incarnationName } from '../../../api/names.ts';
+import { foreignSaid } from '../bootstrap/foreign-members.ts';
 import { hasOldMembers } from '../cluster/old-members.ts';
 import { RETRY_MS, type Rule, STARTING_RECHECK_MS, wait } from '../cluster/rule.ts';
 import { type Formed, type Listed, majority, type Situation, type Slot, type Unlisted } from '../cluster/situation.ts';
 import type { Step } from '../cluster/steps.ts';
 import { copiedFrom, copyWarning } from '../members/copied-volumes.ts';
-import { foreignSaid } from '../members/foreign-members.ts';
-import { allPods, allVolumes, isDataless, refusedSpec } from '../members/standing.ts';
+import { allPods, allVolumes, isDataless, refusedSpec } from '../pods/member-predicates.ts';
 import { metadataRecord } from '../pods/template-metadata.ts';
 import { advice, adviceOnCopy, adviceOnPlace, type Consent, consentOf, whatIsLeft } from './consent.ts';
 import { lostWithOldMembers } from './old-members.ts';

@@ -7,7 +7,7 @@ import type {
   EtcdQuorumOperation,
   EtcdQuorumOperationRecovery,
   EtcdQuorumRecovered,
-} from '../../../api/etcdquorum.gen.ts';
+} from '../../../api/generated/etcdquorum.gen.ts';
 import { present } from '../../../api/present.ts';
 import type { StepOf } from '../cluster/steps.ts';
 import { fieldsOf } from '../store/stores.ts';

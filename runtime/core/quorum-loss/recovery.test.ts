@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { EtcdQuorumSpec } from '../../../api/etcdquorum.gen.ts';
+import type { EtcdQuorumSpec } from '../../../api/generated/etcdquorum.gen.ts';
 import { present } from '../../../api/present.ts';
 import { observed } from '../../../test/scenarios/world.ts';
-import { known, type Observed, type SeenPod } from '../cluster/observed.ts';
+import { known } from '../cluster/fact.ts';
+import type { Observed, SeenPod } from '../cluster/observed.ts';
 import { classify, isFormed, type Situation } from '../cluster/situation.ts';
 import type { Step } from '../cluster/steps.ts';
 import { brokenInvariant } from '../invariants.ts';

@@ -6,15 +6,15 @@
  * copied. A snapshot is fetched, verified and restored before the runtime touches the lost cluster, so a bad snapshot does no
  * harm.
  */
-import type { EtcdQuorumOperation, EtcdQuorumRecovery } from '../../../api/etcdquorum.gen.ts';
+import type { EtcdQuorumOperation, EtcdQuorumRecovery } from '../../../api/generated/etcdquorum.gen.ts';
 import { incarnationName } from '../../../api/names.ts';
 import type { SeenPod } from '../cluster/observed.ts';
 import { named, RETRY_MS, type Rule, wait } from '../cluster/rule.ts';
 import type { Formed, Listed, Situation, Slot } from '../cluster/situation.ts';
 import type { Step } from '../cluster/steps.ts';
-import { isLeftBehind } from '../members/lost-nodes.ts';
-import { allPods } from '../members/standing.ts';
 import { placesOf, STUCK_AFTER_MS } from '../pods/ending-pods.ts';
+import { allPods } from '../pods/member-predicates.ts';
+import { isLeftBehind } from '../repair/lost-nodes.ts';
 import { isKept } from '../restore/restores.ts';
 import { beginAgain, filled, type OnLoss, type SeedWords, started } from '../restore/seeded.ts';
 import { bumpOver, isBeyond, isSeedPod, seedPodName } from '../restore/seeding.ts';

@@ -1,5 +1,5 @@
 /** Tells whether the certificates of a cluster can be used, when the first one ends, and how far a change of CA is. */
-import type { EtcdQuorumStatus } from '../../../api/etcdquorum.gen.ts';
+import type { EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
 import { present } from '../../../api/present.ts';
 import { caChangeMessage, caChangeOf, unusable } from '../certificates/ca-change.ts';
 import type { Said } from '../cluster/conditions.ts';

@@ -6,9 +6,9 @@
  * ID is the UID of the Pod that ends, which the member's status keeps until the next Pod serves.
  */
 
-import type { EtcdQuorumStatus } from '../../../api/etcdquorum.gen.ts';
+import type { EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
 import { present } from '../../../api/present.ts';
-import type { Instant } from '../cluster/observed.ts';
+import type { Instant } from '../cluster/fact.ts';
 import type { Situation, Slot } from '../cluster/situation.ts';
 import type { ObjectName } from '../cluster/steps.ts';
 import type { Decision } from '../plan.ts';

@@ -1,5 +1,5 @@
 /** Records the loss of a quorum: since when, and which members and snapshots still have data. */
-import type { EtcdQuorumStatus } from '../../../api/etcdquorum.gen.ts';
+import type { EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
 import { present } from '../../../api/present.ts';
 import type { Topic } from '../cluster/rule.ts';
 import type { Situation } from '../cluster/situation.ts';

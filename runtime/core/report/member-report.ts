@@ -3,7 +3,7 @@
 import { bytes } from '../../../api/bytes.ts';
 import { databaseLimitOfVolume } from '../../../api/default-quota.ts';
 import { equalJson } from '../../../api/equal-json.ts';
-import type { EtcdMemberStatus } from '../../../api/etcdmember.gen.ts';
+import type { EtcdMemberStatus } from '../../../api/generated/etcdmember.gen.ts';
 import { CONTAINER, incarnationName } from '../../../api/names.ts';
 import { present } from '../../../api/present.ts';
 import type { Reason } from '../../../api/reasons.ts';
@@ -14,10 +14,10 @@ import type { SeenPod } from '../cluster/observed.ts';
 import { isPaused } from '../cluster/old-members.ts';
 import { isLeader, type Situation, type Slot } from '../cluster/situation.ts';
 import { copiedFrom, copyWarning } from '../members/copied-volumes.ts';
-import { fillingLoss, nodeLoss } from '../members/lost-nodes.ts';
-import { isPodless, isProvenStart, isSpare, refusalOf, refusalRemedy } from '../members/standing.ts';
 import { isFailing } from '../pods/crash-loop.ts';
 import { exitReasons, lastExitOf } from '../pods/exit-reasons.ts';
+import { isPodless, isProvenStart, isSpare, refusalOf, refusalRemedy } from '../pods/member-predicates.ts';
+import { fillingLoss, nodeLoss } from '../repair/lost-nodes.ts';
 import { expansionFailure } from '../updates/volume-expansion.ts';
 import { isOfReplacedCluster, waitsAfterDrain } from './planned.ts';
 

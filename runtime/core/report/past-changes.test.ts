@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { EtcdQuorumStatus } from '../../../api/etcdquorum.gen.ts';
+import type { EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
 import { observed } from '../../../test/scenarios/world.ts';
 import type { Step } from '../cluster/steps.ts';
 import { plan } from '../plan.ts';

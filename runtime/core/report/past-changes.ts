@@ -1,5 +1,5 @@
 /** Keeps the last operations in the EtcdQuorum. Kubernetes deletes events after an hour, but people ask in the morning. */
-import type { EtcdQuorumStatus } from '../../../api/etcdquorum.gen.ts';
+import type { EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
 import { present } from '../../../api/present.ts';
 import { shortMessage } from '../cluster/conditions.ts';
 import type { Decision } from '../plan.ts';

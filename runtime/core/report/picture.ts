@@ -1,5 +1,5 @@
 /** What all parts of a cluster's status are made from: the decision of the pass, how the members are, and the phase. */
-import type { EtcdQuorumStatus } from '../../../api/etcdquorum.gen.ts';
+import type { EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import type { SeenQuorum } from '../cluster/observed.ts';
 import { isPaused } from '../cluster/old-members.ts';

@@ -2,11 +2,11 @@
  * Tells whether the members that do not serve are down because the runtime itself changes them, or because a person asked for it. Then
  * the phase names the change, and the cluster is not degraded.
  */
-import type { EtcdQuorumStatus } from '../../../api/etcdquorum.gen.ts';
-import type { Instant } from '../cluster/observed.ts';
+import type { EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
+import type { Instant } from '../cluster/fact.ts';
 import { hasOldMembers, wantedSize } from '../cluster/old-members.ts';
 import { isCordoned, isHealthyVoter, type Situation, type Slot } from '../cluster/situation.ts';
-import { isTerminal } from '../members/standing.ts';
+import { isTerminal } from '../pods/member-predicates.ts';
 import { isOutdated } from '../pods/outdated.ts';
 import { trustsOthers } from '../updates/rollout.ts';
 

@@ -1,6 +1,7 @@
 /** Makes the conditions of an EtcdQuorum, one function for each type. */
 
 import type { Reason } from '../../../api/reasons.ts';
+import { anotherDatabase, isServedByOthers } from '../bootstrap/foreign-members.ts';
 import { caChangeMessage, caChangeOf } from '../certificates/ca-change.ts';
 import { alarmsIn } from '../cluster/alarms.ts';
 import type { Said } from '../cluster/conditions.ts';
@@ -8,8 +9,7 @@ import { handshakeFailure } from '../cluster/handshakes.ts';
 import { hasOldMembers } from '../cluster/old-members.ts';
 import { majority } from '../cluster/situation.ts';
 import { expiredInUse } from '../cluster/trust.ts';
-import { anotherDatabase, isServedByOthers } from '../members/foreign-members.ts';
-import { allPods, isTerminal, REFUSALS } from '../members/standing.ts';
+import { allPods, isTerminal, REFUSALS } from '../pods/member-predicates.ts';
 import { type Cause, DATA_ELSEWHERE, type Picture, sentence } from './picture.ts';
 import { type Progress, progressOf } from './waiting.ts';
 

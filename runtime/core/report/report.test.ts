@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { EtcdMemberStatus } from '../../../api/etcdmember.gen.ts';
-import type { EtcdQuorumStatus } from '../../../api/etcdquorum.gen.ts';
+import type { EtcdMemberStatus } from '../../../api/generated/etcdmember.gen.ts';
+import type { EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
 import { REASONS } from '../../../api/reasons.ts';
 import { applyClaim, emptyWorld, observe, pass, run, turn, type World } from '../../../test/scenarios/simulate.ts';
 import { observed } from '../../../test/scenarios/world.ts';

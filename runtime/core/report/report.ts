@@ -4,7 +4,7 @@
  */
 
 import { equalJson } from '../../../api/equal-json.ts';
-import type { EtcdQuorumStatus } from '../../../api/etcdquorum.gen.ts';
+import type { EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
 import { present } from '../../../api/present.ts';
 import { compareMinors, minorOf } from '../../../api/upgrade-path.ts';
 import { conditions, shortMessage } from '../cluster/conditions.ts';

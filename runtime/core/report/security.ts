@@ -1,6 +1,7 @@
 /** Tells whether members enforce the TLS and the authentication that the spec asks for. */
 import type { Said } from '../cluster/conditions.ts';
-import { knownOr, type SeenPod } from '../cluster/observed.ts';
+import { knownOr } from '../cluster/fact.ts';
+import type { SeenPod } from '../cluster/observed.ts';
 import type { Situation } from '../cluster/situation.ts';
 import type { Cause } from './picture.ts';
 

@@ -1,15 +1,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { EtcdQuorumStatus } from '../../../api/etcdquorum.gen.ts';
+import type { EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
 import { observed } from '../../../test/scenarios/world.ts';
-import {
-  known,
-  type Observed,
-  type SeenMember,
-  type SeenNode,
-  type SeenRestore,
-  unknown,
-} from '../cluster/observed.ts';
+import { known, unknown } from '../cluster/fact.ts';
+import type { Observed, SeenMember, SeenNode, SeenRestore } from '../cluster/observed.ts';
 import { classify } from '../cluster/situation.ts';
 import type { Step } from '../cluster/steps.ts';
 import { brokenInvariant } from '../invariants.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import type { EtcdQuorumPastRestore, EtcdQuorumStatus } from '../../../api/etcdquorum.gen.ts';
+import type { EtcdQuorumPastRestore, EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
 import { lostOf, type RestoreObserved, restoreStatus } from './restore-report.ts';
 import { restoring } from './restoring.fixture.ts';
 

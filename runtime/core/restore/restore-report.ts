@@ -4,12 +4,13 @@
  */
 
 import { equalJson } from '../../../api/equal-json.ts';
-import type { EtcdQuorumPastRestore, EtcdQuorumSpec, EtcdQuorumStatus } from '../../../api/etcdquorum.gen.ts';
-import type { EtcdRestoreStatus } from '../../../api/etcdrestore.gen.ts';
+import type { EtcdQuorumPastRestore, EtcdQuorumSpec, EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
+import type { EtcdRestoreStatus } from '../../../api/generated/etcdrestore.gen.ts';
 import { present } from '../../../api/present.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import { conditions } from '../cluster/conditions.ts';
-import type { Instant, RestoreSource, SeenSeed } from '../cluster/observed.ts';
+import type { Instant } from '../cluster/fact.ts';
+import type { RestoreSource, SeenSeed } from '../cluster/observed.ts';
 import { hindranceNow, hindranceTo, type Restoring } from './restores.ts';
 import { seedFailure } from './seed-failures.ts';
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { EtcdSnapshot } from '../../../api/etcdsnapshot.gen.ts';
+import type { EtcdSnapshot } from '../../../api/generated/etcdsnapshot.gen.ts';
 import { observed } from '../../../test/scenarios/world.ts';
 import { classify, isUnformed } from '../cluster/situation.ts';
 import type { Step } from '../cluster/steps.ts';

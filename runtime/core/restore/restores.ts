@@ -1,8 +1,8 @@
 /** Decides which EtcdRestore comes next, and tells why another one has to wait. */
 
-import type { EtcdQuorumRestoring, EtcdQuorumSpec, EtcdQuorumStatus } from '../../../api/etcdquorum.gen.ts';
-import type { EtcdRestoreSpec } from '../../../api/etcdrestore.gen.ts';
-import type { EtcdSnapshot } from '../../../api/etcdsnapshot.gen.ts';
+import type { EtcdQuorumRestoring, EtcdQuorumSpec, EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
+import type { EtcdRestoreSpec } from '../../../api/generated/etcdrestore.gen.ts';
+import type { EtcdSnapshot } from '../../../api/generated/etcdsnapshot.gen.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import type { Observed, RestoreSource, SeenRestore } from '../cluster/observed.ts';
 import type { Situation } from '../cluster/situation.ts';

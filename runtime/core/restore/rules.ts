@@ -4,14 +4,14 @@
  * vote with other data under the same cluster ID. etcd would not notice that.
  */
 import { incarnationName, seedOf } from '../../../api/names.ts';
+import { foreignSaid } from '../bootstrap/foreign-members.ts';
+import { clearing, formed, isOtherVolume } from '../bootstrap/rules.ts';
 import type { SeenPod } from '../cluster/observed.ts';
 import { named, RETRY_MS, type Rule, wait } from '../cluster/rule.ts';
 import type { Situation, Slot, Unformed } from '../cluster/situation.ts';
 import type { Step } from '../cluster/steps.ts';
-import { foreignSaid } from '../members/foreign-members.ts';
-import { clearing, formed, isOtherVolume } from '../members/forming.ts';
-import { isLeftBehind } from '../members/lost-nodes.ts';
-import { allPods, allVolumes, refusedSpec } from '../members/standing.ts';
+import { allPods, allVolumes, refusedSpec } from '../pods/member-predicates.ts';
+import { isLeftBehind } from '../repair/lost-nodes.ts';
 import type { StoreLocation } from '../store/location.ts';
 import { locationName, readLocation } from '../store/stores.ts';
 import { beginAgain, filled, nextToDelete, type SeedWords, started } from './seeded.ts';

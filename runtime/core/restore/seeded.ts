@@ -6,9 +6,9 @@ import type { SeenPod, SeenVolume } from '../cluster/observed.ts';
 import { named, RETRY_MS, STARTING_RECHECK_MS, wait } from '../cluster/rule.ts';
 import type { Situation, Slot } from '../cluster/situation.ts';
 import type { MemoryFill, ObjectName, Step } from '../cluster/steps.ts';
-import { fillingLoss, isLeftBehind, type NodeLoss } from '../members/lost-nodes.ts';
-import { isTerminal, placement, refusedSpec, wasBegun } from '../members/standing.ts';
 import { settledConfig } from '../pods/member-config.ts';
+import { isTerminal, placement, refusedSpec, wasBegun } from '../pods/member-predicates.ts';
+import { fillingLoss, isLeftBehind, type NodeLoss } from '../repair/lost-nodes.ts';
 import { seedFailure } from './seed-failures.ts';
 import { type SeedReport, seedPodName, seedReport } from './seeding.ts';
 

@@ -4,7 +4,7 @@
  */
 
 import type { Container, Pod, ResourceRequirements, Volume, VolumeMount } from 'kubernetes-types/core/v1.js';
-import type { EtcdMemberSpec } from '../../../api/etcdmember.gen.ts';
+import type { EtcdMemberSpec } from '../../../api/generated/etcdmember.gen.ts';
 import {
   ANNOTATIONS,
   CONTAINER,

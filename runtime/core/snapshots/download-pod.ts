@@ -3,7 +3,7 @@
  * keys for decryption, so neither reaches the machine of the person.
  */
 import type { Container, Pod, PodSpec } from 'kubernetes-types/core/v1.js';
-import type { EtcdSnapshot } from '../../../api/etcdsnapshot.gen.ts';
+import type { EtcdSnapshot } from '../../../api/generated/etcdsnapshot.gen.ts';
 import { API_VERSION } from '../../../api/names.ts';
 import { present } from '../../../api/present.ts';
 import { AGENT } from '../restore/seeding.ts';

@@ -2,7 +2,7 @@
  * Finds out which prefixes of keys take the most space. The keys come in order, so the keys of a prefix come one after another. Only
  * the largest prefixes are kept, since a client can make millions of them.
  */
-import type { EtcdSnapshotStatus } from '../../../api/etcdsnapshot.gen.ts';
+import type { EtcdSnapshotStatus } from '../../../api/generated/etcdsnapshot.gen.ts';
 import { plainText } from '../../../api/plain-text.ts';
 import type { EtcdKeySize } from '../../ports/etcd.ts';
 

@@ -4,11 +4,11 @@
  */
 
 import { ageMs } from '../../../api/age.ts';
-import type { EtcdMemberStorage } from '../../../api/etcdmember.gen.ts';
-import type { EtcdSnapshotSpec, EtcdSnapshotStatus } from '../../../api/etcdsnapshot.gen.ts';
+import type { EtcdMemberStorage } from '../../../api/generated/etcdmember.gen.ts';
+import type { EtcdSnapshotSpec, EtcdSnapshotStatus } from '../../../api/generated/etcdsnapshot.gen.ts';
 import { ANNOTATIONS, LONGEST_SNAPSHOT_NAME, nameEnding } from '../../../api/names.ts';
 import type { Reason } from '../../../api/reasons.ts';
-import type { Instant } from '../cluster/observed.ts';
+import type { Instant } from '../cluster/fact.ts';
 
 export type LastSnapshotObserved = {
   readonly now: Instant;

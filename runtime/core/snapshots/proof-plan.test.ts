@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import type { EtcdSnapshotStatus } from '../../../api/etcdsnapshot.gen.ts';
-import { known, unknown } from '../cluster/observed.ts';
+import type { EtcdSnapshotStatus } from '../../../api/generated/etcdsnapshot.gen.ts';
+import { known, unknown } from '../cluster/fact.ts';
 import { type ProofObserved, type ProofReport, planProof, type SeenProofJob } from './proof-plan.ts';
 
 const now = Date.parse('2026-11-30T12:10:00Z');

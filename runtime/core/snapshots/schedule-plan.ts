@@ -5,13 +5,16 @@
 
 import { ageMs } from '../../../api/age.ts';
 import { equalJson } from '../../../api/equal-json.ts';
-import type { EtcdSnapshotStatus } from '../../../api/etcdsnapshot.gen.ts';
-import type { EtcdSnapshotScheduleSpec, EtcdSnapshotScheduleStatus } from '../../../api/etcdsnapshotschedule.gen.ts';
+import type { EtcdSnapshotStatus } from '../../../api/generated/etcdsnapshot.gen.ts';
+import type {
+  EtcdSnapshotScheduleSpec,
+  EtcdSnapshotScheduleStatus,
+} from '../../../api/generated/etcdsnapshotschedule.gen.ts';
 import { LONGEST_SNAPSHOT_NAME, nameEnding } from '../../../api/names.ts';
 import { present } from '../../../api/present.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import { conditions, type Said } from '../cluster/conditions.ts';
-import type { Instant } from '../cluster/observed.ts';
+import type { Instant } from '../cluster/fact.ts';
 import type { Times } from '../cluster/times.ts';
 import type { RetentionRules } from './retention.ts';
 

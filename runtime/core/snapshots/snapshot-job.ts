@@ -2,7 +2,7 @@
 
 import type { Job } from 'kubernetes-types/batch/v1.js';
 import type { EnvVar, Volume, VolumeMount } from 'kubernetes-types/core/v1.js';
-import type { EtcdSnapshotScheduleSpec } from '../../../api/etcdsnapshotschedule.gen.ts';
+import type { EtcdSnapshotScheduleSpec } from '../../../api/generated/etcdsnapshotschedule.gen.ts';
 import { GROUP, SNAPSHOT_APP } from '../../../api/names.ts';
 import { present } from '../../../api/present.ts';
 import { AGENT } from '../restore/seeding.ts';

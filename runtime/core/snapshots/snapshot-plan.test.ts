@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { known, unknown } from '../cluster/observed.ts';
+import { known, unknown } from '../cluster/fact.ts';
 import type { SnapshotManifest } from '../store/manifest.ts';
 import { planSnapshot, type SeenCluster, type SeenJob, type SnapshotObserved } from './snapshot-plan.ts';
 

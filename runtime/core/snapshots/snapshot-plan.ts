@@ -4,11 +4,11 @@
  */
 
 import { equalJson } from '../../../api/equal-json.ts';
-import type { EtcdSnapshotSpec, EtcdSnapshotStatus } from '../../../api/etcdsnapshot.gen.ts';
+import type { EtcdSnapshotSpec, EtcdSnapshotStatus } from '../../../api/generated/etcdsnapshot.gen.ts';
 import { present } from '../../../api/present.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import { conditions, type Said } from '../cluster/conditions.ts';
-import type { Fact, Instant } from '../cluster/observed.ts';
+import type { Fact, Instant } from '../cluster/fact.ts';
 import { agentImageUnknown } from '../store/agent-image.ts';
 import type { StoreLocation } from '../store/location.ts';
 import type { SnapshotManifest } from '../store/manifest.ts';

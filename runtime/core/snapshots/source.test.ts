@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import type { EtcdMemberStatus } from '../../ports/etcd.ts';
-import { known, unknown } from '../cluster/observed.ts';
+import { known, unknown } from '../cluster/fact.ts';
 import { type Candidate, chooseSource } from './source.ts';
 
 const status = (memberId: string, change: Partial<EtcdMemberStatus> = {}): EtcdMemberStatus => ({

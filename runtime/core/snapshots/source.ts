@@ -1,6 +1,6 @@
 /** Chooses the member from which a snapshot is taken. */
 import type { EtcdMemberStatus } from '../../ports/etcd.ts';
-import type { Fact } from '../cluster/observed.ts';
+import type { Fact } from '../cluster/fact.ts';
 
 export type Candidate = {
   /** Name of the EtcdMember. */

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import type { EtcdSnapshot } from '../../../api/etcdsnapshot.gen.ts';
+import type { EtcdSnapshot } from '../../../api/generated/etcdsnapshot.gen.ts';
 import { present } from '../../../api/present.ts';
 import { byRevision, knownSnapshot } from './known-snapshots.ts';
 

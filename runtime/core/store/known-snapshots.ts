@@ -1,5 +1,5 @@
 /** Finds stored snapshots from which a cluster can be restored, by their EtcdSnapshots. */
-import type { EtcdSnapshot } from '../../../api/etcdsnapshot.gen.ts';
+import type { EtcdSnapshot } from '../../../api/generated/etcdsnapshot.gen.ts';
 import type { StoreFields, StoreLocation } from './location.ts';
 import { readLocation, storeOf } from './stores.ts';
 

@@ -1,6 +1,6 @@
 /** The types for places of snapshots, and for the facts that each kind of store must provide. */
 import type { EnvVar, Volume, VolumeMount } from 'kubernetes-types/core/v1.js';
-import type { EtcdSnapshotSpec } from '../../../api/etcdsnapshot.gen.ts';
+import type { EtcdSnapshotSpec } from '../../../api/generated/etcdsnapshot.gen.ts';
 import type { StoreKind, Stores } from '../../../api/stores.ts';
 
 /** The fields of the API. Their type also allows no store, or several at once. `readLocation` in `stores.ts` refuses that. */

@@ -9,7 +9,7 @@ import { isListed, type Recorded } from '../cluster/situation.ts';
 import type { Step } from '../cluster/steps.ts';
 import { listedIncarnation, strangersIn } from '../cluster/strangers.ts';
 import { deleteLeftovers } from '../members/replacement.ts';
-import { allPods, allVolumes } from '../members/standing.ts';
+import { allPods, allVolumes } from '../pods/member-predicates.ts';
 import { check } from './checks.ts';
 
 const beginning = (clusterID: string, oldMembers: readonly EtcdMember[]): Step => ({

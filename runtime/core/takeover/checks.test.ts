@@ -2,14 +2,8 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { answer, observed } from '../../../test/scenarios/world.ts';
 import type { EtcdMember, EtcdMemberStatus } from '../../ports/etcd.ts';
-import {
-  known,
-  type Observed,
-  type SeenAuth,
-  type SeenOldMember,
-  type SeenOldPeer,
-  unknown,
-} from '../cluster/observed.ts';
+import { known, unknown } from '../cluster/fact.ts';
+import type { Observed, SeenAuth, SeenOldMember, SeenOldPeer } from '../cluster/observed.ts';
 import { classify, isRecorded } from '../cluster/situation.ts';
 import { check } from './checks.ts';
 

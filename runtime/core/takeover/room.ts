@@ -1,7 +1,7 @@
 /** Checks whether the data of the old members fits into the new ones. */
 
 import { ETCD_DEFAULT_QUOTA } from '../../../api/default-quota.ts';
-import type { EtcdMemberSpec } from '../../../api/etcdmember.gen.ts';
+import type { EtcdMemberSpec } from '../../../api/generated/etcdmember.gen.ts';
 import { DATA_VOLUME } from '../../../api/names.ts';
 import { amountOf } from '../../../api/quantity.ts';
 import type { EtcdMemberStatus } from '../../ports/etcd.ts';

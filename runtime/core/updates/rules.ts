@@ -5,7 +5,7 @@ import { compareMinors, minorOf } from '../../../api/upgrade-path.ts';
 import { named, RETRY_MS, type Rule, STARTING_RECHECK_MS, wait } from '../cluster/rule.ts';
 import { type Formed, isCordoned, isHealthyVoter, isLeader, type Listed, type Slot } from '../cluster/situation.ts';
 import type { ObjectName, Step } from '../cluster/steps.ts';
-import { isRefused, livesOnlyIn, refusalOf, safeWithout } from '../members/standing.ts';
+import { isRefused, livesOnlyIn, refusalOf, safeWithout } from '../pods/member-predicates.ts';
 import { awaitsCorrection } from '../pods/outdated.ts';
 import { refusedToStart } from '../quorum-loss/quorum.ts';
 import {

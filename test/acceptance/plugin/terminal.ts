@@ -4,7 +4,7 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { TestContext } from 'node:test';
-import { bundlePlugin } from '../../../deploy/plugin.ts';
+import { bundlePlugin } from '../../../scripts/release/plugin.ts';
 import { run } from '../../cluster/command.ts';
 import type { Place } from '../../e2e/place.ts';
 

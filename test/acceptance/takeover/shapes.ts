@@ -1,6 +1,6 @@
 /** Old clusters with TLS and users, as the operator of etcd.aenix.io and Bitnami's chart configure them. All run etcd's own image. */
 import type { Secret } from 'kubernetes-types/core/v1.js';
-import type { EtcdClusterSpec } from '../../../api/etcdcluster.gen.ts';
+import type { EtcdClusterSpec } from '../../../api/generated/etcdcluster.gen.ts';
 import type { EtcdTls } from '../../../runtime/ports/etcd.ts';
 import { OLDER_VERSION } from '../../e2e/claim.ts';
 import { eventually } from '../../e2e/eventually.ts';

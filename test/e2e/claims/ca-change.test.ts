@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import type { EndpointSliceList } from 'kubernetes-types/discovery/v1.js';
-import type { EtcdCluster } from '../../../api/etcdcluster.gen.ts';
-import type { EtcdQuorum } from '../../../api/etcdquorum.gen.ts';
+import type { EtcdCluster } from '../../../api/generated/etcdcluster.gen.ts';
+import type { EtcdQuorum } from '../../../api/generated/etcdquorum.gen.ts';
 import { clientServiceName, inUseName, PORTS } from '../../../api/names.ts';
 import type { KubeObject, Resource } from '../../../runtime/ports/kube.ts';
 import { claim, claimIn, conditionOf, membersOf, podsOf, quorumIn, ready, said } from '../claim.ts';

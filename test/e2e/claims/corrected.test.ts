@@ -3,7 +3,7 @@
  * the same for a version without an image, for a nodeSelector that fits no node, and for options that etcd refuses.
  */
 import { describe, test } from 'node:test';
-import type { EtcdClusterSpec } from '../../../api/etcdcluster.gen.ts';
+import type { EtcdClusterSpec } from '../../../api/generated/etcdcluster.gen.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import { claim, claimIn, condition, inMemory, ready, volumesOf } from '../claim.ts';
 import { eventually, notYet } from '../eventually.ts';

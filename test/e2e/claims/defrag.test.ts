@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { describe, test } from 'node:test';
-import type { EtcdDefrag } from '../../../api/etcddefrag.gen.ts';
+import type { EtcdDefrag } from '../../../api/generated/etcddefrag.gen.ts';
 import { API_VERSION } from '../../../api/names.ts';
-import { root } from '../../../deploy/bundle.ts';
+import { root } from '../../../scripts/release/bundle.ts';
 import { claim, conditionOf, ready } from '../claim.ts';
 import { writer } from '../client.ts';
 import { eventually, notYet } from '../eventually.ts';

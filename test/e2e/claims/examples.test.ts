@@ -4,7 +4,7 @@ import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, test } from 'node:test';
 import { parseAllDocuments } from 'yaml';
-import type { EtcdCluster } from '../../../api/etcdcluster.gen.ts';
+import type { EtcdCluster } from '../../../api/generated/etcdcluster.gen.ts';
 import { ANNOTATIONS, networkPolicyName } from '../../../api/names.ts';
 import { podsOf, ready, uidsOf } from '../claim.ts';
 import { oneCluster } from '../identity.ts';

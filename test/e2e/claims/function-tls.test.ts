@@ -3,13 +3,13 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { Client, credentials, Metadata, type ServiceError, status } from '@grpc/grpc-js';
 import type { Secret } from 'kubernetes-types/core/v1.js';
-import { functionName } from '../../../deploy/names.ts';
 import {
   crossplaneAuthority,
   crossplaneClient,
   type Identity,
 } from '../../../functions/server/certificates.fixture.ts';
 import { resources } from '../../../runtime/ports/kube.ts';
+import { functionName } from '../../../scripts/release/names.ts';
 import { connected } from '../place.ts';
 
 const { cluster, kube } = await connected();

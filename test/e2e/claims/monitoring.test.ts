@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import type { Pod } from 'kubernetes-types/core/v1.js';
 import { parse, stringify } from 'yaml';
-import { root } from '../../../deploy/bundle.ts';
+import { root } from '../../../scripts/release/bundle.ts';
 import { ensureProgram } from '../../cluster/debian.ts';
 import { freePorts } from '../../free-ports.ts';
 import { bucketIn } from '../bucket.ts';

@@ -4,8 +4,8 @@
  */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import type { EtcdRestore } from '../../../api/etcdrestore.gen.ts';
-import type { EtcdSnapshot } from '../../../api/etcdsnapshot.gen.ts';
+import type { EtcdRestore } from '../../../api/generated/etcdrestore.gen.ts';
+import type { EtcdSnapshot } from '../../../api/generated/etcdsnapshot.gen.ts';
 import { API_VERSION } from '../../../api/names.ts';
 import type { Resource } from '../../../runtime/ports/kube.ts';
 import { bucketIn } from '../bucket.ts';

@@ -5,7 +5,7 @@
 
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import type { EtcdCluster } from '../../../api/etcdcluster.gen.ts';
+import type { EtcdCluster } from '../../../api/generated/etcdcluster.gen.ts';
 import { present } from '../../../api/present.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import { claim, claimIn, condition, inMemory, ready, uidsOf, VERSION, volumesOf } from '../claim.ts';

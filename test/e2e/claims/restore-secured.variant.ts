@@ -4,8 +4,8 @@
  */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import type { EtcdClusterSpec } from '../../../api/etcdcluster.gen.ts';
-import type { EtcdSnapshot } from '../../../api/etcdsnapshot.gen.ts';
+import type { EtcdClusterSpec } from '../../../api/generated/etcdcluster.gen.ts';
+import type { EtcdSnapshot } from '../../../api/generated/etcdsnapshot.gen.ts';
 import { API_VERSION } from '../../../api/names.ts';
 import { bucketIn } from '../bucket.ts';
 import { claim, claimIn, condition, membersOf, OLDER_VERSION, quorumIn, ready } from '../claim.ts';

@@ -1,7 +1,7 @@
 /** A claim that begins with a snapshot. The cluster has all its data, at revisions that no client has seen before. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import type { EtcdSnapshot } from '../../../api/etcdsnapshot.gen.ts';
+import type { EtcdSnapshot } from '../../../api/generated/etcdsnapshot.gen.ts';
 import { API_VERSION } from '../../../api/names.ts';
 import { bucketIn } from '../bucket.ts';
 import {

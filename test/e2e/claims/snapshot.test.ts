@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import type { PersistentVolumeClaim } from 'kubernetes-types/core/v1.js';
-import type { EtcdSnapshot, EtcdSnapshotSpec } from '../../../api/etcdsnapshot.gen.ts';
-import type { EtcdSnapshotSchedule } from '../../../api/etcdsnapshotschedule.gen.ts';
+import type { EtcdSnapshot, EtcdSnapshotSpec } from '../../../api/generated/etcdsnapshot.gen.ts';
+import type { EtcdSnapshotSchedule } from '../../../api/generated/etcdsnapshotschedule.gen.ts';
 import { API_VERSION, clientServiceName } from '../../../api/names.ts';
 import { readManifest } from '../../../runtime/agent/take-snapshot.ts';
 import { SCHEDULE_LABEL } from '../../../runtime/core/snapshots/snapshot-job.ts';

@@ -1,7 +1,7 @@
 /** Crossplane, the function or the API server are away for a while. Clusters keep serving, and repairs need neither of the first two. */
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
-import { functionName } from '../../../deploy/names.ts';
+import { functionName } from '../../../scripts/release/names.ts';
 import { claim, claimIn, conditionOf, openPods, podOf, quorumIn, ready } from '../claim.ts';
 import { servedThroughout, writer } from '../client.ts';
 import { eventually, notYet } from '../eventually.ts';

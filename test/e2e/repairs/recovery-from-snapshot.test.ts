@@ -6,7 +6,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { parse } from 'yaml';
-import type { EtcdSnapshot, EtcdSnapshotStatus } from '../../../api/etcdsnapshot.gen.ts';
+import type { EtcdSnapshot, EtcdSnapshotStatus } from '../../../api/generated/etcdsnapshot.gen.ts';
 import { API_VERSION, LABELS } from '../../../api/names.ts';
 import { type Bucket, bucketIn } from '../bucket.ts';
 import { claim, claimIn, condition, inMemory, podOf, podsOf, quorumIn, ready, volumesOf } from '../claim.ts';

@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 import { join } from 'node:path';
 import { build } from 'esbuild';
-import { nodeRuntimeFiles } from '../../../deploy/image-archive.ts';
+import { nodeRuntimeFiles } from '../../../scripts/release/image-archive.ts';
 import type { Cluster } from '../../cluster/cluster.ts';
 import { ensureImages } from '../../cluster/images.ts';
 import { bringImage } from '../../cluster/install.ts';

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { LABELS } from '../../../api/names.ts';
-import { runtimeName, systemNamespace } from '../../../deploy/names.ts';
+import { runtimeName, systemNamespace } from '../../../scripts/release/names.ts';
 import { claim, inMemory, memberIn, podOf, ready } from '../claim.ts';
 import { eventually, notYet } from '../eventually.ts';
 import { connected, inNamespace, type Place } from '../place.ts';

@@ -1,7 +1,7 @@
 /** EtcdPolicies on the real cluster, as a tool that applies them from Git would write them. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { EtcdClusterSpec } from '../../../api/etcdcluster.gen.ts';
+import type { EtcdClusterSpec } from '../../../api/generated/etcdcluster.gen.ts';
 import { API_VERSION, LABELS } from '../../../api/names.ts';
 import { type KubeObject, resources } from '../../../runtime/ports/kube.ts';
 import { bucketIn } from '../bucket.ts';

@@ -1,6 +1,6 @@
 /** Checks that each fault sets the condition on which an alert waits. calm.test.ts checks that planned changes do not. */
 import assert from 'node:assert/strict';
-import type { EtcdQuorum } from '../../../../api/etcdquorum.gen.ts';
+import type { EtcdQuorum } from '../../../../api/generated/etcdquorum.gen.ts';
 import { conditionOf } from '../../../e2e/claim.ts';
 import { eventually } from '../../../e2e/eventually.ts';
 import type { History } from '../../../e2e/history.ts';

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { setTimeout as pause } from 'node:timers/promises';
 import { LABELS, ROLE_VOTER } from '../../../../api/names.ts';
-import { MOST_REPAIRS } from '../../../../runtime/core/members/repair-budget.ts';
+import { MOST_REPAIRS } from '../../../../runtime/core/repair/repair-budget.ts';
 import { clusterSelector, edit, memberIn, podOf, quorumIn, ready, VERSION } from '../../../e2e/claim.ts';
 import { put, read } from '../../../e2e/client.ts';
 import { eventually, notYet } from '../../../e2e/eventually.ts';

@@ -1,7 +1,7 @@
 /** The faults of docs/faults/pods.md. */
 import { spawn } from 'node:child_process';
-import type { EtcdClusterSpec } from '../../../../api/etcdcluster.gen.ts';
-import type { EtcdPolicy } from '../../../../api/etcdpolicy.gen.ts';
+import type { EtcdClusterSpec } from '../../../../api/generated/etcdcluster.gen.ts';
+import type { EtcdPolicy } from '../../../../api/generated/etcdpolicy.gen.ts';
 import { ensureProgram } from '../../../cluster/debian.ts';
 import { toStderr } from '../../../cluster/progress.ts';
 import { edit, inMemory, OLDER_VERSION, ready, VERSION } from '../../../e2e/claim.ts';

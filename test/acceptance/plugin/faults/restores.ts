@@ -1,5 +1,5 @@
 /** The faults of docs/faults/restores.md. */
-import type { EtcdRestore } from '../../../../api/etcdrestore.gen.ts';
+import type { EtcdRestore } from '../../../../api/generated/etcdrestore.gen.ts';
 import { API_VERSION } from '../../../../api/names.ts';
 import { isSeedPod } from '../../../../runtime/core/restore/seeding.ts';
 import { claim, podsOf, quorumIn } from '../../../e2e/claim.ts';

@@ -1,8 +1,8 @@
 /** What the faults share: a cluster `demo` in a namespace of its own, and a person who asks `kubectl etcd explain` about it. */
 import assert from 'node:assert/strict';
 import type { TestContext } from 'node:test';
-import type { EtcdClusterSpec } from '../../../../api/etcdcluster.gen.ts';
-import type { EtcdSnapshot } from '../../../../api/etcdsnapshot.gen.ts';
+import type { EtcdClusterSpec } from '../../../../api/generated/etcdcluster.gen.ts';
+import type { EtcdSnapshot } from '../../../../api/generated/etcdsnapshot.gen.ts';
 import { API_VERSION } from '../../../../api/names.ts';
 import type { Reason } from '../../../../api/reasons.ts';
 import type { KubeObject } from '../../../../runtime/ports/kube.ts';

@@ -1,0 +1,175 @@
+/** The real runtime writes what is explained here, in a cluster of fakes. So a changed word of the runtime cannot go unnoticed. */
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import type { Event } from 'kubernetes-types/core/v1.js';
+import { resources } from '../../runtime/ports/kube.ts';
+import { openStage, type Stage } from '../../test/controllers/stage.ts';
+import { formedWithTls } from '../../test/controllers/tls-secrets.ts';
+import { readCluster } from '../cli/read.ts';
+import { known, type SeenCauses } from '../cluster/observed.ts';
+import type { Kubectl } from './actions.ts';
+import { type ClusterExplanation, explanationOf } from './explain.ts';
+import { explanationText } from './explain-text.ts';
+
+const kubectl: Kubectl = (rest, namespace = 'team-a') =>
+  `kubectl ${rest}${namespace === null ? '' : ` -n ${namespace}`}`;
+const page = { width: 100, colours: false };
+
+const explained = async (stage: Stage, causes: Partial<SeenCauses> = {}): Promise<ClusterExplanation> => {
+  const reader = { kube: stage.server.kube, signal: new AbortController().signal, deadlineMs: undefined };
+  const seen = await readCluster(reader, 'team-a', 'demo', stage.clock.now);
+  return explanationOf(seen, { events: known([]), runtimeSeenAt: known(undefined), ...causes }, kubectl);
+};
+
+const formed = async (): Promise<Stage> => {
+  const stage = openStage();
+  stage.apply({});
+  await stage.settled();
+  return stage;
+};
+
+const commands = ({ actions }: ClusterExplanation): string[] => actions.map(({ command }) => command);
+
+describe('explain', () => {
+  it('says that there is nothing to do', async () => {
+    const stage = await formed();
+    const found = await explained(stage);
+    assert.equal(found.state, 'Healthy');
+    assert.match(explanationText(page, found), /There is nothing that you have to do\./);
+    assert.doesNotMatch(explanationText(page, found), /and decided/);
+    stage.close();
+  });
+
+  it('shows the TLS error and leads to the certificates, not to the network, if a handshake fails', async () => {
+    const stage = openStage();
+    await formedWithTls(stage);
+    for (const { metadata } of stage.pods) {
+      const url = stage.kubelet.clientURL(metadata.name);
+      stage.etcd.refuseHandshakes(url, 'unable to get issuer certificate');
+      stage.etcd.clients.forget(url);
+    }
+    await stage.pass(70_000);
+    const found = await explained(stage);
+    assert.equal(found.waitsFor?.reason, 'TLSHandshakeFailed');
+    assert.match(found.waitsFor.message, /unable to get issuer certificate/);
+    assert.match(found.pages.join(), /certificates-and-passwords/);
+    assert.doesNotMatch(explanationText(page, found), /network/i);
+    stage.close();
+  });
+
+  it('names the member on a lost node, and the way to have it replaced at once', async () => {
+    const stage = await formed();
+    stage.kubelet.loseNode('node-1');
+    await stage.pass(90_000);
+    const found = await explained(stage);
+    assert.equal(found.state, 'Degraded');
+    assert.match(explanationText(page, found), /^Rule +waitForMembers, \d+ s ago, which saw/m);
+    assert.deepEqual(
+      found.troubles.map(({ member, reason, node }) => [member, reason, node]),
+      [['demo-1', 'NodeLost', 'node-1']],
+    );
+    assert.deepEqual(commands(found), ['kubectl describe node node-1', 'kubectl delete node node-1']);
+    stage.close();
+  });
+
+  it('tells how to give data up only if the runtime does, in a part of its own, and never as a command', async () => {
+    const stage = await formed();
+    stage.kubelet.loseNode('node-1');
+    stage.kubelet.loseNode('node-2');
+    await stage.pass(30_000);
+    const early = await explained(stage);
+    assert.deepEqual(early.consents, []);
+    assert.match(early.actions[0]?.purpose ?? '', /first wait a minute/);
+    await stage.pass(60_000);
+    const found = await explained(stage);
+    assert.equal(found.state, 'NotServing');
+    const { clusterID } = stage.quorum?.status ?? {};
+    const [consent] = found.consents;
+    assert.equal(consent?.line, `recovery: {survivor: demo-0, clusterID: "${clusterID}", acceptDataLoss: true}`);
+    assert.match(consent.says, /data is lost for good, consent to losing/);
+    assert.ok(!commands(found).some((command) => command.includes('delete')));
+    const text = explanationText(page, found);
+    assert.equal(text.split('acceptDataLoss').length, 2, 'the line of the consent is printed once');
+    assert.match(text, /The last resort, which gives data up\. Read docs\/quorum-loss\.md first\n/);
+    assert.doesNotMatch(text, /if you delete the Node/);
+    const slow = explanationText(page, { ...found, unheard: ['demo-2'] });
+    assert.match(slow, /Wait first: demo-2 may have more data than the snapshot/);
+    stage.close();
+  });
+
+  it('explains the lost quorum after the loss of two volumes, and not a single member', async () => {
+    const stage = await formed();
+    for (const ordinal of [0, 1]) {
+      const { name } = stage.podOf(ordinal).metadata;
+      stage.remove(resources.persistentvolumeclaims, name);
+      stage.remove(resources.pods, name);
+    }
+    await stage.pass(90_000);
+    const found = await explained(stage);
+    assert.equal(stage.quorum?.status?.conditions?.find(({ type }) => type === 'Stalled')?.reason, 'VolumeLost');
+    assert.deepEqual([found.state, found.waitsFor?.reason], ['NotServing', 'QuorumLost']);
+    assert.equal(found.consents.length, 1);
+    assert.doesNotMatch(explanationText(page, found), /pass by itself/);
+    stage.close();
+  });
+
+  it('says what to correct in a claim that is refused, and where it is kept', async () => {
+    const stage = await formed();
+    stage.edit({ version: '3.4.1' });
+    await stage.pass(20_000);
+    const { claim } = stage;
+    assert.ok(claim !== undefined);
+    const tracked = {
+      'argocd.argoproj.io/tracking-id': 'etcd-prod:etcd-operator.cozystack.io/EtcdCluster:team-a/demo',
+    };
+    const reader = { kube: stage.server.kube, signal: new AbortController().signal, deadlineMs: undefined };
+    const seen = await readCluster(reader, 'team-a', 'demo', stage.clock.now);
+    const kept = known({ ...claim, metadata: { ...claim.metadata, annotations: tracked } });
+    const causes = { events: known([]), runtimeSeenAt: known(undefined) };
+    const found = explanationOf({ ...seen, claim: kept }, causes, kubectl);
+    assert.equal(found.state, 'NeedsAction');
+    assert.equal(found.serving, true);
+    assert.equal(found.waitsFor?.reason, 'UpgradeRefused');
+    assert.deepEqual(commands(found), ['kubectl edit etcdcluster demo -n team-a']);
+    assert.match(explanationText(page, found), /Argo CD \(etcd-prod\) manages this claim: change it in Git/);
+    stage.close();
+  });
+
+  it('begins with the runtime if it does not work', async () => {
+    const stage = await formed();
+    const seenAt = (ms: number) => ({ runtimeSeenAt: known(new Date(stage.clock.now() - ms).toISOString()) });
+    assert.equal((await explained(stage, seenAt(10_000))).runtimeProblem, undefined);
+    const found = await explained(stage, seenAt(900_000));
+    assert.match(explanationText(page, found), /^The operator's runtime does not work: its last sign is 15 min old/);
+    assert.match(commands(found).join(), /get deployment\/etcd-operator-runtime -n etcd-operator-system/);
+    stage.close();
+  });
+
+  it('shows the latest events, and one that the claim repeats only once', async () => {
+    const stage = await formed();
+    const event = (minutes: number, kind: string, name: string, message: string, reason = 'NodeLost'): Event => ({
+      metadata: {},
+      involvedObject: { kind, name },
+      type: reason === 'NodeLost' ? 'Warning' : 'Normal',
+      reason,
+      message,
+      lastTimestamp: new Date(stage.clock.now() - minutes * 60_000).toISOString(),
+    });
+    const events = [
+      event(9, 'EtcdCluster', 'demo', 'long ago'),
+      event(1, 'EtcdCluster', 'demo', 'daily work of Crossplane', 'ComposeResources'),
+      event(3, 'EtcdMember', 'demo-1', 'node n2 is gone'),
+      event(2, 'EtcdCluster', 'demo', 'demo-1: node n2 is gone'),
+      event(4, 'Pod', 'demo-1-a', 'daily work of the scheduler', 'Scheduled'),
+      { ...event(5, 'Pod', 'demo-1-a', 'Readiness probe failed: EOF', 'Unhealthy'), type: 'Warning' },
+      { ...event(6, 'Pod', 'demo-1-a', 'Liveness probe failed: timeout', 'Unhealthy'), type: 'Warning' },
+    ];
+    const found = await explained(stage, { events: known(events) });
+    assert.deepEqual(
+      found.events.map(({ message }) => message),
+      ['demo-1: node n2 is gone', 'Readiness probe failed: EOF', 'long ago'],
+    );
+    assert.match(explanationText(page, found), /^2 min ago +NodeLost: demo-1: node n2 is gone \[EtcdCluster\/demo\]$/m);
+    stage.close();
+  });
+});

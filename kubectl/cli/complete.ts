@@ -1,0 +1,62 @@
+/** Answers a shell that completes a command. It must be fast and silent: a message would stand in the middle of the person's line. */
+import { resources } from '../../runtime/ports/kube.ts';
+import { overviewOf } from '../cluster/overview.ts';
+import { WORDS } from '../cluster/status-text.ts';
+import {
+  type Asked,
+  beginning,
+  type Candidate,
+  completionOf,
+  completionText,
+  type Grammar,
+} from '../util/completion.ts';
+import { plain } from '../util/terminal.ts';
+import type { Connection } from './command.ts';
+import { readClaims } from './read.ts';
+
+/** A person would not wait longer for a list. */
+const DEADLINE_MS = 2_000;
+
+const ask = async (
+  { kube, namespace }: Connection,
+  what: Asked,
+  cluster: string | undefined,
+  signal: AbortSignal,
+): Promise<Candidate[]> => {
+  const reader = { kube, signal, deadlineMs: DEADLINE_MS };
+  if (what === 'namespaces') {
+    const { items } = await kube.list(resources.namespaces, reader);
+    return items.map(({ metadata }) => ({ word: metadata.name }));
+  }
+  if (what === 'snapshots') {
+    const { items } = await kube.list(resources.etcdsnapshots, { namespace, ...reader });
+    return items
+      .filter(({ spec }) => cluster === undefined || spec.clusterRef.name === cluster)
+      .map(({ metadata, status }) => ({ word: metadata.name, what: (status?.phase ?? 'Pending').toLowerCase() }));
+  }
+  if (what === 'members') {
+    const { items } = await kube.list(resources.etcdmembers, { namespace, ...reader });
+    return items.map(({ metadata, status }) => ({
+      word: metadata.name,
+      what: (status?.phase ?? 'Pending').toLowerCase(),
+    }));
+  }
+  const { items } = overviewOf(await readClaims(reader, namespace), Date.now(), namespace);
+  return items.map(({ name, state }) => ({ word: name, what: WORDS[state] }));
+};
+
+/** `connect` gets the flags that the person has typed so far. */
+export const complete = async (
+  grammar: Grammar,
+  words: readonly string[],
+  connect: (flags: Readonly<Record<string, string>>) => Promise<Connection>,
+  signal: AbortSignal,
+): Promise<string> => {
+  const { candidates, given, cluster } = completionOf(grammar, words);
+  if (typeof candidates !== 'string' || candidates === 'files') return completionText(candidates);
+  try {
+    return completionText(plain(beginning(await ask(await connect(given), candidates, cluster, signal), words)));
+  } catch {
+    return completionText([]);
+  }
+};

@@ -1,0 +1,93 @@
+/** Reads what decides beside the claim how a cluster is made: the Composition, the policies, and nodes that are being drained. */
+import type { EtcdCluster } from '../../api/generated/etcdcluster.gen.ts';
+import { type KubeObject, type Resource, resources } from '../../runtime/ports/kube.ts';
+import type { Installed } from '../cluster/forecast.ts';
+import { ifKnown, missingIn, type NotShown, type Read } from '../cluster/observed.ts';
+import { Problem } from './problem.ts';
+import { attempt, type Reader } from './read.ts';
+
+export type Composition = KubeObject & {
+  readonly spec: {
+    readonly compositeTypeRef: { readonly kind: string };
+    readonly pipeline?: readonly { readonly input?: Installed['steps'][number] }[];
+  };
+};
+export const compositions: Resource<Composition> = {
+  group: 'apiextensions.crossplane.io',
+  version: 'v1',
+  plural: 'compositions',
+  kind: 'Composition',
+  namespaced: false,
+};
+
+/** Version of the inputs that the steps of the operator have. */
+const INPUTS = 'functions.etcd-operator.cozystack.io/v1alpha1';
+const USUAL_STEPS = ['Policy', 'Members', 'Network', 'Tls', 'Backup', 'Status', 'Overrides'];
+
+/** The steps of the Composition as it comes with the operator. The image of a member shows from where the platform team takes it. */
+const usualSteps = (image: string | undefined): Installed['steps'] =>
+  USUAL_STEPS.map((kind) => ({
+    apiVersion: INPUTS,
+    kind,
+    ...(kind === 'Members' && image !== undefined ? { imageRepository: image.replace(/:[^/]*$/, '') } : {}),
+  }));
+
+/** The operator's own steps in a Composition. */
+export const stepsOf = ({ spec }: Composition): Installed['steps'] | undefined =>
+  spec.pipeline?.flatMap(({ input }) => (input?.apiVersion === INPUTS ? [input] : []));
+
+/** Throws if the policies cannot be read and the cluster is new: unlike a running one, it has no record of what they gave it. */
+export const readInstalled = async (
+  { kube, signal, deadlineMs }: Reader,
+  namespace: string,
+  claim: EtcdCluster | undefined,
+  image: string | undefined,
+): Promise<{ readonly installed: Installed; readonly notShown: readonly NotShown[] }> => {
+  const options = { signal, deadlineMs };
+  const what = 'what EtcdPolicies give to the cluster';
+  const [found, policies, place] = await Promise.all([
+    attempt(
+      '',
+      '',
+      kube.list(compositions, options).then(({ items }) => items),
+    ),
+    attempt(
+      what,
+      'list etcdpolicies',
+      kube.list(resources.etcdpolicies, options).then(({ items }) => items),
+    ),
+    attempt(what, `get namespace ${namespace}`, kube.get({ resource: resources.namespaces, name: namespace }, options)),
+  ]);
+  const named = (claim?.spec as { crossplane?: { compositionRef?: { name?: string } } } | undefined)?.crossplane
+    ?.compositionRef?.name;
+  const all = (ifKnown(found) ?? []).filter(({ spec }) => spec.compositeTypeRef.kind === 'EtcdCluster');
+  const composition = all.find(({ metadata }) => metadata.name === named) ?? all[0];
+  const steps = composition === undefined ? undefined : stepsOf(composition);
+  const missing = missingIn([policies, place]).slice(0, 1);
+  if (missing[0] !== undefined && claim?.status?.clusterID === undefined) {
+    throw new Problem(
+      `It is not known whether the EtcdPolicies accept this new cluster, or which defaults they give it: ${missing[0].why}. Ask an administrator to run this command, or apply the EtcdCluster and check its condition Accepted.`,
+    );
+  }
+  return {
+    installed: {
+      steps: steps ?? usualSteps(image),
+      policies: missing.length > 0 ? [] : (ifKnown(policies) ?? []),
+      namespaceLabels: ifKnown(place)?.metadata.labels ?? {},
+    },
+    notShown: missing,
+  };
+};
+
+/** Nodes that are being drained. They decide which member leaves first. */
+export const readCordoned = ({ kube, signal, deadlineMs }: Reader): Promise<Read<ReadonlySet<string>>> =>
+  attempt(
+    'whether a node is being drained, since its member would leave first',
+    'list nodes',
+    kube
+      .list(resources.nodes, { signal, deadlineMs })
+      .then(
+        ({ items }) =>
+          new Set(items.filter(({ spec }) => spec?.unschedulable === true).map((one) => one.metadata.name)),
+      ),
+  );

@@ -1,0 +1,196 @@
+/** Reads clusters from the API server, a few requests at a time. A right that is missing hides only the part that needs it. */
+import type { Event } from 'kubernetes-types/core/v1.js';
+import { LABELS, PLACEHOLDER_ROLE } from '../../api/names.ts';
+import {
+  isFault,
+  type Kube,
+  type KubeFaultReason,
+  type KubeObject,
+  type Resource,
+  resources,
+  type Stored,
+} from '../../runtime/ports/kube.ts';
+import { RUNTIME, SYSTEM_NAMESPACE } from '../advice/actions.ts';
+import { type DeletedCluster, deletedClusters, untilWords } from '../cluster/deleted.ts';
+import { ifKnown, known, type Read, type SeenCauses, type SeenCluster } from '../cluster/observed.ts';
+import type { Connection, Surroundings } from './command.ts';
+import { Problem } from './problem.ts';
+
+/** The requests for Pods in trouble are few, and an API server in trouble gets no more than these. */
+const MOST_PODS_ASKED = 3;
+
+export type Reader = { readonly kube: Kube; readonly signal: AbortSignal; readonly deadlineMs: number | undefined };
+
+/** Reads over this connection until the person ends the command. */
+export const readerOf = ({ kube, deadlineMs }: Connection, { signal }: Surroundings): Reader => ({
+  kube,
+  signal,
+  deadlineMs,
+});
+
+/** A right that is missing hides only this part. */
+export const attempt = async <T>(what: string, right: string, work: Promise<T>): Promise<Read<T>> => {
+  try {
+    return known(await work);
+  } catch (error) {
+    // Without a connection or a login every request fails, so one clear message is better than seven gaps.
+    if (!isFault(error) || ENDS_ALL.includes(error.reason)) throw error;
+    const why = error.reason === 'Forbidden' ? `you lack the right to ${right}` : error.message;
+    return { known: false, missing: { what, why } };
+  }
+};
+
+const ENDS_ALL: readonly KubeFaultReason[] = ['Unavailable', 'Unauthorized', 'Cancelled'];
+
+const inNamespace = (namespace: string): string => `in namespace ${namespace}`;
+
+/** All objects of a kind in a namespace, or in all. */
+export const readAll = async <T extends KubeObject>(
+  { kube, signal, deadlineMs }: Reader,
+  resource: Resource<T>,
+  namespace: string | undefined,
+): Promise<Stored<T>[]> => {
+  try {
+    return (await kube.list(resource, { namespace, signal, deadlineMs })).items;
+  } catch (error) {
+    if (isFault(error, 'NotServed')) {
+      throw new Problem(`This Kubernetes cluster has no ${resource.kind}s: the etcd operator is not installed here.`);
+    }
+    if (isFault(error, 'Forbidden')) {
+      const where = namespace === undefined ? 'in all namespaces' : inNamespace(namespace);
+      const hint = namespace === undefined ? ' Name one namespace that you may see, with -n.' : '';
+      throw new Problem(`You lack the right to list ${resource.plural} ${where}.${hint}`);
+    }
+    throw error;
+  }
+};
+
+/** Clusters of a namespace, or of all. */
+export const readClaims = (reader: Reader, namespace: string | undefined) =>
+  readAll(reader, resources.etcdclusters, namespace);
+
+/** Deleted clusters that can still come back. None if the person lacks the right to see volumes. */
+export const readDeleted = (
+  { kube, signal, deadlineMs }: Reader,
+  namespace: string | undefined,
+): Promise<Read<readonly DeletedCluster[]>> => {
+  const options = { namespace, labelSelector: LABELS.retained, signal, deadlineMs };
+  const found = kube.list(resources.persistentvolumeclaims, options).then(
+    ({ items }) => deletedClusters(items),
+    (error: unknown) => {
+      if (isFault(error, 'Forbidden')) return [];
+      throw error;
+    },
+  );
+  return attempt('deleted clusters that can come back', 'list persistentvolumeclaims', found);
+};
+
+const absent = async (reader: Reader, namespace: string, name: string): Promise<Problem> => {
+  const deleted = ifKnown(await readDeleted(reader, namespace))?.find((one) => one.name === name);
+  if (deleted !== undefined) {
+    return new Problem(
+      `EtcdCluster ${name} in namespace ${namespace} was deleted. Its volumes stay ${untilWords(deleted)}: apply the same EtcdCluster again to get its data back. See docs/deletion.md`,
+    );
+  }
+  const others = (await readClaims(reader, namespace)).map((claim) => claim.metadata.name);
+  const known = others.length === 0 ? 'It has none at all.' : `It has: ${others.slice(0, 20).join(', ')}.`;
+  return new Problem(
+    `Namespace ${namespace} has no EtcdCluster ${name}. ${known} To see all namespaces: kubectl etcd status -A`,
+  );
+};
+
+const ofCluster = <T extends { readonly spec: { readonly clusterRef: { readonly name: string } } }>(
+  name: string,
+  all: Read<readonly T[]>,
+): Read<readonly T[]> => (all.known ? known(all.value.filter(({ spec }) => spec.clusterRef.name === name)) : all);
+
+export const readCluster = async (
+  reader: Reader,
+  namespace: string,
+  name: string,
+  now: () => number,
+): Promise<SeenCluster> => {
+  const { kube, signal, deadlineMs } = reader;
+  const options = { signal, deadlineMs };
+  const where = inNamespace(namespace);
+  const get = <T extends KubeObject>(resource: Resource<T>, what: string) =>
+    attempt(what, `get ${resource.plural} ${where}`, kube.get({ resource, namespace, name }, options));
+  const list = <T extends KubeObject>(resource: Resource<T>, what: string, labelSelector?: string) =>
+    attempt(
+      what,
+      `list ${resource.plural} ${where}`,
+      kube.list(resource, { namespace, labelSelector, ...options }).then(({ items }) => items),
+    );
+  const labelled = `${LABELS.cluster}=${name}`;
+  const [claim, quorum, members, pods, snapshots, restores] = await Promise.all([
+    get(resources.etcdclusters, 'what the claim asks for'),
+    get(resources.etcdquorums, 'what the operator does'),
+    list(resources.etcdmembers, 'the members', labelled),
+    list(resources.pods, 'the nodes of the members', `${labelled},${LABELS.role}!=${PLACEHOLDER_ROLE}`),
+    list(resources.etcdsnapshots, 'snapshots'),
+    list(resources.etcdrestores, 'whether a restore is under way'),
+  ]);
+  if (!claim.known && !quorum.known) {
+    throw new Problem(`Cluster ${name} cannot be read: ${claim.missing.why}, and ${quorum.missing.why}.`);
+  }
+  if (ifKnown(claim) === undefined && ifKnown(quorum) === undefined) throw await absent(reader, namespace, name);
+  return {
+    name,
+    namespace,
+    now: now(),
+    claim,
+    quorum,
+    members,
+    pods,
+    snapshots: ofCluster(name, snapshots),
+    restores: ofCluster(name, restores),
+  };
+};
+
+/** What `explain` needs in addition. `pods` are those of members in trouble. */
+export const readCauses = async (
+  { kube, signal, deadlineMs }: Reader,
+  { namespace, name }: SeenCluster,
+  pods: readonly string[],
+): Promise<SeenCauses> => {
+  const options = { signal, deadlineMs };
+  // A Pod and its volume have the same name, so one request brings the events of both.
+  const about = [name, ...pods.slice(0, MOST_PODS_ASKED)].map(
+    async (one): Promise<Event[]> =>
+      (await kube.list(resources.events, { namespace, fieldSelector: `involvedObject.name=${one}`, ...options })).items,
+  );
+  const lease = { resource: resources.leases, namespace: SYSTEM_NAMESPACE, name: RUNTIME };
+  const [events, runtimeSeenAt] = await Promise.all([
+    attempt(
+      'what happened lately',
+      `list events ${inNamespace(namespace)}`,
+      Promise.all(about).then((all) => all.flat()),
+    ),
+    attempt(
+      'whether the runtime of the operator works',
+      `get leases ${inNamespace(SYSTEM_NAMESPACE)}`,
+      kube.get(lease, options).then((found) => found?.spec?.renewTime),
+    ),
+  ]);
+  return { events, runtimeSeenAt };
+};
+
+/** Adds the events of all members that Kubernetes stopped, also of Pods that are gone. One request brings those of a namespace. */
+export const withStops = async (
+  { kube, signal, deadlineMs }: Reader,
+  { namespace, name }: SeenCluster,
+  events: Read<readonly Event[]>,
+): Promise<Read<readonly Event[]>> => {
+  if (!events.known) return events;
+  const fieldSelector = 'involvedObject.kind=Pod,reason=Killing';
+  const isMember = ({ involvedObject: { name: pod = '' } }: Event): boolean =>
+    pod.startsWith(`${name}-`) && /^\d+-[a-z0-9]+$/.test(pod.slice(name.length + 1));
+  return attempt(
+    'which Pods Kubernetes stopped',
+    `list events ${inNamespace(namespace)}`,
+    kube
+      .list(resources.events, { namespace, fieldSelector, signal, deadlineMs })
+      // Those of Pods in trouble may be among the others already.
+      .then(({ items }) => [...events.value.filter(({ reason }) => reason !== 'Killing'), ...items.filter(isMember)]),
+  );
+};

@@ -1,0 +1,64 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import type { PersistentVolumeClaim } from 'kubernetes-types/core/v1.js';
+import { ANNOTATIONS, LABELS } from '../../api/names.ts';
+import { memberNote, untilLabel } from '../../api/retained-notes.ts';
+import { deletedClusters, untilWords } from './deleted.ts';
+import { known } from './observed.ts';
+import { overviewOf } from './overview.ts';
+import { overviewText } from './status-text.ts';
+
+const NOW = Date.UTC(2026, 0, 1);
+const HOUR = 3_600_000;
+
+const volume = (namespace: string, cluster: string, deletedAt: number, until?: number): PersistentVolumeClaim => ({
+  metadata: {
+    namespace,
+    labels: {
+      [LABELS.retained]: cluster,
+      ...(until === undefined ? {} : { [LABELS.retainedUntil]: untilLabel(until) }),
+    },
+    annotations: {
+      [ANNOTATIONS.retainedMember]: memberNote({
+        clusterID: 'c1',
+        memberID: 'a1',
+        version: '3.6.16',
+        peerTls: false,
+        deletedAt,
+      }),
+    },
+  },
+});
+
+describe('deleted clusters that can come back', () => {
+  const volumes = [
+    volume('team-a', 'demo', NOW, NOW + 72 * HOUR),
+    volume('team-a', 'demo', NOW, NOW + 72 * HOUR),
+    volume('team-b', 'old', NOW - HOUR),
+  ];
+
+  it('are listed once each, the last deleted one first', () => {
+    const found = deletedClusters(volumes);
+    assert.deepEqual(
+      found.map((one) => [one.namespace, one.name, untilWords(one)]),
+      [
+        ['team-a', 'demo', 'until 2026-01-04 00:00 UTC'],
+        ['team-b', 'old', 'until a person deletes them'],
+      ],
+    );
+  });
+
+  it('do not include volumes that were kept only for inspection', () => {
+    assert.deepEqual(deletedClusters([{ metadata: { labels: { [LABELS.retained]: 'demo' } } }]), []);
+  });
+
+  it('stand below the clusters that exist, also if there are none', () => {
+    const page = { width: 100, colours: false };
+    const text = overviewText(page, overviewOf([], NOW, undefined, known(deletedClusters(volumes))));
+    assert.match(
+      text,
+      /^No namespace has an EtcdCluster\.\n\nDeleted, .*\n {2}team-a\/demo, until 2026-01-04 00:00 UTC/,
+    );
+    assert.equal(overviewText(page, overviewOf([], NOW, undefined)), 'No namespace has an EtcdCluster.');
+  });
+});

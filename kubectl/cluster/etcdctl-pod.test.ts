@@ -1,0 +1,117 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import type { Pod } from 'kubernetes-types/core/v1.js';
+import type { EtcdQuorum } from '../../api/generated/etcdquorum.gen.ts';
+import { inMember, inOwnPod, membersIn, podFor } from './etcdctl-pod.ts';
+
+type Looks = { readonly ready?: boolean; readonly running?: boolean; readonly tls?: boolean };
+
+const member = (name: string, { ready = true, running = true, tls = false }: Looks = {}): Pod => ({
+  metadata: { name },
+  spec: {
+    nodeName: 'n1',
+    imagePullSecrets: [{ name: 'registry' }],
+    containers: [{ name: 'etcd', image: 'example.org/etcd:v3.6.16' }],
+    volumes: tls ? [{ name: 'client-tls' }] : [],
+  },
+  status: {
+    conditions: [{ type: 'Ready', status: ready ? 'True' : 'False' }],
+    containerStatuses: [
+      { name: 'etcd', state: running ? { running: {} } : {}, image: '', imageID: '', ready, restartCount: 0 },
+    ],
+  },
+});
+
+const found = (...pods: Pod[]) => {
+  const members = membersIn('demo', 'team-a', pods);
+  assert.ok(members !== undefined);
+  return members;
+};
+
+describe('etcdctl asks', () => {
+  it('the members that serve', () => {
+    const members = found(member('demo-0-a', { ready: false }), member('demo-1-b'), member('demo-2-c'));
+    assert.equal(members.pod.metadata.name, 'demo-1-b');
+    assert.equal(members.endpoints, 'http://demo-1-b.demo.team-a.svc:2379,http://demo-2-c.demo.team-a.svc:2379');
+  });
+
+  it('a survivor without a quorum, whose data can still be read', () => {
+    const members = found(member('demo-0-a', { ready: false, running: false }), member('demo-1-b', { ready: false }));
+    assert.equal(members.endpoints, 'http://demo-1-b.demo.team-a.svc:2379');
+    assert.equal(membersIn('demo', 'team-a', [member('demo-0-a', { running: false })]), undefined);
+  });
+
+  it('only members that use TLS as the first one does, while TLS is being turned on', () => {
+    const members = found(member('demo-0-a', { tls: true }), member('demo-1-b'));
+    assert.deepEqual(inMember(members, ['get', 'a']), [
+      '/usr/local/bin/etcdctl',
+      '--endpoints=https://demo-0-a.demo.team-a.svc:2379',
+      '--cacert=/etc/etcd/tls/client/ca.crt',
+      '--cert=/etc/etcd/tls/client/tls.crt',
+      '--key=/etc/etcd/tls/client/tls.key',
+      'get',
+      'a',
+    ]);
+  });
+});
+
+describe('the Pod for a login', () => {
+  const quorum = {
+    metadata: { name: 'demo', namespace: 'team-a', uid: 'u1' },
+    spec: {
+      auth: { enabled: true, rootCredentialsSecretName: 'r' },
+      tls: { client: { serverSecretName: 's', mutual: true, operatorClientSecretName: 'o' } },
+    },
+    status: { authEnabled: true },
+  } as unknown as EtcdQuorum;
+  const pod = podFor(quorum, found(member('demo-0-a', { tls: true })), 'demo-etcdctl-1');
+  const [container] = pod.spec?.containers ?? [];
+
+  it('takes the password from its Secret, so that no command and no object has it', () => {
+    assert.deepEqual(container?.env?.find(({ name }) => name === 'ETCDCTL_PASSWORD')?.valueFrom, {
+      secretKeyRef: { name: 'demo-root-in-use', key: 'password' },
+    });
+  });
+
+  it('needs no such Secret for a root without a password', () => {
+    const byCertificate = { ...quorum, spec: { ...quorum.spec, auth: { enabled: true } } };
+    assert.doesNotMatch(
+      JSON.stringify(podFor(byCertificate, found(member('demo-0-a', { tls: true })), 'x')),
+      /root-in-use/,
+    );
+  });
+
+  it('gives a slow login time, which a person can change', () => {
+    const words = inOwnPod(['get', 'a', '--dial-timeout=5s']);
+    assert.deepEqual(words.slice(1), ['--dial-timeout=10s', 'get', 'a', '--dial-timeout=5s']);
+    assert.ok(!container?.env?.some(({ name }) => name === 'ETCDCTL_DIAL_TIMEOUT'));
+  });
+
+  it('does not get the private key of the members', () => {
+    assert.deepEqual(
+      pod.spec?.volumes?.[0]?.projected?.sources?.map(({ secret }) => [
+        secret?.name,
+        ...(secret?.items ?? []).map(({ key }) => key),
+      ]),
+      [
+        ['demo-server-in-use', 'ca.crt'],
+        ['demo-operator-client-in-use', 'tls.crt', 'tls.key'],
+      ],
+    );
+  });
+
+  it('starts on a node that has the image, ends by itself, and is deleted with the cluster', () => {
+    assert.deepEqual(
+      [pod.spec?.nodeName, container?.image, pod.spec?.imagePullSecrets?.[0]?.name],
+      ['n1', 'example.org/etcd:v3.6.16', 'registry'],
+    );
+    assert.ok((pod.spec?.activeDeadlineSeconds ?? 0) > 0);
+    assert.equal(pod.metadata?.ownerReferences?.[0]?.uid, 'u1');
+  });
+
+  it('may connect through the NetworkPolicy, and does not count as a member', () => {
+    const { labels = {} } = pod.metadata ?? {};
+    assert.equal(labels['etcd-operator.cozystack.io/snapshot-of'], 'demo');
+    assert.equal(labels['etcd-operator.cozystack.io/cluster'], undefined);
+  });
+});

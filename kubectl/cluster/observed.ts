@@ -1,0 +1,43 @@
+/** What was read about the clusters. A part that could not be read says why, so that it never looks empty. */
+
+import type { Event, Pod } from 'kubernetes-types/core/v1.js';
+import type { EtcdCluster } from '../../api/generated/etcdcluster.gen.ts';
+import type { EtcdMember } from '../../api/generated/etcdmember.gen.ts';
+import type { EtcdQuorum } from '../../api/generated/etcdquorum.gen.ts';
+import type { EtcdRestore } from '../../api/generated/etcdrestore.gen.ts';
+import type { EtcdSnapshot } from '../../api/generated/etcdsnapshot.gen.ts';
+
+/** A part of the answer that is missing, in words. */
+export type NotShown = { readonly what: string; readonly why: string };
+
+export type Read<T> =
+  | { readonly known: true; readonly value: T }
+  | { readonly known: false; readonly missing: NotShown };
+
+export const known = <T>(value: T): Read<T> => ({ known: true, value });
+
+export const ifKnown = <T>(read: Read<T>): T | undefined => (read.known ? read.value : undefined);
+
+export const missingIn = (reads: readonly Read<unknown>[]): NotShown[] =>
+  reads.flatMap((read) => (read.known ? [] : [read.missing]));
+
+export type SeenCluster = {
+  readonly name: string;
+  readonly namespace: string;
+  /** When it was read, in milliseconds since the epoch. */
+  readonly now: number;
+  /** Undefined inside a known value means that the object does not exist. */
+  readonly claim: Read<EtcdCluster | undefined>;
+  readonly quorum: Read<EtcdQuorum | undefined>;
+  readonly members: Read<readonly EtcdMember[]>;
+  readonly pods: Read<readonly Pod[]>;
+  readonly snapshots: Read<readonly EtcdSnapshot[]>;
+  readonly restores: Read<readonly EtcdRestore[]>;
+};
+
+/** What `explain` reads in addition. */
+export type SeenCauses = {
+  readonly events: Read<readonly Event[]>;
+  /** When the runtime last renewed its lease. Undefined if there is none where the operator is usually installed. */
+  readonly runtimeSeenAt: Read<string | undefined>;
+};

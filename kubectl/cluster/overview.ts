@@ -1,0 +1,62 @@
+/** Makes what `status` answers without a name: all clusters, the worst first. It asks the API server only once. */
+import type { EtcdCluster } from '../../api/generated/etcdcluster.gen.ts';
+import { present } from '../../api/present.ts';
+import type { DeletedCluster } from './deleted.ts';
+import { type Judgement, judge, severity } from './health.ts';
+import { ifKnown, known, missingIn, type NotShown, type Read } from './observed.ts';
+import { OUTPUT_VERSION } from './status.ts';
+
+export type ClusterOverview = Omit<Judgement, 'serving'> & {
+  readonly name: string;
+  readonly namespace: string;
+  readonly serving?: boolean;
+  /** Members that serve / members asked for. */
+  readonly members?: string;
+  readonly version?: string;
+};
+
+export type ClusterStatusList = {
+  readonly apiVersion: typeof OUTPUT_VERSION;
+  readonly kind: 'ClusterStatusList';
+  /** Absent for all namespaces. */
+  readonly namespace?: string;
+  readonly at: string;
+  readonly items: readonly ClusterOverview[];
+  /** Clusters that were deleted, and can still come back. Absent if there are none. */
+  readonly deleted?: readonly DeletedCluster[];
+  /** What could not be read. Absent if that is nothing. */
+  readonly notShown?: readonly NotShown[];
+};
+
+/** All clusters, the worst first. */
+export const overviewOf = (
+  claims: readonly EtcdCluster[],
+  now: number,
+  namespace: string | undefined,
+  deleted: Read<readonly DeletedCluster[]> = known([]),
+): ClusterStatusList => ({
+  apiVersion: OUTPUT_VERSION,
+  kind: 'ClusterStatusList',
+  ...present({ namespace }),
+  at: new Date(now).toISOString(),
+  ...(ifKnown(deleted)?.length === 0 ? {} : present({ deleted: ifKnown(deleted) })),
+  ...(deleted.known ? {} : { notShown: missingIn([deleted]) }),
+  items: claims
+    .map((claim) => {
+      const name = claim.metadata.name ?? '';
+      const { serving, ...judgement } = judge({ name, claim, quorum: undefined, unreported: [] });
+      const { members, version, phase } = claim.status ?? {};
+      const item = {
+        name,
+        namespace: claim.metadata.namespace ?? '',
+        ...judgement,
+        ...present({ serving, members, version }),
+      };
+      return { item, rank: severity(item, phase) };
+    })
+    .sort(
+      (a, b) =>
+        a.rank - b.rank || a.item.namespace.localeCompare(b.item.namespace) || a.item.name.localeCompare(b.item.name),
+    )
+    .map(({ item }) => item),
+});

@@ -1,0 +1,216 @@
+/** Writes the answers of `status` for people: first one sentence, then what it waits for, then the details. */
+
+import type { Reason } from '../../api/reasons.ts';
+import {
+  ago,
+  type Cell,
+  labelled,
+  type Page,
+  paint,
+  sections,
+  since,
+  type Tone,
+  table,
+  withDistances,
+  wrap,
+} from '../util/terminal.ts';
+import { untilWords } from './deleted.ts';
+import type { Cause, State } from './health.ts';
+import { readMessage } from './message.ts';
+import type { NotShown } from './observed.ts';
+import type { ClusterOverview, ClusterStatusList } from './overview.ts';
+import type { Change, ClusterStatus, MemberStatus } from './status.ts';
+
+export const TONES: Readonly<Record<State, Tone>> = {
+  Healthy: 'good',
+  Paused: 'dim',
+  Deleting: 'dim',
+  Changing: 'warn',
+  Unknown: 'warn',
+  Degraded: 'warn',
+  NeedsAction: 'bad',
+  NotServing: 'bad',
+};
+
+export const WORDS: Readonly<Record<State, string>> = {
+  Healthy: 'healthy',
+  Paused: 'paused',
+  Deleting: 'being deleted',
+  Changing: 'changing',
+  Unknown: 'not known',
+  Degraded: 'degraded',
+  NeedsAction: 'needs you',
+  NotServing: 'not serving',
+};
+
+/** A cause in one sentence. */
+export const inFull = (now: number, { reason, message, since: time }: Cause, where = ''): string =>
+  `${reason}${forHowLong(now, time)}${where}: ${withDistances(now, message)}`;
+
+export const forHowLong = (now: number, time: string | undefined): string =>
+  time === undefined || now - Date.parse(time) < 1_000 ? '' : `, for ${since(now, time)}`;
+
+const inFuture = (now: number, time: string): string => {
+  const left = since(Date.parse(time), new Date(now).toISOString());
+  return Date.parse(time) <= now ? `ended ${since(now, time)} ago` : `ends in ${left}`;
+};
+
+/** What could not be read, and why. Each right that is missing stands in one line, so that a person can ask for it. */
+export const notShownText = (page: Page, notShown: readonly NotShown[]): string[] => {
+  const lines = notShown.map(({ what, why }) => `${what}: ${why}`);
+  return lines.length === 0 ? [] : labelled(page, 'Not shown', lines, 'dim');
+};
+
+/** The operator records the phase of a new member only when it serves, and that of a stopped one a moment later. */
+export const wordOf = ({ phase, pod }: MemberStatus): string => {
+  if (phase === 'Voter') return 'not serving';
+  return phase === 'Pending' && pod !== undefined ? 'starting' : phase.toLowerCase();
+};
+
+const stateOf = (member: MemberStatus): Cell =>
+  member.serving
+    ? { text: 'serving', tone: member.problem === undefined ? 'good' : 'warn' }
+    : { text: wordOf(member), tone: member.problem === undefined ? 'warn' : 'bad' };
+
+const membersText = (page: Page, { members }: ClusterStatus): string[] => {
+  if (members === undefined || members.length === 0) return [];
+  const rows = members.map((member): Cell[] => [
+    member.name,
+    member.role === 'None' ? '-' : member.role.toLowerCase(),
+    member.node ?? '-',
+    stateOf(member),
+    member.version ?? '-',
+    member.problem === undefined ? '' : { text: member.problem.reason, tone: 'bad' },
+  ]);
+  return table(page, ['MEMBER', 'ROLE', 'NODE', 'STATE', 'VERSION', 'PROBLEM'], rows);
+};
+
+/** Problems of members, in full. What the first paragraph has said already is not repeated. */
+const problemsText = (page: Page, status: ClusterStatus, now: number): string[] => {
+  const said = status.waitsFor?.message ?? '';
+  return (status.members ?? []).flatMap(({ name, problem }) =>
+    problem === undefined || said.includes(problem.message) ? [] : labelled(page, name, [inFull(now, problem)]),
+  );
+};
+
+/** Such as `AddMember demo-2 (joining), for 4 s`. */
+export const changeWords = ({ kind, target, step, since: begun }: Change, now: number): string =>
+  [kind, ...(target === undefined ? [] : [target]), ...(step === undefined ? [] : [`(${step})`])].join(' ') +
+  forHowLong(now, begun);
+
+const changeText = (page: Page, { change }: ClusterStatus, now: number): string[] =>
+  change === undefined ? [] : labelled(page, 'Change', [changeWords(change, now)]);
+
+const backupText = (page: Page, { backup, waitsFor }: ClusterStatus, now: number): string[] => {
+  if (backup === undefined) return [];
+  const { lastSnapshot, lastSuccessfulTime, provenTime, problem } = backup;
+  const taken = ago(now, lastSuccessfulTime);
+  const proven = ago(now, provenTime);
+  const last = taken === undefined ? 'there is no good snapshot' : `last good snapshot ${taken}`;
+  const name = lastSnapshot === undefined ? '' : ` (${lastSnapshot})`;
+  const proof = taken === undefined ? '' : proven === undefined ? ', not proven' : `, restored as a proof ${proven}`;
+  const isSaid = problem === undefined || problem.message === waitsFor?.message;
+  return [
+    ...labelled(page, 'Backup', [`${last}${name}${proof}`], taken === undefined ? 'warn' : undefined),
+    ...(isSaid ? [] : labelled(page, '', [inFull(now, problem)], 'bad')),
+  ];
+};
+
+const certificatesText = (page: Page, { certificates, waitsFor }: ClusterStatus, now: number): string[] => {
+  if (certificates === undefined) return [];
+  const { expireAt, problem } = certificates;
+  return [
+    ...(expireAt === undefined ? [] : labelled(page, 'TLS', [`the first certificate ${inFuture(now, expireAt)}`])),
+    ...(problem === undefined || problem.message === waitsFor?.message
+      ? []
+      : labelled(page, expireAt === undefined ? 'TLS' : '', [inFull(now, problem)], 'bad')),
+  ];
+};
+
+const policiesText = (page: Page, { policies }: ClusterStatus, now: number): string[] => {
+  if (policies === undefined) return [];
+  const { matched, problem } = policies;
+  if (problem !== undefined) return labelled(page, 'Policies', [inFull(now, problem)], 'warn');
+  return matched.length === 0 ? [] : labelled(page, 'Policies', [`kept: ${matched.join(', ')}`]);
+};
+
+export const headText = (page: Page, { sentence, state }: Pick<ClusterStatus, 'sentence' | 'state'>): string[] =>
+  wrap(sentence, page.width).map((line) => paint(page, TONES[state], line));
+
+/** What the cluster waits for. How to give data up is left out: `explain` says it in its own place, with a warning. */
+export const becauseText = (page: Page, { waitsFor, at }: Pick<ClusterStatus, 'waitsFor' | 'at'>): string[] => {
+  if (waitsFor === undefined) return [];
+  const now = Date.parse(at);
+  const facts = readMessage(waitsFor.message).facts.map((fact) => withDistances(now, fact));
+  return labelled(page, 'Because', [`${waitsFor.reason}${forHowLong(now, waitsFor.since)}`, ...facts]);
+};
+
+export const remarksText = (page: Page, remarks: readonly Cause[]): string[] =>
+  remarks.flatMap(({ reason, message }) => labelled(page, 'Note', [`${reason}: ${message}`], 'warn'));
+
+const versionText = ({ version, wantedVersion, clusterID }: ClusterStatus): string => {
+  const wanted = wantedVersion === undefined || wantedVersion === version ? '' : `, ${wantedVersion} is wanted`;
+  return `etcd ${version ?? 'of unknown version'}${wanted}${clusterID === undefined ? '' : `, cluster ID ${clusterID}`}`;
+};
+
+/** `explain` is the whole command `kubectl etcd explain`, for a person to copy. */
+export const statusText = (page: Page, status: ClusterStatus, explain: string): string => {
+  const now = Date.parse(status.at);
+  const losesData = status.remarks.some(({ reason }) => reason === ('Restoring' satisfies Reason));
+  const isFine = (status.state === 'Healthy' || status.state === 'Paused') && !losesData;
+  return sections(
+    headText(page, status),
+    becauseText(page, status),
+    membersText(page, status),
+    [
+      ...problemsText(page, status, now),
+      ...changeText(page, status, now),
+      ...labelled(page, 'Runs', [versionText(status)]),
+      ...backupText(page, status, now),
+      ...certificatesText(page, status, now),
+      ...policiesText(page, status, now),
+      ...remarksText(page, status.remarks),
+    ],
+    notShownText(page, status.notShown),
+    isFine ? [] : [`What you can do: ${explain}`],
+  );
+};
+
+/** Without the ways to give data up, which need the warnings of `explain`. */
+export const becauseOf = ({ waitsFor }: ClusterOverview): string =>
+  waitsFor === undefined ? '' : `${waitsFor.reason}: ${readMessage(waitsFor.message).facts.join('; ')}`;
+
+/** Names the clusters that were deleted and can come back. A person may look for one of them. */
+const deletedText = ({ deleted = [], namespace }: ClusterStatusList): string[] =>
+  deleted.length === 0
+    ? []
+    : [
+        '',
+        'Deleted, and their volumes are still there. To get one back, apply the same EtcdCluster again:',
+        ...deleted.map(
+          (one) => `  ${namespace === undefined ? `${one.namespace}/` : ''}${one.name}, ${untilWords(one)}`,
+        ),
+      ];
+
+export const overviewText = (page: Page, list: ClusterStatusList): string =>
+  [clustersText(page, list), ...deletedText(list), ...notShownText(page, list.notShown ?? [])].join('\n');
+
+const clustersText = (page: Page, list: ClusterStatusList): string => {
+  const { items, namespace } = list;
+  if (items.length === 0) {
+    const where = namespace === undefined ? 'No namespace' : `Namespace ${namespace}`;
+    const hint = namespace === undefined ? '' : ' To see all namespaces: kubectl etcd status -A';
+    return `${where} has ${namespace === undefined ? 'an' : 'no'} EtcdCluster.${hint}`;
+  }
+  const isAll = namespace === undefined;
+  const rows = items.map((one): Cell[] => [
+    ...(isAll ? [one.namespace] : []),
+    one.name,
+    { text: WORDS[one.state], tone: TONES[one.state] },
+    one.members ?? '-',
+    one.version ?? '-',
+    becauseOf(one),
+  ]);
+  const head = [...(isAll ? ['NAMESPACE'] : []), 'CLUSTER', 'STATE', 'MEMBERS', 'VERSION', 'BECAUSE'];
+  return table(page, head, rows).join('\n');
+};

@@ -1,0 +1,243 @@
+import assert from 'node:assert/strict';
+import { readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { describe, it } from 'node:test';
+import { parseAllDocuments } from 'yaml';
+import type { EtcdCluster } from '../../api/generated/etcdcluster.gen.ts';
+import type { EtcdMember } from '../../api/generated/etcdmember.gen.ts';
+import type { EtcdQuorum } from '../../api/generated/etcdquorum.gen.ts';
+import type { EtcdRestore } from '../../api/generated/etcdrestore.gen.ts';
+import type { EtcdSnapshot } from '../../api/generated/etcdsnapshot.gen.ts';
+import { PHASES } from '../../runtime/core/plan.ts';
+import type { EXIT_CODES } from './health.ts';
+import { known, type Read, type SeenCluster } from './observed.ts';
+import { overviewOf } from './overview.ts';
+import { statusOf } from './status.ts';
+import { overviewText, statusText } from './status-text.ts';
+
+const golden = join(import.meta.dirname, '../../test/golden');
+const NOW = Date.parse('2026-01-01T00:04:00Z');
+const page = { width: 100, colours: false };
+
+type Found = { kind: string; metadata: { name: string } };
+const documents = async (path: string): Promise<Found[]> =>
+  parseAllDocuments(await readFile(join(golden, path), 'utf8')).map((one) => one.toJS() as Found);
+
+/** The objects of a case for which the real Crossplane renders the claim. Its claim has the conditions that came out. */
+const seenIn = async (folder: string): Promise<SeenCluster> => {
+  const observed = await documents(`${folder}/observed.yaml`);
+  const [claim] = await documents(`${folder}/claim.yaml`);
+  const rendered = (await documents(`${folder}/expected.yaml`)).find(({ kind }) => kind === 'EtcdCluster');
+  const status = (rendered as EtcdCluster | undefined)?.status;
+  return {
+    name: 'demo',
+    namespace: 'team-a',
+    now: NOW,
+    claim: known({ ...(claim as unknown as EtcdCluster), ...(status === undefined ? {} : { status }) }),
+    quorum: known(observed.find(({ kind }) => kind === 'EtcdQuorum') as unknown as EtcdQuorum),
+    members: known(observed.filter(({ kind }) => kind === 'EtcdMember') as unknown as EtcdMember[]),
+    pods: hidden('the nodes of the members'),
+    snapshots: known([]),
+    restores: known([]),
+  };
+};
+
+const hidden = (what: string): Read<never> => ({
+  known: false,
+  missing: { what, why: 'you lack the right to list pods in namespace team-a' },
+});
+
+describe('the state of a cluster', () => {
+  const cases: readonly [folder: string, state: keyof typeof EXIT_CODES, sentence: RegExp][] = [
+    ['settled', 'Healthy', /^demo serves clients: 3 of 3 members, one may fail\.$/],
+    ['bootstrapping', 'NotServing', /^demo serves no clients yet: it is being formed\.$/],
+    ['changed', 'Changing', /^demo serves clients: 3 of 3 members/],
+    ['paused', 'Paused', /replicas is 0.*data is kept/],
+    ['quorum-lost', 'NotServing', /^demo waits for you\. It serves no clients: it has lost its quorum\.$/],
+    ['record-lost', 'Unknown', /may or may not serve/],
+  ];
+  for (const [folder, state, sentence] of cases) {
+    it(`is ${state} for the objects of test/golden/${folder}`, async () => {
+      const status = statusOf(await seenIn(folder));
+      assert.equal(status.state, state);
+      assert.match(status.sentence, sentence);
+    });
+  }
+
+  it('is Deleting once the claim is deleted, whatever its conditions still say', async () => {
+    const seen = await seenIn('settled');
+    assert.ok(seen.claim.known && seen.claim.value !== undefined);
+    const { metadata } = seen.claim.value;
+    const claim = { ...seen.claim.value, metadata: { ...metadata, deletionTimestamp: '2026-01-01T00:00:00Z' } };
+    assert.equal(statusOf({ ...seen, claim: known(claim) }).state, 'Deleting');
+  });
+
+  it('is Deleting while its namespace is deleted, which does not mark the claim and takes one member after the other', async () => {
+    const rules = PHASES.flatMap((phase) => phase.rules.map(([name]) => name));
+    const rule = 'deleteCluster';
+    assert.ok(rules.includes(rule), 'the runtime still has a rule of this name');
+    const seen = await seenIn('quorum-lost');
+    assert.ok(seen.quorum.known && seen.quorum.value?.status !== undefined);
+    const { status } = seen.quorum.value;
+    const quorum = known({ ...seen.quorum.value, status: { ...status, decision: { rule } } });
+    assert.equal(statusOf({ ...seen, quorum }).state, 'Deleting');
+  });
+
+  it('is Unknown, with a reason, for a claim without conditions', async () => {
+    const seen = await seenIn('settled');
+    assert.ok(seen.claim.known && seen.claim.value !== undefined);
+    const { status: _, ...claim } = seen.claim.value;
+    const found = statusOf({ ...seen, claim: known(claim), quorum: known(undefined), members: known([]) });
+    assert.deepEqual([found.state, found.waitsFor?.reason], ['Unknown', 'NotReported']);
+  });
+
+  it('is that of the EtcdQuorum, while Crossplane has not copied it into the claim', async () => {
+    const { claim } = await seenIn('settled');
+    const lost = await seenIn('quorum-lost');
+    assert.equal(statusOf({ ...lost, claim }).state, 'NotServing');
+  });
+
+  it('is Degraded if only the backup fails', async () => {
+    const seen = await seenIn('settled');
+    assert.ok(seen.claim.known && seen.claim.value?.status !== undefined);
+    const failed = { type: 'BackupHealthy', status: 'False', reason: 'StoreFull', message: 'the bucket is full' };
+    const { status } = seen.claim.value;
+    const conditions = [...(status.conditions ?? []), { ...failed, lastTransitionTime: '2026-01-01T00:00:00Z' }];
+    const found = statusOf({ ...seen, claim: known({ ...seen.claim.value, status: { ...status, conditions } }) });
+    assert.equal(found.state, 'Degraded');
+    assert.equal(found.waitsFor?.reason, 'StoreFull');
+    assert.match(statusText(page, found, 'x'), /there is no good snapshot/);
+  });
+});
+
+describe('the last good snapshot', () => {
+  const snapshot = (name: string, minute: number, proof?: 'Passed' | 'Failed'): EtcdSnapshot =>
+    ({
+      metadata: { name },
+      spec: { clusterRef: { name: 'demo' }, destination: {} },
+      status: {
+        phase: 'Complete',
+        completionTime: `2026-01-01T00:0${minute}:00Z`,
+        ...(proof === undefined
+          ? {}
+          : { proof: { request: 'x', result: proof, reason: 'x', time: '2026-01-01T00:03:30Z' } }),
+      },
+    }) as EtcdSnapshot;
+  it('is not one that a proof found damaged, and shows only its own proof', async () => {
+    const seen = await seenIn('settled');
+    const both = [snapshot('older', 1, 'Passed'), snapshot('damaged', 3, 'Failed')];
+    const status = statusOf({ ...seen, snapshots: known(both) });
+    assert.match(statusText(page, status, 'x'), /good snapshot 3 min ago \(older\), restored as a proof 30 s ago/);
+    const newer = statusOf({ ...seen, snapshots: known([...both, snapshot('newest', 2)]) });
+    assert.match(statusText(page, newer, 'x'), /good snapshot 2 min ago \(newest\), not proven/);
+    const none = statusOf({ ...seen, snapshots: known([snapshot('damaged', 3, 'Failed')]) });
+    assert.match(statusText(page, none, 'x'), /there is no good snapshot/);
+  });
+});
+
+describe('a part that the user may not read', () => {
+  it('is named, and all other parts are shown', async () => {
+    const text = statusText(page, statusOf(await seenIn('settled')), 'kubectl etcd explain demo');
+    assert.match(text, /Not shown +the nodes of the members: you lack the right to list pods/);
+    assert.match(text, /^demo-0 +voter|^demo-0 +-/m);
+  });
+
+  it('is never shown as empty', async () => {
+    const seen = { ...(await seenIn('settled')), members: hidden('the members'), snapshots: hidden('snapshots') };
+    const status = statusOf(seen);
+    assert.equal(status.members, undefined);
+    assert.equal(status.backup, undefined);
+    assert.doesNotMatch(statusText(page, status, 'x'), /no good snapshot/);
+  });
+});
+
+describe('a member', () => {
+  /** The record says that all serve. `ready` are the members whose Pods are ready. */
+  const withPods = async (ready: readonly string[], node = (name: string): string => `node-of-${name}`) => {
+    const seen = await seenIn('settled');
+    assert.ok(seen.members.known);
+    const members = seen.members.value.map((member) => ({
+      ...member,
+      status: { ...member.status, podName: `${member.metadata.name}-aaaaa` },
+    }));
+    const pods = members.map(({ metadata, status }) => ({
+      metadata: { name: status.podName },
+      spec: { nodeName: node(metadata.name ?? ''), containers: [] },
+      status: { conditions: [{ type: 'Ready', status: ready.includes(metadata.name ?? '') ? 'True' : 'False' }] },
+    }));
+    return statusOf({ ...seen, members: known(members), pods: known(pods) });
+  };
+  const all = ['demo-0', 'demo-1', 'demo-2'];
+  it('has the node of its Pod', async () => {
+    const { members, remarks } = await withPods(all);
+    const [first] = members ?? [];
+    assert.deepEqual([first?.node, first?.serving, first?.problem], ['node-of-demo-0', true, undefined]);
+    assert.deepEqual(remarks, []);
+  });
+  it('does not serve if its Pod is not ready, also if the operator has not said so yet', async () => {
+    const { members, state, sentence } = await withPods(['demo-0', 'demo-2']);
+    assert.deepEqual(
+      members?.map(({ serving, problem }) => [serving, problem?.reason]),
+      [
+        [true, undefined],
+        [false, 'NotReported'],
+        [true, undefined],
+      ],
+    );
+    assert.equal(state, 'Degraded');
+    assert.equal(sentence, 'demo serves clients: 2 of 3 members, none may fail.');
+  });
+  it('that is ready does not count as a quorum alone, even if the old record says so', async () => {
+    const { serving, state, sentence } = await withPods(['demo-2']);
+    assert.deepEqual([state, serving], ['Unknown', undefined]);
+    assert.match(sentence, /^demo may have lost its quorum: 1 of 3 members are ready/);
+  });
+  it('gets a remark if its node has so many members that the quorum depends on it', async () => {
+    const { remarks } = await withPods(all, (name) => (name === 'demo-1' ? 'n1' : 'n2'));
+    assert.deepEqual(
+      remarks.map(({ message }) => message),
+      ['demo-0, demo-2 run on the same node, n2: if it fails, the cluster loses its quorum'],
+    );
+  });
+});
+
+describe('the list', () => {
+  it('begins with the worst cluster', async () => {
+    const claims: EtcdCluster[] = [];
+    for (const folder of ['settled', 'paused', 'quorum-lost', 'changed', 'bootstrapping']) {
+      const { claim } = await seenIn(folder);
+      if (claim.known && claim.value !== undefined) {
+        claims.push({ ...claim.value, metadata: { ...claim.value.metadata, name: folder } });
+      }
+    }
+    const list = overviewOf(claims, NOW, undefined);
+    assert.deepEqual(
+      list.items.map(({ name }) => name),
+      ['quorum-lost', 'bootstrapping', 'changed', 'paused', 'settled'],
+    );
+    const [head = '', first = ''] = overviewText(page, list).split('\n');
+    assert.match(head, /^NAMESPACE +CLUSTER +STATE +MEMBERS +VERSION +BECAUSE$/);
+    assert.match(first, /^team-a +quorum-lost +not serving +1\/3 +3\.6\.16 +QuorumLost: /);
+  });
+  it('does not tell how to give data up', () => {
+    const message = 'too few answer; if all is lost, add: recovery: {survivor: demo-0, acceptDataLoss: true}';
+    const lost = { type: 'Available', status: 'False', reason: 'QuorumLost', message, lastTransitionTime: '' };
+    const claim = { metadata: { name: 'demo' }, spec: {}, status: { conditions: [lost] } } as unknown as EtcdCluster;
+    assert.match(overviewText(page, overviewOf([claim], NOW, undefined)), /QuorumLost: too few answer$/);
+  });
+  it('names the namespace that it has searched if there is no cluster', () => {
+    assert.match(overviewText(page, overviewOf([], NOW, 'team-a')), /^Namespace team-a has no EtcdCluster\./);
+    assert.equal(overviewText(page, overviewOf([], NOW, undefined)), 'No namespace has an EtcdCluster.');
+  });
+});
+
+describe('a restore that has not begun', () => {
+  it('is named beside a healthy cluster, since it will replace the data', async () => {
+    const restore = { metadata: { name: 'back' }, spec: { clusterRef: { name: 'demo' } } } as EtcdRestore;
+    const status = statusOf({ ...(await seenIn('settled')), restores: known([restore]) });
+    assert.match(
+      statusText(page, status, 'kubectl etcd explain demo'),
+      /EtcdRestore "back" will replace all data.*What you can do: kubectl etcd explain demo/s,
+    );
+  });
+});

@@ -1,0 +1,268 @@
+/**
+ * Makes what `status` answers. `-o json` prints these objects as they are, and the text says nothing more. Scripts read them, so
+ * fields may be added, but not renamed or removed without another version in {@link OUTPUT_VERSION}.
+ */
+import type { Pod } from 'kubernetes-types/core/v1.js';
+import type { EtcdCluster } from '../../api/generated/etcdcluster.gen.ts';
+import type { EtcdMember } from '../../api/generated/etcdmember.gen.ts';
+import type { EtcdSnapshot } from '../../api/generated/etcdsnapshot.gen.ts';
+import { LABELS, ordinalOf } from '../../api/names.ts';
+import { present } from '../../api/present.ts';
+import type { Reason } from '../../api/reasons.ts';
+import { type Cause, type Conditions, causeOf, conditionsOf, judge, mayFail, type State } from './health.ts';
+import { ifKnown, missingIn, type NotShown, type SeenCluster } from './observed.ts';
+import { restoreRemarks } from './restore-remarks.ts';
+
+export const OUTPUT_VERSION = 'kubectl.etcd-operator.cozystack.io/v1';
+
+export type MemberStatus = {
+  readonly name: string;
+  /** Absent if no Pod of the member has a node, or if Pods could not be read. */
+  readonly node?: string;
+  readonly pod?: string;
+  readonly role: 'Leader' | 'Voter' | 'Learner' | 'None';
+  /** The phase of the EtcdMember. */
+  readonly phase: string;
+  readonly serving: boolean;
+  readonly version?: string;
+  readonly problem?: Cause;
+};
+
+/** Without a time there is no good snapshot. */
+export type Backup = {
+  readonly lastSnapshot?: string;
+  readonly lastSuccessfulTime?: string;
+  /** When this snapshot was last restored as a proof. */
+  readonly provenTime?: string;
+  readonly problem?: Cause;
+};
+
+export type Change = {
+  readonly kind: string;
+  readonly target?: string;
+  readonly step?: string;
+  readonly since?: string;
+};
+
+export type ClusterStatus = {
+  readonly apiVersion: typeof OUTPUT_VERSION;
+  readonly kind: 'ClusterStatus';
+  readonly name: string;
+  readonly namespace: string;
+  readonly at: string;
+  readonly state: State;
+  readonly serving?: boolean;
+  readonly sentence: string;
+  readonly waitsFor?: Cause;
+  /** The version that runs. */
+  readonly version?: string;
+  readonly wantedVersion?: string;
+  readonly clusterID?: string;
+  /** How many voters may fail before writes stop. */
+  readonly mayFail?: number;
+  /** Absent if they could not be read. */
+  readonly members?: readonly MemberStatus[];
+  readonly change?: Change;
+  /** Absent if it is not known which snapshots there are. */
+  readonly backup?: Backup;
+  readonly certificates?: { readonly expireAt?: string; readonly problem?: Cause };
+  readonly policies?: { readonly matched: readonly string[]; readonly problem?: Cause };
+  /** What a person should know beside all that, such as a way around the passwords. */
+  readonly remarks: readonly Cause[];
+  readonly notShown: readonly NotShown[];
+};
+
+/** States of a member that pass by themselves. The phase says enough about them. */
+const PASSING = new Set<string>([
+  'Serving',
+  'Creating',
+  'Starting',
+  'Proving',
+  'Learner',
+  'Restarting',
+  'Replacing',
+  'Leaving',
+  'Removed',
+  'Restoring',
+  'Paused',
+] satisfies Reason[]);
+
+const isPodReady = (pod: Pod): boolean =>
+  pod.metadata?.deletionTimestamp === undefined &&
+  pod.status?.conditions?.some(({ type, status }) => type === 'Ready' && status === 'True') === true;
+
+const UNREPORTED: Reason = 'NotReported';
+
+/** The record says that the member serves, but its Pod does not. Either the operator is about to report it, or it does not run. */
+const contradiction = (podName: string, pod: Pod | undefined): Cause => ({
+  reason: UNREPORTED,
+  message: `Pod ${podName} ${pod === undefined ? 'does not exist' : 'is not ready'}, and the operator has not reported that yet`,
+});
+
+const isPodOf =
+  (member: string) =>
+  ({ metadata }: Pod): boolean =>
+    metadata?.labels?.[LABELS.member] === member && metadata.deletionTimestamp === undefined;
+
+const memberOf = (member: EtcdMember, pods: readonly Pod[] | undefined, leader: string | undefined): MemberStatus => {
+  const name = member.metadata.name ?? '';
+  const { phase = 'Pending', version, isVoter } = member.status ?? {};
+  // A new member has a Pod before its status names one.
+  const podName = member.status?.podName ?? pods?.find(isPodOf(name))?.metadata?.name;
+  const ready = member.status?.conditions?.find(({ type }) => type === 'Ready');
+  const pod = pods?.find(({ metadata }) => metadata?.name === podName);
+  const isRecorded = ready?.status === 'True';
+  const isContradicted =
+    isRecorded && pods !== undefined && podName !== undefined && (pod === undefined || !isPodReady(pod));
+  const said = ready === undefined || PASSING.has(ready.reason) ? undefined : causeOf(ready);
+  const problem = said ?? (isContradicted ? contradiction(podName, pod) : undefined);
+  return {
+    name,
+    role: isVoter === true ? (leader === name ? 'Leader' : 'Voter') : phase === 'Learner' ? 'Learner' : 'None',
+    phase,
+    serving: isRecorded && !isContradicted,
+    ...present({ node: pod?.spec?.nodeName, pod: podName, version, problem }),
+  };
+};
+
+/** Members of another operator have no ordinal. They come last. */
+const byOrdinal =
+  (cluster: string) =>
+  (a: MemberStatus, b: MemberStatus): number => {
+    const [first, second] = [a, b].map(({ name }) => ordinalOf(cluster, name) ?? Number.MAX_SAFE_INTEGER);
+    return (first ?? 0) - (second ?? 0) || a.name.localeCompare(b.name);
+  };
+
+const changeOf = ({ quorum }: SeenCluster): Change | undefined => {
+  const { operation, caChange, restoring, bootstrap, clusterID } = ifKnown(quorum)?.status ?? {};
+  if (operation !== undefined) {
+    const { kind, target, step, since } = operation;
+    return { kind, ...present({ target, step, since }) };
+  }
+  if (restoring !== undefined) {
+    return { kind: 'RestoreInPlace', target: restoring.restore, step: 'verifying', since: restoring.since };
+  }
+  if (caChange !== undefined) return { kind: 'CaChange', step: caChange.phase, ...present({ since: caChange.since }) };
+  return bootstrap !== undefined && clusterID === undefined
+    ? { kind: 'Bootstrap', since: bootstrap.startedAt }
+    : undefined;
+};
+
+/** The condition as a problem, if it has the value that means one. */
+const problemIn = (
+  conditions: Conditions,
+  type: string,
+  bad: 'True' | 'False',
+  harmless?: Reason,
+): Cause | undefined => {
+  const found = conditions.get(type);
+  return found?.status === bad && found.reason !== harmless ? causeOf(found) : undefined;
+};
+
+const takenAt = ({ status }: EtcdSnapshot): number => Date.parse(status?.completionTime ?? '');
+
+/**
+ * The newest snapshot that can bring the data back. Snapshots that a person asked for count too. A complete snapshot does not
+ * count if a proof found it damaged.
+ */
+const newestGood = (snapshots: readonly EtcdSnapshot[]): EtcdSnapshot | undefined =>
+  snapshots
+    .filter(({ status }) => status?.phase === 'Complete' && status.proof?.result !== 'Failed')
+    .sort((a, b) => takenAt(b) - takenAt(a))[0];
+
+const backupOf = (
+  { snapshots }: SeenCluster,
+  claim: EtcdCluster | undefined,
+  conditions: Conditions,
+): Backup | undefined => {
+  const problem = problemIn(conditions, 'BackupHealthy', 'False', 'BackupPending');
+  const { lastSuccessfulTime } = claim?.status?.backups ?? {};
+  if (!snapshots.known) {
+    return lastSuccessfulTime === undefined ? undefined : { lastSuccessfulTime, ...present({ problem }) };
+  }
+  const newest = newestGood(snapshots.value);
+  const proof = newest?.status?.proof;
+  return present({
+    lastSnapshot: newest?.metadata.name,
+    lastSuccessfulTime: newest?.status?.completionTime,
+    provenTime: proof?.result === 'Passed' ? proof.time : undefined,
+    problem,
+  });
+};
+
+const ORPHANED: Cause = {
+  reason: 'Orphaned' satisfies Reason,
+  message: 'the EtcdCluster was deleted and its members were kept; the operator no longer looks after them',
+};
+
+/** A node whose failure would end the quorum, although the number of members suggests that one may fail. */
+const sharedNode = (members: readonly MemberStatus[], spare: number | undefined): Cause | undefined => {
+  const byNode = Map.groupBy(
+    members.filter(({ serving, role }) => serving && role !== 'Learner'),
+    ({ node }) => node,
+  );
+  for (const [node, sharing] of byNode) {
+    if (node === undefined || spare === undefined || spare === 0 || sharing.length <= spare) continue;
+    const names = sharing.map(({ name }) => name).join(', ');
+    return {
+      reason: 'SharedNode',
+      message: `${names} run on the same node, ${node}: if it fails, the cluster loses its quorum`,
+    };
+  }
+  return undefined;
+};
+
+export const statusOf = (seen: SeenCluster): ClusterStatus => {
+  const { name, namespace, now } = seen;
+  const claim = ifKnown(seen.claim);
+  const quorum = ifKnown(seen.quorum);
+  const conditions = conditionsOf(claim, quorum);
+  const { version, leader, clusterID, certificatesExpireAt } = quorum?.status ?? claim?.status ?? {};
+  const members = ifKnown(seen.members)
+    ?.map((member) => memberOf(member, ifKnown(seen.pods), leader))
+    .sort(byOrdinal(name));
+  const unreported = (members ?? []).flatMap(({ problem }) => (problem?.reason === UNREPORTED ? [problem] : []));
+  const facts = { name, claim, quorum, unreported };
+  const { state, serving, sentence, waitsFor } = judge(facts);
+  const certificateProblem = problemIn(conditions, 'CertificatesValid', 'False', 'CaChanging');
+  const policyProblem = problemIn(conditions, 'PolicyCompliant', 'False');
+  const matched = claim?.status?.policy?.matched;
+  const remarks = [
+    ...restoreRemarks(seen).map(({ remark }) => remark),
+    seen.claim.known && claim === undefined ? ORPHANED : undefined,
+    sharedNode(members ?? [], mayFail(facts)),
+    problemIn(conditions, 'Exposed', 'True'),
+  ].filter((one) => one !== undefined);
+  return {
+    apiVersion: OUTPUT_VERSION,
+    kind: 'ClusterStatus',
+    name,
+    namespace,
+    at: new Date(now).toISOString(),
+    state,
+    ...present({ serving }),
+    sentence,
+    ...present({
+      waitsFor,
+      version,
+      wantedVersion: claim?.spec.version ?? quorum?.spec.version,
+      clusterID,
+      mayFail: mayFail(facts),
+    }),
+    ...present({
+      members,
+      change: changeOf(seen),
+      backup: backupOf(seen, claim, conditions),
+      certificates:
+        certificatesExpireAt === undefined && certificateProblem === undefined
+          ? undefined
+          : present({ expireAt: certificatesExpireAt, problem: certificateProblem }),
+      policies:
+        matched === undefined && policyProblem === undefined
+          ? undefined
+          : { matched: matched ?? [], ...present({ problem: policyProblem }) },
+    }),
+    remarks,
+    notShown: missingIn([seen.claim, seen.quorum, seen.members, seen.pods, seen.snapshots, seen.restores]),
+  };
+};

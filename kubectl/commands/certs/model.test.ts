@@ -1,0 +1,55 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import type { EtcdQuorum } from '../../../api/generated/etcdquorum.gen.ts';
+import { known, type Read, type SeenCluster } from '../../cluster/observed.ts';
+import { certificatesCode, certificatesOf, type IssuedCertificate } from './model.ts';
+import { certificatesText } from './text.ts';
+
+const page = { width: Number.POSITIVE_INFINITY, colours: false };
+
+const shown = (tls: object, issued: Read<readonly IssuedCertificate[]>, status: object = {}) => {
+  const quorum = known({ spec: { tls }, status } as unknown as EtcdQuorum);
+  const now = Date.parse('2026-01-01T00:00:00Z');
+  const seen = { name: 'demo', namespace: 'a', now, claim: known(undefined), quorum } as SeenCluster;
+  const report = certificatesOf(seen, issued);
+  return { code: certificatesCode(report), text: certificatesText(page, report) };
+};
+
+const client = { serverSecretName: 'demo-server-tls', mutual: false };
+const byCertManager = { client: { ...client, source: 'CertManager' } };
+const byPerson = { client: { ...client, source: 'Secret' } };
+const missing = { known: false, missing: { what: 'when', why: 'you lack the right' } } as const;
+
+const issued = (notAfter: string, ready = 'True'): Read<readonly IssuedCertificate[]> =>
+  known([
+    {
+      spec: { secretName: 'demo-server-tls' },
+      status: { notAfter, conditions: [{ type: 'Ready', status: ready, reason: 'Denied', message: 'no issuer' }] },
+    },
+  ]);
+
+describe('the certificates of a cluster', () => {
+  it('say when they end and who renews them', () => {
+    const { code, text } = shown(byCertManager, issued('2026-03-02T00:00:00Z'));
+    assert.equal(code, 0);
+    assert.match(text, /demo-server-tls +in 60 days +cert-manager/);
+    const own = shown(byPerson, known([]), { certificatesExpireAt: '2026-01-03T00:00:00Z' });
+    assert.match(own.text, /demo-server-tls +- +you.*ends in 2 days.*Put a new certificate into the same Secret/s);
+  });
+
+  it('have the code 2 if one has ended or could not be renewed', () => {
+    assert.equal(shown(byCertManager, issued('2025-12-31T00:00:00Z')).code, 2);
+    const denied = shown(byCertManager, issued('2026-03-02T00:00:00Z', 'False'));
+    assert.match(denied.text, /demo-server-tls: Denied.*: no issuer/);
+    assert.equal(denied.code, 2);
+    assert.equal(shown(byPerson, known([]), { certificatesExpireAt: '2025-12-31T00:00:00Z' }).code, 2);
+  });
+
+  it('are not called good if they cannot be seen. Without cert-manager, a right to see its objects is not missed', () => {
+    const { code, text } = shown(byCertManager, missing);
+    assert.equal(code, 1);
+    assert.match(text, /Not shown +when: you lack the right/);
+    assert.doesNotMatch(shown(byPerson, missing).text, /Not shown/);
+    assert.match(shown({}, missing).text, /demo uses no certificates/);
+  });
+});

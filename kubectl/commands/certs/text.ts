@@ -1,0 +1,45 @@
+/** Writes for people when the certificates of a cluster end. */
+
+import { inFull, notShownText } from '../../cluster/status-text.ts';
+import { type Cell, distance, labelled, type Page, sections, table } from '../../util/terminal.ts';
+import type { ClusterCertificates } from './model.ts';
+
+const when = (now: number, time: string | undefined): string => (time === undefined ? '-' : distance(now, time));
+
+export const certificatesText = (page: Page, report: ClusterCertificates): string => {
+  const { items, name, problem, firstEndsAt, notShown } = report;
+  const now = Date.parse(report.at);
+  const isOwn = items.some(({ renewedBy }) => renewedBy === 'you');
+  return sections(
+    items.length === 0
+      ? notShown.length > 0
+        ? []
+        : [`${name} uses no certificates: clients and members connect without TLS. See docs/tls.md`]
+      : table(
+          page,
+          ['SECRET', 'ENDS', 'RENEWED BY', 'RENEWAL', 'PURPOSE'],
+          items.map(({ secret, endsAt, renewedBy, renewedAt, purpose }): Cell[] => [
+            secret,
+            { text: when(now, endsAt), tone: endsAt !== undefined && Date.parse(endsAt) <= now ? 'bad' : undefined },
+            renewedBy,
+            when(now, renewedAt),
+            purpose,
+          ]),
+        ),
+    firstEndsAt === undefined
+      ? []
+      : labelled(page, 'In use', [
+          `the first certificate that the members use now ends ${distance(now, firstEndsAt)}, at ${firstEndsAt}`,
+        ]),
+    isOwn
+      ? labelled(page, 'Yours', [
+          'Put a new certificate into the same Secret before the old one ends. The members take it without a restart.',
+        ])
+      : [],
+    items.flatMap((one) =>
+      one.problem === undefined ? [] : labelled(page, '', [`${one.secret}: ${inFull(now, one.problem)}`], 'bad'),
+    ),
+    problem === undefined ? [] : labelled(page, 'Problem', [inFull(now, problem)], 'bad'),
+    notShownText(page, notShown),
+  );
+};

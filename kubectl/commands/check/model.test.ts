@@ -1,0 +1,168 @@
+import assert from 'node:assert/strict';
+import { readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { describe, it } from 'node:test';
+import { known } from '../../cluster/observed.ts';
+import { isOlder, NEEDED } from '../version/model.ts';
+import type { SeenGround, SeenOperator } from './installation.ts';
+import { CHECK_CODES, type Check, checksOf } from './model.ts';
+import { checkText } from './text.ts';
+
+const NOW = Date.parse('2026-01-01T00:00:10Z');
+const crossplane = {
+  ...{ namespace: 'crossplane-system', account: 'crossplane', image: 'xpkg.crossplane.io/crossplane:v2.4.0' },
+  ...{ wanted: 1, ready: 1 },
+};
+const standard = {
+  metadata: { name: 'standard', annotations: { 'storageclass.kubernetes.io/is-default-class': 'true' } },
+  ...{ provisioner: 'x', volumeBindingMode: 'WaitForFirstConsumer', allowVolumeExpansion: true },
+};
+
+const ground: SeenGround = {
+  now: NOW,
+  client: 'v0.1.0',
+  kubernetes: known('v1.35.4'),
+  served: known(new Set(['apiextensions.crossplane.io/v2', 'etcd-operator.cozystack.io/v1alpha2'])),
+  crossplane: known([crossplane]),
+  storageClasses: known([standard]),
+  zones: 3,
+  domain: known('cluster.local'),
+  isAdmin: known(true),
+};
+const operator: SeenOperator = {
+  missingKinds: known([]),
+  composition: known({ clusterDomain: 'cluster.local' }),
+  function: known({
+    package: 'ghcr.io/etcd-operator/function-etcd:v0.1.0',
+    conditions: ['Installed', 'Healthy'].map((type) => ({ type, status: 'True', reason: type })),
+  }),
+  runtime: known({ ...crossplane, image: 'ghcr.io/etcd-operator/etcd-operator-runtime:v0.1.0', wanted: 2, ready: 2 }),
+  runtimeSeenAt: known('2026-01-01T00:00:00Z'),
+  guardFor: known(['system:serviceaccount:crossplane-system:crossplane']),
+  rights: known([{ account: 'a', to: 'create pods', allowed: true }]),
+  policies: known(1),
+  certificateSets: known(0),
+};
+
+const missing = { known: false, missing: { what: '', why: 'you lack the right to look' } } as const;
+
+const without = (result: Check['result'], given: SeenGround, installed: SeenOperator | undefined): string[] =>
+  checksOf(given, installed).groups.flatMap(({ checks }) =>
+    checks.flatMap((one) => (one.result === result ? [one.name] : [])),
+  );
+
+describe('kubectl etcd check', () => {
+  it('finds nothing wrong with a good installation', () => {
+    const report = checksOf(ground, operator);
+    assert.equal(report.result, 'Good', JSON.stringify(report, undefined, 1));
+    assert.match(
+      checkText({ width: 100, colours: false }, report),
+      /^The operator is installed well\.\n\nKubernetes\n {2}ok /,
+    );
+  });
+
+  it('finds each thing that keeps the operator from working, and says what to do', () => {
+    const { value: found } = operator.function as { value: { package: string } };
+    const ill = [{ type: 'Installed', status: 'False', reason: 'UnpackFailed', message: 'no such image' }];
+    const cases: readonly [string, Partial<SeenGround>, Partial<SeenOperator>][] = [
+      ['version', { kubernetes: known('v1.29.9') }, {}],
+      ['API', { served: known(new Set(['etcd-operator.cozystack.io/v1alpha2'])) }, {}],
+      ['version', { crossplane: known([{ ...crossplane, image: 'crossplane:v2.3.4' }]) }, {}],
+      ['account', { crossplane: known([{ ...crossplane, namespace: 'upbound' }]) }, {}],
+      ['default class', { storageClasses: known([]) }, {}],
+      ['cert-manager', {}, { certificateSets: known(2) }],
+      ['definitions', {}, { missingKinds: known(['EtcdDefrag']) }],
+      ['composition', {}, { composition: known(undefined) }],
+      ['function', {}, { function: known(undefined) }],
+      ['function', {}, { function: known({ ...found, conditions: ill }) }],
+      ['runtime', {}, { runtime: known(undefined) }],
+      ['runtime', {}, { runtime: known({ ...crossplane, wanted: 0, ready: 0 }) }],
+      ['lease', {}, { runtimeSeenAt: known('2025-12-31T00:00:00Z') }],
+      ['lease', {}, { runtimeSeenAt: known(undefined) }],
+      ['rights', {}, { rights: known([{ account: 'a', to: 'create pods', allowed: false }]) }],
+      ['guard', {}, { guardFor: known(undefined) }],
+    ];
+    for (const [name, wrong, broken] of cases) {
+      const given = [
+        { ...ground, ...wrong },
+        { ...operator, ...broken },
+      ] as const;
+      assert.deepEqual(without('Bad', ...given), [name], JSON.stringify([wrong, broken]));
+      const report = checksOf(...given);
+      assert.equal(CHECK_CODES[report.result], 2);
+      assert.match(checkText({ width: 100, colours: false }, report), /WRONG .*\n(?: +\S.*\n)*? +-> \w/);
+    }
+  });
+
+  it('warns of what works, but not well', () => {
+    const early = { ...standard, volumeBindingMode: 'Immediate' };
+    const cases: readonly [string, Partial<SeenGround>, Partial<SeenOperator>][] = [
+      ['binding', { storageClasses: known([early]) }, {}],
+      ['binding', { storageClasses: known([early]), zones: undefined }, {}],
+      ['growth', { storageClasses: known([{ ...standard, allowVolumeExpansion: false }]) }, {}],
+      ['default class', { storageClasses: known([{ ...standard, metadata: { name: 'other' } }]) }, {}],
+      ['DNS domain', { domain: known('k8s.example.org') }, {}],
+      ['policies', {}, { policies: known(0) }],
+    ];
+    for (const [name, wrong, broken] of cases) {
+      const given = [
+        { ...ground, ...wrong },
+        { ...operator, ...broken },
+      ] as const;
+      assert.deepEqual([without('Warning', ...given), checksOf(...given).result], [[name], 'Warning']);
+    }
+    assert.deepEqual(without('Warning', { ...ground, storageClasses: known([early]), zones: 1 }, operator), []);
+  });
+
+  it('asks for the rights of an admin only before the installation', () => {
+    const tenant = { ...ground, isAdmin: known(false) };
+    assert.deepEqual(without('Warning', tenant, undefined), ['your rights']);
+    assert.deepEqual(without('Warning', tenant, operator), []);
+  });
+
+  it('does not call unknown what a missing right hides good, and still shows the rest', () => {
+    const report = checksOf({ ...ground, storageClasses: missing }, operator);
+    assert.deepEqual([report.result, CHECK_CODES[report.result]], ['Unknown', 1]);
+    assert.match(
+      checkText({ width: 100, colours: false }, report),
+      /unknown +default class +you lack the right to look/,
+    );
+    assert.deepEqual(without('Unknown', { ...ground, storageClasses: missing }, operator), ['default class']);
+    // Claims that were not counted may need cert-manager, which is not installed.
+    assert.deepEqual(without('Unknown', ground, { ...operator, certificateSets: missing }), ['cert-manager']);
+  });
+
+  it('says before an installation only what has to be there', () => {
+    const served = known(new Set(['apiextensions.crossplane.io/v2']));
+    const early = checksOf({ ...ground, served }, undefined);
+    assert.deepEqual(
+      [early.result, early.groups.map(({ name }) => name)],
+      ['Good', ['Kubernetes', 'Crossplane', 'Storage']],
+    );
+    const absent = { ...operator, certificateSets: missing, guardFor: missing };
+    assert.deepEqual(without('Bad', { ...ground, served }, absent), ['installed']);
+    assert.deepEqual(without('Unknown', { ...ground, served }, absent), []);
+    const elsewhere = { ...ground, served, crossplane: known([{ ...crossplane, namespace: 'upbound' }]) };
+    assert.deepEqual(without('Warning', elsewhere, undefined), ['account']);
+  });
+
+  it('needs the same versions as the Helm chart, the packages and the page about the installation', async () => {
+    const read = (path: string) => readFile(join(import.meta.dirname, '../../..', path), 'utf8');
+    const { kubernetes, crossplane: needed } = NEEDED;
+    assert.ok((await read('deploy/chart/Chart.yaml')).includes(`kubeVersion: '>=${kubernetes}.0-0'`));
+    assert.ok((await read('deploy/chart/templates/preflight.yaml')).includes(`$needed := "${needed}"`));
+    for (const path of ['deploy/configuration/crossplane.yaml', 'functions/package/crossplane.yaml']) {
+      assert.ok((await read(path)).includes(`version: '>=v${needed}.0-0'`), path);
+    }
+    const page = await read('docs/install.md');
+    assert.ok(page.includes(`| Kubernetes | ${kubernetes} or later |`));
+    assert.ok(page.includes(`| Crossplane | ${needed} or later |`));
+  });
+
+  it('compares versions by their numbers', () => {
+    assert.deepEqual(
+      ['v2.10.0', '2.3.0', 'v2.2.9', '1.20', 'latest'].map((one) => isOlder(one, '2.3')),
+      [false, false, true, true, undefined],
+    );
+  });
+});

@@ -1,0 +1,198 @@
+/** Reads what `check` judges: the Kubernetes cluster, Crossplane, and what the installation of the operator has brought. */
+import type { Deployment } from 'kubernetes-types/apps/v1.js';
+import { API_VERSION, GROUP, VERSION } from '../../../api/names.ts';
+import { type KubeObject, type Ref, type Resource, resources, type Stored } from '../../../runtime/ports/kube.ts';
+import { RUNTIME, SYSTEM_NAMESPACE } from '../../advice/actions.ts';
+import type { Connection } from '../../cli/command.ts';
+import { attempt, type Reader } from '../../cli/read.ts';
+import { type Composition, compositions, stepsOf } from '../../cli/read-installed.ts';
+import type { Condition } from '../../cluster/health.ts';
+import { ifKnown, known, type Read } from '../../cluster/observed.ts';
+import type { SeenDeployment, SeenFunction, SeenGround, SeenOperator, SeenRight } from './installation.ts';
+
+type Package = KubeObject & {
+  readonly spec?: { readonly package?: string };
+  readonly status?: { readonly conditions?: readonly Condition[] };
+};
+type AdmissionPolicy = KubeObject & {
+  readonly spec?: { readonly matchConditions?: readonly { readonly expression: string }[] };
+};
+
+const ofCluster = <T extends KubeObject>(group: string, plural: string, kind: string): Resource<T> => ({
+  group,
+  version: 'v1',
+  plural,
+  kind,
+  namespaced: false,
+});
+const functions = ofCluster<Package>('pkg.crossplane.io', 'functions', 'Function');
+const admissionPolicies = ofCluster<AdmissionPolicy>(
+  'admissionregistration.k8s.io',
+  'validatingadmissionpolicies',
+  'ValidatingAdmissionPolicy',
+);
+const deployments: Resource<Deployment> = {
+  ...{ group: 'apps', version: 'v1', plural: 'deployments', kind: 'Deployment', namespaced: true },
+};
+export const certificateSets: Resource = {
+  ...{ group: GROUP, version: VERSION, plural: 'etcdcertificatesets', kind: 'EtcdCertificateSet', namespaced: true },
+};
+
+/** Reads that name the right which is missing. */
+const readsOf = ({ kube, signal, deadlineMs }: Reader) => ({
+  one: <T extends KubeObject, R>(ref: Ref<T>, take: (object: Stored<T> | undefined) => R): Promise<Read<R>> => {
+    const where = ref.namespace === undefined ? '' : ` in namespace ${ref.namespace}`;
+    return attempt('', `get ${ref.resource.plural}${where}`, kube.get(ref, { signal, deadlineMs }).then(take));
+  },
+  all: <T extends KubeObject, R>(
+    resource: Resource<T>,
+    take: (objects: readonly Stored<T>[]) => R,
+    labelSelector?: string,
+  ): Promise<Read<R>> => {
+    const where = resource.namespaced ? ' in all namespaces' : '';
+    const found = kube.list(resource, { labelSelector, signal, deadlineMs });
+    return attempt(
+      '',
+      `list ${resource.plural}${where}`,
+      found.then(({ items }) => take(items)),
+    );
+  },
+});
+
+/** Every user may ask for the version and for the list of kinds. The Kubernetes port reads only objects. */
+const raw = async <T>({ read }: Connection, path: string, take: (answer: never) => T): Promise<Read<T>> => {
+  const said = await read(['get', '--raw', path]);
+  try {
+    if (said !== undefined) return known(take(JSON.parse(said) as never));
+  } catch {
+    // A proxy may have answered with a page of its own.
+  }
+  return { known: false, missing: { what: '', why: `kubectl get --raw ${path} has failed` } };
+};
+
+const seenDeployment = ({ metadata, spec, status }: Deployment): SeenDeployment => ({
+  namespace: metadata?.namespace ?? '',
+  account: spec?.template.spec?.serviceAccountName ?? 'default',
+  image: spec?.template.spec?.containers[0]?.image ?? '',
+  wanted: spec?.replicas ?? 1,
+  ready: status?.readyReplicas ?? 0,
+});
+
+type Groups = { readonly groups: readonly { readonly versions: readonly { readonly groupVersion: string }[] }[] };
+
+const domainIn = (corefile: string): string | undefined =>
+  /^\s*kubernetes\s+([^\s{]+)/m.exec(corefile)?.[1]?.replace(/\.$/, '');
+
+const readIsAdmin = async ({ ask }: Connection): Promise<Read<boolean>> => {
+  const { said } = await ask(['auth', 'can-i', '*', '*', '--all-namespaces'], '');
+  const [answer] = /^(yes|no)\b/.exec(said) ?? [];
+  return answer === undefined
+    ? { known: false, missing: { what: '', why: 'kubectl auth can-i has failed' } }
+    : known(answer === 'yes');
+};
+
+export const readGround = async (
+  connection: Connection,
+  reader: Reader,
+  client: string,
+  now: number,
+): Promise<SeenGround> => {
+  const { one, all } = readsOf(reader);
+  const coreDNS = { resource: resources.configmaps, namespace: 'kube-system', name: 'coredns' };
+  const [kubernetes, served, crossplane, storageClasses, zones, domain, isAdmin] = await Promise.all([
+    raw(connection, '/version', ({ gitVersion }: { gitVersion: string }) => gitVersion),
+    raw(connection, '/apis', ({ groups }: Groups) => {
+      const versions = groups.flatMap((group) => group.versions.map(({ groupVersion }) => groupVersion));
+      return new Set(versions);
+    }),
+    all(deployments, (found) => found.map(seenDeployment), 'app=crossplane'),
+    all(resources.storageclasses, (found) => found),
+    all(
+      resources.nodes,
+      (found) => new Set(found.map(({ metadata }) => metadata.labels?.['topology.kubernetes.io/zone'])).size,
+    ),
+    one(coreDNS, (found) => domainIn(found?.data?.Corefile ?? '')),
+    readIsAdmin(connection),
+  ]);
+  return { now, client, kubernetes, served, crossplane, storageClasses, zones: ifKnown(zones), domain, isAdmin };
+};
+
+/** Asks the API server what an account may do. This writes nothing. */
+const mayCreate = async (
+  { ask }: Connection,
+  account: string,
+  { group, plural }: Resource,
+): Promise<Read<SeenRight>> => {
+  const review = {
+    apiVersion: 'authorization.k8s.io/v1',
+    kind: 'SubjectAccessReview',
+    spec: { user: account, resourceAttributes: { verb: 'create', group, resource: plural, namespace: 'default' } },
+  };
+  const { said } = await ask(['create', '-f', '-', '-o', 'json'], JSON.stringify(review));
+  if (said.trim() === '') {
+    return { known: false, missing: { what: '', why: 'you lack the right to create subjectaccessreviews' } };
+  }
+  const { status } = JSON.parse(said) as { readonly status?: { readonly allowed?: boolean } };
+  return known({ account, to: `create ${plural}`, allowed: status?.allowed === true });
+};
+
+const readRights = async (connection: Connection, { crossplane }: SeenGround): Promise<Read<readonly SeenRight[]>> => {
+  const [found] = ifKnown(crossplane) ?? [];
+  const { namespace, account } = found ?? { namespace: 'crossplane-system', account: 'crossplane' };
+  const [first, second] = await Promise.all([
+    mayCreate(connection, `system:serviceaccount:${namespace}:${account}`, resources.etcdmembers),
+    mayCreate(connection, `system:serviceaccount:${SYSTEM_NAMESPACE}:${RUNTIME}`, resources.pods),
+  ]);
+  if (!first.known) return first;
+  return second.known ? known([first.value, second.value]) : second;
+};
+
+const KINDS = [certificateSets, ...Object.values(resources)].filter(({ group }) => group === GROUP);
+
+const missingKinds = ({ resources: served }: { readonly resources: readonly { readonly name: string }[] }): string[] =>
+  KINDS.flatMap(({ plural, kind }) => (served.some(({ name }) => name === plural) ? [] : [kind]));
+
+const clusterComposition = (found: readonly Composition[]): { readonly clusterDomain: string } | undefined => {
+  const own = found.find(({ spec }) => spec.compositeTypeRef.kind === 'EtcdCluster');
+  const tls = own === undefined ? undefined : stepsOf(own)?.find(({ kind }) => kind === 'Tls');
+  return own === undefined ? undefined : { clusterDomain: String(tls?.clusterDomain ?? 'cluster.local') };
+};
+
+/** As a dependency of the Configuration package, the Function has its path in the registry before its name. */
+const seenFunction = (all: readonly Stored<Package>[]): SeenFunction | undefined => {
+  const found = all.find(({ metadata }) => metadata.name.endsWith('function-etcd'));
+  return found === undefined
+    ? undefined
+    : { package: found.spec?.package ?? '', conditions: found.status?.conditions ?? [] };
+};
+
+const accountsIn = (found: AdmissionPolicy | undefined): string[] | undefined =>
+  found?.spec?.matchConditions?.flatMap(
+    ({ expression }) => expression.match(/system:serviceaccount:[\w.-]+:[\w.-]+/g) ?? [],
+  );
+
+export const readOperator = async (
+  connection: Connection,
+  reader: Reader,
+  ground: SeenGround,
+): Promise<SeenOperator> => {
+  const { one, all } = readsOf(reader);
+  const inSystem = { namespace: SYSTEM_NAMESPACE, name: RUNTIME };
+  const [kinds, composition, found, runtime, runtimeSeenAt, guardFor, rights, policies, sets] = await Promise.all([
+    raw(connection, `/apis/${API_VERSION}`, missingKinds),
+    all(compositions, clusterComposition),
+    all(functions, seenFunction),
+    one({ resource: deployments, ...inSystem }, (object) =>
+      object === undefined ? undefined : seenDeployment(object),
+    ),
+    one({ resource: resources.leases, ...inSystem }, (lease) => lease?.spec?.renewTime),
+    one({ resource: admissionPolicies, name: 'etcd-operator-guard' }, accountsIn),
+    readRights(connection, ground),
+    all(resources.etcdpolicies, ({ length }) => length),
+    all(certificateSets, ({ length }) => length),
+  ]);
+  return {
+    ...{ missingKinds: kinds, composition, function: found, runtime, runtimeSeenAt },
+    ...{ guardFor, rights, policies, certificateSets: sets },
+  };
+};

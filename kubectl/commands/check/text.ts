@@ -1,0 +1,47 @@
+/** Writes for people how the installation is: a line for each check, and below it what to do. */
+
+import { labelled, type Page, paint, sections, type Tone, wrap } from '../../util/terminal.ts';
+import type { Check, InstallationCheck, Result } from './model.ts';
+
+const WORDS: Readonly<Record<Result, string>> = { Good: 'ok', Warning: 'warning', Bad: 'WRONG', Unknown: 'unknown' };
+const TONES: Readonly<Record<Result, Tone>> = { Good: 'good', Warning: 'warn', Bad: 'bad', Unknown: 'warn' };
+
+const headOf = ({ beforeInstall, result }: InstallationCheck): string => {
+  const what = beforeInstall ? 'This Kubernetes cluster can run the operator' : 'The operator is installed well';
+  switch (result) {
+    case 'Good':
+      return `${what}.`;
+    case 'Warning':
+      return `${what}, but read the warnings.`;
+    case 'Unknown':
+      return `It is not known whether ${what.charAt(0).toLowerCase()}${what.slice(1)}: not everything could be checked.`;
+    case 'Bad':
+      return beforeInstall
+        ? 'This Kubernetes cluster cannot run the operator yet.'
+        : 'The operator cannot work well here before you correct what is wrong.';
+  }
+};
+
+const WORD = 9;
+const NAME = 15;
+
+const lineOf = (page: Page, { name, result, says, todo }: Check): string[] => {
+  const indent = ' '.repeat(2 + WORD + NAME);
+  const lines = wrap(says, Math.max(page.width - indent.length, NAME));
+  const head = `  ${paint(page, TONES[result], WORDS[result].padEnd(WORD))}${name.padEnd(NAME)}`;
+  return [
+    ...lines.map((line, at) => `${at === 0 ? head : indent}${line}`),
+    // Commands are never broken, so that they can be copied.
+    ...(todo === undefined ? [] : [`${indent}-> ${todo}`]),
+  ];
+};
+
+export const checkText = (page: Page, report: InstallationCheck): string =>
+  sections(
+    [paint(page, TONES[report.result], headOf(report))],
+    ...report.groups.map(({ name, checks }) => [
+      paint(page, 'bold', name),
+      ...checks.flatMap((check) => lineOf(page, check)),
+    ]),
+    report.beforeInstall ? labelled(page, 'Then', ['install the operator: docs/install.md']) : [],
+  );

@@ -1,0 +1,130 @@
+/** Converts manifests of `etcd.aenix.io/v1alpha1`, the predecessor of this API, for `kubectl etcd convert`. */
+import { API_VERSION, LONGEST_CLUSTER_NAME, LONGEST_SNAPSHOT_NAME, nameEnding } from '../../../api/names.ts';
+import { present } from '../../../api/present.ts';
+import { type Fields, fieldsOf, isList, isRecord, isText } from '../../util/fields.ts';
+import { clusterSpec, some, storeOf, type Warn, warnOfRest } from './cluster.ts';
+
+const OLD_VERSION = 'etcd.aenix.io/v1alpha1';
+
+export type Manifest = {
+  readonly apiVersion: string;
+  readonly kind: 'EtcdCluster' | 'EtcdSnapshot' | 'EtcdSnapshotSchedule';
+  readonly metadata: { readonly name: string } & Readonly<Record<string, unknown>>;
+  readonly spec: Readonly<Record<string, unknown>>;
+};
+
+export type Conversion = {
+  readonly manifests: readonly Manifest[];
+  /** One sentence for each field that was left out or means something else now, and for each object that was passed over. */
+  readonly warnings: readonly string[];
+};
+
+/** The API server writes these. They say nothing about what a person wants. */
+const OF_SERVER = ['uid', 'resourceVersion', 'generation', 'creationTimestamp', 'managedFields', 'selfLink'];
+/** With these, kubectl, Helm or Argo CD would take the new object for the old one, and could delete it. */
+const OF_TOOLS = /^(kubectl\.kubernetes\.io|meta\.helm\.sh|argocd\.argoproj\.io)\//;
+
+const metadataOf = (fields: Fields, name: string): Manifest['metadata'] => {
+  some(fields, 'metadata', OF_SERVER);
+  fields.take('status', isRecord);
+  const { annotations = {}, ...others } = some(fields, 'metadata', ['namespace', 'labels', 'annotations']) ?? {};
+  const own = Object.entries(annotations as object).filter(([key]) => !OF_TOOLS.test(key));
+  return { name, ...others, ...(own.length === 0 ? {} : { annotations: Object.fromEntries(own) }) };
+};
+
+type Old = {
+  readonly kind: string;
+  readonly name: string;
+  readonly fields: Fields;
+  readonly warn: Warn;
+  readonly takesOver: boolean;
+};
+type Rename = (cluster: string) => string;
+
+const convertCluster = ({ name, fields, warn, takesOver }: Old, rename: Rename): Manifest => {
+  const to = rename(name);
+  const metadata = metadataOf(fields, to);
+  const namespace = String(metadata.namespace ?? 'NAMESPACE');
+  const spec = clusterSpec({ fields, from: name, to, namespace, warn, takesOver });
+  return { apiVersion: API_VERSION, kind: 'EtcdCluster', metadata, spec };
+};
+
+const backupOf = ({ fields }: Old, rename: Rename) => ({
+  clusterRef: { name: rename(fields.take('spec.clusterRef.name', isText) ?? '') },
+  destination: storeOf(fields, 'spec.destination'),
+});
+
+const convertBackup = (old: Old, rename: Rename): Manifest => {
+  old.warn('spec', 'is carried out once more: the EtcdSnapshot takes a new snapshot of the new cluster');
+  const metadata = metadataOf(old.fields, nameEnding(old.name, '', LONGEST_SNAPSHOT_NAME));
+  return { apiVersion: API_VERSION, kind: 'EtcdSnapshot', metadata, spec: backupOf(old, rename) };
+};
+
+const LIMITS = ['successfulJobsHistoryLimit', 'failedJobsHistoryLimit'];
+
+const convertSchedule = (old: Old, rename: Rename): Manifest => {
+  const { fields, warn, name } = old;
+  for (const limit of Object.keys(some(fields, 'spec', LIMITS) ?? {})) {
+    warn(`spec.${limit}`, 'was about finished Jobs, and was left out; retention says which stored snapshots are kept');
+  }
+  const schedule = fields.take('spec.schedule', isText);
+  const metadata = metadataOf(fields, nameEnding(name, '', LONGEST_CLUSTER_NAME));
+  const spec = present({ ...backupOf(old, rename), schedule });
+  return { apiVersion: API_VERSION, kind: 'EtcdSnapshotSchedule', metadata, spec };
+};
+
+const CONVERSIONS: Readonly<Record<string, (old: Old, rename: Rename) => Manifest>> = {
+  EtcdCluster: convertCluster,
+  EtcdBackup: convertBackup,
+  EtcdBackupSchedule: convertSchedule,
+};
+
+/** Puts a schedule into the claim of its cluster, which then shows whether its backups are good. A claim has room for one. */
+const joined = (manifests: readonly Manifest[]): Manifest[] => {
+  const schedules = manifests.filter(({ kind }) => kind === 'EtcdSnapshotSchedule');
+  const moved = new Set<Manifest>();
+  const all = manifests.map((manifest): Manifest => {
+    if (manifest.kind !== 'EtcdCluster') return manifest;
+    const { name, namespace } = manifest.metadata;
+    const own = schedules.find(
+      ({ metadata, spec }) => metadata.namespace === namespace && (spec.clusterRef as { name: string }).name === name,
+    );
+    if (own === undefined) return manifest;
+    moved.add(own);
+    const { clusterRef: _, ...backup } = own.spec;
+    return { ...manifest, spec: { ...manifest.spec, backup } };
+  });
+  return all.filter((manifest) => !moved.has(manifest));
+};
+
+/** `kubectl get -o yaml` prints several objects as one list. */
+const objectsIn = (document: unknown): readonly unknown[] =>
+  isRecord(document) && isList(document.items) ? document.items.flatMap(objectsIn) : [document];
+
+/**
+ * `ending` is added to the names of clusters. Beside the old cluster, the new one needs another name: the Service with the old name
+ * has another purpose here, and the old Services select every Pod with the old name in its labels.
+ */
+export const convert = (documents: readonly unknown[], ending: string, takesOver = false): Conversion => {
+  const warnings: string[] = [];
+  const others: string[] = [];
+  const rename: Rename = (cluster) => nameEnding(cluster, ending, LONGEST_CLUSTER_NAME);
+  const manifests = documents.flatMap(objectsIn).flatMap((document): Manifest[] => {
+    if (document === null) return [];
+    const fields = fieldsOf(document);
+    const [version, kind, name] = ['apiVersion', 'kind', 'metadata.name'].map((path) => fields.take(path, isText));
+    const conversion = version === OLD_VERSION && kind !== undefined ? CONVERSIONS[kind] : undefined;
+    if (conversion === undefined || kind === undefined || name === undefined) {
+      others.push(`${kind ?? 'an object without a kind'} ${name ?? 'without a name'}`);
+      return [];
+    }
+    const warn: Warn = (path, why) => void warnings.push(`${kind} ${name}: ${path} ${why}.`);
+    const manifest = conversion({ kind, name, fields, warn, takesOver }, rename);
+    warnOfRest(fields, warn);
+    return [manifest];
+  });
+  if (others.length > 0) {
+    warnings.push(`Passed over, since only kinds of ${OLD_VERSION} are converted: ${others.join(', ')}.`);
+  }
+  return { manifests: joined(manifests), warnings };
+};

@@ -1,0 +1,64 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { resources } from '../../../runtime/ports/kube.ts';
+import { NAMESPACE, openPlace, type Place, runAs } from '../person.fixture.ts';
+import { logs } from './command.ts';
+
+const withMember = (): Place => {
+  const place = openPlace();
+  const labels = { 'etcd-operator.cozystack.io/cluster': 'demo', 'etcd-operator.cozystack.io/member': 'demo-0' };
+  place.store.put(resources.etcdclusters, { metadata: { name: 'demo', namespace: NAMESPACE }, spec: {} });
+  place.store.put(resources.pods, {
+    metadata: { name: 'demo-0-a', namespace: NAMESPACE, labels },
+    spec: { containers: [] },
+  });
+  return place;
+};
+
+const at = (second: number, fields: object): string =>
+  `2026-01-01T00:00:0${second}.000000001Z ${JSON.stringify(fields)}\n`;
+
+const ofMember =
+  at(1, { level: 'warn', ts: 'x', msg: 'slow fdatasync', took: '2s' }) + at(5, { level: 'info', msg: 'last' });
+const ofOperator =
+  at(3, { level: 30, app: 'x', cluster: 'team-a/demo', step: 'Replace', msg: 'step' }) +
+  at(4, { level: 30, cluster: 'team-a/demo-b', msg: 'another cluster' });
+
+const kubectl = (args: string): string => (args.includes('demo-0-a') ? ofMember : ofOperator);
+
+describe('kubectl etcd logs', () => {
+  it('puts the lines of members and operator into one order, without those about other clusters', async () => {
+    const { code, said } = await runAs(withMember(), logs, { name: 'demo' }, { kubectl });
+    assert.equal(code, 0);
+    assert.deepEqual(said.trim().split('\n'), [
+      '00:00:01.000  demo-0    warn   slow fdatasync took=2s',
+      '00:00:03.000  operator  info   step cluster=team-a/demo step=Replace',
+      '00:00:05.000  demo-0    info   last',
+    ]);
+  });
+
+  it('shows each line once while it follows', async () => {
+    let text = ofMember;
+    const { said } = await runAs(
+      withMember(),
+      logs,
+      { name: 'demo', options: { follow: true } },
+      {
+        kubectl: (args) => (args.includes('demo-0-a') ? text : ''),
+        meanwhile: [
+          () => {
+            text += at(7, { level: 'info', msg: 'news' });
+          },
+        ],
+      },
+    );
+    assert.deepEqual(said.match(/last|news/g), ['last', 'news']);
+  });
+
+  it('says whose log is missing', async () => {
+    const mine = (args: string) => (args.includes('demo-0-a') ? ofMember : undefined);
+    const { code, said } = await runAs(withMember(), logs, { name: 'demo' }, { kubectl: mine });
+    assert.equal(code, 1);
+    assert.match(said, /last\nNot shown: the logs of operator\./);
+  });
+});

@@ -1,0 +1,67 @@
+/** Puts what the members and the operator log into one order of time, in lines that a person can read. */
+import { type Page, paint, type Tone } from '../../util/terminal.ts';
+
+export type LogLine = {
+  readonly at: string;
+  /** The member, or `operator`. */
+  readonly from: string;
+  readonly level: 'debug' | 'info' | 'warn' | 'error';
+  readonly says: string;
+};
+
+/** etcd writes words, and the operator numbers. */
+const LEVELS: Readonly<Record<string, LogLine['level']>> = {
+  ...{ 10: 'debug', 20: 'debug', 30: 'info', 40: 'warn', 50: 'error', 60: 'error' },
+  ...{ debug: 'debug', info: 'info', warn: 'warn', error: 'error', panic: 'error', fatal: 'error' },
+};
+
+/** Fields that are left out: the line already shows them, or only a developer needs them. */
+const LEFT_OUT = new Set(['level', 'ts', 'time', 'caller', 'app', 'msg', 'stacktrace']);
+
+const fieldText = ([key, value]: [string, unknown]): string =>
+  `${key}=${typeof value === 'string' && !value.includes(' ') ? value : JSON.stringify(value)}`;
+
+const parsed = (text: string): Readonly<Record<string, unknown>> | undefined => {
+  try {
+    const found: unknown = text.startsWith('{') ? JSON.parse(text) : undefined;
+    return typeof found === 'object' && found !== null ? (found as Readonly<Record<string, unknown>>) : undefined;
+  } catch {
+    return undefined;
+  }
+};
+
+/** `text` has a line for each entry, which begins with its time as Kubernetes noted it. */
+export const readLog = (from: string, text: string): LogLine[] =>
+  text.split('\n').flatMap((line): LogLine[] => {
+    const [, at, rest = ''] = /^(\d{4}-\d\d-\d\dT[\d:.]+Z) (.*)$/.exec(line) ?? [];
+    if (at === undefined) return [];
+    const fields = parsed(rest);
+    if (fields === undefined) return [{ at, from, level: 'info', says: rest }];
+    const others = Object.entries(fields).filter(([key]) => !LEFT_OUT.has(key));
+    const says = [String(fields.msg ?? ''), ...others.map(fieldText)].join(' ');
+    return [{ at, from, level: LEVELS[String(fields.level)] ?? 'info', says }];
+  });
+
+/**
+ * The operator logs about all clusters. A snapshot, member or restore is known only by its name, which usually begins with that of its
+ * cluster.
+ */
+export const isAbout =
+  (namespace: string, cluster: string) =>
+  ({ says }: LogLine): boolean => {
+    const [, named] = / cluster=(\S+)/.exec(says) ?? [];
+    return named === undefined ? says.includes(`=${namespace}/${cluster}-`) : named === `${namespace}/${cluster}`;
+  };
+
+export const inOrder = (lines: readonly LogLine[]): LogLine[] => lines.toSorted((a, b) => a.at.localeCompare(b.at));
+
+const TONES: Readonly<Record<LogLine['level'], Tone | undefined>> = {
+  debug: 'dim',
+  info: undefined,
+  warn: 'warn',
+  error: 'bad',
+};
+
+/** `width` is that of the longest name. A long line is not broken, so that `grep` finds all of it. */
+export const logText = (page: Page, { at, from, level, says }: LogLine, width: number): string =>
+  `${at.slice(11, 23)}  ${from.padEnd(width)}  ${paint(page, TONES[level], `${level.padEnd(5)}  ${says}`)}`;

@@ -1,0 +1,29 @@
+/** `kubectl etcd manifests`: what keeps a cluster running when the operator is gone. It changes nothing. */
+import { LABELS } from '../../../api/names.ts';
+import { resources } from '../../../runtime/ports/kube.ts';
+import type { Command } from '../../cli/command.ts';
+import { printManifests } from '../../cli/print-manifests.ts';
+import { Problem } from '../../cli/problem.ts';
+import { readCluster, readerOf } from '../../cli/read.ts';
+import { plainManifests } from './model.ts';
+
+export const manifests: Command = {
+  name: 'manifests',
+  summary: 'plain manifests, with which a cluster goes on without the operator',
+  argument: { name: '<name>', what: 'name of an EtcdCluster' },
+  more: `
+They are printed, and nothing is applied. Do not apply them while the operator manages the cluster. See docs/leaving.md`,
+  run: async (around, { name = '' }) => {
+    const connection = await around.connect();
+    const { kube, namespace } = connection;
+    const reader = readerOf(connection, around);
+    const seen = await readCluster(reader, namespace, name, around.now);
+    const { signal, deadlineMs } = reader;
+    const labelSelector = `${LABELS.cluster}=${name}`;
+    const services = await kube.list(resources.services, { namespace, labelSelector, signal, deadlineMs });
+    const found = plainManifests(seen, services.items);
+    if ('refused' in found) throw new Problem(found.refused);
+    await printManifests(around, found);
+    return 0;
+  },
+};

@@ -1,0 +1,142 @@
+import assert from 'node:assert/strict';
+import { after, before, describe, it } from 'node:test';
+import type { EtcdCluster } from '../../../api/generated/etcdcluster.gen.ts';
+import { KubeFault, resources } from '../../../runtime/ports/kube.ts';
+import { CLUSTER, openStage, type Stage } from '../../../test/controllers/stage.ts';
+import { type Person, runAs } from '../person.fixture.ts';
+import { plan } from './command.ts';
+import { merged, type Patch } from './edit.ts';
+
+let stage: Stage;
+
+before(async () => {
+  stage = openStage();
+  stage.apply({ storage: { size: '1Gi' } });
+  await stage.settled();
+});
+after(() => stage.close());
+
+/** Answers as kubectl does to a dry run. */
+const dryRun: Person['asked'] = (args, input) => {
+  const patch = / -p (\{.*\}) --dry-run=server /.exec(args)?.[1];
+  const claim = patch === undefined ? JSON.parse(input) : merged(stage.claim, JSON.parse(patch) as Patch);
+  return { said: JSON.stringify(claim), complaint: '' };
+};
+
+const ask = (words: string, person: Person = {}) => {
+  const [name, ...rest] = words.split(' ');
+  return runAs(stage, plan, { name, rest }, { asked: dryRun, ...person });
+};
+
+const fileWith = (name: string, spec: Partial<EtcdCluster['spec']>): string =>
+  JSON.stringify({ apiVersion: 'v1', kind: 'EtcdCluster', metadata: { name }, spec });
+
+describe('kubectl etcd plan', () => {
+  it('tells in which order members restart, and changes nothing', async () => {
+    const version = stage.store.version;
+    const { code, said } = await ask(`${CLUSTER} version=3.6.17`);
+    assert.equal(code, 0);
+    const order = [...said.matchAll(/^ +\d\. (demo-\d) restarts on its data/gm)].map(([, name]) => name);
+    assert.equal(order.length, 3);
+    assert.equal(order.at(-1), `demo-${stage.leader()}`);
+    assert.match(said, /It leads, so it comes last/);
+    assert.equal(stage.store.version, version);
+  });
+
+  it('tells that data is copied to a new member, and deleted with one that leaves', async () => {
+    assert.match((await ask(`${CLUSTER} replicas=4`)).said, /1\. demo-3 joins, and copies all data from the others/);
+    assert.match((await ask(`${CLUSTER} replicas=2`)).said, /1\. demo-\d leaves, and its data is deleted/);
+  });
+
+  it('foretells nothing about a takeover', async () => {
+    const message = /takes over a cluster that ran before/;
+    const file = fileWith('other', { version: '3.6.16', takeover: { service: 'mydb' } });
+    await assert.rejects(runAs(stage, plan, { options: { filename: 'claim.yaml' } }, { asked: dryRun, file }), message);
+    const oldMembers = [{ id: 'a1', name: 'mydb-0' }];
+    const say = (takingOver: object | undefined): void =>
+      stage.change(resources.etcdquorums, CLUSTER, (quorum) => Object.assign(quorum.status ?? {}, { takingOver }));
+    say({ clusterID: 'c1', since: '2030-01-01T00:00:00Z', size: 1, oldMembers });
+    await assert.rejects(ask(`${CLUSTER} replicas=0`), message);
+    say(undefined);
+  });
+
+  it('says so if nothing changes', async () => {
+    const { code, said } = await ask(`${CLUSTER} replicas=3`);
+    assert.deepEqual([code, said], [0, 'Nothing happens to demo: no member and no other object of it changes.\n']);
+  });
+
+  it('tells what the operator refuses, and the way out', async () => {
+    const { code, said } = await ask(`${CLUSTER} version=4.0.0`);
+    assert.equal(code, 2);
+    assert.match(said, /^This edit of demo is refused\. No member changes\.\n\nRefused {5}UpgradeRefused: /);
+  });
+
+  it('tells what the API server refuses', async () => {
+    const complaint =
+      'The EtcdCluster "demo" is invalid: spec.storage.size: Invalid value: "1Mi": a volume cannot shrink\n';
+    const { code, said } = await ask(`${CLUSTER} storage.size=1Mi`, { asked: () => ({ said: '', complaint }) });
+    assert.equal(code, 2);
+    assert.match(said, /Refused {5}The EtcdCluster "demo" is invalid: .*cannot shrink/);
+  });
+
+  it('names the missing right for a dry run, and tells the rest', async () => {
+    const complaint =
+      'Error from server (Forbidden): etcdclusters.etcd-operator.cozystack.io "demo" is forbidden: User "eve" cannot patch resource "etcdclusters" in API group "etcd-operator.cozystack.io" in the namespace "team-a"';
+    const { said } = await ask(`${CLUSTER} version=3.6.17`, { asked: () => ({ said: '', complaint }) });
+    assert.match(said, /3\. demo-\d restarts/);
+    assert.match(
+      said,
+      /Not shown {3}whether the API server accepts this edit: you lack the right to patch etcdclusters/,
+    );
+  });
+
+  it('tells which member has to serve first', async () => {
+    const late = stage.member(0);
+    const conditions = [{ type: 'Ready', status: 'False', reason: 'NodeLost', message: 'its node is away' }];
+    const say = (status: object | undefined): void =>
+      stage.change(resources.etcdmembers, late.metadata.name, (member) => Object.assign(member.status ?? {}, status));
+    say({ conditions });
+    const { said } = await ask(`${CLUSTER} version=3.6.17`);
+    say(late.status);
+    assert.match(said, /Waits for {3}Starting: demo-0 \(its node is away\)/);
+    assert.match(said, /3\. demo-\d restarts/);
+  });
+
+  it('tells what a new claim makes', async () => {
+    const file = fileWith('other', { version: '3.6.16', replicas: 5, storage: { size: '2Gi' } });
+    const { code, said } = await runAs(stage, plan, { options: { filename: 'claim.yaml' } }, { asked: dryRun, file });
+    assert.equal(code, 0);
+    assert.match(said, /^This makes a new cluster other with etcd 3\.6\.16 and 5 members, each with a volume of 2Gi\./);
+    assert.match(said, /Created .*Service other-client/);
+  });
+
+  it('tells that a new claim with replicas 0 makes no member', async () => {
+    const file = fileWith('other', { version: '3.6.16', replicas: 0 });
+    const { said } = await runAs(stage, plan, { options: { filename: 'claim.yaml' } }, { asked: dryRun, file });
+    assert.match(said, /^This makes a new cluster other without members, since replicas is 0\./);
+  });
+
+  it('predicts no new cluster without permission to read the policies, but still an edit', async () => {
+    const { kube } = stage.server;
+    const list: typeof kube.list = (resource, options) =>
+      resource.kind === 'EtcdPolicy' ? Promise.reject(new KubeFault('Forbidden', 'no')) : kube.list(resource, options);
+    const tenant = { server: { ...stage.server, kube: { ...kube, list } } };
+    const file = fileWith('other', { version: '3.6.16' });
+    await assert.rejects(
+      runAs(tenant, plan, { options: { filename: 'claim.yaml' } }, { asked: dryRun, file }),
+      /not known whether the EtcdPolicies accept this new cluster.*list etcdpolicies/,
+    );
+    const { code, said } = await runAs(tenant, plan, { name: CLUSTER, rest: ['replicas=4'] }, { asked: dryRun });
+    assert.equal(code, 0);
+    assert.match(said, /Not shown .*list etcdpolicies/);
+  });
+
+  it('says how to name an edit', async () => {
+    await assert.rejects(ask(CLUSTER), /Name a file with -f, or a cluster and its new values/);
+    await assert.rejects(ask(`${CLUSTER} replicas`), /replicas is no new value/);
+    await assert.rejects(
+      runAs(stage, plan, { options: { filename: 'x' } }, { file: 'kind: Pod' }),
+      /x has no EtcdCluster with a name/,
+    );
+  });
+});

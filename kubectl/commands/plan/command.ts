@@ -1,0 +1,242 @@
+/**
+ * `kubectl etcd plan`: what an edit of a claim would do, before it is made. The API server judges the edit in a dry run, and the
+ * operator's own rules carry it out on a copy of the cluster.
+ */
+
+import { equalJson } from '../../../api/equal-json.ts';
+import type { EtcdCluster, EtcdClusterSpec } from '../../../api/generated/etcdcluster.gen.ts';
+import type { EtcdMember } from '../../../api/generated/etcdmember.gen.ts';
+import type { EtcdQuorum } from '../../../api/generated/etcdquorum.gen.ts';
+import { CONTAINER } from '../../../api/names.ts';
+import { present } from '../../../api/present.ts';
+import { isFault, resources, type Stored } from '../../../runtime/ports/kube.ts';
+import { keeperOf } from '../../advice/explain.ts';
+import { type Command, type Given, reporting, type Surroundings } from '../../cli/command.ts';
+import { Problem } from '../../cli/problem.ts';
+import { attempt, type Reader, readCluster, readerOf } from '../../cli/read.ts';
+import { readCordoned, readInstalled } from '../../cli/read-installed.ts';
+import {
+  type ClusterForecast,
+  FORECAST_CODES,
+  type Foreseen,
+  INTERRUPTING,
+  type Installed,
+} from '../../cluster/forecast.ts';
+import { ifKnown, missingIn, type NotShown, type SeenCluster } from '../../cluster/observed.ts';
+import { OUTPUT_VERSION } from '../../cluster/status.ts';
+import type { Successors } from '../../lazy.ts';
+import { editOf, judge } from './dry-run.ts';
+import { forecastText } from './text.ts';
+
+const outcomeOf = ({ refusal, stops, waitsFor, steps, objects }: Foreseen): ClusterForecast['outcome'] => {
+  if (refusal !== undefined) return 'Refused';
+  if (stops !== undefined) return 'Stops';
+  return steps.length + objects.length + waitsFor.length === 0 ? 'Nothing' : 'Changes';
+};
+
+type Answer = Omit<ClusterForecast, 'apiVersion' | 'kind' | 'name' | 'namespace' | 'at'>;
+
+/** What people write. Crossplane writes into `spec.crossplane`. */
+const written = ({ spec }: { readonly spec: EtcdClusterSpec }): EtcdClusterSpec => {
+  const { crossplane: _, ...own } = spec as EtcdClusterSpec & { readonly crossplane?: unknown };
+  return own;
+};
+
+/** A cluster that has formed. */
+type Running = {
+  readonly claim: Stored<EtcdCluster>;
+  readonly seen: SeenCluster;
+  readonly quorum: EtcdQuorum;
+  readonly members: readonly EtcdMember[];
+};
+
+const runningIn = (claim: Stored<EtcdCluster>, seen: SeenCluster): Running | undefined => {
+  const [missing] = missingIn([seen.quorum, seen.members]);
+  if (missing !== undefined) throw new Problem(`It is not known how ${seen.name} is: ${missing.why}.`);
+  if (claim.metadata.deletionTimestamp !== undefined) throw new Problem(`${seen.name} is being deleted.`);
+  const [quorum, members = []] = [ifKnown(seen.quorum), ifKnown(seen.members)];
+  if (quorum?.status?.clusterID !== undefined) return { claim, seen, quorum, members };
+  // The operator makes the record again within seconds. Until then this would look like a new cluster.
+  if (claim.status?.clusterID !== undefined)
+    throw new Problem(`The operator has lost its record of ${seen.name}, and makes it again. Try again in a minute.`);
+  return undefined;
+};
+
+const NOTHING: Foreseen = { waitsFor: [], steps: [], objects: [] };
+
+/** Most people may not read Secrets, and a new certificate may not exist yet. */
+const CERTIFICATES =
+  'certificates are not looked at. Members wait for valid ones, and restart twice more if another CA signs them: see docs/certificates-and-passwords.md#another-ca';
+
+const remarksOn = (
+  { steps }: Foreseen,
+  { metadata, spec }: EtcdCluster,
+  asked: EtcdClusterSpec,
+  members: number,
+): readonly string[] => {
+  const keeper = keeperOf(metadata);
+  const fewest = Math.min(members, asked.replicas ?? members);
+  return [
+    ...(fewest < 3 && steps.some((step) => step.do === 'RestartMember')
+      ? ['with fewer than three members, clients are not served while one of them restarts']
+      : []),
+    ...(!equalJson(spec.tls, asked.tls) ? [CERTIFICATES] : []),
+    ...(metadata.annotations?.['crossplane.io/paused'] === 'true'
+      ? ['a person has paused Crossplane for this claim, so an edit has no effect before that ends']
+      : []),
+    ...(keeper === undefined ? [] : [`${keeper} manages this claim: make the edit in Git`]),
+  ];
+};
+
+/** The answer about a cluster that has not formed yet. */
+const aboutNew = async (
+  place: Pick<ClusterForecast, 'name' | 'namespace'>,
+  asked: EtcdClusterSpec,
+  installed: Installed,
+  isKnown: boolean,
+): Promise<Answer> => {
+  const { foreseeNew } = await import('../../lazy.ts');
+  const { members, ...foreseen } = foreseeNew(installed, place.name, place.namespace, asked);
+  const [first] = members;
+  const volume = first?.spec.volumeClaimTemplate?.spec.resources?.requests?.storage;
+  const makes = first && { members: members.length, version: first.spec.version, ...present({ volume }) };
+  return {
+    outcome: foreseen.refusal === undefined ? 'New' : 'Refused',
+    ...present({ makes }),
+    ...foreseen,
+    remarks: isKnown ? ['the cluster has not formed yet, so the operator begins again with the edited claim'] : [],
+    notShown: [],
+  };
+};
+
+/** Runs the operator's own preflight checks, and ends the steps before the first member whose replacement could not start. */
+const withPreflight = async (
+  foreseen: Foreseen,
+  all: readonly Successors[],
+  { kube, signal }: Reader,
+): Promise<Foreseen & Pick<Answer, 'notShown'>> => {
+  const { checkAdmission, checkPlacement, heldMessage } = await import('../../lazy.ts');
+  const notShown = new Map<string, NotShown>();
+  const ask = async <T>(what: string, permission: string, check: () => Promise<T>): Promise<T | undefined> => {
+    if (notShown.has(what)) return undefined;
+    const read = await attempt(what, permission, check());
+    if (!read.known) notShown.set(what, read.missing);
+    return ifKnown(read);
+  };
+  for (const successors of all) {
+    const admission = await ask('whether the namespace accepts the new Pods', 'create and get Pods and volumes', () =>
+      checkAdmission(kube, successors, signal),
+    );
+    const refusal =
+      admission?.refusal ??
+      (await ask('whether the new Pods may run where their volumes are', 'read volumes and nodes', () =>
+        checkPlacement(kube, successors, admission?.admitted ?? [], signal),
+      ));
+    if (refusal === undefined) continue;
+    const { member } = successors;
+    const stopped = foreseen.steps.findIndex((step) => step.member === member && INTERRUPTING.includes(step.do));
+    const stops = { reason: refusal.reason, message: heldMessage(member, refusal) };
+    return { ...foreseen, steps: foreseen.steps.slice(0, stopped), stops, notShown: [...notShown.values()] };
+  }
+  return { ...foreseen, notShown: [...notShown.values()] };
+};
+
+const aboutEdit = async (
+  { claim, seen, quorum, members }: Running,
+  asked: EtcdClusterSpec,
+  installed: Installed,
+  reader: Reader,
+): Promise<Answer> => {
+  const { foresee, Misfit, hashes } = await import('../../lazy.ts');
+  const { name, namespace, now } = seen;
+  const cordoned = await readCordoned(reader);
+  const live = {
+    ...{ name, namespace, now, quorum, members, claimUID: claim.metadata.uid },
+    pods: ifKnown(seen.pods),
+    cordoned: ifKnown(cordoned) ?? new Set<string>(),
+  };
+  try {
+    const { successors, ...simulated } = foresee(live, installed, written(claim), asked, hashes);
+    const foreseen = await withPreflight(simulated, successors, reader);
+    const isLeft = foreseen.steps.some((step) => step.do === 'RemoveMember');
+    return {
+      outcome: outcomeOf(foreseen),
+      ...foreseen,
+      remarks: remarksOn(foreseen, claim, asked, members.length),
+      notShown: [...missingIn([seen.pods, ...(isLeft ? [cordoned] : [])]), ...foreseen.notShown],
+    };
+  } catch (error) {
+    if (!(error instanceof Misfit)) throw error;
+    throw new Problem(
+      `The operator has made ${error.message} in another way than this program would, so nothing can be foretold. If an EtcdPolicy was just changed, wait until the operator has carried that out. Otherwise use the program of the operator's version: kubectl etcd version`,
+    );
+  }
+};
+
+/** The old members are not in the copy of the cluster. So the copy would not show that the new ones leave with their data. */
+const isTakingOver = (running: Running | undefined, asked: EtcdClusterSpec): boolean =>
+  running === undefined
+    ? asked.takeover !== undefined
+    : (running.quorum.status?.takingOver?.oldMembers ?? []).length > 0;
+
+const foretell = async (around: Surroundings, given: Given): Promise<ClusterForecast> => {
+  const connection = await around.connect();
+  const reader = readerOf(connection, around);
+  const edit = await editOf(around, given, connection.namespace);
+  const { name, namespace } = edit;
+  const claim = await readClaim(reader, namespace, name);
+  // Without a claim, this says which ones there are.
+  const seen =
+    claim === undefined && 'claim' in edit ? undefined : await readCluster(reader, namespace, name, around.now);
+  const at = new Date(around.now()).toISOString();
+  const head = { apiVersion: OUTPUT_VERSION, kind: 'ClusterForecast', name, namespace, at } as const;
+  const judged = await judge(connection, edit, claim);
+  if ('refusal' in judged) {
+    const refusal = { reason: 'ApiServer', message: judged.refusal };
+    return { ...head, outcome: 'Refused', ...NOTHING, refusal, remarks: [], notShown: [] };
+  }
+  const running = claim === undefined || seen === undefined ? undefined : runningIn(claim, seen);
+  const image = running?.members[0]?.spec.template.spec.containers.find((one) => one.name === CONTAINER)?.image;
+  const { installed, notShown } = await readInstalled(reader, namespace, claim, image);
+  const asked = written(judged);
+  if (isTakingOver(running, asked)) {
+    throw new Problem(
+      `${name} takes over a cluster that ran before. What an edit does until that is over cannot be foretold: see docs/takeover.md`,
+    );
+  }
+  const answer =
+    running === undefined
+      ? await aboutNew(edit, asked, installed, claim !== undefined)
+      : await aboutEdit(running, asked, installed, reader);
+  const remarks = [...judged.warnings, ...answer.remarks];
+  return { ...head, ...answer, remarks, notShown: [...judged.notShown, ...notShown, ...answer.notShown] };
+};
+
+const readClaim = async (
+  { kube, signal, deadlineMs }: Reader,
+  namespace: string,
+  name: string,
+): Promise<Stored<EtcdCluster> | undefined> => {
+  try {
+    return await kube.get({ resource: resources.etcdclusters, namespace, name }, { signal, deadlineMs });
+  } catch (error) {
+    if (!isFault(error, 'Forbidden')) throw error;
+    throw new Problem(`You lack the right to get etcdclusters in namespace ${namespace}.`);
+  }
+};
+
+export const plan: Command = {
+  name: 'plan',
+  summary: 'what an edit of a claim would do, before you make it',
+  argument: { name: '[name]', what: 'name of an EtcdCluster, if no file is given' },
+  rest: { name: '[field=value...]', what: 'new values in spec, such as replicas=5 or storage.size=20Gi' },
+  options: [{ flags: '-f, --filename <file>', what: 'the edited claim; - reads the standard input' }],
+  more: `
+Changes nothing. Exit codes: 0 the operator would carry it out, 1 not known, 2 refused,
+4 the operator would begin, and then wait for a person`,
+  run: reporting<ClusterForecast>({
+    report: foretell,
+    text: forecastText,
+    exitCode: ({ outcome }) => FORECAST_CODES[outcome],
+  }),
+};

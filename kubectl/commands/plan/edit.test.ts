@@ -1,0 +1,89 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import type { EtcdCluster } from '../../../api/generated/etcdcluster.gen.ts';
+import { claimsIn, complaintOf, managerOf, merged, patchFrom } from './edit.ts';
+
+describe('new values of a claim', () => {
+  it('become one merge patch, in which null removes a field', () => {
+    const words = [
+      'replicas=5',
+      'version=3.6.17',
+      'storage.size=20Gi',
+      'storage.storageClassName=null',
+      'auth.enabled=true',
+    ];
+    const patch = {
+      ...{ replicas: 5, version: '3.6.17', auth: { enabled: true } },
+      storage: { size: '20Gi', storageClassName: null },
+    };
+    assert.deepEqual(patchFrom(words), { patch });
+    const before = { version: '3.6.16', storage: { size: '1Gi', storageClassName: 'fast', medium: '' } };
+    assert.deepEqual(merged(before, patch), {
+      ...{ version: '3.6.17', replicas: 5, auth: { enabled: true } },
+      storage: { size: '20Gi', medium: '' },
+    });
+  });
+
+  it('need a field and a value', () => {
+    for (const wrong of ['replicas', '=5', 'replicas=', 'a b=1', '.replicas=5']) {
+      assert.deepEqual(patchFrom(['version=3.6.17', wrong]), { wrong });
+    }
+  });
+});
+
+it('finds EtcdClusters among other objects, and in lists', () => {
+  const claim = { kind: 'EtcdCluster', metadata: { name: 'demo' } };
+  assert.deepEqual(claimsIn([null, { kind: 'Secret' }, claim, { kind: 'List', items: [claim, {}] }]), [claim, claim]);
+});
+
+describe('the field manager of a dry run', () => {
+  const managed = (manager: string, operation: string, fields: object): EtcdCluster =>
+    ({
+      metadata: { managedFields: [{ manager, operation, fieldsV1: { 'f:spec': fields } }] },
+    }) as unknown as EtcdCluster;
+
+  it('is that of a tool that applies the spec on the server', () => {
+    assert.equal(managerOf(managed('kustomize-controller', 'Apply', { 'f:version': {} })), 'kustomize-controller');
+  });
+
+  it('is none for kubectl apply, for Crossplane and for a new claim', () => {
+    assert.equal(managerOf(managed('kubectl-client-side-apply', 'Update', { 'f:version': {} })), undefined);
+    assert.equal(
+      managerOf(managed('apiextensions.crossplane.io/composite', 'Apply', { 'f:crossplane': {} })),
+      undefined,
+    );
+    assert.equal(managerOf(undefined), undefined);
+  });
+});
+
+describe('a complaint of kubectl', () => {
+  const PATCH =
+    'Error from server (BadRequest): error when applying patch:\n{"spec":{"replica":5}}\nto:\nName: "demo"\nfor: "STDIN": ';
+
+  it('is a refusal, without what is before the reason', () => {
+    for (const [text, message] of [
+      [
+        'Warning: resource etcdclusters/demo is missing the annotation\nThe EtcdCluster "demo" is invalid: \n* spec.replicas: too many\n* spec.version: no version\n',
+        'The EtcdCluster "demo" is invalid: spec.replicas: too many; spec.version: no version',
+      ],
+      [
+        `${PATCH}error when patching "STDIN": EtcdCluster is invalid: patch: Invalid value: "{}": strict decoding error: unknown field "spec.replica"`,
+        'unknown field "spec.replica"',
+      ],
+      [
+        `The etcdclusters "demo" is invalid: : ValidatingAdmissionPolicy 'x' with binding 'x' denied request: EtcdPolicy small does not allow: replicas 5`,
+        'EtcdPolicy small does not allow: replicas 5',
+      ],
+    ] as const) {
+      assert.deepEqual(complaintOf(text), { is: 'refusal', message });
+    }
+  });
+
+  it('may be about a right of the person, or about the connection', () => {
+    const right =
+      'Error from server (Forbidden): etcdclusters.etcd-operator.cozystack.io "demo" is forbidden: User "eve" cannot patch resource "etcdclusters" in API group "etcd-operator.cozystack.io" in the namespace "a"';
+    assert.deepEqual(complaintOf(right), { is: 'right', verb: 'patch' });
+    const message = 'Unable to connect to the server: EOF';
+    assert.deepEqual(complaintOf(`${message}\n`), { is: 'failure', message });
+  });
+});

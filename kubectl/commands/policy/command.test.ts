@@ -1,0 +1,121 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { KubeFault, resources } from '../../../runtime/ports/kube.ts';
+import { NAMESPACE, openPlace, type Place, runAs } from '../person.fixture.ts';
+import { policy } from './command.ts';
+
+const compliant = (status: string, reason: string) => [{ type: 'PolicyCompliant', status, reason, message: '' }];
+
+const claimed = {
+  version: '3.6.16',
+  replicas: 1,
+  storage: { medium: '' },
+  additionalMetadata: { annotations: { 'my-password': 'hunter2' } },
+  resources: { limits: { memory: '1Gi' } },
+};
+
+/** The claim has its own memory. Two policies give a size, and one of them a CPU request. */
+const withPolicies = (status: object = {}, conditions: object[] = compliant('True', 'PolicyKept')): Place => {
+  const place = openPlace();
+  const { store } = place;
+  const metadata = { name: 'demo', namespace: NAMESPACE };
+  const free = { storage: { size: '8Gi' }, resources: { requests: { cpu: '100m' }, limits: { memory: '512Mi' } } };
+  const all = { storage: { size: '4Gi' } };
+  const asJson = (value: object) => JSON.parse(JSON.stringify(value));
+  store.put(resources.etcdclusters, {
+    metadata,
+    spec: { ...claimed, crossplane: { compositionRef: { name: 'etcd-operator' } } },
+    status: asJson({ policy: { matched: ['all', 'plan-free', 'watching'], ...status }, conditions }),
+  });
+  const given = [
+    { name: 'all', order: 0, defaults: all },
+    { name: 'plan-free', order: 10, defaults: free },
+  ];
+  store.put(resources.etcdquorums, { metadata, spec: asJson({ policy: { claim: claimed, given } }) });
+  const put = (name: string, spec: object) =>
+    store.put(resources.etcdpolicies, { metadata: { name }, spec: asJson(spec) });
+  put('all', { mode: 'Enforce', defaults: all });
+  put('plan-free', { mode: 'Enforce', order: 10, defaults: free, limits: { replicas: [0, 1], storageSize: '8Gi' } });
+  put('watching', { mode: 'Audit', limits: { priorityClasses: [], versions: { below: '3.7.0', from: '3.6.0' } } });
+  return place;
+};
+
+/** The lines of a text without repeated spaces. */
+const lines = (said: string): string[] => said.split('\n').map((line) => line.replaceAll(/ +/g, ' ').trim());
+
+describe('kubectl etcd policy', () => {
+  it('shows from where each field comes, and which policy wins', async () => {
+    const { code, said } = await runAs(withPolicies(), policy, { name: 'demo' });
+    assert.equal(code, 0, said);
+    const found = lines(said);
+    for (const line of [
+      'demo gets 2 fields from policies, and keeps to all limits.',
+      'plan-free 10 Enforce: refuses and gives 2 fields',
+      'version the claim 3.6.16',
+      'storage.size plan-free 8Gi, instead of 4Gi from all',
+      'resources.limits.memory the claim 1Gi, instead of 512Mi from plan-free',
+      'resources.requests.cpu plan-free 100m',
+      'replicas plan-free 0, 1',
+      'storageSize plan-free at most 8Gi',
+      'priorityClasses watching none',
+      'versions watching from 3.6.0, below 3.7.0',
+    ]) {
+      assert.ok(found.includes(line), `${line}\n${said}`);
+    }
+    assert.doesNotMatch(said, /crossplane|medium|hunter2/);
+    assert.ok(
+      found.findIndex((line) => line.startsWith('plan-free')) < found.findIndex((line) => line.startsWith('all')),
+    );
+  });
+
+  it('says what is not allowed, refused and still to come, with code 2', async () => {
+    const violated = withPolicies(
+      { violations: { 'plan-free': 'spec.replicas 3 (allowed: 0, 1)' }, waiting: { all: 'storage.size' } },
+      compliant('False', 'PolicyViolated'),
+    );
+    const first = await runAs(violated, policy, { name: 'demo' });
+    assert.equal(first.code, 2);
+    assert.match(first.said, /Not allowed by plan-free: spec\.replicas 3 \(allowed: 0, 1\)/);
+    assert.match(first.said, /Next edit +brings from all: storage\.size/);
+    const refusal = { type: 'Accepted', status: 'False', reason: 'PolicyRefused', message: 'EtcdPolicy bank does not' };
+    const refused = withPolicies({}, [...compliant('False', 'PolicyViolated'), refusal]);
+    const second = await runAs(refused, policy, { name: 'demo' });
+    assert.equal(second.code, 2);
+    assert.match(second.said, /^A policy refuses the claim demo[\s\S]*PolicyRefused.*EtcdPolicy bank does not/);
+  });
+
+  it('shows the rest without the right to read policies, and names that right', async () => {
+    const { server } = withPolicies();
+    const { kube } = server;
+    const forbidden: typeof kube.list = (resource, options) =>
+      resource.plural === 'etcdpolicies'
+        ? Promise.reject(new KubeFault('Forbidden', 'no'))
+        : kube.list(resource, options);
+    const { code, said } = await runAs({ server: { ...server, kube: { ...kube, list: forbidden } } }, policy, {
+      name: 'demo',
+    });
+    assert.equal(code, 0);
+    assert.match(said, /storage\.size +plan-free +8Gi/);
+    assert.match(said, /Not shown +modes and limits of the policies: you lack the right to list etcdpolicies/);
+  });
+
+  it('says plainly that no policy is for a cluster, and does not guess before the operator has judged', async () => {
+    const place = openPlace();
+    const metadata = { name: 'demo', namespace: NAMESPACE };
+    const put = (conditions: object[]) =>
+      place.store.put(resources.etcdclusters, {
+        metadata,
+        spec: claimed,
+        status: JSON.parse(JSON.stringify({ conditions })),
+      });
+    put(compliant('True', 'PolicyKept'));
+    const none = await runAs(place, policy, { name: 'demo' });
+    assert.equal(none.code, 0);
+    assert.match(none.said, /^No policy is for demo: it gets what its claim says, without limits\./);
+    put(compliant('Unknown', 'PolicyMissing'));
+    assert.match((await runAs(place, policy, { name: 'demo' })).said, /^This Kubernetes cluster has no EtcdPolicy/);
+    put([]);
+    const early = await runAs(place, policy, { name: 'demo' }, { output: 'json' });
+    assert.deepEqual([early.code, JSON.parse(early.said).state], [1, 'Unknown']);
+  });
+});

@@ -1,0 +1,176 @@
+/** Makes what `policy` answers: what a cluster has from its claim and from which policy, and what policies do not allow. */
+import type { EtcdClusterPolicy, EtcdClusterSpec } from '../../../api/generated/etcdcluster.gen.ts';
+import type { EtcdPolicy, EtcdPolicyLimits } from '../../../api/generated/etcdpolicy.gen.ts';
+import { present } from '../../../api/present.ts';
+import type { Reason } from '../../../api/reasons.ts';
+import { type Cause, type Condition, causeOf, conditionsOf, type ExitCode } from '../../cluster/health.ts';
+import { ifKnown, missingIn, type NotShown, type Read, type SeenCluster } from '../../cluster/observed.ts';
+import { OUTPUT_VERSION } from '../../cluster/status.ts';
+import { isRecord } from '../../util/fields.ts';
+import { objectWithoutSecrets } from '../../util/redact.ts';
+
+/** A field of the cluster's spec. */
+export type GivenField = {
+  readonly field: string;
+  readonly value: unknown;
+  /** The policy that gave it. Absent if the claim says so itself. */
+  readonly policy?: string;
+  /** What others would have given: policies with a lower order, or any policy if the claim has the field. */
+  readonly insteadOf: readonly { readonly policy: string; readonly value: unknown }[];
+};
+
+export type MatchedPolicy = {
+  readonly name: string;
+  readonly order?: number;
+  /** Absent if EtcdPolicies could not be read. */
+  readonly mode?: 'Audit' | 'Enforce';
+  readonly existing?: 'Keep' | 'Change';
+  readonly limits?: EtcdPolicyLimits;
+  /** Kinds of objects that its patches change for this cluster. */
+  readonly patches: readonly string[];
+  /** What of the cluster its limits do not allow. */
+  readonly violation?: string;
+  /** Fields that the cluster gets from it with the next edit of the claim. */
+  readonly waiting?: string;
+  /** Fields that the cluster would get from it in mode Enforce. */
+  readonly audited?: string;
+};
+
+export type ClusterPolicies = {
+  readonly apiVersion: typeof OUTPUT_VERSION;
+  readonly kind: 'ClusterPolicies';
+  readonly name: string;
+  readonly namespace: string;
+  readonly at: string;
+  /**
+   * `Missing`: there is no EtcdPolicy at all. `Unmatched`: none is for this namespace. `Unknown`: the operator has not judged the
+   * claim yet, or its answer could not be read.
+   */
+  readonly state: 'Kept' | 'Violated' | 'Refused' | 'Unmatched' | 'Missing' | 'Unknown';
+  /** Why the last edit of the claim was refused. The cluster then keeps what was accepted before. */
+  readonly refusal?: Cause;
+  /** The first one wins if several give the same field. */
+  readonly policies: readonly MatchedPolicy[];
+  readonly fields: readonly GivenField[];
+  readonly notShown: readonly NotShown[];
+};
+
+/** What the operator last accepted, as its EtcdQuorum has it. */
+export type Accepted = { readonly claim: EtcdClusterSpec; readonly given: readonly Gift[] };
+type Gift = { readonly name: string; readonly order: number } & Pick<EtcdPolicy['spec'], 'defaults' | 'patches'>;
+
+/** The spec with all defaults and patches, and for each field from a policy the name of that policy. */
+export type Effective = {
+  readonly spec: EtcdClusterSpec;
+  readonly origins: { readonly [field: string]: string };
+};
+
+/** Without the record of the operator, the cluster has what its claim says. */
+export const acceptedIn = ({ claim, quorum }: SeenCluster): Accepted | undefined => {
+  const policy = ifKnown(quorum)?.spec.policy;
+  if (policy !== undefined) return { claim: policy.claim as EtcdClusterSpec, given: (policy.given ?? []) as Gift[] };
+  const { crossplane: _, ...spec } = (ifKnown(claim)?.spec ?? {}) as EtcdClusterSpec & { crossplane?: unknown };
+  return ifKnown(claim) === undefined ? undefined : { claim: spec, given: [] };
+};
+
+/** Each value with its path. A list is one value. An annotation can have a password, which a terminal should not show. */
+const leaves = (value: unknown, path = '', name = ''): [path: string, value: unknown][] =>
+  isRecord(value) && Object.keys(value).length > 0
+    ? Object.entries(value).flatMap(([key, one]) => leaves(one, path === '' ? key : `${path}.${key}`, key))
+    : [[path, objectWithoutSecrets(value, name)]];
+
+const isWithin = (path: string, other: string): boolean => path === other || path.startsWith(`${other}.`);
+
+const winnerFirst = (a: Pick<MatchedPolicy, 'name' | 'order'>, b: Pick<MatchedPolicy, 'name' | 'order'>): number =>
+  (b.order ?? 0) - (a.order ?? 0) || (a.name < b.name ? 1 : -1);
+
+const fieldsOf = ({ given }: Accepted, { spec, origins }: Effective): GivenField[] => {
+  const offers = given
+    .toSorted(winnerFirst)
+    .flatMap(({ name, defaults }) => leaves(defaults ?? {}).map(([path, value]) => ({ policy: name, path, value })));
+  // The definition gives some fields an empty text, which means the same as an absent field.
+  const shown = leaves(spec).filter(([, value]) => value !== '');
+  return shown
+    .toSorted(([a], [b]) => a.localeCompare(b))
+    .map(([field, value]) => {
+      // A patch may have changed a part of a list.
+      const [, policy] = Object.entries(origins).find(([path]) => isWithin(field, path) || isWithin(path, field)) ?? [];
+      const insteadOf = offers
+        .filter((offer) => offer.path === field && offer.policy !== policy)
+        .map(({ policy: other, value: offered }) => ({ policy: other, value: offered }));
+      return { field, value, ...present({ policy }), insteadOf };
+    });
+};
+
+const REFUSALS = new Set<string>(['PolicyRefused', 'PolicyBroken'] satisfies Reason[]);
+
+const stateOf = (
+  judged: Condition | undefined,
+  refusal: Cause | undefined,
+  matched: readonly string[],
+): ClusterPolicies['state'] => {
+  if (refusal !== undefined) return 'Refused';
+  if (judged === undefined) return 'Unknown';
+  if (judged.status === 'Unknown') return 'Missing';
+  if (judged.status === 'False') return 'Violated';
+  return matched.length === 0 ? 'Unmatched' : 'Kept';
+};
+
+/** What is known of one policy: from itself, from the record of the operator, and from the status of the claim. */
+const matchedPolicy = (
+  name: string,
+  policy: EtcdPolicy | undefined,
+  gift: Gift | undefined,
+  { violations, waiting, audited }: EtcdClusterPolicy,
+): MatchedPolicy => {
+  const { order = 0, mode, existing, limits } = policy?.spec ?? {};
+  return {
+    name,
+    ...present({ order: policy === undefined ? gift?.order : order, mode, existing, limits }),
+    patches: [...new Set(gift?.patches?.map(({ target }) => target))],
+    ...present({ violation: violations?.[name], waiting: waiting?.[name], audited: audited?.[name] }),
+  };
+};
+
+export const policiesOf = (
+  seen: SeenCluster,
+  found: Read<readonly EtcdPolicy[]>,
+  accepted: Accepted | undefined,
+  effective: Effective | undefined,
+): ClusterPolicies => {
+  const { name, namespace, now } = seen;
+  const claim = ifKnown(seen.claim);
+  const status = claim?.status?.policy ?? {};
+  const gifts = accepted?.given ?? [];
+  const conditions = conditionsOf(claim, undefined);
+  const judged = conditions.get('Accepted');
+  const refusal = judged?.status === 'False' && REFUSALS.has(judged.reason) ? causeOf(judged) : undefined;
+  // A policy that was deleted or does not match any more may still have given something.
+  const names = [...new Set([...(status.matched ?? []), ...gifts.map((gift) => gift.name)])];
+  const policies = names.map((one) => {
+    const policy = ifKnown(found)?.find(({ metadata }) => metadata.name === one);
+    const gift = gifts.find((given) => given.name === one);
+    return matchedPolicy(one, policy, gift, status);
+  });
+  return {
+    apiVersion: OUTPUT_VERSION,
+    kind: 'ClusterPolicies',
+    name,
+    namespace,
+    at: new Date(now).toISOString(),
+    state: stateOf(conditions.get('PolicyCompliant'), refusal, names),
+    ...present({ refusal }),
+    policies: policies.sort(winnerFirst),
+    fields: accepted === undefined || effective === undefined ? [] : fieldsOf(accepted, effective),
+    notShown: missingIn([seen.claim, seen.quorum, ...(names.length === 0 ? [] : [found])]),
+  };
+};
+
+export const POLICY_CODES: Readonly<Record<ClusterPolicies['state'], ExitCode>> = {
+  Kept: 0,
+  Unmatched: 0,
+  Missing: 0,
+  Unknown: 1,
+  Violated: 2,
+  Refused: 2,
+};

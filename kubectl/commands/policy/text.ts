@@ -1,0 +1,104 @@
+/** Writes for people what a cluster has from policies: first whether all is well, then each field with its origin. */
+import type { EtcdPolicyLimits, EtcdPolicyLimitsVersions } from '../../../api/generated/etcdpolicy.gen.ts';
+import { inFull, notShownText } from '../../cluster/status-text.ts';
+import { type Cell, labelled, type Page, paint, sections, table } from '../../util/terminal.ts';
+import type { ClusterPolicies, GivenField, MatchedPolicy } from './model.ts';
+
+const count = (many: number, what: string): string => `${many} ${what}${many === 1 ? '' : 's'}`;
+
+const headOf = ({ name, state, fields }: ClusterPolicies): string => {
+  const given = fields.filter(({ policy }) => policy !== undefined).length;
+  const gets =
+    given === 0 ? `${name} gets nothing from policies` : `${name} gets ${count(given, 'field')} from policies`;
+  switch (state) {
+    case 'Kept':
+      return `${gets}, and keeps to all limits.`;
+    case 'Violated':
+      return `${gets}, but has something that a limit does not allow. Nothing happens to the cluster.`;
+    case 'Refused':
+      return `A policy refuses the claim ${name} as it is now. A running cluster keeps what was accepted before.`;
+    case 'Unmatched':
+      return `No policy is for ${name}: it gets what its claim says, without limits.`;
+    case 'Missing':
+      return `This Kubernetes cluster has no EtcdPolicy, so nothing limits ${name}. The operator comes with one: see docs/policy.md#the-baseline`;
+    case 'Unknown':
+      return `It is not known whether ${name} keeps to the policies: the operator has not judged its claim yet, or you cannot read it.`;
+  }
+};
+
+const shown = (value: unknown): string => (typeof value === 'string' ? value : JSON.stringify(value));
+
+const fieldRow = ({ field, value, policy, insteadOf }: GivenField): Cell[] => {
+  const others = insteadOf.map((one) => `${shown(one.value)} from ${one.policy}`).join(', ');
+  return [
+    field,
+    { text: policy ?? 'the claim', tone: policy === undefined ? undefined : 'bold' },
+    `${shown(value)}${others === '' ? '' : `, instead of ${others}`}`,
+  ];
+};
+
+const MODES = { Enforce: 'refuses and gives', Audit: 'only warns' } as const;
+
+const policyRow = ({ name, order, mode, patches }: MatchedPolicy, given: readonly GivenField[]): Cell[] => {
+  const fields = given.filter(({ policy }) => policy === name).length;
+  const gifts = [
+    ...(fields === 0 ? [] : [count(fields, 'field')]),
+    ...(patches.length === 0 ? [] : [`patches of ${patches.join(', ')}`]),
+  ];
+  return [
+    name,
+    order === undefined ? '-' : String(order),
+    mode === undefined ? '-' : `${mode}: ${MODES[mode]}`,
+    gifts.join(', ') || '-',
+  ];
+};
+
+/** Limits of an amount. All others list what is allowed. */
+const AMOUNTS: ReadonlySet<string> = new Set(['storageSize', 'memory', 'cpu'] satisfies (keyof EtcdPolicyLimits)[]);
+
+const allowed = (limit: string, value: unknown): string => {
+  if (AMOUNTS.has(limit)) return `at most ${value}`;
+  if (Array.isArray(value)) return value.length === 0 ? 'none' : value.join(', ');
+  const { from, below } = value as EtcdPolicyLimitsVersions;
+  return [from === undefined ? [] : `from ${from}`, below === undefined ? [] : `below ${below}`].flat().join(', ');
+};
+
+const limitRows = ({ name, limits = {} }: MatchedPolicy): Cell[][] =>
+  Object.entries(limits).map(([limit, value]) => [limit, name, allowed(limit, value)]);
+
+const remarks = (page: Page, { name, mode, violation, waiting, audited }: MatchedPolicy): string[] => [
+  ...(violation === undefined
+    ? []
+    : labelled(
+        page,
+        'Not allowed',
+        [`by ${name}${mode === 'Audit' ? ', which only warns' : ''}: ${violation}`],
+        'warn',
+      )),
+  ...(waiting === undefined ? [] : labelled(page, 'Next edit', [`brings from ${name}: ${waiting}`])),
+  ...(audited === undefined
+    ? []
+    : labelled(page, 'Audited', [`in mode Enforce, ${name} would give: ${audited}`], 'dim')),
+];
+
+export const policyText = (page: Page, report: ClusterPolicies): string => {
+  const { policies, fields, refusal, state, notShown } = report;
+  const limits = policies.flatMap(limitRows);
+  return sections(
+    [paint(page, state === 'Refused' ? 'bad' : state === 'Violated' ? 'warn' : 'bold', headOf(report))],
+    [
+      ...(refusal === undefined ? [] : labelled(page, 'Because', [inFull(Date.parse(report.at), refusal)], 'bad')),
+      ...policies.flatMap((policy) => remarks(page, policy)),
+    ],
+    policies.length === 0
+      ? []
+      : table(
+          page,
+          ['POLICY', 'ORDER', 'MODE', 'GIVES'],
+          policies.map((policy) => policyRow(policy, fields)),
+        ),
+    fields.length === 0 ? [] : table(page, ['FIELD', 'FROM', 'VALUE'], fields.map(fieldRow)),
+    limits.length === 0 ? [] : table(page, ['LIMIT', 'POLICY', 'ALLOWED IN THE CLAIM'], limits),
+    notShownText(page, notShown),
+  );
+};

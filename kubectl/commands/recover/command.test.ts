@@ -1,0 +1,219 @@
+/** The real runtime recovers a cluster of fakes, while the command leads through it. */
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import type { EtcdQuorum } from '../../../api/generated/etcdquorum.gen.ts';
+import { type Kube, resources } from '../../../runtime/ports/kube.ts';
+import { openStage, type Stage } from '../../../test/controllers/stage.ts';
+import type { Surroundings } from '../../cli/command.ts';
+import { recover } from './command.ts';
+
+const lose = (stage: Stage, ordinal: number): void => {
+  const { name } = stage.podOf(ordinal).metadata;
+  stage.remove(resources.persistentvolumeclaims, name);
+  stage.remove(resources.pods, name);
+};
+
+const withoutQuorum = async (): Promise<Stage> => {
+  const stage = openStage();
+  stage.apply({});
+  await stage.settled();
+  await stage.put('canary', 'alive');
+  lose(stage, 0);
+  lose(stage, 1);
+  await stage.pass(90_000);
+  // Fakes do everything at once. So the first look finds the data being copied, and the second one a member without a node.
+  stage.kubelet.hold(/./);
+  stage.kubelet.refuse(/demo-1/);
+  return stage;
+};
+
+type Person = {
+  /** Undefined: there is no terminal. */
+  readonly answer?: (stage: Stage) => string | Promise<string>;
+  readonly options?: Readonly<Record<string, unknown>>;
+  /** Presses Ctrl-C when this is printed. */
+  readonly leavesAt?: RegExp;
+  /** Changes what is read of the EtcdQuorum before the second pause has ended. */
+  readonly atFirst?: (quorum: EtcdQuorum) => EtcdQuorum;
+};
+
+const asAtFirst = (kube: Kube, change: () => Person['atFirst']): Kube => ({
+  ...kube,
+  get: async (ref, options) => {
+    const found = await kube.get(ref, options);
+    const changed = ref.resource.plural === 'etcdquorums' ? change() : undefined;
+    return changed === undefined ? found : (changed(found as unknown as EtcdQuorum) as unknown as typeof found);
+  },
+});
+
+const run = async (stage: Stage, { answer, options = {}, leavesAt, atFirst }: Person = {}) => {
+  const ended = new AbortController();
+  let said = '';
+  let pauses = 0;
+  const around: Partial<Surroundings> = {
+    page: { width: 200, colours: false },
+    output: 'text',
+    canAsk: answer !== undefined,
+    signal: ended.signal,
+    now: stage.clock.now,
+    pause: async (ms) => {
+      await stage.pass(ms);
+      pauses += 1;
+      stage.kubelet.hold(undefined);
+      if (pauses === 2) stage.kubelet.refuse(undefined);
+    },
+    print: (text) => {
+      said += `${text}\n`;
+      if (leavesAt?.test(text)) ended.abort();
+    },
+    ask: async () => await answer?.(stage),
+    readText: () => assert.fail('no file is needed'),
+    connect: async () => ({
+      kube: asAtFirst(stage.server.kube, () => (pauses < 2 ? atFirst : undefined)),
+      namespace: 'team-a',
+      deadlineMs: undefined,
+      kubectl: (rest) => `kubectl ${rest}`,
+      metrics: () => assert.fail('no metrics are needed'),
+      run: () => assert.fail('kubectl is not needed'),
+      read: () => assert.fail('kubectl is not needed'),
+      stream: () => assert.fail('kubectl is not needed'),
+      ask: () => assert.fail('kubectl is not needed'),
+    }),
+  };
+  const code = await recover.run(around as Surroundings, { name: 'demo', rest: [], options });
+  return { code, said };
+};
+
+const clusterID = ({ quorum }: Stage): string => quorum?.status?.clusterID ?? '';
+const consent = ({ claim }: Stage) => claim?.spec.recovery;
+
+describe('kubectl etcd recover', () => {
+  it('leads from the loss to a whole cluster, after a person has typed the cluster ID', async () => {
+    const stage = await withoutQuorum();
+    const lost = clusterID(stage);
+    const { code, said } = await run(stage, { answer: clusterID });
+    assert.equal(code, 0);
+    const order = [
+      /1\. Bring the other members back/,
+      /demo-1: VolumeLost/,
+      /2\. See what is left.*\n.*\n +demo-2 +member +\d+ +- +only writes after revision/,
+      /3\. Only if their data is lost for good/,
+      /The consent is in the claim: recovery: \{survivor: demo-2/,
+      /The operator copies the survivor's data/,
+      /The operator adds the other members: 2\/3 serve/,
+      /demo has its quorum\. .* recovered from member demo-2/,
+    ];
+    const places = order.map((words) => said.search(words));
+    assert.ok(!places.includes(-1), said);
+    assert.deepEqual(
+      places.toSorted((a, b) => a - b),
+      places,
+    );
+    assert.notEqual(clusterID(stage), lost);
+    assert.equal(await stage.read('canary'), 'alive');
+    stage.close();
+  });
+
+  it('can be stopped and continued', async () => {
+    const stage = await withoutQuorum();
+    const first = await run(stage, { answer: clusterID, leavesAt: /The operator copies/ });
+    assert.equal(first.code, 3);
+    assert.match(first.said, /You can leave with Ctrl-C/);
+    const second = await run(stage, { answer: () => assert.fail('the person has consented already') });
+    assert.equal(second.code, 0, second.said);
+    assert.doesNotMatch(second.said, /3\. Only if/);
+    stage.close();
+  });
+
+  it('writes nothing without a terminal, after another answer, or if Argo CD manages the claim', async () => {
+    const stage = await withoutQuorum();
+    const silent = await run(stage);
+    assert.deepEqual([silent.code, consent(stage)], [3, undefined]);
+    assert.match(silent.said, /recovery: \{survivor: demo-2/);
+    for (const answer of ['', 'yes']) {
+      const { said } = await run(stage, { answer: () => answer });
+      assert.match(said, /Nothing was changed/);
+    }
+    stage.change(resources.etcdclusters, 'demo', ({ metadata }) => {
+      metadata.annotations = { 'argocd.argoproj.io/tracking-id': 'prod:x' };
+    });
+    const kept = await run(stage, { options: { yes: true } });
+    assert.match(kept.said, /Argo CD \(prod\) manages this claim, so add this line to spec of the EtcdCluster in Git/);
+    assert.deepEqual([kept.code, consent(stage)], [3, undefined]);
+    stage.close();
+  });
+
+  it('writes nothing if the members have returned while the person was reading', async () => {
+    const stage = openStage();
+    stage.apply({});
+    await stage.settled();
+    for (const node of ['node-1', 'node-2']) stage.kubelet.loseNode(node);
+    await stage.pass(90_000);
+    const { code, said } = await run(stage, {
+      answer: async () => {
+        const id = clusterID(stage);
+        for (const node of ['node-1', 'node-2']) stage.kubelet.restoreNode(node);
+        await stage.settled();
+        return id;
+      },
+    });
+    assert.match(said, /The cluster has changed meanwhile, so nothing was written/);
+    assert.deepEqual([code, consent(stage)], [0, undefined]);
+    stage.close();
+  });
+
+  it('offers nothing in the first minute, in which members may return by themselves, and then goes on', async () => {
+    const stage = openStage();
+    stage.apply({});
+    await stage.settled();
+    for (const node of ['node-1', 'node-2']) stage.kubelet.loseNode(node);
+    await stage.pass(30_000);
+    const { said } = await run(stage);
+    assert.match(said, /They may return by themselves\. Wait/);
+    assert.doesNotMatch(said, /acceptDataLoss/);
+    const { said: later } = await run(stage, { answer: () => '' });
+    assert.match(later, /They may return by themselves.*3\. Only if/s);
+    stage.close();
+  });
+
+  it('continues only with what the operator offers', async () => {
+    const stage = await withoutQuorum();
+    await assert.rejects(
+      run(stage, { options: { yes: true, from: 'demo-1' } }),
+      /does not offer to continue with demo-1, but: recovery: \{survivor: demo-2/,
+    );
+    assert.equal(consent(stage), undefined);
+    stage.close();
+  });
+
+  it('waits for a slow member, although the operator offers a snapshot meanwhile', async () => {
+    const stage = await withoutQuorum();
+    const line = `recovery: {snapshot: "nightly", clusterID: "${clusterID(stage)}", acceptDataLoss: true}`;
+    const withoutMember = (quorum: EtcdQuorum): EtcdQuorum => {
+      const { survivors: _, conditions = [], ...status } = quorum.status ?? {};
+      const changed = conditions.map((one) =>
+        one.type === 'Available' ? { ...one, message: `go back: ${line}` } : one,
+      );
+      return { ...quorum, status: { ...status, conditions: changed } };
+    };
+    const { code, said } = await run(stage, { options: { yes: true }, atFirst: withoutMember });
+    assert.match(said, /3\. Wait until demo-2 can be asked/);
+    assert.deepEqual([code, consent(stage)?.survivor, consent(stage)?.snapshot], [0, 'demo-2', undefined]);
+    stage.close();
+  });
+
+  it('says how to renew a consent that is older than the loss', async () => {
+    const stage = openStage();
+    stage.apply({});
+    await stage.settled();
+    stage.edit({ recovery: { survivor: 'demo-2', clusterID: clusterID(stage), acceptDataLoss: true } });
+    await stage.settled();
+    lose(stage, 0);
+    lose(stage, 1);
+    await stage.pass(90_000);
+    const { said, code } = await run(stage, { options: { yes: true } });
+    assert.match(said, /kubectl patch etcdcluster demo --type merge -p '\{"spec":\{"recovery":null\}\}'/);
+    assert.equal(code, 3);
+    stage.close();
+  });
+});

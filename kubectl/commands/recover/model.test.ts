@@ -1,0 +1,73 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import type { Pod } from 'kubernetes-types/core/v1.js';
+import type { EtcdQuorum, EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
+import type { ClusterExplanation } from '../../advice/explain.ts';
+import { known, type SeenCluster } from '../../cluster/observed.ts';
+import { recoveryOf } from './model.ts';
+import { recoveryText } from './text.ts';
+
+const page = { width: 200, colours: false };
+
+const running = (member: string): Pod =>
+  ({
+    metadata: { name: `${member}-a`, labels: { 'etcd-operator.cozystack.io/member': member } },
+    status: { containerStatuses: [{ name: 'etcd', state: { running: {} } }] },
+  }) as unknown as Pod;
+
+const survivor = (member: string, revision: string, learner = false) =>
+  ({ member, revision, learner, source: 'status', readable: true }) as const;
+
+const nightly = { name: 'nightly', revision: '6', uri: 's3://x', takenAt: '2026-01-01T00:00:00Z' };
+const toSnapshot = { says: '', line: 'recovery: {snapshot: "nightly", clusterID: "c1", acceptDataLoss: true}' };
+const toSurvivor = { says: '', line: 'recovery: {survivor: demo-2, clusterID: "c1", acceptDataLoss: true}' };
+
+const found = (
+  status: Partial<EtcdQuorumStatus>,
+  explanation: Partial<ClusterExplanation>,
+  pods: readonly Pod[] = [],
+) => {
+  const quorum = known({ status: { phase: 'QuorumLost', clusterID: 'c1', ...status } } as unknown as EtcdQuorum);
+  const seen = { quorum, pods: known(pods), claim: known(undefined) } as unknown as SeenCluster;
+  const rest = { name: 'demo', at: '2026-01-01T00:04:00Z', sentence: 'demo', state: 'NotServing', troubles: [] };
+  const whole = { ...rest, actions: [], notShown: [], ...explanation } as unknown as ClusterExplanation;
+  return recoveryOf(seen, whole, (words) => `kubectl ${words}`);
+};
+
+describe('the data that is left', () => {
+  it('shows which revisions would be lost, and begins with the newest data', () => {
+    const survivors = [survivor('demo-2', '9'), survivor('demo-3', '12', true)];
+    const loss = { since: '', lastRevision: '12' };
+    const { data } = found({ survivors, snapshots: [nightly], loss }, { consents: [toSurvivor] });
+    assert.deepEqual(
+      data.map(({ name, loses }) => [name, loses]),
+      [
+        ['demo-3', 'the cluster cannot continue with it: it is a learner'],
+        ['demo-2', 'revisions 10 to 12, and any later ones'],
+        ['nightly', 'revisions 7 to 12, and any later ones'],
+      ],
+    );
+    const [first] = found({ snapshots: [nightly] }, { consents: [toSnapshot] }).data;
+    assert.match(first?.loses ?? '', /it is not known how much that is/);
+  });
+});
+
+describe('a member that runs and does not answer now', () => {
+  it('may have more data than a snapshot, so the consent to the snapshot is not offered', () => {
+    const recovery = found({ snapshots: [nightly] }, { consents: [toSnapshot] }, [running('demo-2')]);
+    assert.deepEqual(recovery.unheard, ['demo-2']);
+    const text = recoveryText(page, recovery);
+    assert.match(text, /demo-2 +member +\? +- +not known: it runs and does not answer now/);
+    assert.match(text, /3\. Wait until demo-2 can be asked/);
+    assert.doesNotMatch(text, /acceptDataLoss/);
+  });
+
+  it('is no reason to wait if its node is lost, or if the cluster continues with another member', () => {
+    const troubles = [{ member: 'demo-2', reason: 'NodeLost', message: '' }];
+    const lost = found({ snapshots: [nightly] }, { consents: [toSnapshot], troubles }, [running('demo-2')]);
+    assert.deepEqual(lost.unheard, []);
+    const status = { survivors: [survivor('demo-2', '9')] };
+    const other = found(status, { consents: [toSurvivor] }, [running('demo-1'), running('demo-2')]);
+    assert.deepEqual(other.unheard, []);
+  });
+});

@@ -1,0 +1,158 @@
+/** Makes what `replace` answers: whether a member can be replaced without harm, and how far that is. */
+import type { EtcdMember } from '../../../api/generated/etcdmember.gen.ts';
+import { present } from '../../../api/present.ts';
+import type { Reason } from '../../../api/reasons.ts';
+import { type Action, type Kubectl, recovery } from '../../advice/actions.ts';
+import type { Refusal, Stage, Staged } from '../../advice/progress.ts';
+import type { Cause } from '../../cluster/health.ts';
+import { ifKnown, type SeenCluster } from '../../cluster/observed.ts';
+import { type ClusterStatus, OUTPUT_VERSION, statusOf } from '../../cluster/status.ts';
+
+export type MemberReplacement = Staged & {
+  readonly apiVersion: typeof OUTPUT_VERSION;
+  readonly kind: 'MemberReplacement';
+  readonly name: string;
+  readonly cluster: string;
+  readonly namespace: string;
+  /** Voters that serve, besides the member. */
+  readonly others?: readonly string[];
+  /** The token in the names of the Pod and the volume. The new member has another one. */
+  readonly incarnation?: string;
+  /** What the person should know before it begins. */
+  readonly remarks?: readonly string[];
+};
+
+type Votes = { readonly staying: readonly string[]; readonly serving: readonly string[]; readonly needed: number };
+
+/** Who votes once the member has left. etcd counts only the voters that it still lists. */
+const votesWithout = ({ members = [] }: ClusterStatus, voters: readonly string[], member: string): Votes => {
+  const staying = voters.filter((name) => name !== member);
+  return {
+    staying,
+    serving: staying.filter((name) => members.some((one) => one.name === name && one.serving)),
+    needed: Math.floor(staying.length / 2) + 1,
+  };
+};
+
+const list = (names: readonly string[]): string => names.join(' and ') || 'none';
+
+/** Why the member cannot be replaced now. */
+const hindrance = (seen: SeenCluster, member: EtcdMember, votes: Votes, kubectl: Kubectl): Refusal | undefined => {
+  const { name: cluster } = seen;
+  const name = member.metadata.name ?? '';
+  const { phase, operation, restoring, clusterID } = ifKnown(seen.quorum)?.status ?? {};
+  const follow = { purpose: 'wait until that is done', command: kubectl(`etcd status ${cluster} --watch`) };
+  if (clusterID === undefined)
+    return [`${cluster} has not formed yet. Until then, the operator replaces its members by itself.`];
+  if (phase === 'QuorumLost') {
+    return [
+      `${cluster} has lost its quorum, and ${name} may have the only copy of some data.`,
+      ...recovery({ cluster, serving: false }, kubectl),
+    ];
+  }
+  if (phase === 'Paused') {
+    return [`${cluster} is paused, so no member could give its data to a new one. Raise spec.replicas first.`];
+  }
+  if (operation !== undefined) {
+    return [`The operator is changing ${cluster}: ${operation.kind} ${operation.target ?? ''}.`, follow];
+  }
+  if (restoring !== undefined) return [`${cluster} is being restored, which replaces every member.`, follow];
+  if (votes.staying.length === 0) {
+    const command = kubectl(`scale etcdcluster ${cluster} --replicas=3`);
+    return [
+      `${name} is the only voter, so it has the only copy of the data.`,
+      { purpose: 'add members first', command },
+    ];
+  }
+  if (votes.serving.length < votes.needed) {
+    const command = kubectl(`etcd explain ${cluster}`);
+    return [
+      `Without ${name}, ${cluster} would lose its quorum: ${votes.needed} of ${list(votes.staying)} have to serve, and now only ${list(votes.serving)} would.`,
+      { purpose: 'see what the others lack', command },
+    ];
+  }
+  return undefined;
+};
+
+/** The operator has stopped the member and keeps its volume, since that may be the data of another cluster or member. */
+const REFUSED_DATA = new Set<string>(['ForeignData', 'ForeignIdentity', 'RevisionTooLow'] satisfies Reason[]);
+
+const remarksOn = (name: string, { reason, message }: Cause): string[] => [
+  `${name} has this problem now: ${reason}: ${message}`,
+  ...(REFUSED_DATA.has(reason)
+    ? ['Its volume is deleted. Make sure first that no other cluster needs the data on it.']
+    : []),
+];
+
+type About = Pick<MemberReplacement, 'name' | 'cluster' | 'namespace'>;
+
+const reportOn = (about: About, stage: Stage, says: string, ...actions: readonly Action[]): MemberReplacement => ({
+  apiVersion: OUTPUT_VERSION,
+  kind: 'MemberReplacement',
+  ...about,
+  stage,
+  says,
+  ...(actions.length === 0 ? {} : { actions }),
+});
+
+const aboutOf = ({ name: cluster, namespace }: SeenCluster, member: string): About => ({
+  name: member,
+  cluster,
+  namespace,
+});
+
+const holds = ({ serving, needed }: Votes): string => {
+  const spare = serving.length - needed;
+  return `${list(serving)} ${serving.length === 1 ? 'serves' : 'serve'} meanwhile, so the quorum holds. Until the new member has joined, ${spare === 0 ? 'none of them' : `${spare} of them`} may fail.`;
+};
+
+/** The operator first removes the old member and then adds the new one. */
+const REPLACING = new Set(['ReplaceMember', 'AddMember']);
+
+/** `member` is that of the cluster that was read. */
+export const planReplacement = (seen: SeenCluster, member: EtcdMember, kubectl: Kubectl): MemberReplacement => {
+  const name = member.metadata.name ?? '';
+  const about = aboutOf(seen, name);
+  // A person has asked for it already, perhaps with kubectl delete.
+  const operation = ifKnown(seen.quorum)?.status?.operation;
+  const isUnderWay = operation?.target === name && REPLACING.has(operation.kind);
+  if (isUnderWay || member.metadata.deletionTimestamp !== undefined) return followReplacement(seen, name, undefined);
+  const status = statusOf(seen);
+  const votes = votesWithout(status, ifKnown(seen.quorum)?.status?.voters ?? [], name);
+  const why = hindrance(seen, member, votes, kubectl);
+  const problem = status.members?.find((one) => one.name === name)?.problem;
+  const rest = {
+    ...present({ others: votes.serving, incarnation: member.status?.incarnation }),
+    remarks: problem === undefined ? [] : remarksOn(name, problem),
+  };
+  return {
+    ...(why === undefined ? reportOn(about, 'Ready', holds(votes)) : reportOn(about, 'Refused', ...why)),
+    ...rest,
+  };
+};
+
+/** How far it is. `former` is the incarnation that leaves; undefined if it is not known any more. */
+export const followReplacement = (seen: SeenCluster, name: string, former: string | undefined): MemberReplacement => {
+  const about = aboutOf(seen, name);
+  const member = ifKnown(seen.members)?.find(({ metadata }) => metadata.name === name);
+  const operation = ifKnown(seen.quorum)?.status?.operation;
+  const status = statusOf(seen);
+  const { pod, phase = 'Pending', serving, problem } = status.members?.find((one) => one.name === name) ?? {};
+  const isLeaving = member === undefined || member.metadata.deletionTimestamp !== undefined;
+  const incarnation = member?.status?.incarnation;
+  const isNew = !isLeaving && incarnation !== undefined && incarnation !== former;
+  const rest = present({ incarnation });
+  if (isNew && serving === true && operation === undefined) {
+    const says = `${name} was replaced. The new member serves, with a new volume${pod === undefined ? '' : `, as Pod ${pod}`}.`;
+    return { ...reportOn(about, 'Done', says), ...rest };
+  }
+  const trouble = problem === undefined ? '' : ` ${problem.reason}: ${problem.message}`;
+  const says = isNew
+    ? phase === 'Learner'
+      ? `Step 3 of 3: the new ${name} gets its data from the others.${trouble}`
+      : `Step 2 of 3: the new ${name} is being made.${trouble}`
+    : operation?.target === name || member === undefined
+      ? `Step 1 of 3: the old ${name} leaves. Its volume is deleted.`
+      : `Waits for the operator to begin.${trouble}`;
+  return { ...reportOn(about, 'Running', says), ...rest };
+};

@@ -1,0 +1,204 @@
+/** `kubectl etcd report`: an archive for an issue, with what is known of a cluster, and without secrets. */
+import { isFault, type KubeObject, type Resource, resources } from '../../../runtime/ports/kube.ts';
+import { RUNTIME_LABEL, SYSTEM_NAMESPACE } from '../../advice/actions.ts';
+import { type Command, type Connection, reporting, type Surroundings } from '../../cli/command.ts';
+import { Problem } from '../../cli/problem.ts';
+import { attempt, type Reader, readCluster, readerOf } from '../../cli/read.ts';
+import { ifKnown, known, type NotShown, type Read } from '../../cluster/observed.ts';
+import { OUTPUT_VERSION } from '../../cluster/status.ts';
+import { objectWithoutSecrets, textWithoutSecrets } from '../../util/redact.ts';
+import { certs } from '../certs/command.ts';
+import { check } from '../check/command.ts';
+import { certificateSets } from '../check/read-installation.ts';
+import { explain } from '../explain/command.ts';
+import { policy } from '../policy/command.ts';
+import { snapshotListing } from '../snapshot/command.ts';
+import { status } from '../status/command.ts';
+import { timeline } from '../timeline/command.ts';
+import { version } from '../version/command.ts';
+import { belongsTo, CHECK_FIRST, type ClusterReport, operatorLog, reportText } from './model.ts';
+
+/** A file of the archive, or why it is missing. */
+type Part = { readonly path: string; readonly content: Read<string> };
+
+/**
+ * The connection of a person, by which no secret is read. The answers of the commands are made from such objects, too: in their tables
+ * a password would stand beside a name in another way than in an object.
+ */
+const cautious = (connection: Connection): Connection => {
+  const { kube } = connection;
+  const cut = <T>(object: T): T => objectWithoutSecrets(object) as T;
+  return {
+    ...connection,
+    kube: {
+      ...kube,
+      get: async (ref, options) => cut(await kube.get(ref, options)),
+      list: async (resource, options) => {
+        const { items, resourceVersion } = await kube.list(resource, options);
+        return { items: items.map(cut), resourceVersion };
+      },
+    },
+  };
+};
+
+/** Their answers, as a person would see them. */
+const ANSWERS: readonly Command[] = [status, explain, policy, certs, snapshotListing, timeline, check, version];
+
+const answerOf = async (around: Surroundings, command: Command, name: string): Promise<Part> => {
+  const path = `${command.name.replace(' ', '-')}.txt`;
+  const said: string[] = [];
+  const note = (text: string): void => void said.push(text);
+  const page = { width: 120, colours: false };
+  try {
+    await command.run(
+      { ...around, page, output: 'text', print: note, complain: note },
+      { name, rest: [], options: {} },
+    );
+    return { path, content: known(`${said.join('\n')}\n`) };
+  } catch (error) {
+    if (!(error instanceof Problem || isFault(error)) || isFault(error, 'Cancelled')) throw error;
+    return { path, content: { known: false, missing: { what: path, why: error.message } } };
+  }
+};
+
+/** Never Secrets. The ConfigMap for clients has nothing that the claim does not say. */
+const KINDS: readonly Resource[] = [
+  resources.etcdclusters,
+  resources.etcdquorums,
+  resources.etcdmembers,
+  resources.etcdsnapshots,
+  resources.etcdsnapshotschedules,
+  resources.etcdrestores,
+  resources.etcddefrags,
+  resources.etcddefragpolicies,
+  certificateSets,
+  resources.certificates,
+  resources.pods,
+  resources.jobs,
+  resources.persistentvolumeclaims,
+  resources.poddisruptionbudgets,
+  resources.services,
+  resources.endpointslices,
+];
+
+const listed = async (
+  { kube, signal, deadlineMs }: Reader,
+  resource: Resource,
+  namespace: string,
+  isWanted: (object: KubeObject) => boolean,
+): Promise<Read<readonly KubeObject[]>> => {
+  const work = kube.list(resource, { namespace, signal, deadlineMs }).then(
+    ({ items }) => items.filter(isWanted),
+    (error: unknown) => {
+      // Without cert-manager there are no Certificates.
+      if (isFault(error, 'NotServed')) return [];
+      throw error;
+    },
+  );
+  return await attempt(resource.plural, `list ${resource.plural} in namespace ${namespace}`, work);
+};
+
+const manifests = async (resource: Resource, found: Read<readonly KubeObject[]>): Promise<Part[]> => {
+  const path = `objects/${resource.plural}.yaml`;
+  if (!found.known) return [{ path, content: found }];
+  if (found.value.length === 0) return [];
+  const { stringify } = await import('yaml');
+  return [{ path, content: known(found.value.map((one) => stringify(one, { lineWidth: 0 })).join('---\n')) }];
+};
+
+/** Of each log. Most issues are about what happened last. */
+const LOG_LIMITS = ['--timestamps', '--tail=3000', '--limit-bytes=900000'];
+
+const logOf = async ({ read }: Connection, path: string, args: readonly string[]): Promise<Part> => {
+  const text = await read(['logs', ...args, ...LOG_LIMITS]);
+  const why = 'you may lack the right to get pods/log, or the container has not started';
+  return { path, content: text === undefined ? { known: false, missing: { what: path, why } } : known(text) };
+};
+
+const logsOf = async (connection: Connection, name: string, pods: readonly KubeObject[]): Promise<Part[]> => {
+  const parts: Part[] = [];
+  // One after the other: each call starts kubectl.
+  for (const pod of pods) {
+    const { metadata, status: state } = pod as {
+      status?: { containerStatuses?: { restartCount: number }[] };
+    } & KubeObject;
+    const own = metadata?.name ?? '';
+    const args = [own, '--all-containers', '--ignore-errors'];
+    parts.push(await logOf(connection, `logs/${own}.log`, args));
+    const hasRestarted = state?.containerStatuses?.some(({ restartCount }) => restartCount > 0) === true;
+    if (hasRestarted) parts.push(await logOf(connection, `logs/${own}-before-restart.log`, [...args, '--previous']));
+  }
+  const runtime = [`--namespace=${SYSTEM_NAMESPACE}`, `--selector=${RUNTIME_LABEL}`];
+  const { path, content } = await logOf(connection, 'logs/operator.log', runtime);
+  const ours = content.known ? known(operatorLog(content.value, connection.namespace, name)) : content;
+  return [...parts, { path, content: ours }];
+};
+
+const collected = async (around: Surroundings, connection: Connection, name: string): Promise<Part[]> => {
+  const { namespace } = connection;
+  const reader = readerOf(connection, around);
+  const isOurs = belongsTo(name);
+  const objects = await Promise.all(
+    KINDS.map(async (resource) => ({ resource, found: await listed(reader, resource, namespace, isOurs) })),
+  );
+  const events = await listed(reader, resources.events, namespace, (event) => {
+    const about = (event as { involvedObject?: { name?: string } }).involvedObject?.name ?? '';
+    return about === name || about.startsWith(`${name}-`);
+  });
+  const pods = ifKnown(objects.find(({ resource }) => resource === resources.pods)?.found ?? known([])) ?? [];
+  const answers: Part[] = [];
+  for (const command of ANSWERS) answers.push(await answerOf(around, command, name));
+  return [
+    ...answers,
+    ...(await Promise.all(objects.map(({ resource, found }) => manifests(resource, found)))).flat(),
+    ...(await manifests(resources.events, events)),
+    ...(await logsOf(connection, name, pods)),
+  ];
+};
+
+const readme = (name: string, at: string, notShown: readonly NotShown[]): string =>
+  [
+    `What "kubectl etcd report ${name}" found at ${at}. Begin with explain.txt.`,
+    '',
+    ...CHECK_FIRST,
+    '',
+    notShown.length === 0 ? 'Nothing is missing.' : 'Missing:',
+    ...notShown.map(({ what, why }) => `- ${what}: ${why}`),
+    '',
+  ].join('\n');
+
+export const report: Command = {
+  name: 'report',
+  summary: 'an archive for an issue: objects, events and logs of a cluster, without secrets',
+  argument: { name: '<name>', what: 'name of an EtcdCluster' },
+  more: `
+Writes NAME-report-TIME.tar.gz into the present folder, and changes nothing in Kubernetes.
+What you may not read is missing in the archive, and named. The exit code is 0 if the archive was written.`,
+  run: reporting<ClusterReport>({
+    report: async (around, { name = '' }) => {
+      const connection = cautious(await around.connect());
+      const { namespace } = connection;
+      // Without such a cluster, this says which ones there are.
+      const { now } = await readCluster(readerOf(connection, around), namespace, name, around.now);
+      const at = new Date(now).toISOString();
+      const parts = await collected({ ...around, connect: async () => connection }, connection, name);
+      const notShown = parts.flatMap(({ content }) => (content.known ? [] : [content.missing]));
+      const files = new Map([
+        ['README.txt', readme(name, at, notShown)],
+        ...parts.flatMap(({ path, content }): [string, string][] =>
+          content.known ? [[path, textWithoutSecrets(content.value)]] : [],
+        ),
+      ]);
+      const folder = `${name}-report-${at.slice(0, 19).replaceAll(/[-:]/g, '').replace('T', '-')}`;
+      const { packed } = await import('../../lazy.ts');
+      const content = await packed(folder, files, now);
+      const archive = await around.save(`${folder}.tar.gz`, content);
+      return {
+        ...{ apiVersion: OUTPUT_VERSION, kind: 'ClusterReport', name, namespace, at, archive },
+        ...{ sizeBytes: content.length, files: [...files.keys()], notShown },
+      };
+    },
+    text: reportText,
+    exitCode: () => 0,
+  }),
+};

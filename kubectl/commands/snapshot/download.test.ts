@@ -1,0 +1,82 @@
+/** The real agent sends a stored snapshot to the command. Only the store and the connection between them are fakes. */
+import assert from 'node:assert/strict';
+import { createHash } from 'node:crypto';
+import { Readable } from 'node:stream';
+import { describe, it } from 'node:test';
+import type { Pod } from 'kubernetes-types/core/v1.js';
+import { checkedSnapshot } from '../../../runtime/agent/send-snapshot.ts';
+import { resources } from '../../../runtime/ports/kube.ts';
+import { NAMESPACE, openPlace, runAs } from '../person.fixture.ts';
+import { snapshotDownload } from './download.ts';
+
+const digest = (data: Buffer): Buffer => createHash('sha256').update(data).digest();
+const databaseOf = (letter: string): Buffer[] => [Buffer.alloc(4096, letter), digest(Buffer.alloc(4096, letter))];
+const TAKEN = Buffer.concat(databaseOf('a'));
+
+const placeWith = (destination: Record<string, Record<string, string>>, uri: string) => {
+  const place = openPlace();
+  const artifact = { uri, checksum: `sha256:${digest(TAKEN).toString('hex')}` };
+  place.store.put(resources.etcdsnapshots, {
+    metadata: { name: 'last', namespace: NAMESPACE },
+    spec: { clusterRef: { name: 'demo' }, destination },
+    status: { phase: 'Complete', revision: '7', agentImage: 'runtime:1', artifact },
+  });
+  return place;
+};
+
+/** `arriving`: how many chunks the connection passes on before it ends without an error. */
+const download = async (
+  stored: readonly Buffer[],
+  arriving = Number.POSITIVE_INFINITY,
+): Promise<Uint8Array | undefined> => {
+  const place = placeWith({ pvc: { claimName: 'backups' } }, 'pvc://backups/last.db');
+  const pods = () => place.store.list(resources.pods);
+  const start = async (): Promise<void> => {
+    for (const pod of pods()) place.store.put(resources.pods, { ...pod, status: { phase: 'Running' } });
+  };
+  const sent = (): Readable => {
+    const order = JSON.parse((pods()[0] as Pod).spec?.containers[0]?.env?.[0]?.value ?? '');
+    return Readable.from(checkedSnapshot(order, { read: () => Readable.from(stored), uri: String })).take(arriving);
+  };
+  const files = new Map<string, Uint8Array>();
+  try {
+    await runAs(
+      place,
+      snapshotDownload,
+      { name: 'last' },
+      { meanwhile: start, sent, saved: (name, content) => files.set(name, content) },
+    );
+    return files.get('last.db');
+  } finally {
+    assert.deepEqual(pods(), [], 'the Pod is deleted in any case');
+  }
+};
+
+describe('kubectl etcd snapshot download', () => {
+  it('writes the stored bytes', async () => assert.deepEqual(await download(databaseOf('a')), TAKEN));
+
+  it('refuses another database in the place of the snapshot', () =>
+    assert.rejects(download(databaseOf('b')), /No file was written.*it was altered/));
+
+  it('uses the identity of the node only on request', async () => {
+    for (const nodeIdentity of [undefined, true]) {
+      const place = placeWith(
+        { s3: { endpoint: 'https://s3.example.org', bucket: 'backups' } },
+        's3://backups/last.db',
+      );
+      let made = '';
+      const meanwhile = (): Promise<void> => {
+        made = JSON.stringify(place.store.list(resources.pods));
+        return Promise.reject(new Error('the Pod is made'));
+      };
+      await assert.rejects(
+        runAs(place, snapshotDownload, { name: 'last', options: { nodeIdentity } }, { meanwhile }),
+        /the Pod is made/,
+      );
+      assert.equal(made.includes('AWS_EC2_METADATA_DISABLED'), nodeIdentity === undefined);
+    }
+  });
+
+  it('notices a connection that ends early without an error', () =>
+    assert.rejects(download(databaseOf('a'), 1), /No file was written.*did not arrive whole/));
+});

@@ -1,0 +1,245 @@
+/** Makes what `snapshot list`, `take` and `prove` answer. Scripts read these objects, see {@link OUTPUT_VERSION}. */
+
+import { bytes } from '../../../api/bytes.ts';
+import type { EtcdCluster } from '../../../api/generated/etcdcluster.gen.ts';
+import type { EtcdSnapshot, EtcdSnapshotDestination } from '../../../api/generated/etcdsnapshot.gen.ts';
+import type { EtcdSnapshotSchedule } from '../../../api/generated/etcdsnapshotschedule.gen.ts';
+import { ANNOTATIONS, API_VERSION, LONGEST_SNAPSHOT_NAME, nameEnding } from '../../../api/names.ts';
+import { present } from '../../../api/present.ts';
+import type { StoreKind, Stores } from '../../../api/stores.ts';
+import { type Stage, type Staged, WAITS } from '../../advice/progress.ts';
+import { type Cause, causeOf, type ExitCode } from '../../cluster/health.ts';
+import { OUTPUT_VERSION } from '../../cluster/status.ts';
+import { duration } from '../../util/terminal.ts';
+
+export type SnapshotInfo = {
+  readonly name: string;
+  readonly cluster: string;
+  readonly phase: 'Pending' | 'Started' | 'Complete' | 'Failed';
+  /** When it was complete. Later writes are not in it. */
+  readonly takenAt?: string;
+  /** It has everything up to this revision. */
+  readonly revision?: string;
+  readonly sizeBytes?: number;
+  readonly uri?: string;
+  readonly member?: string;
+  readonly encrypted: boolean;
+  readonly proof?: { readonly result: 'Passed' | 'Failed' | 'Blocked'; readonly time: string };
+  /** Why it is not complete, or why it cannot be trusted. */
+  readonly problem?: Cause;
+};
+
+/** The command that takes a snapshot, without `kubectl`. If the claim does not say where snapshots are stored, a person has to. */
+export const takeCommand = (cluster: string, claim: EtcdCluster | undefined, snapshot = ''): string =>
+  `etcd snapshot take ${cluster}${snapshot === '' ? '' : ` ${snapshot}`}${claim?.spec.backup === undefined ? ' --pvc VOLUMECLAIM' : ''}`;
+
+export type SnapshotList = {
+  readonly apiVersion: typeof OUTPUT_VERSION;
+  readonly kind: 'SnapshotList';
+  readonly namespace: string;
+  readonly at: string;
+  /** Absent if the snapshots of all clusters are listed. */
+  readonly cluster?: string;
+  /** The newest first. */
+  readonly items: readonly SnapshotInfo[];
+};
+
+const conditionIn = ({ status }: EtcdSnapshot, type: string) =>
+  status?.conditions?.find((condition) => condition.type === type);
+
+const problemOf = (snapshot: EtcdSnapshot): Cause | undefined => {
+  const ready = conditionIn(snapshot, 'Ready');
+  const proven = conditionIn(snapshot, 'Proven');
+  const bad = ready?.status === 'False' && ready.reason !== 'SnapshotRunning' ? ready : undefined;
+  const found = bad ?? (proven?.status === 'False' ? proven : undefined);
+  return found === undefined ? undefined : causeOf(found);
+};
+
+export const snapshotInfo = (snapshot: EtcdSnapshot): SnapshotInfo => {
+  const { metadata, spec, status = {} } = snapshot;
+  const { phase = 'Pending', artifact, completionTime, revision, member, proof } = status;
+  return {
+    name: metadata.name ?? '',
+    cluster: spec.clusterRef.name,
+    phase,
+    ...present({
+      takenAt: phase === 'Complete' ? completionTime : undefined,
+      revision,
+      sizeBytes: artifact?.sizeBytes,
+      uri: artifact?.uri,
+      member,
+    }),
+    encrypted: spec.destination.encryption !== undefined,
+    ...present({
+      proof: proof === undefined ? undefined : { result: proof.result, time: proof.time },
+      problem: problemOf(snapshot),
+    }),
+  };
+};
+
+const beganAt = ({ metadata }: EtcdSnapshot): number => Date.parse(metadata.creationTimestamp ?? '');
+
+export const snapshotList = (
+  snapshots: readonly EtcdSnapshot[],
+  namespace: string,
+  cluster: string | undefined,
+  now: number,
+): SnapshotList => ({
+  apiVersion: OUTPUT_VERSION,
+  kind: 'SnapshotList',
+  namespace,
+  at: new Date(now).toISOString(),
+  ...present({ cluster }),
+  items: snapshots
+    .filter(({ spec }) => cluster === undefined || spec.clusterRef.name === cluster)
+    .toSorted((a, b) => beganAt(b) - beganAt(a))
+    .map(snapshotInfo),
+});
+
+/** A snapshot that can bring the data back, as far as is known. */
+export const isGood = ({ phase, proof }: SnapshotInfo): boolean => phase === 'Complete' && proof?.result !== 'Failed';
+
+/** Each cluster needs a good snapshot, and the last one that ended must be good. Otherwise a person should look. */
+export const listCode = ({ items, cluster }: SnapshotList): ExitCode => {
+  const ended = items.filter(({ phase }) => phase === 'Complete' || phase === 'Failed');
+  const clusters = new Set(cluster === undefined ? items.map((one) => one.cluster) : [cluster]);
+  const isSafe = (name: string): boolean => {
+    const last = ended.find((one) => one.cluster === name);
+    return last !== undefined && isGood(last);
+  };
+  return [...clusters].every(isSafe) ? 0 : 2;
+};
+
+export type SnapshotTask = Staged & {
+  readonly apiVersion: typeof OUTPUT_VERSION;
+  readonly kind: 'SnapshotTask';
+  readonly namespace: string;
+  /** Absent until the EtcdSnapshot exists. */
+  readonly snapshot?: SnapshotInfo;
+};
+
+const taskOf = (namespace: string, stage: Stage, says: string, snapshot?: EtcdSnapshot): SnapshotTask => ({
+  apiVersion: OUTPUT_VERSION,
+  kind: 'SnapshotTask',
+  namespace,
+  stage,
+  says,
+  ...present({ snapshot: snapshot === undefined ? undefined : snapshotInfo(snapshot) }),
+});
+
+export const readyFor = (namespace: string, says: string, snapshot?: EtcdSnapshot): SnapshotTask =>
+  taskOf(namespace, 'Ready', says, snapshot);
+
+/** Such as `SnapshotRunning: the snapshot is being taken`. */
+const saidIn = (snapshot: EtcdSnapshot, type: string, otherwise: string): string => {
+  const found = conditionIn(snapshot, type);
+  return found === undefined ? otherwise : `${found.reason}: ${found.message ?? ''}`;
+};
+
+/** How far a snapshot is that is being taken. */
+export const takingOf = (namespace: string, snapshot: EtcdSnapshot): SnapshotTask => {
+  const { metadata, status = {} } = snapshot;
+  const { phase, artifact, revision, member, duration: took, progress } = status;
+  const name = metadata.name ?? '';
+  if (phase === 'Complete') {
+    const size = artifact?.sizeBytes === undefined ? '' : `, ${bytes(artifact.sizeBytes)}`;
+    const from = member === undefined ? '' : ` It was read from ${member}${took === undefined ? '' : ` in ${took}`}.`;
+    const says = `Snapshot ${name} is complete${size}. It has everything up to revision ${revision ?? '?'}.${from} It is stored at ${artifact?.uri ?? '?'}`;
+    return taskOf(namespace, 'Done', says, snapshot);
+  }
+  if (phase === 'Failed') {
+    return taskOf(namespace, 'Failed', `Snapshot ${name} has failed. ${saidIn(snapshot, 'Ready', '')}`, snapshot);
+  }
+  const read =
+    progress?.bytes === undefined || progress.expectedBytes === undefined
+      ? ''
+      : `. ${bytes(progress.bytes)} of about ${bytes(progress.expectedBytes)} are read`;
+  return taskOf(namespace, 'Running', `${saidIn(snapshot, 'Ready', WAITS)}${read}`, snapshot);
+};
+
+/** The proof that was asked for last, if it has not ended. */
+export const openProof = ({ metadata, status }: EtcdSnapshot): string | undefined => {
+  const request = metadata.annotations?.[ANNOTATIONS.prove];
+  return request === undefined || request === status?.proof?.request ? undefined : request;
+};
+
+/** How far the proof is that `request` asked for. */
+export const provingOf = (namespace: string, snapshot: EtcdSnapshot, request: string): SnapshotTask => {
+  const name = snapshot.metadata.name ?? '';
+  const proof = snapshot.status?.proof;
+  if (proof?.request !== request) {
+    // Until the operator has seen the request, the condition is about the proof before it.
+    const proven = conditionIn(snapshot, 'Proven');
+    const says = proven?.status === 'Unknown' ? saidIn(snapshot, 'Proven', WAITS) : WAITS;
+    return taskOf(namespace, 'Running', says, snapshot);
+  }
+  const why = `${proof.reason}: ${proof.message ?? ''}`;
+  switch (proof.result) {
+    case 'Passed': {
+      const took = Date.parse(proof.time) - Date.parse(proof.startTime ?? '');
+      const long = Number.isNaN(took) ? '' : ` The proof took ${duration(took)}.`;
+      const says = `Snapshot ${name} can be restored. etcd ${proof.etcdVersion ?? ''} has served its data: ${proof.keys ?? '?'} keys at revision ${proof.revision ?? '?'}, equal to what was taken.${long}`;
+      return taskOf(namespace, 'Done', says, snapshot);
+    }
+    case 'Failed':
+      return taskOf(namespace, 'Failed', `Do not rely on snapshot ${name}. ${why}`, snapshot);
+    case 'Blocked':
+      return taskOf(namespace, 'Failed', `It is not known whether snapshot ${name} can be restored. ${why}`, snapshot);
+  }
+};
+
+type Choice = {
+  readonly pvc?: string | undefined;
+  readonly beside?: EtcdSnapshot | undefined;
+  readonly schedules: readonly EtcdSnapshotSchedule[];
+  readonly backup?: { readonly destination: EtcdSnapshotDestination } | undefined;
+};
+
+/**
+ * Where a new snapshot is stored: where the person says, otherwise where the cluster's scheduled ones are. The schedule comes
+ * before the claim, since it also has what an EtcdPolicy gives.
+ */
+export const destinationOf = (
+  cluster: string,
+  { pvc, beside, schedules, backup }: Choice,
+): EtcdSnapshotDestination | undefined => {
+  if (pvc !== undefined) return { pvc: { claimName: pvc } };
+  if (beside !== undefined) return beside.spec.destination;
+  const own = schedules.filter(({ spec }) => spec.clusterRef.name === cluster);
+  const schedule = own.find(({ metadata }) => metadata.name === cluster) ?? own[0];
+  return schedule?.spec.destination ?? backup?.destination;
+};
+
+const PLACES: { readonly [Kind in StoreKind]: (store: Stores[Kind]) => string } = {
+  s3: ({ bucket, key, endpoint }) => `bucket ${bucket}${key === undefined ? '' : `/${key}`} at ${endpoint}`,
+  pvc: ({ claimName }) => `volume ${claimName}`,
+};
+
+/** Where it is, without what only a program needs. */
+export const placeOf = (destination: Partial<Stores>): string => {
+  const named = <Kind extends StoreKind>(kind: Kind): string[] => {
+    const store = destination[kind];
+    return store === undefined ? [] : [PLACES[kind](store)];
+  };
+  const [place] = (Object.keys(PLACES) as StoreKind[]).flatMap(named);
+  return place ?? 'a store that this version of kubectl-etcd does not know';
+};
+
+/** `2026-12-22T04:38:12Z` as a part of a name. */
+const stamp = (now: number): string =>
+  new Date(now).toISOString().slice(0, 19).replaceAll(/[-:]/g, '').replace('T', '-');
+
+export const newName = (cluster: string, now: number): string =>
+  nameEnding(cluster, `-${stamp(now)}`, LONGEST_SNAPSHOT_NAME);
+
+export const newSnapshot = (
+  name: string,
+  namespace: string,
+  cluster: string,
+  destination: EtcdSnapshotDestination,
+): EtcdSnapshot => ({
+  apiVersion: API_VERSION,
+  kind: 'EtcdSnapshot',
+  metadata: { name, namespace },
+  spec: { clusterRef: { name: cluster }, destination },
+});

@@ -1,0 +1,60 @@
+/** Writes the list of snapshots for people: what could bring the data back, and what is wrong with the rest. */
+
+import { bytes } from '../../../api/bytes.ts';
+import { inFull } from '../../cluster/status-text.ts';
+import { ago, type Cell, labelled, type Page, sections, table } from '../../util/terminal.ts';
+import { isGood, type SnapshotInfo, type SnapshotList } from './model.ts';
+
+export const proofWords = ({ proof }: SnapshotInfo, now: number): string => {
+  if (proof === undefined) return 'none';
+  const words = { Passed: 'passed', Failed: 'failed', Blocked: 'without a result' } as const;
+  return `${words[proof.result]} ${ago(now, proof.time) ?? '-'}`;
+};
+
+const proofText = (one: SnapshotInfo, now: number): Cell => {
+  const text = proofWords(one, now);
+  return one.proof === undefined ? text : { text, tone: one.proof.result === 'Passed' ? 'good' : 'bad' };
+};
+
+export const PHASE_WORDS = {
+  Pending: 'waiting',
+  Started: 'being taken',
+  Complete: 'complete',
+  Failed: 'failed',
+} as const;
+
+const rowOf = (one: SnapshotInfo, now: number, isAll: boolean): Cell[] => [
+  one.name,
+  ...(isAll ? [one.cluster] : []),
+  { text: PHASE_WORDS[one.phase], tone: isGood(one) ? 'good' : one.phase === 'Failed' ? 'bad' : 'warn' },
+  ago(now, one.takenAt) ?? '-',
+  one.revision ?? '-',
+  one.sizeBytes === undefined ? '-' : bytes(one.sizeBytes),
+  proofText(one, now),
+];
+
+/** `kubectl` makes whole commands, so that a person can copy them. */
+export const snapshotsText = (page: Page, list: SnapshotList, kubectl: (rest: string) => string): string => {
+  const { items, cluster, namespace } = list;
+  const now = Date.parse(list.at);
+  const take = `To take one: ${kubectl(`etcd snapshot take ${cluster ?? 'CLUSTER'}`)}`;
+  if (items.length === 0) return `${cluster ?? `Namespace ${namespace}`} has no snapshot. ${take}`;
+  const isAll = cluster === undefined;
+  const head = ['SNAPSHOT', ...(isAll ? ['CLUSTER'] : []), 'STATE', 'TAKEN', 'REVISION', 'SIZE', 'PROOF'];
+  const good = items.find(isGood);
+  return sections(
+    table(
+      page,
+      head,
+      items.map((one) => rowOf(one, now, isAll)),
+    ),
+    items.flatMap((one) =>
+      one.problem === undefined ? [] : labelled(page, '', [`${one.name}: ${inFull(now, one.problem)}`], 'warn'),
+    ),
+    good === undefined
+      ? [`None of them can bring the data back. ${take}`]
+      : good.proof === undefined
+        ? [`To check that the newest one can be restored: ${kubectl(`etcd snapshot prove ${good.name}`)}`]
+        : [],
+  );
+};

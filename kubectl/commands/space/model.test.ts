@@ -1,0 +1,58 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import type { EtcdCluster } from '../../../api/generated/etcdcluster.gen.ts';
+import type { EtcdSnapshot } from '../../../api/generated/etcdsnapshot.gen.ts';
+import { spaceOf } from './model.ts';
+import { spaceText } from './text.ts';
+
+const NOW = Date.parse('2026-01-01T04:00:00Z');
+const cluster = { name: 'demo', namespace: 'a', now: NOW };
+const snapshot = (name: string, hour: number, sizeBytes?: number): EtcdSnapshot =>
+  ({
+    metadata: { name },
+    status: {
+      ...{ phase: 'Complete', completionTime: `2026-01-01T0${hour}:00:00Z` },
+      proof: {
+        space:
+          sizeBytes === undefined
+            ? undefined
+            : {
+                sizeBytes,
+                prefixes: [
+                  { prefix: '/registry/events/', sizeBytes: 3_072, keys: 12, writes: 90 },
+                  { prefix: '', sizeBytes: 1_024, keys: 1, writes: 1 },
+                ],
+              },
+      },
+    },
+  }) as unknown as EtcdSnapshot;
+
+describe('the space of a cluster', () => {
+  it('is that of the newest snapshot that was measured', () => {
+    const found = spaceOf(
+      cluster,
+      [snapshot('old', 1, 1), snapshot('measured', 2, 4_096), snapshot('new', 3)],
+      undefined,
+    );
+    assert.ok(!('missing' in found));
+    const [says, , ...rows] = spaceText({ width: 200, colours: false }, found).split('\n');
+    assert.equal(says, 'The keys of demo had 4 KiB when snapshot measured was taken, 2 h ago.');
+    assert.deepEqual(rows.slice(0, 3), [
+      'SHARE  SIZE   KEYS  WRITES  PREFIX',
+      '75%    3 KiB  12    90      /registry/events/',
+      '25%    1 KiB  1     1       all others, and keys without a slash',
+    ]);
+  });
+
+  it('is unknown without such a snapshot, and the next command is named', () => {
+    assert.deepEqual(spaceOf(cluster, [snapshot('old', 1), snapshot('new', 3)], undefined), {
+      missing: ['etcd snapshot prove new'],
+    });
+    assert.deepEqual(spaceOf(cluster, [], { spec: { backup: {} } } as unknown as EtcdCluster), {
+      missing: ['etcd snapshot take demo demo-space', 'etcd snapshot prove demo-space'],
+    });
+    assert.deepEqual(spaceOf(cluster, [], undefined), {
+      missing: ['etcd snapshot take demo demo-space --pvc VOLUMECLAIM', 'etcd snapshot prove demo-space'],
+    });
+  });
+});

@@ -1,0 +1,28 @@
+/** Writes for people which keys take the space. */
+
+import { bytes } from '../../../api/bytes.ts';
+import { ago, type Page, paint, sections, table, wrap } from '../../util/terminal.ts';
+import type { ClusterSpace } from './model.ts';
+
+export const spaceText = (page: Page, { name, at, snapshot, takenAt, sizeBytes, prefixes }: ClusterSpace): string =>
+  sections(
+    wrap(
+      `The keys of ${name} had ${bytes(sizeBytes)} when snapshot ${snapshot} was taken, ${ago(Date.parse(at), takenAt) ?? 'some time ago'}.`,
+      page.width,
+    ),
+    table(
+      page,
+      ['SHARE', 'SIZE', 'KEYS', 'WRITES', 'PREFIX'],
+      prefixes.map((one) => [
+        `${Math.round((100 * one.sizeBytes) / Math.max(sizeBytes, 1))}%`,
+        bytes(one.sizeBytes),
+        String(one.keys),
+        String(one.writes),
+        one.prefix === '' ? 'all others, and keys without a slash' : one.prefix,
+      ]),
+    ),
+    wrap(
+      'WRITES counts how often these keys were written since each was created. Their older versions take space as well, until they are compacted.',
+      page.width,
+    ).map((line) => paint(page, 'dim', line)),
+  );

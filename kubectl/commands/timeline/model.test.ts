@@ -1,0 +1,149 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import type { Event } from 'kubernetes-types/core/v1.js';
+import { known, type SeenCluster } from '../../cluster/observed.ts';
+import { timelineOf } from './model.ts';
+import { timelineText } from './text.ts';
+
+const page = { width: Number.POSITIVE_INFINITY, colours: false };
+const NOW = Date.parse('2026-01-01T04:00:00Z');
+
+const event = (reason: string, message: string, last: string, first = last, type = 'Normal'): Event =>
+  ({
+    ...{ reason, message, type, involvedObject: { kind: 'EtcdCluster', name: 'demo' } },
+    ...{ firstTimestamp: `2026-01-01T${first}Z`, lastTimestamp: `2026-01-01T${last}Z` },
+  }) as Event;
+
+const bare = {
+  ...{ name: 'demo', namespace: 'a', now: NOW, claim: known(undefined), quorum: known(undefined) },
+  ...{ snapshots: known([]), restores: known([]), members: known([]), pods: known([]) },
+};
+
+const lines = (
+  events: readonly Event[],
+  more: Partial<Record<keyof SeenCluster, unknown>> = {},
+  from = 0,
+): string[] => {
+  const seen = { ...bare, ...more } as SeenCluster;
+  return timelineText(page, timelineOf(seen, known(events), from))
+    .split('\n')
+    .filter((line) => /^\d\d:/.test(line));
+};
+
+describe('the timeline', () => {
+  it('makes one line of the begin and the end of a change, also if Kubernetes has counted two of them', () => {
+    const events = [
+      event('Replacing', 'ReplaceMember demo-1: its volume is gone', '03:00:00'),
+      event('Replacing', 'ReplaceMember demo-1: its EtcdMember was deleted', '03:30:00'),
+      event('Settled', 'ReplaceMember demo-1: emptied', '03:30:02', '03:00:05'),
+      event('Adding', 'AddMember demo-1: 3 members are wanted, 2 are there', '03:30:05'),
+      event('ComposeResources', 'Composed resource "member-1" is not yet ready', '03:30:05'),
+    ];
+    assert.deepEqual(lines(events), [
+      '03:00:00       5 s  ReplaceMember demo-1: its volume is gone; emptied',
+      '03:30:00       2 s  ReplaceMember demo-1: its EtcdMember was deleted; emptied',
+      '03:30:05            AddMember demo-1: 3 members are wanted, 2 are there; has not ended',
+    ]);
+  });
+
+  it('has the changes that the operator recorded, and tells none of them a second time from its events', () => {
+    const at = (time: string): string => `2026-01-01T${time}Z`;
+    const replaced = { id: 'a', kind: 'ReplaceMember', target: 'demo-1', why: 'its node is lost', outcome: 'emptied' };
+    const added = { id: 'b', kind: 'AddMember', target: 'demo-1', why: '3 are wanted', outcome: 'joined' };
+    const restored = { id: 'c', kind: 'RestoreInPlace', target: 'demo-1', outcome: 'restored' };
+    const status = {
+      pastChanges: [
+        { ...replaced, since: at('03:08:13.700'), at: at('03:08:17.100'), traceID: '4bf92f35' },
+        { ...added, since: at('03:08:17.100'), at: at('03:08:48.000') },
+        { ...restored, since: at('03:20:00.000'), at: at('03:21:00.000') },
+      ],
+      pastRestores: [{ id: 'c', since: at('03:19:00'), at: at('03:21:00'), restore: 'back', uri: 's3://a' }],
+      operation: { id: 'd', kind: 'RemoveMember', target: 'demo-2', why: '2 are wanted', since: at('03:59:00.900') },
+    };
+    const events = [
+      event('Replacing', 'ReplaceMember demo-1: its volume is gone', '02:50:00'),
+      event('Settled', 'ReplaceMember demo-1: emptied', '02:50:03'),
+      // The runtime died before it could record the change, and announced it again.
+      event('Replacing', 'ReplaceMember demo-1: its node is lost', '03:08:13', '03:07:50'),
+      event('Settled', 'ReplaceMember demo-1: emptied', '03:08:17'),
+      event('Adding', 'AddMember demo-1: 3 are wanted', '03:08:17'),
+      event('Settled', 'AddMember demo-1: joined', '03:08:48'),
+      event('Removing', 'RemoveMember demo-2: 2 are wanted', '03:59:00'),
+    ];
+    const told = [
+      '02:50:00       3 s  ReplaceMember demo-1: its volume is gone; emptied',
+      '03:08:13       3 s  ReplaceMember demo-1: its node is lost; emptied; trace 4bf92f35',
+      '03:08:17      30 s  AddMember demo-1: 3 are wanted; joined',
+      '03:19:00     2 min  Restore back: the cluster went back to s3://a',
+      '03:59:00            RemoveMember demo-2: 2 are wanted; has not ended',
+    ];
+    assert.deepEqual(lines(events, { quorum: known({ status }) }), told);
+    assert.deepEqual(lines([], { quorum: known({ status }) }), told.slice(1), 'when the events are gone');
+  });
+
+  it('takes the events of the scheduler, which have null for both times', () => {
+    const scheduled = { ...event('Scheduled', 'to n1', '03:00:00'), firstTimestamp: null, lastTimestamp: null };
+    const events = [
+      { ...scheduled, eventTime: '2026-01-01T03:00:00.5Z' } as unknown as Event,
+      event('RollingOut', 'the claim changed', '03:30:00'),
+    ];
+    assert.deepEqual(lines(events), ['03:30:00            RollingOut: the claim changed']);
+  });
+
+  it('tells of a Pod that stopped, if the operator did not announce that', () => {
+    const stopped = (pod: string, time: string): Event => ({
+      ...event('Killing', 'Stopping container etcd', time),
+      involvedObject: { kind: 'Pod', name: pod },
+    });
+    const events = [
+      stopped('demo-0-xk9by', '03:00:00'),
+      event('Serving', 'the runtime opens these Pods to clients: demo-0-xk9by', '03:00:09'),
+      event('RollingOut', 'demo-1 restarts with its new settings: demo-1-n11ks', '03:30:00'),
+      stopped('demo-1-n11ks', '03:30:01'),
+      event('Replacing', 'ReplaceMember demo-2: its EtcdMember was deleted', '03:40:00'),
+      stopped('demo-2-y9mbo', '03:40:02'),
+    ];
+    assert.deepEqual(
+      lines(events).filter((line) => line.includes('stopped')),
+      ['03:00:00            Kubernetes stopped Pod demo-0-xk9by: Stopping container etcd'],
+    );
+  });
+
+  it('says since when it knows of changes', () => {
+    const text = (status: object): string =>
+      timelineText(page, timelineOf({ ...bare, quorum: known({ status }) } as unknown as SeenCluster, known([]), 0));
+    const past = { id: 'a', kind: 'AddMember', outcome: 'joined', since: '2026-01-01T03:08:13.700Z', at: '' };
+    assert.match(text({ pastChanges: [past] }), /every change of members since 2026-01-01 03:08:13\./);
+    assert.match(text({}), /no record of a change of members/);
+  });
+
+  it('has what the operator recorded, long after the events are gone', () => {
+    const past = { since: '2026-01-01T01:00:00Z', at: '2026-01-01T01:00:20Z', restore: 'back', uri: 's3://a' };
+    const status = { pastRestores: [{ ...past, outcome: 'Failed', message: 'no room' }] };
+    const snapshot = {
+      metadata: { name: 'nightly' },
+      status: {
+        phase: 'Complete',
+        startTime: '2026-01-01T02:00:00Z',
+        completionTime: '2026-01-01T02:00:12Z',
+        revision: '7',
+      },
+    };
+    const more = { quorum: known({ status }), snapshots: known([snapshot]) };
+    assert.deepEqual(lines([], more), [
+      '01:00:00      20 s  Restore back: failed, and the cluster kept its data: no room',
+      '02:00:00      12 s  Snapshot nightly: up to revision 7',
+    ]);
+    assert.equal(lines([], more, Date.parse('2026-01-01T01:30:00Z')).length, 1, '--since');
+  });
+
+  it('tells who edited the claim, and not what Crossplane notes there', () => {
+    const managedFields = [
+      { manager: 'argocd', time: '2026-01-01T03:00:00Z', fieldsV1: { 'f:spec': { 'f:version': {} } } },
+      { manager: 'crossplane', time: '2026-01-01T03:00:01Z', fieldsV1: { 'f:spec': { 'f:crossplane': {} } } },
+    ];
+    assert.deepEqual(lines([], { claim: known({ metadata: { managedFields } }) }), [
+      '03:00:00            argocd last edited the claim: it sets version',
+    ]);
+  });
+});

@@ -1,0 +1,264 @@
+/**
+ * Makes what `timeline` answers: what happened to a cluster, why, and how long it took. Kubernetes forgets events after an hour, so
+ * what the operator has recorded in its objects comes first.
+ */
+import type { Event } from 'kubernetes-types/core/v1.js';
+import { bytes } from '../../../api/bytes.ts';
+import type { EtcdCluster } from '../../../api/generated/etcdcluster.gen.ts';
+import type { EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
+import type { EtcdSnapshot } from '../../../api/generated/etcdsnapshot.gen.ts';
+import { present } from '../../../api/present.ts';
+import { REASONS, type Reason } from '../../../api/reasons.ts';
+import { ifKnown, missingIn, type NotShown, type Read, type SeenCluster } from '../../cluster/observed.ts';
+import { OUTPUT_VERSION } from '../../cluster/status.ts';
+
+export type Entry = {
+  readonly at: string;
+  /** Absent if it took no time, or if it has not ended. */
+  readonly until?: string;
+  readonly what: string;
+  /** Why it was done, or how it ended. */
+  readonly why?: string;
+  /** ID of its OpenTelemetry trace. */
+  readonly traceID?: string;
+  readonly isTrouble: boolean;
+};
+
+export type ClusterTimeline = {
+  readonly apiVersion: typeof OUTPUT_VERSION;
+  readonly kind: 'ClusterTimeline';
+  readonly name: string;
+  readonly namespace: string;
+  readonly at: string;
+  /** The operator has recorded every change of members since then. Absent if it has recorded none. */
+  readonly changesSince?: string;
+  /** The oldest first. */
+  readonly entries: readonly Entry[];
+  readonly notShown: readonly NotShown[];
+};
+
+/** Events that get no entry. A record below has the same with its whole duration, or another entry includes it. */
+const TOLD = new Set<string>([
+  'Serving',
+  'Proving',
+  'Settled',
+  'Restoring',
+  'RestoreVerifying',
+  'Recovering',
+  'BackupPending',
+  'BackupFresh',
+  'Scheduled',
+] satisfies Reason[]);
+
+/** Kubernetes counts equal events. Of those it keeps only the first and the last time. The scheduler writes null for both. */
+const timesOf = ({ firstTimestamp, lastTimestamp, eventTime, metadata }: Event): string[] => {
+  const last = lastTimestamp ?? eventTime ?? metadata?.creationTimestamp ?? '';
+  const first = firstTimestamp ?? last;
+  return first === last ? [last] : [first, last];
+};
+
+type Moment = { readonly at: string; readonly event: Event };
+
+/** `AddMember demo-1: joined` */
+const readOperation = (message = ''): { readonly name: string; readonly says: string } | undefined => {
+  const [, name, says] = /^([A-Z][A-Za-z]+ [a-z0-9.-]+): (.*)$/.exec(message) ?? [];
+  return name === undefined || says === undefined ? undefined : { name, says };
+};
+
+const BEGINS = new Set<string>([
+  'Adding',
+  'Removing',
+  'Replacing',
+  'MemberListOrphan',
+  'TakingOver',
+] satisfies Reason[]);
+const ENDS = new Set<string>(['Settled', 'Removed'] satisfies Reason[]);
+
+/** The next end of the same operation. */
+const endOf = (moments: readonly Moment[], { at, event }: Moment): Moment | undefined => {
+  const name = readOperation(event.message)?.name;
+  return moments.find(
+    (one) => one.at >= at && ENDS.has(one.event.reason ?? '') && readOperation(one.event.message)?.name === name,
+  );
+};
+
+/** The changes that the EtcdQuorum records: those that have ended, and the one that is under way. */
+const changesIn = ({ operation, pastChanges = [], pastRestores = [], recovered = [] }: Partial<EtcdQuorumStatus>) => {
+  // Restores and recoveries have records of their own, which say more.
+  const told = new Set([...pastRestores, ...recovered].map(({ id }) => id));
+  return [
+    ...pastChanges.filter(({ id }) => !told.has(id)),
+    ...(operation === undefined ? [] : [{ ...operation, at: undefined, outcome: 'has not ended', traceID: undefined }]),
+  ].map(
+    ({ kind, target, why, since, at, outcome, traceID }): Entry => ({
+      ...{ at: since, what: target === undefined ? kind : `${kind} ${target}` },
+      ...present({ until: at, traceID }),
+      why: why === undefined ? outcome : `${why}; ${outcome}`,
+      isTrouble: outcome === 'abandoned',
+    }),
+  );
+};
+
+/** Kubernetes may cut the time of an event to whole seconds. */
+const EVENT_MS = 1_000;
+
+/** Whether one of the recorded changes is the one that these events are about. An event can come before its change is recorded. */
+const isRecorded = (changes: readonly Entry[], name: string, begin: string, end: string | undefined): boolean =>
+  changes.some(
+    ({ what, at, until }) =>
+      what === name &&
+      (end === undefined || Date.parse(end) + EVENT_MS >= Date.parse(at)) &&
+      (until === undefined || Date.parse(begin) <= Date.parse(until)),
+  );
+
+/** The operator announces a restart just before it deletes the Pod. A Pod may take this long to end. */
+const STOP_MS = 60_000;
+
+/**
+ * Stops of members that the operator did not announce: a person deleted the Pod, a node was drained, or a probe failed. A member has
+ * the name of its Pod without the last part.
+ */
+const stopsIn = (events: readonly Event[]): Entry[] => {
+  const announced = events.filter(({ reason = '' }) => Object.hasOwn(REASONS, reason) && reason !== 'Serving');
+  return events.flatMap((event): Entry[] => {
+    const { involvedObject, reason, message = '' } = event;
+    if (reason !== 'Killing' || involvedObject.kind !== 'Pod') return [];
+    const pod = involvedObject.name ?? '?';
+    const member = pod.slice(0, pod.lastIndexOf('-'));
+    return timesOf(event).flatMap((at) =>
+      announced.some(
+        (one) =>
+          one.message?.split(/[\s:,]+/).some((word) => word === pod || word === member) &&
+          timesOf(one).some((time) => Math.abs(Date.parse(at) - Date.parse(time)) <= STOP_MS),
+      )
+        ? []
+        : [{ at, what: `Kubernetes stopped Pod ${pod}`, why: message, isTrouble: true }],
+    );
+  });
+};
+
+/** `told` are messages that another entry has. */
+const entriesOf = (events: readonly Event[], changes: readonly Entry[], told: readonly string[]): Entry[] => {
+  const moments = events
+    .flatMap((event) => timesOf(event).map((at) => ({ at, event })))
+    .toSorted((a, b) => a.at.localeCompare(b.at));
+  return moments.flatMap((moment): Entry[] => {
+    const { reason = '', message = '', type } = moment.event;
+    const operation = BEGINS.has(reason) ? readOperation(message) : undefined;
+    if (operation !== undefined) {
+      const end = endOf(moments, moment);
+      if (isRecorded(changes, operation.name, moment.at, end?.at)) return [];
+      const outcome = readOperation(end?.event.message)?.says ?? 'has not ended';
+      return [
+        {
+          ...{ at: moment.at, what: operation.name, why: `${operation.says}; ${outcome}` },
+          ...present({ until: end?.at }),
+          isTrouble: outcome === 'abandoned',
+        },
+      ];
+    }
+    const isTold = TOLD.has(reason) || ENDS.has(reason) || told.some((one) => message.endsWith(one));
+    const [first = '', last] = timesOf(moment.event);
+    // The last of several equal events is the end of the entry that the first one makes.
+    if (!Object.hasOwn(REASONS, reason) || isTold || moment.at !== first) return [];
+    return [{ at: first, ...present({ until: last }), what: reason, why: message, isTrouble: type === 'Warning' }];
+  });
+};
+
+const restoresIn = ({ pastRestores = [], recovered = [], loss }: Partial<EtcdQuorumStatus>): Entry[] => [
+  ...pastRestores.map(({ since, at, restore, uri, outcome, message }) => ({
+    ...{ at: since, until: at, what: `Restore ${restore}` },
+    why:
+      outcome === 'Failed'
+        ? `failed, and the cluster kept its data: ${message ?? ''}`
+        : `the cluster went back to ${uri}`,
+    isTrouble: outcome === 'Failed',
+  })),
+  ...recovered.map(({ at, survivor, etcdSnapshot, uri, lost }) => ({
+    ...{ at, what: `Recovery from ${survivor ?? etcdSnapshot ?? uri ?? '?'}`, isTrouble: true },
+    ...present({ why: lost?.message }),
+  })),
+  ...(loss === undefined ? [] : [{ at: loss.since, what: 'QuorumLost', why: 'it lasts', isTrouble: true }]),
+];
+
+const ofSnapshot = ({ metadata, status = {} }: EtcdSnapshot): Entry[] => {
+  const { phase, startTime, completionTime, revision, artifact, proof, conditions = [] } = status;
+  const why = conditions.find(({ type }) => type === 'Ready');
+  const size = artifact?.sizeBytes === undefined ? '' : `${bytes(artifact.sizeBytes)}, `;
+  const taken: Entry[] =
+    startTime === undefined
+      ? []
+      : [
+          {
+            ...{ at: startTime, what: `Snapshot ${metadata.name}` },
+            ...present({ until: completionTime }),
+            why:
+              phase === 'Complete'
+                ? `${size}up to revision ${revision ?? '?'}`
+                : `${why?.reason ?? phase}: ${why?.message ?? ''}`,
+            isTrouble: phase === 'Failed',
+          },
+        ];
+  if (proof === undefined) return taken;
+  const { time, result, reason, message = '' } = proof;
+  const isGood = result === 'Passed';
+  return [
+    ...taken,
+    {
+      ...{ at: proof.startTime ?? time, until: time, what: `Proof of ${metadata.name}` },
+      ...{ why: isGood ? 'it can be restored' : `${reason}: ${message}`, isTrouble: !isGood },
+    },
+  ];
+};
+
+/** Kubernetes notes who last changed which fields. Crossplane writes its own part of the spec. */
+const editsOf = ({ metadata }: EtcdCluster): Entry[] =>
+  (metadata.managedFields ?? []).flatMap(({ manager = '?', time, subresource, fieldsV1 }) => {
+    const spec = (fieldsV1 as Record<string, object> | undefined)?.['f:spec'] ?? {};
+    const fields = Object.keys(spec).flatMap((key) =>
+      key.startsWith('f:') && key !== 'f:crossplane' ? [key.slice(2)] : [],
+    );
+    return time === undefined || subresource !== undefined || fields.length === 0
+      ? []
+      : [
+          {
+            at: time,
+            what: `${manager} last edited the claim`,
+            why: `it sets ${fields.join(', ')}`,
+            isTrouble: false,
+          },
+        ];
+  });
+
+export const timelineOf = (seen: SeenCluster, events: Read<readonly Event[]>, from: number): ClusterTimeline => {
+  const claim = ifKnown(seen.claim);
+  const status = ifKnown(seen.quorum)?.status ?? {};
+  const changes = changesIn(status);
+  const [first] = status.pastChanges ?? [];
+  const told = [
+    ...(status.pastRestores ?? []).flatMap(({ message }) => message ?? []),
+    ...(status.pastChanges ?? []).flatMap(({ kind, why }) =>
+      kind === 'RecoverQuorum' && why !== undefined ? why : [],
+    ),
+  ];
+  const entries = [
+    ...(claim === undefined ? [] : editsOf(claim)),
+    ...restoresIn(status),
+    ...changes,
+    ...(ifKnown(seen.snapshots) ?? []).flatMap(ofSnapshot),
+    ...entriesOf(ifKnown(events) ?? [], changes, told),
+    ...stopsIn(ifKnown(events) ?? []),
+  ];
+  return {
+    apiVersion: OUTPUT_VERSION,
+    kind: 'ClusterTimeline',
+    name: seen.name,
+    namespace: seen.namespace,
+    at: new Date(seen.now).toISOString(),
+    ...present({ changesSince: first?.since }),
+    entries: entries
+      .filter(({ at, until = at }) => Date.parse(until) >= from)
+      .toSorted((a, b) => Date.parse(a.at) - Date.parse(b.at)),
+    notShown: missingIn([seen.claim, seen.quorum, seen.snapshots, events]),
+  };
+};

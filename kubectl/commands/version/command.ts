@@ -1,0 +1,53 @@
+/** `kubectl etcd version`: the versions of this program and of the runtime, and whether they fit together. */
+import release from '../../../package.json' with { type: 'json' };
+import { isFault, resources } from '../../../runtime/ports/kube.ts';
+import { RUNTIME_LABEL, SYSTEM_NAMESPACE } from '../../advice/actions.ts';
+import { type Command, reporting } from '../../cli/command.ts';
+import { OUTPUT_VERSION } from '../../cluster/status.ts';
+import { minorOf, tagOf } from './model.ts';
+
+type Versions = {
+  readonly apiVersion: typeof OUTPUT_VERSION;
+  readonly kind: 'Versions';
+  readonly client: string;
+  /** Tags of the images of the running runtime. Two while it is updated. */
+  readonly runtime?: readonly string[];
+  readonly notShown?: string;
+};
+
+export const version: Command = {
+  name: 'version',
+  summary: 'the versions of this program and of the operator',
+  options: [{ flags: '--client', what: 'only of this program; asks no API server' }],
+  run: reporting<Versions>({
+    report: async (around, { options }) => {
+      const own = { apiVersion: OUTPUT_VERSION, kind: 'Versions', client: `v${release.version}` } as const;
+      if (options.client === true) return own;
+      const { kube, deadlineMs } = await around.connect();
+      const query = { namespace: SYSTEM_NAMESPACE, labelSelector: RUNTIME_LABEL, signal: around.signal, deadlineMs };
+      try {
+        const { items } = await kube.list(resources.pods, query);
+        const images = items.flatMap(({ spec }) => spec?.containers.slice(0, 1).map(({ image = '' }) => image) ?? []);
+        if (images.length === 0) return { ...own, notShown: `namespace ${SYSTEM_NAMESPACE} has no Pod of the runtime` };
+        return { ...own, runtime: [...new Set(images.map(tagOf))] };
+      } catch (error) {
+        if (!isFault(error, 'Forbidden')) throw error;
+        return { ...own, notShown: `you lack the right to list pods in namespace ${SYSTEM_NAMESPACE}` };
+      }
+    },
+    text: (_, { client, runtime, notShown }) => {
+      const others = (runtime ?? []).filter((one) => minorOf(one) !== minorOf(client));
+      return [
+        `kubectl-etcd  ${client}`,
+        ...(runtime === undefined ? [] : [`runtime       ${runtime.join(', ')}`]),
+        ...(notShown === undefined ? [] : [`runtime       not shown: ${notShown}`]),
+        ...(others.length === 0
+          ? []
+          : [
+              'These versions differ, so this program may not know all that the operator writes. Use the same version.',
+            ]),
+      ].join('\n');
+    },
+    exitCode: () => 0,
+  }),
+};

@@ -1,8 +1,0 @@
-/** Writes for people how far something is that they asked the operator for. */
-import { commandsText } from './explain-text.ts';
-import { type Page, wrap } from './page.ts';
-import type { Staged } from './stage.ts';
-
-/** Commands are never broken, so that they can be copied. */
-export const stagedText = (page: Page, { says, actions = [] }: Staged): string =>
-  [...wrap(says, page.width), ...commandsText(page, actions)].join('\n');

@@ -1,0 +1,10 @@
+/** What only some commands need. The installed program has it in a file of its own, since each start would read it. */
+
+export { DatabaseDamaged, verifiedDatabase } from '../runtime/agent/verified-database.ts';
+export { checkAdmission, checkPlacement } from '../runtime/controllers/preflight.ts';
+export * as hashes from '../runtime/controllers/template-hash.ts';
+export { downloadPod, SENDING } from '../runtime/core/snapshots/download-pod.ts';
+export { heldMessage, type Successors } from '../runtime/core/successors.ts';
+export { packed } from './cli/pack.ts';
+export { effectiveSpec } from './simulate/effective-spec.ts';
+export { foresee, foreseeNew, Misfit } from './simulate/simulate.ts';

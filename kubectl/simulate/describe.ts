@@ -1,0 +1,116 @@
+/** Tells the steps of the operator, and changes of objects, in the words of the answer. */
+import { equalJson } from '../../api/equal-json.ts';
+import type { EtcdMember } from '../../api/generated/etcdmember.gen.ts';
+import { present } from '../../api/present.ts';
+import type { Rendered } from '../../functions/policy/pipeline.ts';
+import type { Observed } from '../../runtime/core/cluster/observed.ts';
+import type { Step } from '../../runtime/core/cluster/steps.ts';
+import type { ForeseenObject, ForeseenStep } from '../cluster/forecast.ts';
+import type { Cause } from '../cluster/health.ts';
+import { readMessage } from '../cluster/message.ts';
+import { leaderIn } from './apply-step.ts';
+
+export type Objects = Rendered['objects'];
+
+const kindOf = (object: object): string => (object as { kind?: string }).kind ?? '';
+export const isMember = (object: object): object is EtcdMember => kindOf(object) === 'EtcdMember';
+const isOwn = (object: object): boolean => isMember(object) || kindOf(object) === 'EtcdQuorum';
+
+export const otherObjects = (objects: Objects): Objects =>
+  Object.fromEntries(Object.entries(objects).filter(([, object]) => !isOwn(object)));
+
+const leading = (leader: string | undefined, memberID: string | undefined): { readonly leads?: true } =>
+  memberID === leader ? { leads: true } : {};
+
+const withPods = (seen: Observed, uids: readonly string[], what: ForeseenStep['do'], leader?: string): ForeseenStep[] =>
+  seen.members
+    .filter(({ pods, volumes }) => [...pods, ...volumes].some(({ uid }) => uids.includes(uid)))
+    .map(({ name, status }) => ({
+      do: what,
+      member: name,
+      ...(what === 'RestartMember' ? leading(leader, status.memberID) : {}),
+    }));
+
+/**
+ * A step as `plan` reports it. None if it changes nothing that the user sees. `leader` is given if the step before has
+ * transferred leadership away from it, which counts as part of its restart.
+ */
+export const toldOf = (seen: Observed, step: Step, leader: string = leaderIn(seen)): ForeseenStep[] => {
+  switch (step.do) {
+    case 'DeletePods': {
+      const uids = step.pods.map(({ uid }) => uid);
+      return withPods(seen, uids, step.reason === 'Paused' ? 'StopMember' : 'RestartMember', leader);
+    }
+    case 'BringUp':
+      return step.places.map(({ member }) => ({ do: 'StartMember', member: member.name }));
+    case 'BeginOperation': {
+      const { kind, target } = step;
+      if (kind !== 'AddMember' && kind !== 'RemoveMember' && kind !== 'ReplaceMember') return [];
+      const { memberID } = seen.members.find(({ name }) => name === target)?.status ?? {};
+      return [{ do: kind, member: target, ...(kind === 'AddMember' ? {} : leading(leader, memberID)) }];
+    }
+    case 'GrowVolumes':
+      return withPods(
+        seen,
+        step.volumes.map(({ uid }) => uid),
+        'GrowVolume',
+      );
+    case 'WriteMetadata':
+      return [{ do: 'WriteMetadata' }];
+    case 'Downgrade':
+      return [{ do: step.action === 'enable' ? 'PrepareDowngrade' : 'CancelDowngrade' }];
+    case 'EnableAuth':
+    case 'DisableAuth':
+      return [{ do: step.do }];
+    default:
+      return [];
+  }
+};
+
+/** The runtime replaces a member in two steps. A person sees one. */
+const withoutReturns = (steps: readonly ForeseenStep[]): ForeseenStep[] =>
+  steps.filter(
+    (step, at) =>
+      step.do !== 'AddMember' ||
+      steps.slice(0, at).findLast(({ member }) => member === step.member)?.do !== 'ReplaceMember',
+  );
+
+/** All steps, once the last one is known. */
+export const inWhole = (steps: readonly ForeseenStep[]): ForeseenStep[] => withElections(withoutReturns(steps));
+
+const IN_TURN: readonly ForeseenStep['do'][] = ['RestartMember', 'RemoveMember', 'ReplaceMember'];
+
+/** Marks the steps for which it counts who wins an election. */
+const withElections = (steps: readonly ForeseenStep[]): ForeseenStep[] => {
+  const election = steps.findIndex((step) => step.leads === true || step.do === 'StartMember');
+  return steps.map(({ leads, ...step }, at) =>
+    election >= 0 && at > election && IN_TURN.includes(step.do)
+      ? { ...step, unsure: true }
+      : { ...step, ...present({ leads }) },
+  );
+};
+
+/** Without the ways to give data up. They are for a person who has read more than this answer. */
+export const causeOf = (step: Step): Cause | undefined =>
+  step.do === 'Settled' || (step.do === 'Wait' && step.reason === 'Paused')
+    ? undefined
+    : 'message' in step
+      ? { reason: step.reason, message: readMessage(step.message).facts.join('; ') }
+      : { reason: step.do, message: `the operator is busy with ${step.do}, which this program cannot foretell` };
+
+export const differences = (before: Objects, after: Objects): ForeseenObject[] => {
+  const told = (change: ForeseenObject['change'], object: object): ForeseenObject => ({
+    change,
+    kind: kindOf(object),
+    name: (object as EtcdMember).metadata.name ?? '',
+  });
+  const [was, is] = [otherObjects(before), otherObjects(after)];
+  return [
+    ...Object.entries(is).flatMap(([key, object]) => {
+      const old = was[key];
+      if (old === undefined) return [told('Created', object)];
+      return equalJson(old, object) ? [] : [told('Changed', object)];
+    }),
+    ...Object.entries(was).flatMap(([key, object]) => (key in is ? [] : [told('Deleted', object)])),
+  ];
+};

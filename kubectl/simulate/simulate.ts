@@ -1,0 +1,203 @@
+/**
+ * Foretells what an edit of a claim does. It carries the edit out on a copy of the live cluster: the composition functions make the
+ * objects, the operator's plan decides each step, and the step succeeds at once. So it says what the operator's own rules say.
+ */
+import { equalJson } from '../../api/equal-json.ts';
+import type { EtcdClusterSpec } from '../../api/generated/etcdcluster.gen.ts';
+import type { EtcdMember } from '../../api/generated/etcdmember.gen.ts';
+import type { EtcdQuorum } from '../../api/generated/etcdquorum.gen.ts';
+import { API_VERSION } from '../../api/names.ts';
+import { present } from '../../api/present.ts';
+import { restartPart } from '../../api/restart-part.ts';
+import { QUORUM_KEY } from '../../functions/composing/settling.ts';
+import { memberKey } from '../../functions/composing/slots.ts';
+import { type Rendered, render } from '../../functions/policy/pipeline.ts';
+import type { Observed } from '../../runtime/core/cluster/observed.ts';
+import { type Decision, plan } from '../../runtime/core/plan.ts';
+import { memberStatus } from '../../runtime/core/report/member-report.ts';
+import { quorumStatus } from '../../runtime/core/report/report.ts';
+import { DEFAULT_INSTALLATION } from '../../runtime/core/store/installation.ts';
+import { type Successors, successorsOf } from '../../runtime/core/successors.ts';
+import type { Foreseen, ForeseenStep, Installed } from '../cluster/forecast.ts';
+import type { Cause } from '../cluster/health.ts';
+import { carriedOut, changed } from './apply-step.ts';
+import { authIn, copyOf, type Hashes, hasIll, healed, type Live, memberFrom } from './cluster-copy.ts';
+import { causeOf, differences, inWhole, isMember, type Objects, otherObjects, toldOf } from './describe.ts';
+
+/** The objects that the functions see of the cluster. `others` are those that only the functions use. */
+const objectsIn = ({ quorum, members, cluster, namespace }: Observed, others: Objects): Objects => {
+  const head = (kind: string, name: string) => ({
+    apiVersion: API_VERSION,
+    kind,
+    metadata: { name, namespace, generation: 1 },
+  });
+  return {
+    ...others,
+    ...(quorum === undefined
+      ? {}
+      : { [QUORUM_KEY]: { ...head('EtcdQuorum', cluster), spec: quorum.spec, status: quorum.status } }),
+    ...Object.fromEntries(
+      members.map(({ name, ordinal, spec, status }) => [
+        memberKey(ordinal),
+        { ...head('EtcdMember', name), spec, status },
+      ]),
+    ),
+  };
+};
+
+/** Crossplane applies what the functions have made. */
+const applied = (seen: Observed, objects: Objects, hashes: Hashes): Observed => {
+  const made = objects[QUORUM_KEY] as EtcdQuorum | undefined;
+  if (made === undefined || seen.quorum === undefined) return seen;
+  const { resourceRefs } = seen.quorum.spec;
+  const quorum = { ...seen.quorum, spec: { ...made.spec, ...present({ resourceRefs }) } };
+  const from = { claimUID: seen.quorum.controllerUID ?? '', hashes, now: seen.now };
+  const members = Object.values(objects)
+    .filter(isMember)
+    .map((object) => {
+      const before = seen.members.find(({ name }) => name === object.metadata.name);
+      return memberFrom({ ...object, status: before?.status ?? {} }, from, before);
+    });
+  return { ...seen, quorum, members, auth: authIn(quorum) };
+};
+
+/** The runtime writes what it has seen. The functions read it at their next call. */
+const reported = (seen: Observed, decision: Decision): Observed => {
+  const { slots } = decision.situation;
+  return {
+    ...seen,
+    ...(seen.quorum === undefined
+      ? {}
+      : { quorum: { ...seen.quorum, status: quorumStatus(decision)?.status ?? seen.quorum.status } }),
+    members: seen.members.map((member) => {
+      const slot = slots.find((one) => one.member.name === member.name);
+      const status = slot === undefined ? undefined : memberStatus(decision.situation, slot);
+      return status === undefined ? member : { ...member, status };
+    }),
+  };
+};
+
+/** More than the rules wait for anything that ends by itself, such as for an EtcdMember that is not needed any more. */
+const TURN_MS = 10_000;
+/** Nine members, each replaced and restarted twice, need less. */
+const MOST_TURNS = 300;
+
+/** What the operator submits in a dry run before it stops each member, in the order of the steps. */
+type Preflights = { readonly successors: readonly Successors[] };
+
+type Course = Pick<Foreseen, 'waitsFor' | 'steps' | 'stops'> & Preflights;
+
+/** Lets functions and runtime take turns until neither changes anything. */
+const played = (from: Observed, others: Objects, renderFrom: (objects: Objects) => Objects, hashes: Hashes): Course => {
+  const steps: ForeseenStep[] = [];
+  const waitsFor: Cause[] = [];
+  const successors: Successors[] = [];
+  let seen = from;
+  let objects = others;
+  let before = '';
+  let formerLeader: string | undefined;
+  for (let turn = 0; turn < MOST_TURNS; turn += 1) {
+    objects = renderFrom(objectsIn(seen, otherObjects(objects)));
+    seen = applied({ ...seen, now: seen.now + TURN_MS }, objects, hashes);
+    const decision = plan(seen);
+    const { step } = decision;
+    seen = reported(seen, decision);
+    steps.push(...toldOf(seen, step, formerLeader));
+    formerLeader = step.do === 'MoveLeader' && step.restarts !== undefined ? step.from : undefined;
+    const needed = successorsOf(decision.situation, step, DEFAULT_INSTALLATION);
+    if (needed !== undefined) successors.push(needed);
+    const next = carriedOut(seen, step);
+    const cause = causeOf(step);
+    if (next !== undefined) seen = next;
+    else if (cause !== undefined && hasIll(seen)) {
+      waitsFor.push(cause);
+      seen = healed(seen);
+    } else {
+      // The functions may answer to what the runtime has just written.
+      const now = JSON.stringify([cause?.reason, objects]);
+      if (now === before) return { waitsFor, successors, steps: inWhole(steps), ...present({ stops: cause }) };
+      before = now;
+    }
+  }
+  const message = 'the operator would not come to an end with this change';
+  return { waitsFor, successors, steps: inWhole(steps), stops: { reason: 'InvariantBroken', message } };
+};
+
+/** For the claim as it is, this program makes other members than the operator has made. So it would foretell wrong things. */
+export class Misfit extends Error {
+  override readonly name = 'Misfit';
+}
+
+/** Throws {@link Misfit} if the operator that runs differs from this program. */
+const checkFit = (live: Live, present: Objects): void => {
+  const isBusy = live.quorum.status?.conditions?.some(
+    ({ type, status }) => type === 'Progressing' && status === 'True',
+  );
+  if (isBusy === true) return;
+  const other = live.members.find(({ metadata, spec }) => {
+    const made = Object.values(present).find((object) => isMember(object) && object.metadata.name === metadata.name);
+    return made !== undefined && !equalJson(restartPart((made as EtcdMember).spec), restartPart(spec));
+  });
+  if (other !== undefined) throw new Misfit(other.metadata.name);
+};
+
+/** `was` is the claim as it is, and `asked` the claim after the edit. */
+export const foresee = (
+  live: Live,
+  installed: Installed,
+  was: EtcdClusterSpec,
+  asked: EtcdClusterSpec,
+  hashes: Hashes,
+): Foreseen & Preflights => {
+  const { steps, policies, namespaceLabels } = installed;
+  const { name, namespace } = live;
+  // The function reads the cluster's rendering from an annotation of the EtcdQuorum, and the copy has no annotations.
+  const annotated = (objects: Objects): Objects => {
+    const quorum = objects[QUORUM_KEY] as EtcdQuorum;
+    const metadata = { ...quorum.metadata, ...present({ annotations: live.quorum.metadata.annotations }) };
+    return { ...objects, [QUORUM_KEY]: { ...quorum, metadata } };
+  };
+  const rendered = (spec: EtcdClusterSpec, objects: Objects): Rendered =>
+    render(steps, { name, namespace, namespaceLabels, spec }, policies, annotated(objects));
+  const copy = copyOf(live, hashes);
+  const { operation, ...status } = copy.quorum?.status ?? {};
+  // A change of members that is under way ends before the next one begins.
+  const ended =
+    operation === undefined || copy.quorum === undefined
+      ? copy
+      : changed(
+          { ...copy, quorum: { ...copy.quorum, status } },
+          { kind: operation.kind as 'AddMember', target: operation.target ?? '' },
+        );
+  const before = rendered(was, objectsIn(copy, {}));
+  checkFit(live, before.objects);
+  const first = rendered(asked, objectsIn(copy, otherObjects(before.objects)));
+  const [problem] = first.problems;
+  const refusal = first.refusal ?? (problem === undefined ? undefined : { reason: 'Unrenderable', message: problem });
+  const course = played(
+    ended ?? copy,
+    otherObjects(before.objects),
+    (objects) => rendered(asked, objects).objects,
+    hashes,
+  );
+  return { ...present({ refusal }), ...course, objects: differences(before.objects, first.objects) };
+};
+
+/** The objects of a new cluster, or why it is not made. */
+export const foreseeNew = (
+  { steps, policies, namespaceLabels }: Installed,
+  name: string,
+  namespace: string,
+  spec: EtcdClusterSpec,
+): Foreseen & { readonly members: readonly EtcdMember[] } => {
+  const { objects, problems, refusal } = render(steps, { name, namespace, namespaceLabels, spec }, policies);
+  const [problem] = problems;
+  const why = refusal ?? (problem === undefined ? undefined : { reason: 'Unrenderable', message: problem });
+  return {
+    ...present({ refusal: why }),
+    waitsFor: [],
+    steps: [],
+    objects: differences({}, objects),
+    members: Object.values(objects).filter(isMember),
+  };
+};

@@ -1,0 +1,96 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import type { EtcdQuorum } from '../../../api/generated/etcdquorum.gen.ts';
+import { countClusters, countRetained, countWaiting, createMetrics } from './metrics.ts';
+
+const now = Date.UTC(2030, 0, 1);
+const quorum = (replicas: number, status: EtcdQuorum['status']): EtcdQuorum =>
+  ({ spec: { replicas, version: '3.6.16', medium: '' }, status }) as EtcdQuorum;
+
+describe('the volumes of deleted clusters', () => {
+  it('are counted with their size', async () => {
+    const metrics = createMetrics();
+    const volume = (storage: string) => ({ spec: { resources: { requests: { storage } } } });
+    countRetained(metrics, [volume('1Gi'), volume('512Mi'), {}]);
+    const told = await metrics.registry.metrics();
+    assert.match(told, /^etcd_operator_retained_volumes 3$/m);
+    assert.match(told, /^etcd_operator_retained_volume_bytes 1610612736$/m);
+  });
+});
+
+describe('the metrics of clusters', () => {
+  const quorums = [
+    quorum(3, {
+      phase: 'Running',
+      clusterID: 'a1',
+      readyMembers: 2,
+      voters: ['a-0', 'a-1'],
+      learners: ['a-2'],
+      operation: {
+        id: 'x',
+        kind: 'AddMember',
+        target: 'a-2',
+        step: 'added',
+        since: new Date(now - 90_000).toISOString(),
+      },
+      conditions: [
+        { type: 'Degraded', status: 'True', reason: 'OutOfMemory', lastTransitionTime: new Date(now).toISOString() },
+      ],
+    }),
+    quorum(1, undefined),
+    quorum(0, { phase: 'Paused', caChange: { phase: 'Delivering', certificates: ['peer'] } }),
+  ];
+  const lines = async (of: readonly EtcdQuorum[]): Promise<string[]> => {
+    const metrics = createMetrics();
+    countClusters(metrics, quorums, now);
+    countClusters(metrics, of, now);
+    return (await metrics.registry.metrics()).split('\n').filter((line) => line.startsWith('etcd_operator_'));
+  };
+
+  it('come from the statuses of all clusters', async () => {
+    const told = await lines(quorums);
+    for (const line of [
+      'etcd_operator_clusters{phase="Running"} 1',
+      'etcd_operator_clusters{phase="Pending"} 1',
+      'etcd_operator_ca_changes{phase="Delivering"} 1',
+      'etcd_operator_members{are="asked"} 4',
+      'etcd_operator_members{are="serving"} 2',
+      'etcd_operator_members{are="voters"} 2',
+      'etcd_operator_members{are="learners"} 1',
+      'etcd_operator_changes_in_flight{kind="AddMember"} 1',
+      'etcd_operator_oldest_change_seconds 90',
+      'etcd_operator_cluster_conditions{type="Degraded",status="True",reason="OutOfMemory"} 1',
+    ]) {
+      assert.ok(told.includes(line), `${line}\n${told.join('\n')}`);
+    }
+  });
+
+  it('drop reasons that no cluster has any more, since an alert on them would never end', async () => {
+    const told = await lines([]);
+    assert.ok(!told.some((line) => /OutOfMemory|AddMember|Delivering/.test(line)), told.join('\n'));
+    assert.ok(told.includes('etcd_operator_oldest_change_seconds 0'));
+  });
+});
+
+describe('the metrics of the queues', () => {
+  it('show whether keys wait for their own namespace or for others', async () => {
+    const metrics = createMetrics();
+    const stats = () => ({
+      ready: 7,
+      delayed: 5,
+      running: 3,
+      oldestBehindOthersMs: 1_500,
+      oldestBehindOwnMs: 90_000,
+      longestRunningMs: 0,
+    });
+    countWaiting(metrics, { snapshots: { stats } });
+    const told = (await metrics.registry.metrics()).split('\n');
+    for (const line of [
+      'etcd_operator_queue_length{queue="snapshots",state="ready"} 7',
+      'etcd_operator_queue_oldest_seconds{queue="snapshots",behind="others"} 1.5',
+      'etcd_operator_queue_oldest_seconds{queue="snapshots",behind="own"} 90',
+    ]) {
+      assert.ok(told.includes(line), line);
+    }
+  });
+});

@@ -1,0 +1,140 @@
+/** Writes what a pass has found: the statuses of EtcdMembers and EtcdQuorum, and Events about new troubles. */
+import type { EtcdQuorumStatus } from '../../api/generated/etcdquorum.gen.ts';
+import type { Reason } from '../../api/reasons.ts';
+import type { Decision } from '../core/plan.ts';
+import { certificatesSaid } from '../core/report/certificate-report.ts';
+import { memberReport, memberStatus } from '../core/report/member-report.ts';
+import type { Cause } from '../core/report/picture.ts';
+import { quorumStatus } from '../core/report/report.ts';
+import { isFault } from '../ports/kube.ts';
+import type { About, World } from './context.ts';
+import { writeMember, writeQuorum } from './writes.ts';
+
+/** Shortest time between two writes of the quorum's status that are not urgent. */
+const GATHER_MS = 5_000;
+/** The same during a change of members, since the end of the change writes the status anyway. */
+const GATHER_UNDERWAY_MS = 20_000;
+/** The object was changed or deleted after this pass had read it. The next pass reads it again. */
+export const STALE = ['Conflict', 'NotFound', 'AlreadyExists'] as const;
+export const STALE_MS = 100;
+/** Reasons of Degraded that are about the whole cluster and not about a member. */
+const BESIDE_MEMBERS = new Set<string>(['BudgetTaken', 'ForeignMembers'] satisfies Reason[]);
+
+/** What earlier passes over the cluster have written. */
+export type Recorded = {
+  /** When the quorum's status was written last, in time of `clock.elapsed`. */
+  lastWritten: number | undefined;
+  /** Troubles that have their Event already: `<member>/<reason>`, or only the reason if it is about the certificates. */
+  announced: Set<string>;
+  /** Reasons of troubles of the whole cluster that have their Event already. */
+  worries: Set<string>;
+};
+
+export const claimOf = ({ situation }: Decision): About | undefined => {
+  // Kubernetes deletes the EtcdQuorum together with the claim. People look at the events of the claim all the same.
+  const uid = situation.quorum?.controllerUID ?? situation.slots[0]?.member.firstClaim;
+  const { cluster, namespace } = situation.seen;
+  return uid === undefined ? undefined : { kind: 'EtcdCluster', name: cluster, namespace, uid };
+};
+
+/** Writes an Event for each trouble of a member or of the certificates, when it begins. */
+const announceTroubles = (world: World, decision: Decision, memory: Recorded): void => {
+  const { situation } = decision;
+  const now = new Set<string>();
+  for (const slot of situation.slots) {
+    const said = memberReport(situation, slot);
+    if (!said.trouble) continue;
+    const key = `${slot.member.name}/${said.reason}`;
+    now.add(key);
+    if (memory.announced.has(key)) continue;
+    const event = { type: 'Warning', reason: said.reason, message: said.message, action: 'Observe' } as const;
+    world.announce(
+      { kind: 'EtcdMember', name: slot.member.name, namespace: situation.seen.namespace, uid: slot.member.uid },
+      event,
+    );
+    const claim = claimOf(decision);
+    if (claim !== undefined) world.announce(claim, { ...event, message: `${slot.member.name}: ${said.message}` });
+  }
+  const certificates = certificatesSaid(situation);
+  const claim = claimOf(decision);
+  // A change of CA is no trouble. Its steps have Events of their own.
+  const isFine = certificates === undefined || ['CertificatesValid', 'CaChanging'].includes(certificates.reason);
+  if (!isFine && claim !== undefined) {
+    now.add(certificates.reason);
+    if (!memory.announced.has(certificates.reason)) {
+      const { reason, message } = certificates;
+      world.announce(claim, { type: 'Warning', reason, message, action: 'Observe' });
+    }
+  }
+  memory.announced = now;
+};
+
+/**
+ * Writes an Event if a condition asks for a person or warns of the whole cluster, unless the Event of a member has its
+ * reason.
+ */
+const announceWorries = (
+  world: World,
+  decision: Decision,
+  { conditions = [] }: EtcdQuorumStatus,
+  memory: Recorded,
+): void => {
+  const claim = claimOf(decision);
+  const told = new Set([...memory.announced].map((key) => key.split('/').at(-1)));
+  const worries = new Map(
+    conditions
+      .filter(({ type, reason }) => type === 'Stalled' || (type === 'Degraded' && BESIDE_MEMBERS.has(reason)))
+      .filter(({ status, reason }) => status === 'True' && !told.has(reason))
+      .map(({ reason, message = '' }) => [reason, message]),
+  );
+  for (const [reason, message] of worries) {
+    if (claim === undefined || memory.worries.has(reason)) continue;
+    world.announce(claim, { type: 'Warning', reason: reason as Reason, message, action: 'Observe' });
+  }
+  memory.worries = new Set(worries.keys());
+};
+
+const recordQuorum = async (
+  world: World,
+  decision: Decision,
+  memory: Recorded,
+  signal: AbortSignal,
+  fault: Cause | undefined,
+): Promise<number | undefined> => {
+  const scene = { world, seen: decision.situation.seen, signal };
+  const due = quorumStatus(decision, fault);
+  announceWorries(world, decision, due?.status ?? decision.situation.quorum?.status ?? {}, memory);
+  if (due === undefined) return undefined;
+  const now = world.clock.elapsed();
+  const gatherMs = due.status.operation === undefined ? GATHER_MS : GATHER_UNDERWAY_MS;
+  const waitMs = memory.lastWritten === undefined ? 0 : memory.lastWritten + gatherMs - now;
+  if (!due.urgent && waitMs > 0) return waitMs;
+  await writeQuorum(scene, due.status);
+  memory.lastWritten = now;
+  return undefined;
+};
+
+/** Writes the statuses that have to change. Returns after how many milliseconds a write that can wait is due. */
+export const record = async (
+  world: World,
+  decision: Decision,
+  memory: Recorded,
+  signal: AbortSignal,
+  fault?: Cause,
+): Promise<number | undefined> => {
+  const { situation } = decision;
+  const scene = { world, seen: situation.seen, signal };
+  announceTroubles(world, decision, memory);
+  try {
+    await Promise.all(
+      situation.slots.map(async (slot) => {
+        const status = memberStatus(situation, slot);
+        if (status !== undefined) await writeMember(scene, slot.member, status);
+      }),
+    );
+    return await recordQuorum(world, decision, memory, signal, fault);
+  } catch (error) {
+    if (isFault(error, ...STALE)) return STALE_MS;
+    throw error;
+  }
+};

@@ -1,0 +1,221 @@
+/** Forms a new cluster: from the recorded attempt to the first leader. */
+
+import type { EtcdQuorumBootstrap } from '../../../api/generated/etcdquorum.gen.ts';
+import { incarnationName } from '../../../api/names.ts';
+import { handshakeFailure } from '../cluster/handshakes.ts';
+import type { SeenPod, SeenVolume } from '../cluster/observed.ts';
+import { named, RETRY_MS, type Rule, wait } from '../cluster/rule.ts';
+import type { Situation, Slot, Unformed } from '../cluster/situation.ts';
+import { majority } from '../cluster/situation.ts';
+import type { ObjectName, Placement, Step } from '../cluster/steps.ts';
+import { formingConfig } from '../pods/member-config.ts';
+import { volumeRecord } from '../pods/member-pod.ts';
+import { allPods, allVolumes, isTerminal, placement, refusedSpec, wasBegun } from '../pods/member-predicates.ts';
+import { foreignSaid } from './foreign-members.ts';
+
+const FORMING_RECHECK_MS = 100;
+
+/** If all members run for so long without a leader, the attempt has failed. */
+const NO_LEADER_MS = 120_000;
+
+export const clearing = (
+  s: Situation,
+  why: string,
+  pods: readonly SeenPod[] = allPods(s),
+  volumes: readonly SeenVolume[] = allVolumes(s),
+): Step | undefined => {
+  if (pods.length + volumes.length === 0) return undefined;
+  const step = {
+    pods: pods.filter(({ deleting }) => !deleting).map(named),
+    volumes: pods.length > 0 ? [] : volumes.filter(({ deleting }) => !deleting).map(named),
+  };
+  return step.pods.length + step.volumes.length > 0
+    ? { do: 'ClearAttempt', ...step }
+    : wait('BootstrapRestarted', `${why}; waiting until the Pods and volumes of the attempt are gone`, RETRY_MS);
+};
+
+/**
+ * Begins an attempt in the existing slots with the lowest ordinals. Crossplane decides which ordinals exist. They may have gaps
+ * after a change of size, or after a person deleted an EtcdMember.
+ */
+const newAttempt = (s: Situation, replicas: number, attempt: number): Step => {
+  const slots = s.slots.filter(({ member }) => !member.deleting).slice(0, replicas);
+  if (slots.length < replicas) {
+    return wait(
+      'Creating',
+      `waiting for Crossplane to make ${replicas} EtcdMembers; there are ${slots.length}`,
+      RETRY_MS,
+    );
+  }
+  if (slots.some(({ member }) => member.spec.storage.medium !== s.quorum?.spec.medium)) {
+    return wait('Creating', 'waiting for Crossplane to bring the new spec.storage.medium to the EtcdMembers', RETRY_MS);
+  }
+  return refusedSpec(slots) ?? { do: 'RecordAttempt', attempt, members: slots.map(({ member }) => member.name) };
+};
+
+/** Whether the volume was made with another class or size than the claim has now. */
+export const isOtherVolume = ({ member, volume }: Slot): boolean =>
+  volume?.madeWith !== undefined && volume.madeWith !== volumeRecord(member.spec);
+
+/**
+ * Whether the claim has changed between volumes and memory since the Pod was made. If such a cluster were recorded, the next Pod of
+ * the member would not find its data.
+ */
+const keepsDataElsewhere = (s: Situation, { member, pod, volume, memory }: Slot): boolean =>
+  member.spec.storage.medium !== s.quorum?.spec.medium ||
+  (pod !== undefined &&
+    (memory ? volume !== undefined : volume === undefined && pod.restartHash !== member.restartHash));
+
+/** Why the attempt must be given up: a member has lost its volume or Pod, or the claim has changed. */
+const failureOf = (s: Situation, slot: Slot, incarnation: string): string | undefined => {
+  const { member, pod, volume, memory } = slot;
+  const begun = wasBegun(slot, incarnation);
+  if (member.deleting) return `EtcdMember ${member.name} was deleted`;
+  if (begun && !memory && (volume === undefined || volume.deleting)) return `the volume of ${member.name} was lost`;
+  if (begun && memory && (pod === undefined || pod.deleting)) return `the Pod of memory member ${member.name} was lost`;
+  if (pod !== undefined && memory && isTerminal(pod)) return `the Pod of memory member ${member.name} ended`;
+  if (pod !== undefined && pod.templateHash !== member.templateHash && pod.restartHash !== member.restartHash)
+    return `the claim changed what ${member.name} runs`;
+  if (pod !== undefined && pod.config !== formingConfig(s, slot, incarnation)?.text) {
+    return `the claim changed the options of ${member.name}`;
+  }
+  if (isOtherVolume(slot) || keepsDataElsewhere(s, slot)) return `the claim changed the storage of ${member.name}`;
+  return undefined;
+};
+
+const isOfAttempt = ({ members }: EtcdQuorumBootstrap, name: string): boolean =>
+  members.some((one) => incarnationName(one.name, one.incarnation) === name);
+
+/**
+ * Records the cluster ID as soon as a member reports a leader, because the cluster exists from then on. It does not record the ID
+ * of an abandoned attempt, or of one without a majority of running Pods. That cluster could never serve, and no client has
+ * written to it.
+ */
+export const formed = (s: Situation, attempt: EtcdQuorumBootstrap | undefined): Step | undefined => {
+  const pods = allPods(s);
+  const reports = (pod: SeenPod): string[] =>
+    pod.etcd.known && pod.etcd.value.leaderId !== undefined ? [pod.etcd.value.clusterId] : [];
+  const [served] = pods.filter(({ verifiedContainer }) => verifiedContainer !== undefined).flatMap(reports);
+  if (served !== undefined) return { do: 'RecordClusterID', clusterID: served };
+  if (attempt?.abandoned !== undefined || s.seen.foreign.length > 0) return undefined;
+  // Without the record of an attempt, these Pods may be those of a cluster with data.
+  if (attempt !== undefined && s.slots.some((slot) => keepsDataElsewhere(s, slot))) return undefined;
+
+  // Pods of another attempt do not count. The runtime deletes them together with this attempt, or later as leftovers.
+  const own = attempt === undefined ? pods : pods.filter(({ name }) => isOfAttempt(attempt, name));
+  const [first, second] = [...new Set(own.flatMap(reports))].toSorted();
+  if (first === undefined) return undefined;
+  if (second !== undefined) {
+    return {
+      do: 'AskHuman',
+      reason: 'ForeignData',
+      message: `members report two cluster IDs, ${first} and ${second}: keep the Pods and volumes and report this`,
+    };
+  }
+  const { membership } = s.seen;
+  if (attempt === undefined && !membership.known) {
+    return wait('ClusterUnreachable', `the members of cluster ${first} cannot be listed: ${membership.why}`, RETRY_MS);
+  }
+  const size = attempt?.members.length ?? (membership.known ? membership.value.members.length : 0);
+  const staying = own.filter(({ deleting, container }) => !deleting && container.state === 'running').length;
+  return staying >= majority(size) ? { do: 'RecordClusterID', clusterID: first } : undefined;
+};
+
+/** Says that no leader was elected only if every member has reported that, at its client port or in its metrics. */
+const whyNotFormed = (pods: readonly SeenPod[]): string => {
+  const ran = `all members have run for ${NO_LEADER_MS / 1_000} s`;
+  const [unheard] = pods.flatMap(({ name, etcd, metrics }) =>
+    etcd.known || (metrics?.known === true && metrics.value.hasLeader === false) ? [] : [`${name}: ${etcd.why}`],
+  );
+  return unheard === undefined ? `${ran} without electing a leader` : `${ran}, but the runtime cannot reach ${unheard}`;
+};
+
+/**
+ * Makes one recorded attempt at a time. The record fixes its size and names before any Pod exists, and the claim is not asked for
+ * them again. If the attempt loses a Pod or volume, the runtime gives it up. New names, or a second first start on an empty
+ * volume, could form a second cluster.
+ */
+export const formCluster: Rule<Unformed> = {
+  answer: (s) => {
+    const { quorum, seen } = s;
+    const replicas = quorum.spec.replicas;
+    const attempt = quorum.status.bootstrap;
+    const exists = formed(s, attempt);
+    if (exists !== undefined) return exists;
+
+    if (attempt === undefined || attempt.abandoned !== undefined) {
+      const why = attempt?.abandoned ?? 'the EtcdQuorum has no record of this attempt to form the cluster';
+      // The claim may have the only record that a cluster existed. Nothing may begin while the claim or namespace is being
+      // deleted.
+      if (!seen.claim.known)
+        return wait('Bootstrapping', `the EtcdCluster cannot be read: ${seen.claim.why}`, RETRY_MS);
+      if (!seen.namespaceTerminating.known) {
+        return wait('Bootstrapping', `the namespace cannot be read: ${seen.namespaceTerminating.why}`, RETRY_MS);
+      }
+      const served = allPods(s).find(({ verifiedContainer }) => verifiedContainer !== undefined);
+      if (served !== undefined) {
+        return wait('ClusterUnreachable', `${served.name} has served this cluster and does not answer`, RETRY_MS);
+      }
+      const clear = clearing(s, why);
+      if (clear !== undefined) return clear;
+      if (replicas === 0) return wait('Paused', 'no cluster is formed until replicas is raised');
+      if (!seen.claim.value.exists) return wait('Creating', 'the EtcdCluster does not exist');
+      return newAttempt(s, replicas, (attempt?.attempt ?? 0) + 1);
+    }
+
+    const foreign = foreignSaid(s);
+    if (foreign !== undefined) return { do: 'AbandonAttempt', reason: 'ForeignMembers', why: foreign };
+    // An attempt begins only after all Pods and volumes of the one before are gone, so this happens only after a fault. Two
+    // attempts at the same time would form two clusters.
+    const [other] = [...allPods(s), ...allVolumes(s)].filter(({ name }) => !isOfAttempt(attempt, name));
+    if (other !== undefined) {
+      return { do: 'AbandonAttempt', reason: 'BootstrapRestarted', why: `${other.name} belongs to another attempt` };
+    }
+
+    const places: Placement[] = [];
+    const ended: ObjectName[] = [];
+    let running = 0;
+    for (const { name, incarnation } of attempt.members) {
+      const slot = s.slots.find(({ member }) => member.name === name);
+      const why = slot === undefined ? `EtcdMember ${name} is gone` : failureOf(s, slot, incarnation);
+      if (slot === undefined || why !== undefined) {
+        return { do: 'AbandonAttempt', reason: 'BootstrapRestarted', why: why ?? `EtcdMember ${name} is gone` };
+      }
+      const { pod } = slot;
+      const config = formingConfig(s, slot, incarnation);
+      if (pod === undefined && config !== undefined) {
+        places.push(placement(slot, incarnation, config, !slot.memory && !wasBegun(slot, incarnation)));
+      } else if (pod !== undefined && isTerminal(pod) && !pod.deleting) {
+        ended.push(named(pod));
+      } else if (pod?.container.state === 'running') {
+        running += 1;
+      }
+    }
+    const refused = refusedSpec(
+      s.slots.filter(({ member }) => attempt.members.some(({ name }) => name === member.name)),
+    );
+    if (refused !== undefined) return refused;
+    if (places.length > 0) return { do: 'BringUp', why: `attempt ${attempt.attempt} at forming the cluster`, places };
+    if (ended.length > 0) {
+      return {
+        do: 'DeletePods',
+        reason: 'Restarting',
+        why: 'the Pod ended and is made again on its volume',
+        pods: ended,
+      };
+    }
+    const complete = running === attempt.members.length;
+    const since = Math.max(...allPods(s).map(({ container }) => container.startedAt ?? seen.now));
+    // A new attempt would get the same certificates.
+    const failure = handshakeFailure(s);
+    if (failure !== undefined) return wait(failure.reason, failure.message, RETRY_MS);
+    if (complete && seen.now - since > NO_LEADER_MS) {
+      return { do: 'AbandonAttempt', reason: 'BootstrapRestarted', why: whyNotFormed(allPods(s)) };
+    }
+    return wait(
+      'Bootstrapping',
+      `${running} of ${attempt.members.length} members run`,
+      running > 0 ? FORMING_RECHECK_MS : RETRY_MS,
+    );
+  },
+};

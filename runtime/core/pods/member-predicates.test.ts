@@ -1,0 +1,28 @@
+import assert from 'node:assert/strict';
+import { describe, test } from 'node:test';
+import { known } from '../cluster/fact.ts';
+import type { Situation, Slot } from '../cluster/situation.ts';
+import { refusedBesideOld } from './member-predicates.ts';
+
+/** What stops a new 3.6.16 member from joining a takeover, given the versions of the old member and of those that joined. */
+const refusal = (old: string, ...joined: readonly string[]) => {
+  const s = {
+    clusterID: 'c1',
+    quorum: { status: { takingOver: { oldMembers: [{ id: 'a1', name: 'old-0' }] } } },
+    seen: { oldMembers: known([{ etcd: known({ memberId: 'a1', clusterId: 'c1', version: old }) }]) },
+    occupied: joined.map((version) => ({ pod: { etcd: known({ version }) } })),
+  } as unknown as Situation;
+  return refusedBesideOld(s, { member: { spec: { version: '3.6.16' } } } as Slot)?.do;
+};
+
+describe('a takeover by members of the next minor version', () => {
+  test('does not begin below the upgrade floor', () => {
+    assert.equal(refusal('3.5.24'), 'AskHuman');
+    assert.equal(refusal('3.5.24', '3.5.35'), 'AskHuman');
+  });
+
+  test('continues once such a member has joined', () => assert.equal(refusal('3.5.24', '3.6.16'), undefined));
+
+  test('never continues beside old members that it would stop', () =>
+    assert.equal(refusal('3.4.30', '3.6.16'), 'AskHuman'));
+});

@@ -1,0 +1,233 @@
+/**
+ * Answers the questions that several rules ask about a slot: whether it has data, was refused, is unneeded, or is needed for
+ * quorum.
+ */
+
+import { ANNOTATIONS, hasPeerURL, incarnationName } from '../../../api/names.ts';
+import { present } from '../../../api/present.ts';
+import type { Reason } from '../../../api/reasons.ts';
+import { minorOf, upgradeRefusal } from '../../../api/upgrade-path.ts';
+import type { SeenMember, SeenPod, SeenVolume } from '../cluster/observed.ts';
+import { answersOfOld, isHealthy, oldMembersIn } from '../cluster/old-members.ts';
+import { named, RETRY_MS, wait } from '../cluster/rule.ts';
+import { majority, type Situation, type Slot } from '../cluster/situation.ts';
+import type { MemoryFill, Placement, Step } from '../cluster/steps.ts';
+import { etcdMinor, optionProblems } from './etcd-config.ts';
+import type { MemberConfig } from './member-config.ts';
+
+export const isTerminal = (pod: SeenPod): boolean => pod.phase === 'Failed' || pod.phase === 'Succeeded';
+
+/** Whether the slot has a Pod or volume. Without the finalizer, they would stay when the EtcdMember is deleted. */
+export const isStanding = ({ pod, volume }: Slot): boolean => pod !== undefined || volume !== undefined;
+
+export const allPods = (s: Situation): readonly SeenPod[] => s.slots.flatMap(({ member }) => member.pods);
+
+export const allVolumes = (s: Situation) => s.slots.flatMap(({ member }) => member.volumes);
+
+const podName = (slot: Slot, incarnation: string): string => incarnationName(slot.member.name, incarnation);
+
+/**
+ * Whether the runtime has begun this incarnation. It first writes the Pod's name into the EtcdMember, so Pod and volume may
+ * exist, or have existed.
+ */
+export const wasBegun = (slot: Slot, incarnation: string): boolean =>
+  slot.member.claimedPod === podName(slot, incarnation);
+
+/** The reasons for which the runtime refuses data until a person has acted. */
+export const REFUSALS: readonly Reason[] = ['ForeignData', 'ForeignIdentity', 'RevisionTooLow'];
+
+/** Why the runtime refused the data of this slot, if it did. Its Pod stays down until a person has acted. */
+export const refusalOf = ({ member }: Slot): Reason | undefined =>
+  member.status.phase === 'Failed'
+    ? REFUSALS.find((refusal) =>
+        (member.status.conditions ?? []).some(({ type, reason }) => type === 'Ready' && reason === refusal),
+      )
+    : undefined;
+
+export const isRefused = (slot: Slot): boolean => refusalOf(slot) !== undefined && !slot.member.retry;
+
+/** The next step for a person whose member runs on refused data, as part of a message. */
+export const refusalRemedy = (member: string, isOnlyMember = false): string => {
+  const putBack = `put the right volume back and annotate EtcdMember ${member} with ${ANNOTATIONS.retry}=`;
+  // An only member cannot be replaced: no other one has the data.
+  return isOnlyMember
+    ? putBack
+    : `${putBack}, or delete that EtcdMember: then the member is replaced and the refused volume deleted`;
+};
+
+/**
+ * Waits, because etcd adds no member while a voter does not answer. A voter whose data was refused does not run until a person
+ * acts, so the message then asks for that.
+ */
+export const untilTheyVote = (what: string, unhealthy: readonly Slot[]): Step => {
+  const message = `${what} once ${unhealthy.map(({ member }) => member.name).join(', ')} can vote`;
+  const refused = unhealthy.find(isRefused);
+  const reason = refused === undefined ? undefined : refusalOf(refused);
+  return refused === undefined || reason === undefined
+    ? wait('Adding', message, RETRY_MS)
+    : wait(
+        reason,
+        `${message}; the data of ${refused.member.name} was refused: ${refusalRemedy(refused.member.name)}`,
+        RETRY_MS,
+      );
+};
+
+export const isPodless = ({ pod }: Slot): boolean => pod === undefined || isTerminal(pod);
+
+const isVolumeless = ({ volume }: Slot): boolean => volume === undefined || volume.deleting;
+
+/** Whether the slot has lost its data. The data is on its volume, or for a member in memory in its Pod. */
+export const isDataless = (slot: Slot): boolean =>
+  slot.volatile
+    ? isPodless(slot) || isStranded(slot)
+    : (slot.pod === undefined || isStranded(slot)) && isVolumeless(slot);
+
+/** Whether a Pod has no node and no volume. It has never run, and never will. */
+const isStranded = (slot: Slot): boolean =>
+  !slot.memory && slot.pod !== undefined && slot.pod.node === undefined && isVolumeless(slot);
+
+/**
+ * Whether the volume was deleted and exists only as long as its Pod. A Pod that has ended keeps it as well, but no new Pod can
+ * start on such a volume.
+ */
+export const livesOnlyIn = ({ pod, volume }: Slot): boolean =>
+  pod !== undefined && !pod.deleting && volume?.deleting === true;
+
+/** Whether the identity was proven in the present container start. */
+export const isProvenStart = ({ container, verifiedContainer }: SeenPod): boolean =>
+  container.state === 'running' && container.id !== undefined && container.id === verifiedContainer;
+
+/**
+ * Whether etcd may list this incarnation. Its name, its URL, the member ID on its volume or the member ID of its etcd can match.
+ * One match is enough, because a record can be wrong. Without a member list the answer is yes.
+ */
+const etcdLists = ({ seen }: Situation, { pods, volumes }: SeenMember, incarnation: string): boolean => {
+  const { membership, cluster, namespace } = seen;
+  if (!membership.known) return true;
+  const { clusterId, members } = membership.value;
+  const ids = [
+    ...volumes.filter((volume) => volume.incarnation === incarnation).map(({ memberID }) => memberID),
+    ...pods
+      .filter((pod) => pod.incarnation === incarnation)
+      .map(({ etcd }) => (etcd.known && etcd.value.clusterId === clusterId ? etcd.value.memberId : undefined)),
+  ];
+  return [...pods, ...volumes]
+    .filter((thing) => thing.incarnation === incarnation)
+    .some(({ name: own }) =>
+      members.some(
+        ({ id, name, peerURLs }) => name === own || hasPeerURL(peerURLs, cluster, namespace, own) || ids.includes(id),
+      ),
+    );
+};
+
+/** Whether a volume is marked with another cluster's ID. This cluster's member list does not show whether it is in use. */
+const isOfAnother = ({ clusterID }: Situation, thing: SeenPod | SeenVolume): boolean =>
+  'clusterID' in thing && thing.clusterID !== undefined && clusterID !== undefined && thing.clusterID !== clusterID;
+
+/** Those Pods or volumes of a slot that etcd does not list any more and that are not being deleted yet. */
+export const leftovers = <T extends SeenPod | SeenVolume>(
+  s: Situation,
+  member: SeenMember,
+  things: readonly T[],
+): T[] =>
+  things.filter((thing) => !thing.deleting && !isOfAnother(s, thing) && !etcdLists(s, member, thing.incarnation));
+
+/** Whether the voters still have a healthy majority after `leaving` is gone. One or two remaining voters must all be healthy. */
+export const safeWithout = (s: Situation, leaving: string | undefined): boolean => {
+  if (!s.seen.membership.known) return false;
+  const voters = s.seen.membership.value.members.filter(({ isLearner }) => !isLearner);
+  const staying = voters.filter(({ id }) => id !== leaving);
+  const healthy = staying.filter(({ id }) => isHealthy(s, id));
+  return staying.length > 0 && healthy.length >= majority(staying.length);
+};
+
+/** The first slot in which a new member can begin. */
+export const freeSlot = (s: Situation): Slot | undefined =>
+  s.slots.find(
+    ({ member, incarnation }) =>
+      incarnation === undefined &&
+      !member.deleting &&
+      [...member.pods, ...member.volumes].every(({ deleting }) => deleting),
+  );
+
+/** Crossplane makes the EtcdMembers of a larger size before it writes that size into the EtcdQuorum. */
+const SPARE_AFTER_MS = 5_000;
+
+/** Milliseconds until an empty slot without a use counts as spare. */
+export const spareInMs = (s: Situation, { member, incarnation }: Slot): number =>
+  incarnation !== undefined || member.status.phase !== undefined || member.createdAt === undefined
+    ? 0
+    : Math.max(0, member.createdAt + SPARE_AFTER_MS - s.seen.now);
+
+/**
+ * Whether the EtcdMember is empty and can be removed. It was made for a size that the claim took back, or for a member that was
+ * given up.
+ */
+export const isSpare = (s: Situation, slot: Slot): boolean => isUnwanted(s, slot) && spareInMs(s, slot) === 0;
+
+/** Whether the cluster has all its members without this slot. */
+export const isUnwanted = (s: Situation, { member }: Slot): boolean =>
+  s.clusterID !== undefined &&
+  s.quorum !== undefined &&
+  s.quorum.status.operation === undefined &&
+  s.occupied.length >= s.quorum.spec.replicas &&
+  !member.deleting &&
+  [...member.pods, ...member.volumes].every(({ deleting }) => deleting);
+
+export const refusedSpec = (slots: readonly Slot[]): Step | undefined => {
+  for (const { member } of slots) {
+    if (etcdMinor(member.spec.version) === undefined) {
+      return {
+        do: 'AskHuman',
+        reason: 'VersionUnsupported',
+        message: `etcd ${member.spec.version} is not supported: there is no configuration for its minor version`,
+      };
+    }
+    const [problem] = optionProblems(member.spec.options ?? {});
+    if (problem !== undefined) return { do: 'AskHuman', reason: 'OptionsRefused', message: problem };
+  }
+  return undefined;
+};
+
+/** Answers if an old member of a takeover is away. etcd would refuse to add a member, and not say which one it misses. */
+export const untilOldMembersAnswer = (s: Situation): Step | undefined => {
+  const away = oldMembersIn(s).find(({ id }) => !isHealthy(s, id));
+  return away === undefined
+    ? undefined
+    : wait(
+        'TakingOver',
+        `a new member joins once old member ${away.name} answers. Start it, and make the Service of spec.takeover lead to it. If it is lost for good, run "etcdctl member remove ${away.id}"`,
+        RETRY_MS,
+      );
+};
+
+/** Answers if this member would end the old members of a takeover, because its version is too high for them. */
+export const refusedBesideOld = (s: Situation, { member }: Slot): Step | undefined => {
+  const { version } = member.spec;
+  // Once a member of the wanted minor version has joined, the upgrade is under way and has to be finished.
+  const hasJoined = s.occupied.some(
+    ({ pod }) => pod?.etcd.known === true && minorOf(pod.etcd.value.version) === minorOf(version),
+  );
+  const [message] = answersOfOld(s).flatMap(({ answer }) =>
+    answer === undefined
+      ? []
+      : (upgradeRefusal(hasJoined ? `${answer.version}-${version}` : answer.version, version) ?? []),
+  );
+  return message === undefined ? undefined : { do: 'AskHuman', reason: 'UpgradeRefused', message };
+};
+
+export const placement = (
+  slot: Slot,
+  incarnation: string,
+  config: MemberConfig,
+  makeVolume: boolean,
+  fill?: MemoryFill,
+): Placement => ({
+  member: named(slot.member),
+  incarnation,
+  config: config.text,
+  ...present({ trust: config.trust }),
+  initialState: config.initialState,
+  makeVolume,
+  ...present({ fill }),
+});

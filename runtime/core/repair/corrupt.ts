@@ -1,0 +1,74 @@
+/**
+ * Finds members whose data differs at the same revision. etcd's alarm CORRUPT makes every member unready and may name the wrong
+ * one. So the runtime compares the hashes of all voters itself. It replaces a member only if a majority of them has equal data,
+ * and the member has other data.
+ */
+import { agreementOf, alarmsIn } from '../cluster/alarms.ts';
+import type { Replacement, Rule } from '../cluster/rule.ts';
+import { type Listed, majority, type Situation, type Slot } from '../cluster/situation.ts';
+import { isCrashLooping } from '../pods/crash-loop.ts';
+import { lastExitOf } from '../pods/exit-reasons.ts';
+import { safeWithout } from '../pods/member-predicates.ts';
+import { repairHeld } from './repair-budget.ts';
+
+/** Whether etcd refuses to start, because its own check has found that its data differs from the other members'. */
+const refusesToStart = ({ pod }: Slot): boolean =>
+  pod !== undefined && isCrashLooping(pod) && lastExitOf(pod)?.reason === 'DataDiffers';
+
+export const hasCorruptAlarm = (s: Situation): boolean => alarmsIn(s).some(({ alarm }) => alarm === 'CORRUPT');
+
+/** Voters whose data differs from the majority's: their hash differs, or their etcd refuses to start for that reason. */
+export const differing = (s: Situation): readonly Replacement[] => {
+  const alarmed = hasCorruptAlarm(s);
+  const refusing = s.occupied.filter(refusesToStart);
+  if (!alarmed && refusing.length === 0) return [];
+  const agreement = agreementOf(s);
+  if (agreement === undefined || agreement.majority.length < majority(agreement.voters)) return [];
+  return [...(alarmed ? agreement.differing : []), ...refusing].flatMap((slot) => {
+    const { entry, member } = slot;
+    if (!entry.known || entry.value === undefined || entry.value.isLearner || member.deleting) return [];
+    const others = agreement.majority.map((one) => one.member.name).join(', ');
+    const why = `its data differs from that of ${others}, which agree`;
+    const instead = repairHeld(s, slot, 'DataDiffers', why);
+    return [
+      {
+        slot,
+        why,
+        reason: 'ReplacementHeld',
+        cause: 'DataDiffers',
+        safe: safeWithout(s, entry.value.id) && instead === undefined,
+        instead,
+      },
+    ];
+  });
+};
+
+export const clearCorruptAlarm: Rule<Listed> = {
+  answer: (s) => {
+    const alarms = alarmsIn(s).filter(({ alarm }) => alarm === 'CORRUPT');
+    if (alarms.length === 0) return undefined;
+    const agreement = agreementOf(s);
+    // The rule replaceMember first replaces voters whose data differs. A voter without a hash may differ as well, or decide who
+    // has the majority. So the alarm stays until every voter has sent a hash.
+    if (agreement === undefined || agreement.differing.length > 0 || agreement.silent.length > 0) return undefined;
+    const said = agreement.said.map((one) => one.said).join('; ');
+    const [first] = agreement.majority;
+    if (first === undefined) {
+      return {
+        do: 'AskHuman',
+        reason: 'CorruptAlarm',
+        message: `the members' data differs and no majority of the ${agreement.voters} voters agrees: ${said}. Restore a snapshot. Only if you know whose data is wrong, delete those EtcdMembers instead, one after the other`,
+      };
+    }
+    const blamed = s.occupied.find(({ memberID }) => alarms.some(({ memberId }) => memberId === memberID)) ?? first;
+    const instead = repairHeld(s, blamed, 'CorruptAlarm', `all voters agree (${said}) and the alarm was raised again`);
+    if (instead !== undefined) return instead;
+    return {
+      do: 'Disarm',
+      alarms,
+      reason: 'CorruptAlarm',
+      why: `all ${agreement.voters} voters agree: ${said}`,
+      repair: { member: blamed.member.name, cause: 'CorruptAlarm' },
+    };
+  },
+};

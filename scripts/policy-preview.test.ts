@@ -1,0 +1,133 @@
+import assert from 'node:assert/strict';
+import { describe, test } from 'node:test';
+import type { EtcdClusterSpec } from '../api/generated/etcdcluster.gen.ts';
+import type { EtcdPolicy, EtcdPolicyPatchOperation } from '../api/generated/etcdpolicy.gen.ts';
+import { INPUT_API_VERSION } from '../functions/composing/step-input.ts';
+import { claimSpec, policy } from '../functions/policy/policy.fixture.ts';
+import { previewCluster, previewObject, previewRollout } from './policy-preview.ts';
+
+const steps = ['Policy', 'Members', 'Network', 'Tls', 'Backup', 'Status', 'Overrides'].map((kind) => ({
+  apiVersion: INPUT_API_VERSION,
+  kind,
+}));
+const claimWith = (spec: Partial<EtcdClusterSpec> = {}) => ({
+  name: 'demo',
+  namespace: 'shop',
+  namespaceLabels: { plan: 'free' },
+  spec: claimSpec(spec),
+});
+
+const memory = (amount: string, more: Partial<EtcdPolicy['spec']> = {}) =>
+  policy('gold', { defaults: { resources: { limits: { memory: amount } } }, ...more });
+const patching = (operation: EtcdPolicyPatchOperation, more: Partial<EtcdPolicy['spec']> = {}) =>
+  policy('house', { patches: [{ target: 'EtcdMember', operations: [operation] }], ...more });
+const impossible = { op: 'remove', path: '/spec/template/spec/nothing' } as const;
+
+describe('a new cluster', () => {
+  test('shows what it gets and what is refused, even if it would not be made', () => {
+    const free = policy('free', { limits: { replicas: [0, 1] } });
+    assert.deepEqual(previewCluster(steps, claimWith(), [memory('1Gi'), free]), {
+      given: { 'resources.limits.memory': 'gold' },
+      refused: { free: 'spec.replicas 3 (allowed: 0, 1)' },
+      audited: { refused: {}, given: {} },
+      broken: [],
+    });
+  });
+
+  test('shows separately what policies in mode Audit would do', () => {
+    const audit = memory('1Gi', { mode: 'Audit', limits: { replicas: [1] } });
+    const { given, refused, audited } = previewCluster(steps, claimWith(), [audit]);
+    assert.deepEqual([given, refused], [{}, {}]);
+    assert.deepEqual(audited, {
+      refused: { gold: 'spec.replicas 3 (allowed: 1)' },
+      given: { gold: 'resources.limits.memory' },
+    });
+  });
+
+  for (const mode of ['Enforce', 'Audit'] as const) {
+    test(`shows broken patches of policies in mode ${mode}, even if a limit refuses the claim`, () => {
+      const broken = patching(impossible, { mode, limits: { replicas: [1] } });
+      const [problem, ...others] = previewCluster(steps, claimWith(), [broken]).broken;
+      assert.match(problem ?? '', /EtcdPolicy house, patch of EtcdMember: .* the path does not exist/);
+      assert.deepEqual(others, []);
+    });
+    test(`shows broken patches of its own spec in mode ${mode} once`, () => {
+      const patches = [
+        { target: 'EtcdCluster' as const, operations: [{ op: 'remove' as const, path: '/spec/nothing' }] },
+      ];
+      const { broken, audited } = previewCluster(steps, claimWith(), [policy('house', { mode, patches })]);
+      assert.equal(broken.length, 1);
+      assert.match(broken[0] ?? '', /EtcdPolicy house: the operation remove \/spec\/nothing does not apply/);
+      assert.deepEqual(audited.given, {});
+    });
+  }
+});
+
+test('snapshots are judged by the limits of the policies for their namespace', () => {
+  const stores = { limits: { storeIdentities: ['Secret'] } };
+  const policies = [
+    policy('free', stores),
+    policy('try', { ...stores, mode: 'Audit' }),
+    policy('paid', { ...stores, match: { namespaces: { matchLabels: { plan: 'paid' } } } }),
+  ];
+  const spec = { clusterRef: { name: 'demo' }, destination: { s3: { endpoint: 'https://s3.example', bucket: 'b' } } };
+  const { refused, audited } = previewObject('EtcdSnapshot', { ...claimWith(), spec }, policies);
+  const said = 'the identity at the S3 store Node (allowed: Secret)';
+  assert.deepEqual([refused, audited.refused], [{ free: said }, { try: said }]);
+});
+
+describe('a running cluster', () => {
+  const rollout = (was: EtcdPolicy[], policies: EtcdPolicy[], spec: Partial<EtcdClusterSpec> = {}) =>
+    previewRollout(steps, claimWith(spec), was, policies);
+  const change = { fields: ['resources.limits.memory'], restarts: 3 };
+
+  test('gets another default with its next edit', () => {
+    assert.deepEqual(rollout([memory('1Gi')], [memory('2Gi')]), { atOnce: undefined, nextEdit: change });
+  });
+
+  test('gets it at once with existing: Change', () => {
+    const next = memory('2Gi', { existing: 'Change' });
+    assert.deepEqual(rollout([memory('1Gi')], [next]), { atOnce: change, nextEdit: undefined });
+  });
+
+  test('loses the defaults of a removed policy with its next edit', () => {
+    assert.deepEqual(rollout([memory('1Gi')], [policy('other')]), { atOnce: undefined, nextEdit: change });
+  });
+
+  test('does not restart for an equal amount in another spelling, or for a label', () => {
+    const next = memory('1024Mi', {
+      existing: 'Change',
+      defaults: { resources: { limits: { memory: '1024Mi' } }, additionalMetadata: { labels: { team: 'a' } } },
+    });
+    assert.equal(rollout([memory('1Gi')], [next]).atOnce?.restarts, 0);
+  });
+
+  test('lists a field once if the policy gives the whole field', () => {
+    const peer = { certManager: { issuerRef: { name: 'etcd', kind: 'Issuer' as const } } };
+    const { atOnce } = rollout([policy('any')], [policy('tls', { existing: 'Change', defaults: { tls: { peer } } })]);
+    assert.deepEqual(atOnce, { fields: ['tls.peer'], restarts: 3 });
+  });
+
+  test('restarts for a patch of its members', () => {
+    const runtimeClass = { op: 'add', path: '/spec/template/spec/runtimeClassName', value: 'gvisor' } as const;
+    const { atOnce } = rollout([policy('any')], [patching(runtimeClass, { existing: 'Change' })]);
+    assert.deepEqual(atOnce, { fields: ['patches'], restarts: 3 });
+  });
+
+  test('is not changed by a limit, by policies that stay, or if its user has written the field', () => {
+    const unchanged = { atOnce: undefined, nextEdit: undefined };
+    const strict = memory('1Gi', { limits: { replicas: [1] } });
+    assert.deepEqual(rollout([strict], [strict]), unchanged);
+    assert.deepEqual(rollout([], [policy('free', { limits: { replicas: [1] } })]), unchanged);
+    const own = { resources: { limits: { memory: '4Gi' } } };
+    assert.deepEqual(rollout([memory('1Gi')], [memory('2Gi', { existing: 'Change' })], own), unchanged);
+  });
+
+  test('has no preview if the former policies are broken, since it is unknown how the cluster runs', () => {
+    const patches = [
+      { target: 'EtcdCluster' as const, operations: [{ op: 'remove' as const, path: '/spec/nothing' }] },
+    ];
+    const { atOnce } = rollout([policy('house', { patches })], [memory('2Gi', { existing: 'Change' })]);
+    assert.equal(atOnce, undefined);
+  });
+});

@@ -1,0 +1,166 @@
+/** Tells what policies would do to a claim, before they are applied. It needs no cluster. */
+
+import { equalJson } from '../api/equal-json.ts';
+import type { EtcdMember } from '../api/generated/etcdmember.gen.ts';
+import type { EtcdPolicy } from '../api/generated/etcdpolicy.gen.ts';
+import type { EtcdQuorum } from '../api/generated/etcdquorum.gen.ts';
+import { restartPart } from '../api/restart-part.ts';
+import type { Struct } from '../functions/composing/exchange.ts';
+import { QUORUM_KEY } from '../functions/composing/settling.ts';
+import { decide, differences } from '../functions/policy/decide.ts';
+import type { Gift } from '../functions/policy/effective.ts';
+import { judge } from '../functions/policy/judge.ts';
+import type { LimitedKind } from '../functions/policy/limits.ts';
+import { isFor } from '../functions/policy/match.ts';
+import { type ClaimInNamespace, type Rendered, render } from '../functions/policy/pipeline.ts';
+
+/** A text for some policies, by their names. */
+type ByPolicy = { readonly [policy: string]: string };
+
+export type Preview = {
+  /** For each field that a policy gives, the name of that policy. */
+  readonly given: ByPolicy;
+  /** What the limits do not allow in a new object: field, value, and what is allowed. */
+  readonly refused: ByPolicy;
+  /** What policies in mode Audit would refuse and give if their mode were Enforce. */
+  readonly audited: { readonly refused: ByPolicy; readonly given: ByPolicy };
+  /** Which patches do not apply, and why. */
+  readonly broken: readonly string[];
+};
+
+export const NOTHING: Preview = { given: {}, refused: {}, audited: { refused: {}, given: {} }, broken: [] };
+
+const namesOf = (policies: readonly EtcdPolicy[], mode: EtcdPolicy['spec']['mode']): readonly string[] =>
+  policies.filter(({ spec }) => spec.mode === mode).map(({ metadata }) => metadata.name ?? '');
+
+const only = (said: ByPolicy, names: readonly string[]): ByPolicy =>
+  Object.fromEntries(Object.entries(said).filter(([name]) => names.includes(name)));
+
+/** What policies would give to a new cluster, and what they would refuse in its claim. */
+export const previewCluster = (
+  steps: readonly Struct[],
+  claim: ClaimInNamespace,
+  policies: readonly EtcdPolicy[],
+): Preview => {
+  const { status } = decide({
+    claim: claim.spec,
+    namespace: claim.namespace,
+    namespaceLabels: claim.namespaceLabels,
+    policies,
+    accepted: undefined,
+    // For a new cluster that is refused, the verdict would not say what it gets.
+    exists: true,
+  });
+  const { given = {}, violations = {}, audited = {} } = status;
+  const broken = brokenPatches(steps, claim, policies);
+  return {
+    given,
+    refused: only(violations, namesOf(policies, 'Enforce')),
+    audited: {
+      refused: only(violations, namesOf(policies, 'Audit')),
+      // For a patch that does not apply, the verdict has the problem in place of the fields.
+      given: Object.fromEntries(Object.entries(audited).filter(([, text]) => !broken.includes(text))),
+    },
+    broken,
+  };
+};
+
+/** A refused claim would hide what patches do to its objects. */
+const withoutLimits = ({ spec: { limits: _, ...spec }, ...policy }: EtcdPolicy): EtcdPolicy => ({ ...policy, spec });
+
+const brokenPatches = (
+  steps: readonly Struct[],
+  claim: ClaimInNamespace,
+  policies: readonly EtcdPolicy[],
+): readonly string[] => {
+  const { problems } = render(steps, claim, policies.map(withoutLimits));
+  const isAudited = ({ spec }: EtcdPolicy): boolean => spec.mode === 'Audit' && spec.patches !== undefined;
+  if (!policies.some(isAudited)) return problems;
+  const enforced = policies.map(withoutLimits).map((policy) => ({
+    ...policy,
+    spec: { ...policy.spec, mode: 'Enforce' as const },
+  }));
+  return [...new Set([...problems, ...render(steps, claim, enforced).problems])];
+};
+
+/** What would be refused of a new object of the other kinds. Policies give them nothing. */
+export const previewObject = (
+  kind: LimitedKind,
+  { namespace, namespaceLabels, spec }: Omit<ClaimInNamespace, 'spec'> & { readonly spec: object },
+  policies: readonly EtcdPolicy[],
+): Preview => {
+  const refused = (mode: EtcdPolicy['spec']['mode']): ByPolicy =>
+    Object.fromEntries(
+      policies
+        .filter((policy) => policy.spec.mode === mode && isFor(policy, namespaceLabels))
+        .map(({ metadata, spec: { limits = {} } }) => [
+          metadata.name ?? '',
+          judge(limits, kind, { now: spec, was: {}, namespace }).join('; '),
+        ])
+        .filter(([, said]) => said !== ''),
+    );
+  return { ...NOTHING, refused: refused('Enforce'), audited: { refused: refused('Audit'), given: {} } };
+};
+
+export type Change = {
+  /** Fields of the claim such as `resources.limits.memory`, and `patches` for those of other objects. */
+  readonly fields: readonly string[];
+  /** How many members restart. */
+  readonly restarts: number;
+};
+
+export type Rollout = {
+  /** What changes as soon as the policies are applied, because of `existing: Change`. */
+  readonly atOnce: Change | undefined;
+  /** What changes in addition when a user edits the claim. */
+  readonly nextEdit: Change | undefined;
+};
+
+/** What new policies change in a cluster that runs with everything that the policies `was` give it. */
+export const previewRollout = (
+  steps: readonly Struct[],
+  claim: ClaimInNamespace,
+  was: readonly EtcdPolicy[],
+  policies: readonly EtcdPolicy[],
+): Rollout => {
+  const runs = render(steps, claim, was.map(withoutLimits));
+  const next = policies.map(withoutLimits);
+  const now = render(steps, claim, next, running(runs, claim));
+  const edited = render(steps, claim, next, running(now, { ...claim, spec: { ...claim.spec, ...EDITED } }));
+  return { atOnce: changeOf(runs, now), nextEdit: changeOf(now, edited) };
+};
+
+/** Makes the accepted claim differ from the present one, as after an edit. No step knows the field. */
+const EDITED = { edited: true };
+
+/** The objects of a cluster that has formed, with `accepted` as the claim that was last accepted. */
+const running = ({ objects }: Rendered, accepted: ClaimInNamespace): Rendered['objects'] => {
+  const quorum = objects[QUORUM_KEY] as EtcdQuorum | undefined;
+  if (quorum === undefined) return objects;
+  const policy = { given: quorum.spec.policy?.given ?? [], claim: accepted.spec };
+  const status = { phase: 'Running', clusterID: 'formed', version: quorum.spec.version };
+  return { ...objects, [QUORUM_KEY]: { ...quorum, spec: { ...quorum.spec, policy }, status } };
+};
+
+const changeOf = (before: Rendered, after: Rendered): Change | undefined => {
+  // If a patch of the former policies is broken, it is unknown how the cluster runs.
+  if (before.spec === undefined || after.spec === undefined) return undefined;
+  const fields = [
+    ...differences(before.spec, after.spec, ''),
+    ...(equalJson(patchesOf(before), patchesOf(after)) ? [] : ['patches']),
+  ];
+  if (fields.length === 0) return undefined;
+  const restarts = Object.entries(after.objects).filter(([key, object]) => restarted(before.objects[key], object));
+  return { fields, restarts: restarts.length };
+};
+
+const patchesOf = ({ objects }: Rendered): unknown => {
+  const given = ((objects[QUORUM_KEY] as EtcdQuorum | undefined)?.spec.policy?.given ?? []) as Gift[];
+  return given.flatMap(({ patches = [] }) => patches.filter(({ target }) => target !== 'EtcdCluster'));
+};
+
+/** The runtime decides in the same way: see docs/decisions/0011-what-a-rollout-compares.md. */
+const restarted = (before: object | undefined, after: object): boolean => {
+  const [was, now] = [before, after] as [EtcdMember | undefined, EtcdMember];
+  return was !== undefined && now.kind === 'EtcdMember' && !equalJson(restartPart(was.spec), restartPart(now.spec));
+};

@@ -1,0 +1,72 @@
+/** The files of a release from which people install the operator: images, packages, chart and manifests. */
+import { join } from 'node:path';
+import { builds, ensureBuilds, programPath } from '../../test/cluster/builds.ts';
+import { run } from '../../test/cluster/command.ts';
+import { buildFunctionPackage, buildRuntime, type RunCrossplane } from './build.ts';
+import { chartArtifactFile } from './chart-artifact.ts';
+import { buildConfiguration, configurationManifests } from './configuration.ts';
+import { imageIndex } from './image-index.ts';
+import { manifestFiles } from './manifest-files.ts';
+import { configurationName, functionName, release, runtimeName } from './names.ts';
+import type { NodeSystem } from './pinned-node-files.ts';
+
+const imageFile = (name: string): string => `${name}-${release}.oci.tar`;
+
+export const crossplane: RunCrossplane = async (args) => {
+  await ensureBuilds([builds.crossplaneCli]);
+  return run([programPath(builds.crossplaneCli, 'crossplane'), ...args], { timeoutMs: 600_000 });
+};
+
+/**
+ * The files by their names.
+ * @param prefix registry and path from which clusters pull the images
+ * @param systems one for each kind of processor
+ * @param scratch a folder for the parts of the images
+ */
+export async function operatorFiles(
+  prefix: string,
+  systems: readonly NodeSystem[],
+  scratch: string,
+): Promise<ReadonlyMap<string, Buffer>> {
+  const files = new Map<string, Buffer>();
+  const addImage = async (name: string, archives: readonly string[]): Promise<string> => {
+    const { archive, digest } = await imageIndex(archives, release);
+    files.set(imageFile(name), archive);
+    return digest;
+  };
+  const runtimes: string[] = [];
+  const functions: string[] = [];
+  for (const system of systems) {
+    // In a folder of its own, since each folder keeps only its newest image.
+    const how = { system, out: join(scratch, system.architecture), tag: release };
+    runtimes.push((await buildRuntime(how)).archive);
+    functions.push((await buildFunctionPackage(crossplane, how)).archive);
+  }
+  const digests = {
+    [runtimeName]: await addImage(runtimeName, runtimes),
+    [functionName]: await addImage(functionName, functions),
+  };
+  for (const [name, content] of await manifestFiles(prefix, digests)) files.set(name, content);
+  const source = { prefix, manifests: String(files.get('install.yaml')) };
+  const configuration = await buildConfiguration(crossplane, source, digests[functionName], scratch);
+  const digest = await addImage(configurationName, [configuration]);
+  return files.set('install-configuration.yaml', Buffer.from(await configurationManifests(source, digest)));
+}
+
+const push = (archive: string, reference: string, flags: readonly string[]): Promise<string> =>
+  run(['skopeo', 'copy', '--all', '--preserve-digests', ...flags, `oci-archive:${archive}`, `docker://${reference}`], {
+    timeoutMs: 1_200_000,
+  });
+
+/** Pushes the chart in the folder of a release. Helm expects the chart's version as the tag, without a `v`. */
+export async function pushChart(folder: string, prefix: string, ...flags: readonly string[]): Promise<void> {
+  await push(join(folder, chartArtifactFile), `${prefix}/etcd-operator:${release.slice(1)}`, flags);
+}
+
+/** Pushes the images in the folder of a release, and then the chart that refers to them. `flags` are for `skopeo copy`. */
+export async function pushImages(folder: string, prefix: string, ...flags: readonly string[]): Promise<void> {
+  for (const name of [runtimeName, functionName, configurationName]) {
+    await push(join(folder, imageFile(name)), `${prefix}/${name}:${release}`, flags);
+  }
+  await pushChart(folder, prefix, ...flags);
+}

@@ -1,0 +1,99 @@
+/**
+ * Node.js, its libraries and its certificates for the images of a release. Their versions stand here and in node-binaries.ts. So an
+ * image does not depend on the machine that builds it, and can be for another kind of processor.
+ */
+import { createHash } from 'node:crypto';
+import { mkdir, realpath, writeFile } from 'node:fs/promises';
+import { basename, join } from 'node:path';
+import { rootCertificates } from 'node:tls';
+import { CommandFailed, run } from '../../test/cluster/command.ts';
+import { cachedFolder } from './cached-folder.ts';
+import { type ImageFile, nodeFiles } from './image-archive.ts';
+import { nodeBinary } from './node-binaries.ts';
+
+export const architectures = ['amd64', 'arm64'] as const;
+export type Architecture = (typeof architectures)[number];
+
+/** Debian's packages with the libraries that Node.js loads. Debian keeps only the newest version of a package. */
+export const debianPackages = {
+  libc6: '2.36-9+deb12u15',
+  'libgcc-s1': '12.2.0-14+deb12u1',
+  'libstdc++6': '12.2.0-14+deb12u1',
+};
+
+/** The folder that Debian names by the kind of processor, and where a program looks for its loader. */
+export const places: Readonly<Record<Architecture, { readonly folder: string; readonly loader: string }>> = {
+  amd64: { folder: 'x86_64-linux-gnu', loader: '/lib64/ld-linux-x86-64.so.2' },
+  arm64: { folder: 'aarch64-linux-gnu', loader: '/lib/ld-linux-aarch64.so.1' },
+};
+
+const libraries = ['libc.so.6', 'libdl.so.2', 'libgcc_s.so.1', 'libm.so.6', 'libpthread.so.0'];
+
+/** The part of an image that is not our code. */
+export type NodeSystem = { readonly architecture: Architecture; readonly files: readonly ImageFile[] };
+
+/**
+ * @param packages for apt. Tests name them without a version, since they would fail when Debian has a newer one
+ */
+export async function pinnedNodeSystem(
+  architecture: Architecture,
+  packages = Object.entries(debianPackages).map(([name, version]) => `${name}=${version}`),
+): Promise<NodeSystem> {
+  const unpacked = await unpackedPackages(architecture, packages);
+  const { folder, loader } = places[architecture];
+  const file = async (from: string, path = from): Promise<ImageFile> => ({
+    path,
+    from: await realpath(join(unpacked, from)),
+    mode: 0o755,
+  });
+  const found = await Promise.all([
+    // In the package, the usual path is a link that would lead to the loader of this machine.
+    file(`/lib/${folder}/${basename(loader)}`, loader),
+    ...libraries.map((name) => file(`/lib/${folder}/${name}`)),
+    file(`/usr/lib/${folder}/libstdc++.so.6`),
+  ]);
+  const certificates = { content: `${rootCertificates.join('\n')}\n` };
+  const files = nodeFiles(await nodeBinary(`linux/${architecture}`), found, certificates);
+  return { architecture, files };
+}
+
+/** Downloads the packages by apt, which checks Debian's signature, and unpacks them into the cache. */
+function unpackedPackages(architecture: Architecture, packages: readonly string[]): Promise<string> {
+  const digest = createHash('sha256').update(packages.join()).digest('hex').slice(0, 12);
+  return cachedFolder(`debian-${architecture}-${digest}`, async (scratch) => {
+    const apt = await aptIn(scratch, architecture);
+    await apt('update');
+    await apt('download', ...packages).catch((error: unknown) => {
+      if (!(error instanceof CommandFailed) || !error.stderr.includes('was not found')) throw error;
+      throw new Error(
+        'Debian has newer versions of these packages: name them in scripts/release/pinned-node-files.ts',
+        {
+          cause: error,
+        },
+      );
+    });
+    await run(['sh', '-ec', 'for file in *.deb; do dpkg-deb --extract "$file" unpacked; done'], { cwd: scratch });
+    return join(scratch, 'unpacked');
+  });
+}
+
+/** Runs apt with lists and settings of its own, so that it does not change the machine. */
+async function aptIn(folder: string, architecture: Architecture): Promise<(...args: string[]) => Promise<string>> {
+  for (const path of ['lists/partial', 'archives/partial']) await mkdir(join(folder, path), { recursive: true });
+  const source = 'deb [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] http://deb.debian.org';
+  const sources = `${source}/debian bookworm main\n${source}/debian-security bookworm-security main\n`;
+  await writeFile(join(folder, 'sources.list'), sources);
+  const settings = [
+    `APT::Architecture=${architecture}`,
+    `APT::Architectures=${architecture}`,
+    // Otherwise apt changes to a user who may not write into this folder.
+    'APT::Sandbox::User=',
+    'Acquire::Languages=none',
+    'Dir::State::status=/dev/null',
+    `Dir::State::Lists=${join(folder, 'lists')}`,
+    `Dir::Cache=${folder}`,
+    `Dir::Etc::SourceList=${join(folder, 'sources.list')}`,
+    'Dir::Etc::SourceParts=/dev/null',
+  ].flatMap((setting) => ['-o', setting]);
+  return (...args) => run(['apt-get', ...settings, ...args], { cwd: folder, timeoutMs: 300_000 });
+}

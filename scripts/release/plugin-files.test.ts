@@ -1,0 +1,104 @@
+import assert from 'node:assert/strict';
+import { mkdir, mkdtemp, readdir, rm, symlink, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { delimiter, dirname, join } from 'node:path';
+import { after, before, test } from 'node:test';
+import { parse } from 'yaml';
+import manifest from '../../package.json' with { type: 'json' };
+import { run } from '../../test/cluster/command.ts';
+import { nodePackages } from './node-binaries.ts';
+import { launcher } from './plugin.ts';
+import { embedded, krewManifest, npmPackage, withoutSignature } from './plugin-files.ts';
+
+let folder: string;
+before(async () => {
+  folder = await mkdtemp(join(tmpdir(), 'plugin-files-'));
+});
+after(() => rm(folder, { recursive: true }));
+
+const env = { ...process.env, PATH: `${dirname(process.execPath)}${delimiter}${process.env.PATH}` };
+
+test('npm installs both programs from the package, which is the same each time', async () => {
+  const [archive, again] = [await npmPackage(), await npmPackage()];
+  assert.ok(archive.equals(again));
+  const file = join(folder, 'package.tgz');
+  await writeFile(file, archive);
+  await run(['npm', 'install', '--global', '--offline', '--prefix', folder, '--cache', join(folder, 'cache'), file], {
+    env,
+  });
+  const program = (name: string): string => join(folder, 'bin', name);
+  const version = await run([program('kubectl-etcd'), 'version', '--client'], { env });
+  assert.equal(version, `kubectl-etcd  v${manifest.version}\n`);
+  assert.match(await run([program('kubectl_complete-etcd'), 'stat'], { env }), /^status\t/);
+});
+
+test('"npm run plugin" installs a program that needs neither the Node.js in the PATH nor the checkout', async () => {
+  const [bin, outdated] = [join(folder, 'installed'), join(folder, 'outdated')];
+  await mkdir(outdated);
+  await writeFile(join(outdated, 'node'), '#!/bin/sh\necho "this Node.js is too old" >&2; exit 1\n', { mode: 0o755 });
+  await run([process.execPath, join(import.meta.dirname, 'plugin.ts'), '--to', bin]);
+  const asUser = { env: { PATH: [bin, outdated, '/usr/bin', '/bin'].join(delimiter) }, cwd: folder };
+  assert.equal(await run(['kubectl-etcd', 'version', '--client'], asUser), `kubectl-etcd  v${manifest.version}\n`);
+  assert.match(await run(['kubectl_complete-etcd', 'stat'], asUser), /^status\t/);
+  for (const entry of await readdir(bin, { withFileTypes: true })) assert.ok(entry.isFile(), entry.name);
+});
+
+test('what a single executable contains is the same each time', async () => {
+  assert.ok((await embedded()).equals(await embedded()));
+});
+
+test('on macOS the program runs by the Node.js beside it, also if it is called by a link', async () => {
+  const [archive, bin] = [join(folder, 'archive'), join(folder, 'links')];
+  for (const path of [archive, bin]) await mkdir(path);
+  await writeFile(join(archive, 'kubectl-etcd'), launcher('node'), { mode: 0o755 });
+  await writeFile(join(archive, 'kubectl-etcd.cjs'), 'console.log(process.execPath, process.argv.slice(2))');
+  await symlink(process.execPath, join(archive, 'node'));
+  await symlink(join(archive, 'kubectl-etcd'), join(bin, 'kubectl-etcd'));
+  const printed = await run([join(bin, 'kubectl-etcd'), 'a b', 'c'], { env: { PATH: '/usr/bin:/bin' } });
+  assert.equal(printed, `${process.execPath} [ 'a b', 'c' ]\n`);
+});
+
+test("krew's manifest names each archive with its digest", () => {
+  const archives = new Map([
+    ['linux/arm64', Buffer.from('a')],
+    ['windows/amd64', Buffer.from('')],
+  ] as const);
+  const { spec } = parse(krewManifest(archives, 'https://a.test/v1')) as { spec: { platforms: unknown[] } };
+  assert.deepEqual(spec.platforms, [
+    {
+      selector: { matchLabels: { os: 'linux', arch: 'arm64' } },
+      uri: `https://a.test/v1/kubectl-etcd-v${manifest.version}-linux-arm64.tar.gz`,
+      sha256: 'ca978112ca1bbdcafac231b39a23dc4da786eff8147c4e72b9807785afee48bb',
+      bin: 'kubectl-etcd',
+    },
+    {
+      selector: { matchLabels: { os: 'windows', arch: 'amd64' } },
+      uri: `https://a.test/v1/kubectl-etcd-v${manifest.version}-windows-amd64.tar.gz`,
+      sha256: 'e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855',
+      bin: 'kubectl-etcd.exe',
+    },
+  ]);
+});
+
+test('the signature of a program for Windows goes with the entry that names it', () => {
+  const program = Buffer.alloc(600, 1);
+  program.writeUInt32LE(64, 0x3c);
+  program.write('PE\0\0', 64, 'latin1');
+  program.writeUInt16LE(0x20b, 64 + 24);
+  const entry = 64 + 24 + 112 + 32;
+  program.writeUInt32LE(500, entry);
+  program.writeUInt32LE(100, entry + 4);
+  const found = withoutSignature(program);
+  assert.equal(found.length, 500);
+  assert.deepEqual([found.readUInt32LE(entry), found.readUInt32LE(entry + 4)], [0, 0]);
+  assert.equal(withoutSignature(found), found);
+  program.writeUInt32LE(50, entry + 4);
+  assert.throws(() => withoutSignature(program), /not at the end/);
+  assert.throws(() => withoutSignature(Buffer.alloc(600)), /no 64-bit program for Windows/);
+});
+
+test('Node.js for Linux and Windows has the version that the tests run with', () => {
+  const { node } = manifest.dependencies;
+  const { 'linux/amd64': linux, 'linux/arm64': arm, 'windows/amd64': windows } = nodePackages;
+  assert.deepEqual([linux.version, arm.version, windows.version], [node, node, node]);
+});

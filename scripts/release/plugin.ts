@@ -1,0 +1,143 @@
+/** Bundles `kubectl etcd` into files that need nothing but Node.js. `npm run plugin` installs them together with Node.js. */
+import { chmod, copyFile, mkdir, mkdtempDisposable, readdir, rename, rm, writeFile } from 'node:fs/promises';
+import { homedir } from 'node:os';
+import { delimiter, join, resolve } from 'node:path';
+import { Command } from 'commander';
+import { type BuildOptions, build, type Plugin } from 'esbuild';
+import { root } from './bundle.ts';
+
+/** kubectl looks for a program of this name when it is called with `etcd`. */
+export const pluginName = 'kubectl-etcd';
+
+/** What only some commands need: above all the operator's own rules. They are as large as the rest, so only these commands read them. */
+export const rulesName = 'kubectl-etcd-rules.cjs';
+
+/** The page of `kubectl etcd ui`. Only that command reads it. */
+export const pageName = 'kubectl-etcd-page.cjs';
+
+/** kubectl runs this program for a shell that completes a command. It lies beside the other one. */
+export const completerName = 'kubectl_complete-etcd';
+const completer = `#!/bin/sh
+exec "$(dirname "$0")/${pluginName}" __complete "$@" 2>/dev/null
+`;
+
+/**
+ * Since this version, Node.js can reach the API server through a proxy. Without the check, an older one would fail somewhere in the
+ * middle, with an error that names no cause.
+ */
+const banner = `#!/usr/bin/env node
+var release = process.versions.node.split('.').map(Number);
+if (release[0] < 24 || (release[0] === 24 && release[1] < 5)) {
+  console.error('${pluginName} needs Node 24.5 or later, and this is ' + process.version);
+  process.exit(1);
+}`;
+
+/** For all files of the program. */
+export const bundled = {
+  absWorkingDir: root,
+  bundle: true,
+  platform: 'node',
+  target: 'node18',
+  // Node.js takes a file without an extension as CommonJS.
+  format: 'cjs',
+  // Only the runtime reads kubeconfigs by this library. It would make the program ten times as large.
+  external: ['@kubernetes/client-node'],
+  // Node.js reads the whole file at each start.
+  minify: true,
+  legalComments: 'eof',
+  logLevel: 'warning',
+} satisfies BuildOptions;
+
+/** The versions of Node.js that the banner lets pass. */
+export const pluginEngines = { node: '>=24.5' };
+
+/** The program loads these files from beside it, and only for the commands that need them. */
+const apart: Plugin = {
+  name: 'apart',
+  setup: ({ onResolve }) => {
+    onResolve({ filter: /\/lazy\.ts$/ }, () => ({ path: `./${rulesName}`, external: true }));
+    onResolve({ filter: /\/assets\.ts$/ }, () => ({ path: `./${pageName}`, external: true }));
+  },
+};
+
+/** One text with all that this file of the page imports. */
+const forBrowser = async (entryPoint: string): Promise<string> => {
+  const { outputFiles } = await build({
+    ...{ absWorkingDir: root, entryPoints: [entryPoint], write: false, logLevel: 'warning' },
+    ...{ bundle: true, minify: true, format: 'esm', target: 'es2023' },
+  });
+  return outputFiles.map(({ text }) => text).join('');
+};
+
+/**
+ * Writes the program into a folder. It replaces the file at once, so that a running `--watch` is not disturbed.
+ * @returns the path of the file
+ */
+export async function bundlePlugin(folder: string): Promise<string> {
+  const file = join(folder, pluginName);
+  const scratch = `${file}.${process.pid}.part`;
+  await mkdir(folder, { recursive: true });
+  try {
+    await build({ ...bundled, entryPoints: ['kubectl/lazy.ts'], outfile: scratch });
+    await rename(scratch, join(folder, rulesName));
+    const [script, style] = await Promise.all(
+      ['kubectl/commands/ui/browser/main.ts', 'kubectl/commands/ui/browser/page.css'].map(forBrowser),
+    );
+    const define = { PAGE_SCRIPT: JSON.stringify(script), PAGE_STYLE: JSON.stringify(style) };
+    await build({ ...bundled, entryPoints: ['kubectl/commands/ui/assets.ts'], outfile: scratch, define });
+    await rename(scratch, join(folder, pageName));
+    await build({
+      ...bundled,
+      entryPoints: ['kubectl/main.ts'],
+      outfile: scratch,
+      plugins: [apart],
+      banner: { js: banner },
+    });
+    await chmod(scratch, 0o755);
+    await rename(scratch, file);
+    await writeFile(join(folder, completerName), completer, { mode: 0o755 });
+  } finally {
+    await rm(scratch, { force: true });
+  }
+  return file;
+}
+
+/** Starts the program with the Node.js binary of this name beside it. krew and Homebrew call this file by a link. */
+export const launcher = (node: string): string => `#!/bin/sh
+folder=$(dirname "$(readlink -f "$0")")
+exec "$folder/${node}" "$folder/${pluginName}.cjs" "$@"
+`;
+
+/**
+ * Installs the program with a copy of the Node.js that runs this script. npm scripts use the project's own Node.js, whereas the one
+ * in the user's PATH may be too old for the program.
+ * @returns the path of the program
+ */
+async function installPlugin(folder: string): Promise<string> {
+  // Not `node`, which would hide the user's own. And kubectl would take a name that begins with `kubectl-` for a plugin.
+  const node = `node-for-${pluginName}`;
+  await mkdir(folder, { recursive: true });
+  await using scratch = await mkdtempDisposable(join(folder, `.${pluginName}-`));
+  const program = await bundlePlugin(scratch.path);
+  await rename(program, `${program}.cjs`);
+  await chmod(`${program}.cjs`, 0o644);
+  await copyFile(process.execPath, join(scratch.path, node));
+  const dependencies = await readdir(scratch.path);
+  await writeFile(program, launcher(node), { mode: 0o755 });
+  // Unlike a write, a rename also replaces a program that is running.
+  for (const name of [...dependencies, pluginName]) await rename(join(scratch.path, name), join(folder, name));
+  return join(folder, pluginName);
+}
+
+if (import.meta.main) {
+  const { to } = new Command('plugin')
+    .description('Bundles "kubectl etcd" and installs it.')
+    .option('--to <folder>', 'where to put it: a folder in your PATH', join(homedir(), '.local/bin'))
+    .parse()
+    .opts<{ to: string }>();
+  const file = await installPlugin(resolve(to));
+  const isInPath = (process.env.PATH ?? '').split(delimiter).includes(resolve(to));
+  console.log(
+    `${file}\n${isInPath ? 'Try it: kubectl etcd status -A' : `Add ${resolve(to)} to your PATH. Then: kubectl etcd status -A`}`,
+  );
+}
