@@ -1,6 +1,6 @@
 /**
  * Every option of etcd that a claim may set. A new option is a new entry here; all else follows from it:
- * - `npm run generate` writes the schemas of `spec.options` in EtcdCluster and EtcdMember, the types and docs/api.md;
+ * - `npm run generate` writes the schemas of `spec.options` in EtcdCluster and EtcdMember, the types and docs/reference/api.md;
  * - the runtime checks the values and writes them into etcd's configuration file;
  * - `npm run check` asks for a value in test/contract/etcd-config.test.ts, and for a test of the option's effect on real etcd in
  *   test/contract/etcd-options.test.ts. Run both files: each minor version may read an option differently.

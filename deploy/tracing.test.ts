@@ -5,8 +5,8 @@ import { test } from 'node:test';
 import { parse, parseAllDocuments } from 'yaml';
 import { root } from '../scripts/release/bundle.ts';
 
-test('the patch in docs/tracing.md fits the Deployment', async () => {
-  const text = await readFile(join(root, 'docs/tracing.md'), 'utf8');
+test('the patch in docs/guides/tracing.md fits the Deployment', async () => {
+  const text = await readFile(join(root, 'docs/guides/tracing.md'), 'utf8');
   const [, yaml = ''] = /```yaml\n(patches:[\s\S]*?)```/.exec(text) ?? [];
   const [patch] = (parse(yaml) as { patches: { target: { kind: string; name: string }; patch: string }[] }).patches;
   assert.ok(patch);

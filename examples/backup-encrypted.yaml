@@ -1,5 +1,5 @@
 # Takes a snapshot every night and encrypts it before it leaves the Pod. Only this Secret has the key. Keep a copy of it outside
-# the cluster: without the key, no snapshot can be read. See docs/snapshots.md.
+# the cluster: without the key, no snapshot can be read. See docs/guides/backup.md.
 apiVersion: v1
 kind: Secret
 metadata:

@@ -1,5 +1,5 @@
 # Looks each Sunday whether members of the cluster "demo" have much free space in their database files, and gives it back to their
-# volumes. See docs/full-database.md.
+# volumes. See docs/runbooks/database-full.md.
 apiVersion: etcd-operator.cozystack.io/v1alpha2
 kind: EtcdDefragPolicy
 metadata:

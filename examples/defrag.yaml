@@ -1,4 +1,4 @@
-# Gives free space in the database files of the cluster "demo" back to its volumes, one member at a time. See docs/full-database.md.
+# Gives free space in the database files of the cluster "demo" back to its volumes, one member at a time. See docs/runbooks/database-full.md.
 apiVersion: etcd-operator.cozystack.io/v1alpha2
 kind: EtcdDefrag
 metadata:

@@ -1,5 +1,5 @@
 # A manifest for the Go operator from which this API comes, with all that its charts write. It works here without a change. That
-# operator accepted some changes that had no effect on running members. Here they have an effect. See docs/install.md.
+# operator accepted some changes that had no effect on running members. Here they have an effect. See docs/getting-started/installation.md.
 apiVersion: etcd-operator.cozystack.io/v1alpha2
 kind: EtcdCluster
 metadata:
@@ -19,7 +19,7 @@ spec:
       cpu: "1"
       memory: "1Gi"
   options:
-    quotaBackendBytes: 3221225472 # the volume fills up before this quota: see docs/full-database.md
+    quotaBackendBytes: 3221225472 # the volume fills up before this quota: see docs/runbooks/database-full.md
     autoCompactionMode: periodic
     autoCompactionRetention: "5m"
     snapshotCount: 10000

@@ -1,5 +1,5 @@
 # Turns on etcd's own users and passwords. This needs TLS, since passwords would otherwise be sent unencrypted. The Secret has
-# root's password; edit the Secret to change it. Make other users with etcdctl, see docs/clients.md. Members need TLS as well: without
+# root's password; edit the Secret to change it. Make other users with etcdctl, see docs/guides/clients.md. Members need TLS as well: without
 # it, any process that reaches port 2380 of a member could write data and turn the passwords off.
 apiVersion: v1
 kind: Secret

@@ -1,4 +1,4 @@
-# Uses your own certificates. docs/tls.md shows which names they need, and how to make these Secrets with openssl. You can make the
+# Uses your own certificates. docs/guides/tls.md shows which names they need, and how to make these Secrets with openssl. You can make the
 # Secrets later: members start once all of them are valid. The condition CertificatesValid shows what is missing or wrong.
 apiVersion: etcd-operator.cozystack.io/v1alpha2
 kind: EtcdCluster

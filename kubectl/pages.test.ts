@@ -39,7 +39,7 @@ test('every command of kubectl etcd in the pages exists, with its flags', async 
 });
 
 test('the commands that make room in a full database are allowed', async () => {
-  const calls = commandsIn(await readFile(join(root, 'docs/full-database.md'), 'utf8'))
+  const calls = commandsIn(await readFile(join(root, 'docs/runbooks/database-full.md'), 'utf8'))
     .filter(([name]) => name === 'ctl')
     .map((words) => callOf(words.slice(words.indexOf('--') + 1), words.includes('--write'), 'demo'));
   assert.equal(calls.length, 3);

@@ -1,4 +1,4 @@
-/** Writes docs/api.md and a page for each kind: every field with type, default, meaning and rules, from the schemas that the API server has. */
+/** Writes docs/reference/api.md and a page for each kind: every field with type, default, meaning and rules, from the schemas that the API server has. */
 import { type Column, type Field, fieldsOf, type Kind, kubernetesType, type Schema } from './schema.ts';
 
 /** Kinds that people write, in the order of the page. The operator writes all others, and people only read them. */
@@ -172,5 +172,8 @@ export const apiReference = (all: Kind[]): [path: string, text: string][] => {
     )} lists the objects of all kinds. A text in quotation marks is the answer of the API server when a rule is broken.`,
     table(['Kind', 'Who writes it', 'What it is'], overview),
   ]);
-  return [...all.map((kind): [string, string] => [`docs/${pathOf(kind)}`, kindPage(kind)]), ['docs/api.md', index]];
+  return [
+    ...all.map((kind): [string, string] => [`docs/reference/${pathOf(kind)}`, kindPage(kind)]),
+    ['docs/reference/api.md', index],
+  ];
 };

@@ -20,7 +20,7 @@ export const argocdSettings = async (root: string): Promise<string> => {
   const settings = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'argocd-cm' }, data };
   return (
     `# Generated from ${CHECKS} by npm run generate. Change those files, not this one.\n` +
-    '# This is a patch for the ConfigMap of Argo CD. docs/gitops.md shows how to apply it.\n' +
+    '# This is a patch for the ConfigMap of Argo CD. docs/guides/gitops.md shows how to apply it.\n' +
     stringify(settings, { lineWidth: 0, blockQuote: 'literal' })
   );
 };

@@ -75,7 +75,8 @@ test('every decision stands in the list under its own title, with a number that 
 });
 
 test('the page about the installation names the versions that the tests run', async () => {
-  const [, table = ''] = /^## What you need\n([\s\S]*?)\n\n[^|]/m.exec(await read('docs/install.md')) ?? [];
+  const [, table = ''] =
+    /^## What you need\n([\s\S]*?)\n\n[^|]/m.exec(await read('docs/getting-started/installation.md')) ?? [];
   const tested = table
     .split('\n')
     .slice(3)

@@ -80,7 +80,7 @@ const strayOption = (path: string, option: string): string => {
   const others = DEFINITIONS.filter((definition) => definition !== path).join(', ');
   return [
     `${path}: spec.options.${option} would never reach etcd, since api/etcd-options.ts lacks it.`,
-    `Add it there and run npm run generate, which also writes ${others}, the types and docs/api.md.`,
+    `Add it there and run npm run generate, which also writes ${others}, the types and docs/reference/api.md.`,
     'If the option is no longer wanted, delete it here.',
   ].join(' ');
 };

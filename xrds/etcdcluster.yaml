@@ -1545,7 +1545,7 @@ spec:
                           required: [name]
                           description: >-
                             Secret with the certificate that members show to clients: tls.crt, tls.key and ca.crt. It
-                            must be valid for every member that the cluster can ever have, see docs/tls.md. With
+                            must be valid for every member that the cluster can ever have, see docs/guides/tls.md. With
                             operatorClientSecretRef, clients must show a certificate that this ca.crt has signed.
                           properties:
                             name: {type: string, minLength: 1, maxLength: 253, description: Name of the Secret.}
@@ -1709,7 +1709,7 @@ spec:
                           required: [name]
                           description: >-
                             Secret with the certificate that members show to each other: tls.crt, tls.key and ca.crt. It
-                            must be valid for every member that the cluster can ever have, see docs/tls.md.
+                            must be valid for every member that the cluster can ever have, see docs/guides/tls.md.
                           properties:
                             name: {type: string, minLength: 1, maxLength: 253, description: Name of the Secret.}
                         certManager:

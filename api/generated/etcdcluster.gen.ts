@@ -673,7 +673,7 @@ export interface EtcdClusterClientService {
   trafficDistribution?: EtcdClusterClientServiceTrafficDistribution;
 }
 /**
- * Secret with the certificate that members show to clients: tls.crt, tls.key and ca.crt. It must be valid for every member that the cluster can ever have, see docs/tls.md. With operatorClientSecretRef, clients must show a certificate that this ca.crt has signed.
+ * Secret with the certificate that members show to clients: tls.crt, tls.key and ca.crt. It must be valid for every member that the cluster can ever have, see docs/guides/tls.md. With operatorClientSecretRef, clients must show a certificate that this ca.crt has signed.
  */
 export interface EtcdClusterTlsClientServerSecretRef {
   /**
@@ -784,7 +784,7 @@ export interface EtcdClusterTlsClientCertManager {
  */
 export interface EtcdClusterTlsClient {
   /**
-   * Secret with the certificate that members show to clients: tls.crt, tls.key and ca.crt. It must be valid for every member that the cluster can ever have, see docs/tls.md. With operatorClientSecretRef, clients must show a certificate that this ca.crt has signed.
+   * Secret with the certificate that members show to clients: tls.crt, tls.key and ca.crt. It must be valid for every member that the cluster can ever have, see docs/guides/tls.md. With operatorClientSecretRef, clients must show a certificate that this ca.crt has signed.
    */
   serverSecretRef?: EtcdClusterTlsClientServerSecretRef;
   /**
@@ -797,7 +797,7 @@ export interface EtcdClusterTlsClient {
   certManager?: EtcdClusterTlsClientCertManager;
 }
 /**
- * Secret with the certificate that members show to each other: tls.crt, tls.key and ca.crt. It must be valid for every member that the cluster can ever have, see docs/tls.md.
+ * Secret with the certificate that members show to each other: tls.crt, tls.key and ca.crt. It must be valid for every member that the cluster can ever have, see docs/guides/tls.md.
  */
 export interface EtcdClusterTlsPeerSecretRef {
   /**
@@ -857,7 +857,7 @@ export interface EtcdClusterTlsPeerCertManager {
  */
 export interface EtcdClusterTlsPeer {
   /**
-   * Secret with the certificate that members show to each other: tls.crt, tls.key and ca.crt. It must be valid for every member that the cluster can ever have, see docs/tls.md.
+   * Secret with the certificate that members show to each other: tls.crt, tls.key and ca.crt. It must be valid for every member that the cluster can ever have, see docs/guides/tls.md.
    */
   secretRef?: EtcdClusterTlsPeerSecretRef;
   /**

@@ -1,5 +1,5 @@
 # Generated from deploy/argocd/resource_customizations by npm run generate. Change those files, not this one.
-# This is a patch for the ConfigMap of Argo CD. docs/gitops.md shows how to apply it.
+# This is a patch for the ConfigMap of Argo CD. docs/guides/gitops.md shows how to apply it.
 apiVersion: v1
 kind: ConfigMap
 metadata:

@@ -1,4 +1,4 @@
-/** Checks the settings for Argo CD that docs/gitops.md installs. */
+/** Checks the settings for Argo CD that docs/guides/gitops.md installs. */
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -7,9 +7,9 @@ import { GROUP } from '../../api/names.ts';
 import { root } from '../../scripts/release/bundle.ts';
 import { healthChecks, readYaml } from './health.fixture.ts';
 
-const page = await readFile(join(root, 'docs/gitops.md'), 'utf8');
+const page = await readFile(join(root, 'docs/guides/gitops.md'), 'utf8');
 
-test('the file that docs/gitops.md installs has each health check under the key by which Argo CD finds it', async () => {
+test('the file that docs/guides/gitops.md installs has each health check under the key by which Argo CD finds it', async () => {
   const [, file = ''] = /--type merge --patch-file (\S+)/.exec(page) ?? [];
   const settings = await readYaml<{ kind: string; metadata: object; data: Record<string, string> }>(root, file);
   assert.deepEqual([settings.kind, settings.metadata], ['ConfigMap', { name: 'argocd-cm' }]);

@@ -113,7 +113,9 @@ const claimWith = (request: RunFunctionRequest, effective: unknown): Claim => {
     shaped(wanted, effective === undefined ? 'spec' : 'spec of the effective claim'),
   );
   if (refused.length > 0) {
-    throw new Unrenderable(`spec.extraArgs has ${refused.join(', ')}, which cannot be set there; see docs/install.md`);
+    throw new Unrenderable(
+      `spec.extraArgs has ${refused.join(', ')}, which cannot be set there; see docs/getting-started/installation.md`,
+    );
   }
   const version: unknown = spec.version;
   if (typeof version !== 'string' || !/^\d+\.\d+\.\d+$/.test(version)) {

@@ -1,4 +1,4 @@
-/** Shows that the policies in examples/ do what docs/policy.md says, and that its table has all limits. */
+/** Shows that the policies in examples/ do what docs/guides/policies.md says, and that its table has all limits. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { EtcdClusterSpec } from '../../api/generated/etcdcluster.gen.ts';

@@ -1,4 +1,4 @@
-/** Reads docs/policy.md and the policies in examples/, so that tests can compare them with what the operator does. */
+/** Reads docs/guides/policies.md and the policies in examples/, so that tests can compare them with what the operator does. */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { parse, parseAllDocuments } from 'yaml';
@@ -8,7 +8,7 @@ import { policy } from './policy.fixture.ts';
 
 const root = join(import.meta.dirname, '../..');
 
-export const page = await readFile(join(root, 'docs/policy.md'), 'utf8');
+export const page = await readFile(join(root, 'docs/guides/policies.md'), 'utf8');
 
 /** The YAML examples of the page, from top to bottom. */
 export const examplesInPage = [...page.matchAll(/^ *```yaml\n([\s\S]*?)^ *```/gm)].map(([, yaml = '']) => parse(yaml));

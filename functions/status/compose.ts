@@ -48,7 +48,7 @@ export const composeStatus: Compose = renderable((request) => {
 /**
  * The claim as Crossplane shall apply it. Crossplane adds the conditions that it has read from its cache, which often lacks its own
  * last write. Old conditions would then come back, such as Ready=True in the middle of a change. With the `resourceVersion` of the
- * cached copy, the API server refuses that write, and Crossplane reads the claim again (see docs/decisions/0016).
+ * cached copy, the API server refuses that write, and Crossplane reads the claim again (see docs/design/architecture.md).
  */
 const claimWith = ({ observed, desired }: RunFunctionRequest, status: ProjectedStatus): object => {
   const before = record(desired?.composite?.resource);

@@ -38,7 +38,7 @@ const consentsText = (page: Page, explanation: ClusterExplanation): string[] =>
   explanation.consents.length === 0
     ? []
     : [
-        paint(page, 'bad', 'The last resort, which gives data up. Read docs/quorum-loss.md first'),
+        paint(page, 'bad', 'The last resort, which gives data up. Read docs/runbooks/quorum-loss.md first'),
         ...unheardText(page, explanation),
         ...explanation.consents.flatMap(({ says, line }) => [...indented(page, says), `      ${line}`]),
       ];

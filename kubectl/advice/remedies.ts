@@ -44,17 +44,17 @@ import {
   volume,
 } from './data-actions.ts';
 
-const CHANGES = 'docs/changes.md';
-const DELETION = 'docs/deletion.md';
-const DATA = 'docs/faults/data.md';
-const PODS = 'docs/faults/pods.md';
-const POLICY = 'docs/policy.md';
-const SPACE = 'docs/full-database.md';
-const TLS = 'docs/tls.md';
-const QUORUM_LOSS = 'docs/quorum-loss.md';
-const RESTORES = 'docs/restore-in-place.md';
-const SECRETS = 'docs/certificates-and-passwords.md';
-const SNAPSHOTS = 'docs/snapshots.md';
+const CHANGES = 'docs/guides/scaling-and-updates.md';
+const DELETION = 'docs/guides/deletion.md';
+const DATA = 'docs/runbooks/data-corruption.md';
+const PODS = 'docs/runbooks/pod-not-running.md';
+const POLICY = 'docs/guides/policies.md';
+const SPACE = 'docs/runbooks/database-full.md';
+const TLS = 'docs/guides/tls.md';
+const QUORUM_LOSS = 'docs/runbooks/quorum-loss.md';
+const RESTORES = 'docs/guides/restore.md';
+const SECRETS = 'docs/guides/rotation.md';
+const SNAPSHOTS = 'docs/guides/backup.md';
 
 const FIELD = 'the field that the message names';
 
@@ -175,10 +175,10 @@ export const GROUPS: readonly Group[] = [
     offer: all(describe, changedPod),
     page: `${PODS}#another-container-of-the-pod-fails`,
   },
-  { reasons: ['MemberListUnknownMember'], offer: unknownMember, page: 'docs/faults/members.md' },
+  { reasons: ['MemberListUnknownMember'], offer: unknownMember, page: 'docs/runbooks/unexpected-members.md' },
   { reasons: ['RepairDelayed'], offer: describe, page: DATA },
-  { reasons: ['ForeignMembers'], offer: foreignObjects, page: 'docs/takeover.md' },
-  { reasons: ['TakeoverBlocked', 'TakeoverConsent'], offer: edit('takeover'), page: 'docs/takeover.md' },
+  { reasons: ['ForeignMembers'], offer: foreignObjects, page: 'docs/guides/migration.md' },
+  { reasons: ['TakeoverBlocked', 'TakeoverConsent'], offer: edit('takeover'), page: 'docs/guides/migration.md' },
   {
     reasons: ['BudgetTaken'],
     offer: ({ cluster }, kubectl) => [
@@ -220,7 +220,7 @@ export const GROUPS: readonly Group[] = [
   { reasons: ['QuorumLost', 'RecoveryBlocked'], offer: all(mayReturn, nodesBack, recovery), page: QUORUM_LOSS },
   { reasons: ['VolumeCopied'], offer: recovery, page: `${QUORUM_LOSS}#volumes-copied-from-another-namespace` },
   { reasons: ['AllDataLost'], offer: all(snapshots, recovery), page: QUORUM_LOSS },
-  { reasons: ['SeedingFailed'], offer: all(watch, seeding), page: 'docs/faults/restores.md' },
+  { reasons: ['SeedingFailed'], offer: all(watch, seeding), page: 'docs/runbooks/restore-failing.md' },
   { reasons: ['Recovering'], offer: watch, page: QUORUM_LOSS },
   { reasons: ['RecoveryRefused'], offer: edit('or remove spec.recovery'), page: QUORUM_LOSS },
 

@@ -89,7 +89,7 @@ const absent = async (reader: Reader, namespace: string, name: string): Promise<
   const deleted = ifKnown(await readDeleted(reader, namespace))?.find((one) => one.name === name);
   if (deleted !== undefined) {
     return new Problem(
-      `EtcdCluster ${name} in namespace ${namespace} was deleted. Its volumes stay ${untilWords(deleted)}: apply the same EtcdCluster again to get its data back. See docs/deletion.md`,
+      `EtcdCluster ${name} in namespace ${namespace} was deleted. Its volumes stay ${untilWords(deleted)}: apply the same EtcdCluster again to get its data back. See docs/guides/deletion.md`,
     );
   }
   const others = (await readClaims(reader, namespace)).map((claim) => claim.metadata.name);

@@ -10,13 +10,11 @@ type Use = 'reads' | 'writes' | 'endless' | { readonly instead: (cluster: string
 const instead = (text: string): Use => ({ instead: (cluster) => text.replaceAll('NAME', cluster) });
 
 const BY_ITSELF = 'The operator does this by itself';
-const PASSWORDS = instead(
-  'The claim decides about passwords: set spec.auth.enabled (docs/certificates-and-passwords.md)',
-);
+const PASSWORDS = instead('The claim decides about passwords: set spec.auth.enabled (docs/guides/rotation.md)');
 const VERSION = instead(
-  'Set spec.version of the claim: the operator then begins or cancels the downgrade (docs/changes.md)',
+  'Set spec.version of the claim: the operator then begins or cancels the downgrade (docs/guides/scaling-and-updates.md)',
 );
-const FULL = `${BY_ITSELF} once enough keys are deleted and their history is compacted (docs/full-database.md#writes-are-refused)`;
+const FULL = `${BY_ITSELF} once enough keys are deleted and their history is compacted (docs/runbooks/database-full.md#writes-are-refused)`;
 
 /** What to do with a command, by its first words. Only listed commands run, because an unknown one may be dangerous. */
 const COMMANDS: Readonly<Record<string, Use>> = {
@@ -59,7 +57,9 @@ const COMMANDS: Readonly<Record<string, Use>> = {
   'alarm disarm': instead(FULL),
   'auth disable': PASSWORDS,
   'auth enable': PASSWORDS,
-  defrag: instead(`${BY_ITSELF} when a database is full. Before that, run kubectl etcd defrag (docs/full-database.md)`),
+  defrag: instead(
+    `${BY_ITSELF} when a database is full. Before that, run kubectl etcd defrag (docs/runbooks/database-full.md)`,
+  ),
   'downgrade cancel': VERSION,
   'downgrade enable': VERSION,
   'downgrade validate': VERSION,
@@ -72,9 +72,9 @@ const COMMANDS: Readonly<Record<string, Use>> = {
   'move-leader': instead(
     `${BY_ITSELF} before it restarts the leader, and when you cordon its node. At other times: kubectl etcd lead MEMBER`,
   ),
-  'snapshot restore': instead('Make an EtcdRestore (docs/restore-in-place.md)'),
+  'snapshot restore': instead('Make an EtcdRestore (docs/guides/restore.md)'),
   'snapshot save': instead(
-    'Run kubectl etcd snapshot take NAME, then kubectl etcd snapshot download SNAPSHOT. Without a quorum: docs/quorum-loss.md',
+    'Run kubectl etcd snapshot take NAME, then kubectl etcd snapshot download SNAPSHOT. Without a quorum: docs/runbooks/quorum-loss.md',
   ),
 };
 

@@ -1,4 +1,4 @@
-/** A person deletes a cluster in use with kubectl, and gets it back as docs/deletion.md says. `npm run gitops` has the same with Git. */
+/** A person deletes a cluster in use with kubectl, and gets it back as docs/guides/deletion.md says. `npm run gitops` has the same with Git. */
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { secondsSince } from '../cluster/progress.ts';

@@ -1,4 +1,4 @@
-/** Each way of docs/install.md on a cluster that has never seen the operator: install, uninstall with the data kept, install again. */
+/** Each way of docs/getting-started/installation.md on a cluster that has never seen the operator: install, uninstall with the data kept, install again. */
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -15,12 +15,12 @@ import { explained, type Place, refusal } from '../e2e/place.ts';
 import { stepsOf } from '../e2e/reader.ts';
 import { freshCluster, onlyLocal, patience, publishThisCommit, releaseFolder } from './releases.ts';
 
-const page = await readFile(join(root, 'docs/install.md'), 'utf8');
+const page = await readFile(join(root, 'docs/getting-started/installation.md'), 'utf8');
 
 /** Runs the first commands that the page shows after these words. `more` is added to the last one. */
 async function follow({ cluster }: Place, words: string, more = ''): Promise<void> {
   const [, commands] = /```console\n(.*?)```/s.exec(page.split(words)[1] ?? '') ?? [];
-  assert.ok(commands, `docs/install.md has commands after "${words}"`);
+  assert.ok(commands, `docs/getting-started/installation.md has commands after "${words}"`);
   await run(['sh', '-ec', `${commands.trimEnd()} ${more}`], { cwd: releaseFolder, env: cluster.env, ...patience });
 }
 

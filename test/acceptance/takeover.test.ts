@@ -55,7 +55,7 @@ const takeOver = async (
   });
 };
 
-/** As docs/takeover.md says. */
+/** As docs/guides/migration.md says. */
 const keepNamesOfPods = async (place: Place): Promise<void> => {
   const address = (await place.get(seenKinds.services, 'prod-client'))?.spec?.clusterIP;
   await place.apply({

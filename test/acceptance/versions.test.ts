@@ -1,4 +1,4 @@
-/** The versions in the support table of docs/install.md that `npm test` does not run. These tests need only an API server. */
+/** The versions in the support table of docs/getting-started/installation.md that `npm test` does not run. These tests need only an API server. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { root } from '../../scripts/release/bundle.ts';

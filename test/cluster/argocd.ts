@@ -105,11 +105,11 @@ export async function installArgocd(): Promise<void> {
   await installHealthChecks();
 }
 
-/** Runs the command with which docs/gitops.md installs our health checks. Argo CD then uses them at once. */
+/** Runs the command with which docs/guides/gitops.md installs our health checks. Argo CD then uses them at once. */
 export async function installHealthChecks(): Promise<void> {
-  const page = await readFile(join(import.meta.dirname, '../../docs/gitops.md'), 'utf8');
+  const page = await readFile(join(import.meta.dirname, '../../docs/guides/gitops.md'), 'utf8');
   const [, line] = /^\$ kubectl (patch configmap argocd-cm .+)$/m.exec(page) ?? [];
-  if (line === undefined) throw new Error('docs/gitops.md has no command that patches the ConfigMap argocd-cm');
+  if (line === undefined) throw new Error('docs/guides/gitops.md has no command that patches the ConfigMap argocd-cm');
   await adminKubectl(line.split(' '));
 }
 

@@ -1,5 +1,5 @@
 /**
- * Asks the libraries of Flux's controllers how they judge our objects. Their answers must be those that docs/gitops.md tells, with the
+ * Asks the libraries of Flux's controllers how they judge our objects. Their answers must be those that docs/guides/gitops.md tells, with the
  * expressions that it recommends.
  */
 import assert from 'node:assert/strict';
@@ -17,14 +17,14 @@ type Expressions = { readonly kind: string; readonly failed: string; readonly cu
 /** What Flux makes of an object, with the expressions for its kind and without them. */
 type Verdict = { readonly expressed: string; readonly plain: string };
 
-const page = await readFile(join(root, 'docs/gitops.md'), 'utf8');
+const page = await readFile(join(root, 'docs/guides/gitops.md'), 'utf8');
 const [, manifest = ''] = /```yaml\n(apiVersion: kustomize[\s\S]*?)```/.exec(page) ?? [];
 const { spec } = parse(manifest) as { spec: { healthCheckExprs: Expressions[] } };
 
 /** The verdicts on all objects with which the health checks for Argo CD of this kind are tested, by the names of their files. */
 const verdictsOn = async (kind: string): Promise<Record<string, Verdict>> => {
   const expressions = spec.healthCheckExprs.find((listed) => listed.kind === kind);
-  assert.ok(expressions, `docs/gitops.md has no expressions for ${kind}`);
+  assert.ok(expressions, `docs/guides/gitops.md has no expressions for ${kind}`);
   const files = (await readdir(join(checked, kind, 'testdata'))).sort();
   const objects = await Promise.all(files.map((file) => readYaml<Live>(checked, kind, 'testdata', file)));
   const input = JSON.stringify({ expressions, objects });
@@ -32,7 +32,7 @@ const verdictsOn = async (kind: string): Promise<Record<string, Verdict>> => {
   return Object.fromEntries(files.map((file, index) => [file.replace('.yaml', ''), verdicts[index] as Verdict]));
 };
 
-/** The rows of the table in docs/gitops.md that compares Argo CD with Flux, each with an object in that state. */
+/** The rows of the table in docs/guides/gitops.md that compares Argo CD with Flux, each with an object in that state. */
 const STATES = {
   'was just applied': 'applied',
   forms: 'forming',
@@ -50,7 +50,7 @@ const STATES = {
 
 before(() => ensureBuilds([builds.fluxStatus]));
 
-test('docs/gitops.md tells what Argo CD and Flux make of each state of a cluster', async () => {
+test('docs/guides/gitops.md tells what Argo CD and Flux make of each state of a cluster', async () => {
   const verdicts = await verdictsOn('EtcdCluster');
   const rows = await Promise.all(
     Object.entries(STATES).map(async ([state, file]) => {

@@ -205,7 +205,7 @@ export const secureTraffic = async (
 const secretOf = async (place: Place, name: string): Promise<Secret> =>
   (await place.get(seenKinds.secrets, name)) ?? notYet(`there is no Secret ${name}`);
 
-/** Reads the CA from the ConfigMap and the client's certificate from its Secret, as docs/clients.md tells applications. */
+/** Reads the CA from the ConfigMap and the client's certificate from its Secret, as docs/guides/clients.md tells applications. */
 export const wayOf = async (place: Place, cluster: string, certificate?: string): Promise<EtcdTls> => {
   const connection = await place.get(seenKinds.configmaps, connectionName(cluster));
   const ca = connection?.data?.[TLS_FILES.ca] ?? notYet(`${connectionName(cluster)} has no ${TLS_FILES.ca}`);

@@ -1,4 +1,4 @@
-/** `npm run model`: see docs/model.md. The last line has the totals. The exit code is 1 if there was a violation. */
+/** `npm run model`: see docs/development/model-checker.md. The last line has the totals. The exit code is 1 if there was a violation. */
 
 import { writeFile } from 'node:fs/promises';
 import { Command, InvalidArgumentError } from 'commander';

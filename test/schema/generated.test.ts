@@ -52,8 +52,8 @@ describe('generated files', async () => {
       [...files.keys()].filter((path) => /\.(ts|md)$/.test(path)),
       [
         ...kinds.map((kind) => `api/generated/etcd${kind}.gen.ts`),
-        ...kinds.map((kind) => `docs/api/etcd${kind}.md`),
-        'docs/api.md',
+        ...kinds.map((kind) => `docs/reference/api/etcd${kind}.md`),
+        'docs/reference/api.md',
       ],
     );
     assert.deepEqual(await outOfStep(root, files), []);
@@ -86,7 +86,10 @@ describe('generated files', async () => {
 
     const checked = await generate('--check', copy);
     assert.equal(checked.code, 1);
-    assert.match(checked.stderr, /api\/etcdcluster\.gen\.ts, docs\/api\/etcdcluster\.md; run npm run generate/);
+    assert.match(
+      checked.stderr,
+      /api\/generated\/etcdcluster\.gen\.ts, docs\/reference\/api\/etcdcluster\.md; run npm run generate/,
+    );
     assert.doesNotMatch(checked.stderr, /etcdmember/);
     assert.equal(await readFile(types, 'utf8'), before);
 
@@ -109,9 +112,9 @@ describe('generated files', async () => {
   });
 
   it('are named by --check if they are missing', async () => {
-    await rm(join(copy, 'docs/api.md'));
+    await rm(join(copy, 'docs/reference/api.md'));
     const checked = await generateApart('--check', copy);
     assert.equal(checked.code, 1);
-    assert.match(checked.stderr, /docs\/api\.md/);
+    assert.match(checked.stderr, /docs\/reference\/api\.md/);
   });
 });

@@ -105,7 +105,7 @@ test('a refusal names policy, field, value and what is allowed', async () => {
   );
 });
 
-test('the policies in examples/ and in docs/policy.md are valid, and users are refused in the words of the page', async () => {
+test('the policies in examples/ and in docs/guides/policies.md are valid, and users are refused in the words of the page', async () => {
   const tenants = await policiesOf('tenants.yaml');
   const others = [await policiesOf('bank.yaml'), await policiesOf('small-team.yaml'), policiesInPage, allLimits].flat();
   for (const each of others) {

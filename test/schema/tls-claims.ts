@@ -155,15 +155,16 @@ export const tlsRefusals: [string, Spec, string, string][] = [
 ];
 
 const documented = parse(
-  /```yaml\n(own Secrets:.*?)```/s.exec(readFileSync(join(import.meta.dirname, '../../docs/tls.md'), 'utf8'))?.[1] ??
-    '',
+  /```yaml\n(own Secrets:.*?)```/s.exec(
+    readFileSync(join(import.meta.dirname, '../../docs/guides/tls.md'), 'utf8'),
+  )?.[1] ?? '',
 ) as Record<string, { client: Spec; peer: Spec }>;
 const sources = ['off', ...Object.keys(documented)];
 
-/** All combinations of the examples in docs/tls.md. */
+/** All combinations of the examples in docs/guides/tls.md. */
 const modes = sources.flatMap((client) =>
   sources.map((peer): [string, Spec] => [
-    `the examples of docs/tls.md: ${client} for clients, ${peer} for members`,
+    `the examples of docs/guides/tls.md: ${client} for clients, ${peer} for members`,
     {
       tls: {
         ...(documented[client] && { client: documented[client].client }),

@@ -108,7 +108,7 @@ const deaths: Soak = {
 const sweepNames = sweeps.map(({ name }) => name);
 
 const model: Soak = {
-  what: 'the sweeps of docs/model.md with more and more states; the seed changes nothing',
+  what: 'the sweeps of docs/development/model-checker.md with more and more states; the seed changes nothing',
   *cases() {
     for (let states = 250; ; states *= 2) {
       for (const name of sweepNames) yield `${name}${SEPARATOR}${states} states`;

@@ -14,7 +14,7 @@ export const certificatesText = (page: Page, report: ClusterCertificates): strin
     items.length === 0
       ? notShown.length > 0
         ? []
-        : [`${name} uses no certificates: clients and members connect without TLS. See docs/tls.md`]
+        : [`${name} uses no certificates: clients and members connect without TLS. See docs/guides/tls.md`]
       : table(
           page,
           ['SECRET', 'ENDS', 'RENEWED BY', 'RENEWAL', 'PURPOSE'],

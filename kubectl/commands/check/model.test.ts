@@ -154,7 +154,7 @@ describe('kubectl etcd check', () => {
     for (const path of ['deploy/configuration/crossplane.yaml', 'functions/package/crossplane.yaml']) {
       assert.ok((await read(path)).includes(`version: '>=v${needed}.0-0'`), path);
     }
-    const page = await read('docs/install.md');
+    const page = await read('docs/getting-started/installation.md');
     assert.ok(page.includes(`| Kubernetes | ${kubernetes} or later |`));
     assert.ok(page.includes(`| Crossplane | ${needed} or later |`));
   });

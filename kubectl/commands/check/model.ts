@@ -42,7 +42,7 @@ const check = <T>(name: string, read: Read<T>, judge: (value: T) => Verdict): Ch
   ...(read.known ? judge(read.value) : { result: 'Unknown', says: read.missing.why }),
 });
 
-const INSTALL = 'install the operator again: docs/install.md';
+const INSTALL = 'install the operator again: docs/getting-started/installation.md';
 
 const version = (what: string, found: string, needed: string): Verdict => {
   const older = isOlder(found, needed);
@@ -56,7 +56,7 @@ const accountOf = ({ namespace, account }: SeenDeployment): string => `system:se
 
 const USUAL_ACCOUNT = 'system:serviceaccount:crossplane-system:crossplane';
 const ACCOUNT_TODO =
-  'set crossplane.namespace and crossplane.serviceAccount of the chart: docs/install.md#what-can-differ-in-your-cluster';
+  'set crossplane.namespace and crossplane.serviceAccount of the chart: docs/getting-started/installation.md#what-can-differ-in-your-cluster';
 
 /** Admission policies let only one account of Crossplane write members. Undefined if one of the two is not known. */
 const accountCheck = (
@@ -135,7 +135,7 @@ const domainCheck = ({ domain }: SeenGround, operator: SeenOperator | undefined)
       ? good(found)
       : warning(
           `it is ${found}, and certificates are made for ${set}`,
-          `set clusterDomain: ${found} of the chart: docs/install.md#what-can-differ-in-your-cluster`,
+          `set clusterDomain: ${found} of the chart: docs/getting-started/installation.md#what-can-differ-in-your-cluster`,
         );
   });
 
@@ -203,7 +203,12 @@ const runtimeVerdict = (client: string, found: SeenDeployment | undefined): Verd
 
 const operatorChecks = ({ now, client, served }: SeenGround, operator: SeenOperator): Check[] => {
   if (ifKnown(served)?.has(API_VERSION) === false) {
-    return [{ name: 'installed', ...bad('the operator is not installed here', 'install it: docs/install.md') }];
+    return [
+      {
+        name: 'installed',
+        ...bad('the operator is not installed here', 'install it: docs/getting-started/installation.md'),
+      },
+    ];
   }
   return [
     check('definitions', operator.missingKinds, (missing) =>
@@ -235,7 +240,10 @@ const operatorChecks = ({ now, client, served }: SeenGround, operator: SeenOpera
     ),
     check('policies', operator.policies, (count) =>
       count === 0
-        ? warning('there is no EtcdPolicy, so users have no limits', 'apply the baseline: docs/policy.md#the-baseline')
+        ? warning(
+            'there is no EtcdPolicy, so users have no limits',
+            'apply the baseline: docs/guides/policies.md#the-baseline',
+          )
         : good(count === 1 ? '1 EtcdPolicy' : `${count} EtcdPolicies`),
     ),
   ];

@@ -43,5 +43,5 @@ export const checkText = (page: Page, report: InstallationCheck): string =>
       paint(page, 'bold', name),
       ...checks.flatMap((check) => lineOf(page, check)),
     ]),
-    report.beforeInstall ? labelled(page, 'Then', ['install the operator: docs/install.md']) : [],
+    report.beforeInstall ? labelled(page, 'Then', ['install the operator: docs/getting-started/installation.md']) : [],
   );

@@ -17,7 +17,7 @@ const needsPassword = (quorum: EtcdQuorum, name: string): boolean => {
   if (quorum.status?.authEnabled !== true) return false;
   if (quorum.spec.auth?.enabled === true) return true;
   throw new Problem(
-    `${name} asks for passwords, and its claim has no spec.auth, so the password is not known. See docs/certificates-and-passwords.md`,
+    `${name} asks for passwords, and its claim has no spec.auth, so the password is not known. See docs/guides/rotation.md`,
   );
 };
 

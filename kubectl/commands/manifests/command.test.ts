@@ -108,7 +108,7 @@ const leave = async (stage: Stage): Promise<void> => {
   }
 };
 
-describe('the steps of docs/leaving.md', () => {
+describe('the steps of docs/guides/migrating-away.md', () => {
   for (const [how, form] of Object.entries(formed)) {
     it(`leave Pods and volumes alone, and a claim takes them back, ${how}`, async () => {
       const stage = openStage();

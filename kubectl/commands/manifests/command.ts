@@ -12,7 +12,7 @@ export const manifests: Command = {
   summary: 'plain manifests, with which a cluster goes on without the operator',
   argument: { name: '<name>', what: 'name of an EtcdCluster' },
   more: `
-They are printed, and nothing is applied. Do not apply them while the operator manages the cluster. See docs/leaving.md`,
+They are printed, and nothing is applied. Do not apply them while the operator manages the cluster. See docs/guides/migrating-away.md`,
   run: async (around, { name = '' }) => {
     const connection = await around.connect();
     const { kube, namespace } = connection;

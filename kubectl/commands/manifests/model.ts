@@ -80,7 +80,7 @@ export const plainManifests = (
   if (members === undefined || pods === undefined) return { refused: `The members of ${name} cannot be read.` };
   if (members.some(({ spec }) => spec.storage.medium === 'Memory')) {
     return {
-      refused: `${name} has its data in memory, so it would be lost with the Pods. Move it by a snapshot: see docs/leaving.md`,
+      refused: `${name} has its data in memory, so it would be lost with the Pods. Move it by a snapshot: see docs/guides/migrating-away.md`,
     };
   }
   const status = statusOf(seen);

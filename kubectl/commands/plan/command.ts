@@ -66,7 +66,7 @@ const NOTHING: Foreseen = { waitsFor: [], steps: [], objects: [] };
 
 /** Most people may not read Secrets, and a new certificate may not exist yet. */
 const CERTIFICATES =
-  'certificates are not looked at. Members wait for valid ones, and restart twice more if another CA signs them: see docs/certificates-and-passwords.md#another-ca';
+  'certificates are not looked at. Members wait for valid ones, and restart twice more if another CA signs them: see docs/guides/rotation.md#another-ca';
 
 const remarksOn = (
   { steps }: Foreseen,
@@ -201,7 +201,7 @@ const foretell = async (around: Surroundings, given: Given): Promise<ClusterFore
   const asked = written(judged);
   if (isTakingOver(running, asked)) {
     throw new Problem(
-      `${name} takes over a cluster that ran before. What an edit does until that is over cannot be foretold: see docs/takeover.md`,
+      `${name} takes over a cluster that ran before. What an edit does until that is over cannot be foretold: see docs/guides/migration.md`,
     );
   }
   const answer =

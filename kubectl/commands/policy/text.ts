@@ -20,7 +20,7 @@ const headOf = ({ name, state, fields }: ClusterPolicies): string => {
     case 'Unmatched':
       return `No policy is for ${name}: it gets what its claim says, without limits.`;
     case 'Missing':
-      return `This Kubernetes cluster has no EtcdPolicy, so nothing limits ${name}. The operator comes with one: see docs/policy.md#the-baseline`;
+      return `This Kubernetes cluster has no EtcdPolicy, so nothing limits ${name}. The operator comes with one: see docs/guides/policies.md#the-baseline`;
     case 'Unknown':
       return `It is not known whether ${name} keeps to the policies: the operator has not judged its claim yet, or you cannot read it.`;
   }

@@ -65,7 +65,7 @@ export type ClusterRecovery = {
   readonly notShown: readonly NotShown[];
 };
 
-/** Steps of the operation RecoverQuorum, as docs/quorum-loss.md has them. */
+/** Steps of the operation RecoverQuorum, as docs/runbooks/quorum-loss.md has them. */
 const STEPS: Readonly<Record<string, string>> = {
   filling: 'restores the snapshot onto a new volume and checks it; the lost cluster is not touched',
   fencing: 'ends every Pod of the lost cluster, and waits for proof that each has ended',

@@ -42,7 +42,7 @@ const dataText = (page: Page, { data }: ClusterRecovery, now: number): string[] 
 ];
 
 const WHAT_FOLLOWS =
-  'The operator makes a new cluster from a copy of this data, and keeps the old volumes until all members serve. Cluster ID and revisions change, so clients have to begin their watches anew. The line can stay afterwards: it counts only once. More: docs/quorum-loss.md';
+  'The operator makes a new cluster from a copy of this data, and keeps the old volumes until all members serve. Cluster ID and revisions change, so clients have to begin their watches anew. The line can stay afterwards: it counts only once. More: docs/runbooks/quorum-loss.md';
 
 const consentText = (page: Page, recovery: ClusterRecovery): string[] => {
   const { consents, keptBy, unheard } = recovery;

@@ -102,7 +102,7 @@ ${TASK_CODES_TEXT}`,
       });
       if (destination === undefined) {
         throw new Problem(
-          `${cluster} has no spec.backup, so it is not known where its snapshots belong. Name a volume with --pvc, or an EtcdSnapshot with --beside. See docs/snapshots.md`,
+          `${cluster} has no spec.backup, so it is not known where its snapshots belong. Name a volume with --pvc, or an EtcdSnapshot with --beside. See docs/guides/backup.md`,
         );
       }
       return {

@@ -1,6 +1,6 @@
 /** Versions of what the operator runs on, and how to compare them. */
 
-/** The oldest versions that work. The Helm chart asks for the same, and docs/install.md lists them: a test compares all three. */
+/** The oldest versions that work. The Helm chart asks for the same, and docs/getting-started/installation.md lists them: a test compares all three. */
 export const NEEDED = { kubernetes: '1.30', crossplane: '2.4' } as const;
 
 /** The tag of an image. Without one, the whole name. */

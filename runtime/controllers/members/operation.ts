@@ -100,7 +100,7 @@ export const retire = async (scene: Scene, step: StepOf<'Retire'>): Promise<Outc
 
 /**
  * Leaves the names of Pod and volume in the EtcdMember, although both are gone. The slot is dropped or gets new names at
- * once, and each write of the EtcdMember costs the claim tokens (see docs/decisions/0016).
+ * once, and each write of the EtcdMember costs the claim tokens (see docs/design/architecture.md).
  */
 export const endOperation = async (scene: Scene, step: EndOperation): Promise<Outcome> => {
   const { seen } = scene;

@@ -100,7 +100,7 @@ export const foreignMembers: Rule = {
     return {
       do: 'AskHuman',
       reason: REASON,
-      message: `${said}. This operator does not touch them, and starts no members while they exist. To take them over, see docs/takeover.md. Only if none of them has data of this cluster, let it start without them: remove their label ${LABELS.cluster}`,
+      message: `${said}. This operator does not touch them, and starts no members while they exist. To take them over, see docs/guides/migration.md. Only if none of them has data of this cluster, let it start without them: remove their label ${LABELS.cluster}`,
     };
   },
 };

@@ -1,6 +1,6 @@
 /**
  * Makes the volume of the next member while the learner before it starts. Such an early volume is empty and belongs to no slot
- * until its member is added. Without it, the member gets a volume in the usual way. See docs/decisions/0016.
+ * until its member is added. Without it, the member gets a volume in the usual way. See docs/design/architecture.md.
  */
 import { incarnationName } from '../../../api/names.ts';
 import type { SeenEarlyVolume } from '../cluster/observed.ts';

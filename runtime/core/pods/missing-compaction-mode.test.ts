@@ -35,7 +35,7 @@ describe('a member of etcd 3.5 without a compaction mode', () => {
     assert.match(step.pods[0]?.config ?? '', MODE);
   });
 
-  test('restarts when a number of hours is rewritten as a duration, as docs/upgrade.md advises', () => {
+  test('restarts when a number of hours is rewritten as a duration, as docs/guides/upgrading-etcd.md advises', () => {
     const template = { metadata: {}, spec: { containers: [] } };
     const part = (options: EtcdMemberOptions) =>
       restartPart({ version: '3.5.35', options, template } as unknown as EtcdMemberSpec);

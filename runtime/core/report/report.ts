@@ -1,6 +1,6 @@
 /**
  * Computes the status of the EtcdQuorum after each pass. member-report.ts computes that of each EtcdMember. A state that lasts
- * only seconds is not written, because each write costs the claim tokens of Crossplane's circuit breaker (see docs/decisions/0016).
+ * only seconds is not written, because each write costs the claim tokens of Crossplane's circuit breaker (see docs/design/architecture.md).
  */
 
 import { equalJson } from '../../../api/equal-json.ts';

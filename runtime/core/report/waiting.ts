@@ -54,7 +54,7 @@ const takeoverOf = (picture: Picture): Cause | undefined => {
 
 /**
  * The message stays the same while the size changes, because each change of a condition costs the claim tokens (see
- * docs/decisions/0016). Other fields of the status tell how many members there are and which one is next.
+ * docs/design/architecture.md). Other fields of the status tell how many members there are and which one is next.
  */
 const underwayOf = (picture: Picture): Cause | undefined => {
   const { s, phase, replicas } = picture;

@@ -1,4 +1,4 @@
-/** Runs the commands of docs/leaving.md, since people who leave have no operator that would repair a mistake. */
+/** Runs the commands of docs/guides/migrating-away.md, since people who leave have no operator that would repair a mistake. */
 import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -14,7 +14,7 @@ import { readerIn } from '../reader.ts';
 const controllers = async (place: Place): Promise<string[]> =>
   (await podsOf(place, 'demo')).map(({ metadata }) => metadata.ownerReferences?.[0]?.kind ?? 'none').toSorted();
 
-describe('docs/leaving.md', () => {
+describe('docs/guides/migrating-away.md', () => {
   test(
     'a cluster goes on without the operator and comes back, with the same Pods and without a lost write',
     inNamespace('leaving', async (place, t) => {

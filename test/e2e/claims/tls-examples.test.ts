@@ -35,7 +35,7 @@ const ended = (place: Place, pod: string): Promise<string> =>
     { deadlineMs: 120_000 },
   );
 
-/** The Pod of docs/clients.md. If `anonymous` is true, it has no certificate. */
+/** The Pod of docs/guides/clients.md. If `anonymous` is true, it has no certificate. */
 const clientOf = async (anonymous: boolean): Promise<string> => {
   const pod = await shown('clients.md', '# Being a client', 'yaml');
   if (!anonymous) return pod;
@@ -108,7 +108,7 @@ describe('examples/ with TLS', () => {
       assert.equal(phase, 'Succeeded', await place.kubectl(['logs', 'etcdctl']));
       assert.equal(refused, 'Failed', await place.kubectl(['logs', 'anonymous']));
 
-      // With passwords, the same Pod may do nothing until a person adds its user as docs/clients.md describes.
+      // With passwords, the same Pod may do nothing until a person adds its user as docs/guides/clients.md describes.
       await place.apply(rootSecret('demo-root', 'sesame'));
       const auth = { enabled: true, rootCredentialsSecretRef: { name: 'demo-root' } };
       await place.kubectl([
@@ -153,7 +153,7 @@ describe('examples/ with TLS', () => {
   );
 
   variant(
-    'tls-own-secrets.yaml: the Secrets from the script in docs/tls.md work, even if they are made after the claim',
+    'tls-own-secrets.yaml: the Secrets from the script in docs/guides/tls.md work, even if they are made after the claim',
     inNamespace('tls-own', async (place) => {
       await place.kubectl(['apply', '-f', join(root, 'examples/tls-own-secrets.yaml')]);
       const waiting = await eventually('the claim says what it waits for', async () => {

@@ -165,7 +165,7 @@ describe('data and space', { skip, concurrency: true }, () => {
       const full = await condition(() => claimIn(place, 'demo'), 'Ready', { status: 'False' });
       t.diagnostic(`EtcdCluster: Ready=False ${full.reason}; Stalled ${stalled.reason}: ${stalled.message}`);
 
-      // Compacts the history as docs/full-database.md describes.
+      // Compacts the history as docs/runbooks/database-full.md describes.
       const fields = await etcdctl(place, 'demo', 'get', '/', '-w', 'fields');
       const revision = /^"Revision" : (\d+)$/m.exec(fields)?.[1] ?? assert.fail(`no revision in ${fields}`);
       await etcdctl(place, 'demo', 'compact', '--physical', revision);

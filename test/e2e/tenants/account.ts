@@ -1,4 +1,4 @@
-/** A user who may use etcd in one namespace and do nothing else, as docs/security.md describes. */
+/** A user who may use etcd in one namespace and do nothing else, as docs/guides/security.md describes. */
 import type { KubeObject } from '../../../runtime/ports/kube.ts';
 import type { Place } from '../place.ts';
 

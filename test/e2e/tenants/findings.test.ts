@@ -1,5 +1,5 @@
 /**
- * Plays a tenant who wants more than is theirs: the rights of others, their data, or a node. docs/security.md lists the ways. The
+ * Plays a tenant who wants more than is theirs: the rights of others, their data, or a node. docs/guides/security.md lists the ways. The
  * tenant has the role etcd-operator-tenant in one namespace and nothing else. hostile-members.test.ts has the members that lie.
  */
 import assert from 'node:assert/strict';

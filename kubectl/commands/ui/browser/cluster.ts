@@ -52,7 +52,7 @@ const lastResort = ({ consents, unheard }: ClusterPage['explanation']): Shown =>
     ? nothing
     : html`<details>
         <summary>The last resort, which gives data up</summary>
-        <p>Read docs/quorum-loss.md first.</p>
+        <p>Read docs/runbooks/quorum-loss.md first.</p>
         ${unheard.length === 0 ? nothing : html`<p>Wait first: ${unheard.join(' and ')} may have more data than the snapshot. It runs, and does not answer now.</p>`}
         ${consents.map(({ says, line }) => html`<p>${says}</p>${command(line)}`)}
       </details>`;

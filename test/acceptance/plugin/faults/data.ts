@@ -1,4 +1,4 @@
-/** The faults of docs/faults/data.md. */
+/** The faults of docs/runbooks/data-corruption.md. */
 import assert from 'node:assert/strict';
 import { setTimeout as pause } from 'node:timers/promises';
 import { LABELS, ROLE_VOTER } from '../../../../api/names.ts';

@@ -1,4 +1,4 @@
-/** The faults of docs/faults/members.md. */
+/** The faults of docs/runbooks/unexpected-members.md. */
 import { LABELS, PORTS } from '../../../../api/names.ts';
 import type { KubeObject } from '../../../../runtime/ports/kube.ts';
 import { claim, edit, ready } from '../../../e2e/claim.ts';

@@ -1,4 +1,4 @@
-/** The faults of docs/faults/pods.md. */
+/** The faults of docs/runbooks/pod-not-running.md. */
 import { spawn } from 'node:child_process';
 import type { EtcdClusterSpec } from '../../../../api/generated/etcdcluster.gen.ts';
 import type { EtcdPolicy } from '../../../../api/generated/etcdpolicy.gen.ts';

@@ -1,4 +1,4 @@
-/** The faults of docs/faults/restores.md. */
+/** The faults of docs/runbooks/restore-failing.md. */
 import type { EtcdRestore } from '../../../../api/generated/etcdrestore.gen.ts';
 import { API_VERSION } from '../../../../api/names.ts';
 import { isSeedPod } from '../../../../runtime/core/restore/seeding.ts';
