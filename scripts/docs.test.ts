@@ -2,13 +2,7 @@ import assert from 'node:assert/strict';
 import { glob, readFile, stat } from 'node:fs/promises';
 import { dirname, join, relative } from 'node:path';
 import { test } from 'node:test';
-import {
-  helmVersions,
-  kubernetesVersions,
-  memberEtcdVersions,
-  oldestKubernetes,
-  versions,
-} from '../test/cluster/versions.ts';
+import { helmVersions, kubernetesVersions, memberEtcdVersions, oldestKubernetes, versions } from './lib/versions.ts';
 import { anchorOf } from './site.ts';
 
 const root = join(import.meta.dirname, '..');

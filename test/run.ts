@@ -13,13 +13,13 @@ import { join, relative } from 'node:path';
 import { createInterface } from 'node:readline';
 import { type RunOptions, run } from 'node:test';
 import { parseArgs } from 'node:util';
+import { builds, ensureBuilds, ensureEtcd, helmBuild, kubernetesBuild } from '../scripts/lib/builds.ts';
+import { cacheFolder } from '../scripts/lib/cache.ts';
+import { type Progress, secondsSince } from '../scripts/lib/progress.ts';
+import { helmVersions, memberEtcdVersions, oldestKubernetes } from '../scripts/lib/versions.ts';
 import { BUDGET_OF_ALL, besideBudget, budgets, type PartName } from './budgets.ts';
-import { builds, ensureBuilds, ensureEtcd, helmBuild, kubernetesBuild } from './cluster/builds.ts';
-import { cacheFolder } from './cluster/cache.ts';
 import { CHECKED, connect, namedKubeconfig } from './cluster/cluster.ts';
 import { installOperator } from './cluster/install.ts';
-import { type Progress, secondsSince } from './cluster/progress.ts';
-import { helmVersions, memberEtcdVersions, oldestKubernetes } from './cluster/versions.ts';
 import { VARIANTS } from './e2e/variants.ts';
 
 const root = join(import.meta.dirname, '..');

@@ -1,9 +1,9 @@
 import { existsSync } from 'node:fs';
 import { mkdir, mkdtemp, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { cacheFolder } from '../../test/cluster/cache.ts';
-import { withLock } from '../../test/cluster/lock.ts';
-import { toStderr } from '../../test/cluster/progress.ts';
+import { cacheFolder } from '../lib/cache.ts';
+import { withLock } from '../lib/lock.ts';
+import { toStderr } from '../lib/progress.ts';
 
 /**
  * The path of a folder in the cache, which is made if it is absent. Two processes may need it at the same time, so one waits.

@@ -1,9 +1,8 @@
 /** What installs the operator. It names each image by its digest, so a registry cannot give another one. */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { builds } from '../../test/cluster/builds.ts';
-import { ownOrBuilt } from '../../test/cluster/cluster.ts';
-import { run } from '../../test/cluster/command.ts';
+import { builds, ownOrBuilt } from '../lib/builds.ts';
+import { run } from '../lib/command.ts';
 import { filesBelow, tarGz } from './archive.ts';
 import { root } from './bundle.ts';
 import { chartArtifact, chartArtifactFile } from './chart-artifact.ts';

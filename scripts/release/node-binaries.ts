@@ -5,7 +5,7 @@
 import { createHash } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { run } from '../../test/cluster/command.ts';
+import { run } from '../lib/command.ts';
 import { cachedFolder } from './cached-folder.ts';
 
 type NodePackage = { readonly name: string; readonly version: string; readonly sha512: string };

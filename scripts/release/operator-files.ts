@@ -1,7 +1,7 @@
 /** The files of a release from which people install the operator: images, packages, chart and manifests. */
 import { join } from 'node:path';
-import { builds, ensureBuilds, programPath } from '../../test/cluster/builds.ts';
-import { run } from '../../test/cluster/command.ts';
+import { builds, ensureBuilds, programPath } from '../lib/builds.ts';
+import { run } from '../lib/command.ts';
 import { buildFunctionPackage, buildRuntime, type RunCrossplane } from './build.ts';
 import { chartArtifactFile } from './chart-artifact.ts';
 import { buildConfiguration, configurationManifests } from './configuration.ts';

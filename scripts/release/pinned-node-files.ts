@@ -6,7 +6,7 @@ import { createHash } from 'node:crypto';
 import { mkdir, realpath, writeFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { rootCertificates } from 'node:tls';
-import { CommandFailed, run } from '../../test/cluster/command.ts';
+import { CommandFailed, run } from '../lib/command.ts';
 import { cachedFolder } from './cached-folder.ts';
 import { type ImageFile, nodeFiles } from './image-archive.ts';
 import { nodeBinary } from './node-binaries.ts';

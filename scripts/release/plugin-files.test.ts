@@ -5,7 +5,7 @@ import { delimiter, dirname, join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { parse } from 'yaml';
 import manifest from '../../package.json' with { type: 'json' };
-import { run } from '../../test/cluster/command.ts';
+import { run } from '../lib/command.ts';
 import { nodePackages } from './node-binaries.ts';
 import { launcher } from './plugin.ts';
 import { embedded, krewManifest, npmPackage, withoutSignature } from './plugin-files.ts';

@@ -7,7 +7,7 @@ import { dirname, join } from 'node:path';
 import { build } from 'esbuild';
 import { stringify } from 'yaml';
 import manifest from '../../package.json' with { type: 'json' };
-import { run } from '../../test/cluster/command.ts';
+import { run } from '../lib/command.ts';
 import { type ArchivedFile, type ArchivedFiles, filesBelow, tarGz } from './archive.ts';
 import { root } from './bundle.ts';
 import { project, release } from './names.ts';

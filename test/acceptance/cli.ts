@@ -6,9 +6,9 @@ import { spawnSync } from 'node:child_process';
 import { globSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { Argument, Command } from 'commander';
+import { secondsSince } from '../../scripts/lib/progress.ts';
 import { connect } from '../cluster/cluster.ts';
 import { installOperator } from '../cluster/install.ts';
-import { secondsSince } from '../cluster/progress.ts';
 
 const ENDING = '.test.ts';
 

@@ -6,8 +6,8 @@ import assert from 'node:assert/strict';
 import { glob, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { CommandFailed } from '../../scripts/lib/command.ts';
 import { root } from '../../scripts/release/bundle.ts';
-import { CommandFailed } from '../cluster/command.ts';
 import { connected } from '../e2e/place.ts';
 
 const { cluster } = await connected();

@@ -1,7 +1,7 @@
 /** A person deletes a cluster in use with kubectl, and gets it back as docs/guides/deletion.md says. `npm run gitops` has the same with Git. */
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
-import { secondsSince } from '../cluster/progress.ts';
+import { secondsSince } from '../../scripts/lib/progress.ts';
 import { type Bucket, bucketIn } from '../e2e/bucket.ts';
 import { claim, nothingLeft, podsOf, ready } from '../e2e/claim.ts';
 import { countKeys, fill, writer } from '../e2e/client.ts';

@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import type { EtcdRestore } from '../../api/generated/etcdrestore.gen.ts';
 import type { EtcdSnapshot } from '../../api/generated/etcdsnapshot.gen.ts';
 import { ANNOTATIONS, API_VERSION } from '../../api/names.ts';
-import { memberEtcdVersions } from '../cluster/versions.ts';
+import { memberEtcdVersions } from '../../scripts/lib/versions.ts';
 import { bucketIn } from '../e2e/bucket.ts';
 import { claim, claimIn, edit, podsOf, ready } from '../e2e/claim.ts';
 import { put, read, servedThroughout, writer } from '../e2e/client.ts';

@@ -4,9 +4,9 @@ import { readFile } from 'node:fs/promises';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { basename } from 'node:path';
+import { ensureBuilds, type GoBuild, programPath } from '../../scripts/lib/builds.ts';
+import type { Published } from '../../scripts/lib/downloads.ts';
 import { checksumLine, tarGz } from '../../scripts/release/archive.ts';
-import { ensureBuilds, type GoBuild, programPath } from '../cluster/builds.ts';
-import type { Published } from '../cluster/downloads.ts';
 
 async function contentOf(build: GoBuild, { holds }: Published): Promise<Buffer> {
   if (typeof holds === 'string') return readFile(programPath(build, holds));

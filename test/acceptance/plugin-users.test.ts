@@ -1,7 +1,7 @@
 /** Three people with different rights use `kubectl etcd` on a cluster with mutual TLS and passwords. The docs show what they see. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { run } from '../cluster/command.ts';
+import { run } from '../../scripts/lib/command.ts';
 import { ready } from '../e2e/claim.ts';
 import { inNamespace, type Place } from '../e2e/place.ts';
 import { securedCluster } from './plugin/secured.ts';

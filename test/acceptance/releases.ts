@@ -1,6 +1,8 @@
 /** Puts this commit and earlier releases into the registry of a new local cluster, so that tests install them as people do. */
 import { mkdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { run, succeeds } from '../../scripts/lib/command.ts';
+import { toStderr } from '../../scripts/lib/progress.ts';
 import { root } from '../../scripts/release/bundle.ts';
 import { cachedFolder } from '../../scripts/release/cached-folder.ts';
 import { architecture, nodeRuntimeFiles } from '../../scripts/release/image-archive.ts';
@@ -8,11 +10,9 @@ import { functionName, release, runtimeName, systemNamespace } from '../../scrip
 import { crossplane, operatorFiles, pushImages } from '../../scripts/release/operator-files.ts';
 import type { Architecture } from '../../scripts/release/pinned-node-files.ts';
 import { type Cluster, namedKubeconfig, type OptionalAddon } from '../cluster/cluster.ts';
-import { run, succeeds } from '../cluster/command.ts';
 import { ensureProgram } from '../cluster/debian.ts';
 import { down, up } from '../cluster/lifecycle.ts';
 import { registryAddress } from '../cluster/places.ts';
-import { toStderr } from '../cluster/progress.ts';
 import { connectAnew, type Place, placeIn } from '../e2e/place.ts';
 
 /** After each release, name its commit here (decision 0062). */

@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import { describe, type TestContext, test } from 'node:test';
 import { ANNOTATIONS } from '../../api/names.ts';
 import type { KubeObject } from '../../runtime/ports/kube.ts';
-import { secondsSince } from '../cluster/progress.ts';
+import { secondsSince } from '../../scripts/lib/progress.ts';
 import { bucketIn } from '../e2e/bucket.ts';
 import { claim, claimIn, condition, OLDER_VERSION, openPods, podsOf, ready } from '../e2e/claim.ts';
 import { eventually } from '../e2e/eventually.ts';

@@ -1,6 +1,7 @@
 /** The versions in the support table of docs/getting-started/installation.md that `npm test` does not run. These tests need only an API server. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { helmVersions, kubernetesVersions, versions } from '../../scripts/lib/versions.ts';
 import { root } from '../../scripts/release/bundle.ts';
 import {
   applyOlderXrd,
@@ -12,7 +13,6 @@ import {
   INSTALL,
   refusal,
 } from '../chart/helm.ts';
-import { helmVersions, kubernetesVersions, versions } from '../cluster/versions.ts';
 import { type ApiServer, startApiServer } from '../schema/apiserver.ts';
 import { definitions } from '../schema/definitions.ts';
 

@@ -3,10 +3,10 @@ import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { parse } from 'yaml';
+import { buildFolder, builds, ensureBuilds, helmBuild, programPath } from '../../scripts/lib/builds.ts';
+import { CommandFailed, run } from '../../scripts/lib/command.ts';
 import { root } from '../../scripts/release/bundle.ts';
 import { systemNamespace } from '../../scripts/release/names.ts';
-import { buildFolder, builds, ensureBuilds, helmBuild, programPath } from '../cluster/builds.ts';
-import { CommandFailed, run } from '../cluster/command.ts';
 import type { ApiServer } from '../schema/apiserver.ts';
 
 export const chart = join(root, 'deploy/chart');

@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict';
 import { delimiter, dirname, join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
+import { run } from '../../scripts/lib/command.ts';
+import { helmVersions, oldestKubernetes, versions } from '../../scripts/lib/versions.ts';
 import { root } from '../../scripts/release/bundle.ts';
 import { systemNamespace } from '../../scripts/release/names.ts';
-import { run } from '../cluster/command.ts';
-import { helmVersions, oldestKubernetes, versions } from '../cluster/versions.ts';
 import { type ApiServer, startApiServer } from '../schema/apiserver.ts';
 import { convertXrd } from '../schema/definitions.ts';
 import {

@@ -7,7 +7,7 @@ import { chmod, mkdir, readFile } from 'node:fs/promises';
 import { connect } from 'node:net';
 import { delimiter, join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
-import { buildFolder, builds, ensureBuilds, programPath } from './builds.ts';
+import { buildFolder, builds, ensureBuilds, programPath } from '../../scripts/lib/builds.ts';
 import { askApiServer } from './control-plane.ts';
 import { adminKubectl, apply, ownManifests } from './manifests.ts';
 import { adminKubeconfig, daemon, stateFolder } from './places.ts';

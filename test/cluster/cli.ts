@@ -1,15 +1,15 @@
 import { spawn } from 'node:child_process';
 import { resolve } from 'node:path';
 import { Command, InvalidArgumentError } from 'commander';
+import { builds, programPath } from '../../scripts/lib/builds.ts';
+import { secondsSince } from '../../scripts/lib/progress.ts';
+import { resolveKubernetes, versions } from '../../scripts/lib/versions.ts';
 import { isOptionalAddon, type OptionalAddon, optionalAddons } from './addons.ts';
-import { builds, programPath } from './builds.ts';
 import { clusterEnvironment, connect, localCluster, namedKubeconfig, toolFolders } from './cluster.ts';
 import { cutPairs, localFaults } from './faults.ts';
 import { installOperator } from './install.ts';
 import { down, requireCapableMachine, status, up } from './lifecycle.ts';
 import { adminKubeconfig, isNodeName, type NodeName, nodeNames, registryAddress } from './places.ts';
-import { secondsSince } from './progress.ts';
-import { resolveKubernetes, versions } from './versions.ts';
 
 const program = new Command('cluster').description(
   'A real three-node Kubernetes with Crossplane on this machine, for tests.',

@@ -1,19 +1,18 @@
-import { access, constants } from 'node:fs/promises';
-import { delimiter, dirname, join, resolve } from 'node:path';
+import { delimiter, dirname, resolve } from 'node:path';
+import { buildFolder, builds, etcdBuild, ownOrBuilt, programPath } from '../../scripts/lib/builds.ts';
+import { type CommandOptions, run } from '../../scripts/lib/command.ts';
+import { type Progress, toStderr } from '../../scripts/lib/progress.ts';
+import { versions } from '../../scripts/lib/versions.ts';
 import { s3 } from './addons.ts';
-import { buildFolder, builds, ensureBuilds, etcdBuild, type GoBuild, programPath } from './builds.ts';
-import { type CommandOptions, run } from './command.ts';
 import { type Faults, localFaults } from './faults.ts';
 import { status, type UpOptions, up } from './lifecycle.ts';
 import { importImages } from './node.ts';
 import { adminKubeconfig, nodeNames, registryAddress } from './places.ts';
-import { type Progress, toStderr } from './progress.ts';
-import { versions } from './versions.ts';
 
+export { ensureEtcd } from '../../scripts/lib/builds.ts';
+export { CommandFailed, type CommandOptions, run } from '../../scripts/lib/command.ts';
 export type { OptionalAddon } from './addons.ts';
 export { s3 } from './addons.ts';
-export { ensureEtcd } from './builds.ts';
-export { CommandFailed, type CommandOptions, run } from './command.ts';
 export type { Faults } from './faults.ts';
 export type { NodeName } from './places.ts';
 
@@ -152,19 +151,4 @@ async function foreignCluster(kubeconfigPath: string, options: ConnectOptions, p
       }
     },
   };
-}
-
-/** Returns the machine's own program if it has one. For a cluster that already exists we build only the missing tools. */
-export async function ownOrBuilt(program: string, build: GoBuild, progress: Progress = toStderr): Promise<string> {
-  for (const folder of (process.env.PATH ?? '').split(delimiter)) {
-    const path = join(folder, program);
-    try {
-      await access(path, constants.X_OK);
-      return path;
-    } catch {
-      // The next folder may have it.
-    }
-  }
-  await ensureBuilds([build], progress);
-  return programPath(build, program);
 }

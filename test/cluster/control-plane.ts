@@ -2,12 +2,12 @@ import { readFile } from 'node:fs/promises';
 import { request } from 'node:https';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
-import { etcdBuild, programPath } from './builds.ts';
+import { etcdBuild, programPath } from '../../scripts/lib/builds.ts';
+import { versions } from '../../scripts/lib/versions.ts';
 import { kubeconfigOf, pkiFile } from './pki.ts';
 import { apiServerPort, daemon, hostAddress, serviceNetwork, stateFolder } from './places.ts';
 import { findDaemon, lastWords, PATIENCE_MS, startDaemon } from './processes.ts';
 import { clusterProgram } from './record.ts';
-import { versions } from './versions.ts';
 
 /** The programs of the control plane, in the order in which they start. */
 export const controlPlanePrograms = ['etcd', 'kube-apiserver', 'kube-controller-manager', 'kube-scheduler'] as const;

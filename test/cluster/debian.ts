@@ -1,8 +1,8 @@
 import { access, constants } from 'node:fs/promises';
 import { delimiter, join } from 'node:path';
+import { run } from '../../scripts/lib/command.ts';
+import { type Progress, secondsSince } from '../../scripts/lib/progress.ts';
 import type { OptionalAddon } from './addons.ts';
-import { run } from './command.ts';
-import { type Progress, secondsSince } from './progress.ts';
 
 /** A Debian package. If the file or program in `shownBy` exists, it is installed. Without `addon`, every cluster needs it. */
 type Need = { readonly shownBy: string; readonly package: string; readonly addon?: OptionalAddon };

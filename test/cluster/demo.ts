@@ -9,11 +9,11 @@ import { createInterface } from 'node:readline';
 import { Command } from 'commander';
 import { parseAllDocuments } from 'yaml';
 import { present } from '../../api/present.ts';
+import { type Progress, secondsSince } from '../../scripts/lib/progress.ts';
+import { versions } from '../../scripts/lib/versions.ts';
 import { root } from '../../scripts/release/bundle.ts';
 import { type Cluster, connect, namedKubeconfig } from './cluster.ts';
 import { installOperator } from './install.ts';
-import { type Progress, secondsSince } from './progress.ts';
-import { versions } from './versions.ts';
 
 const namespace = 'etcd-demo';
 const example = join(root, 'examples/minimal.yaml');

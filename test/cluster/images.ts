@@ -3,13 +3,13 @@ import { existsSync } from 'node:fs';
 import { readdir, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { present } from '../../api/present.ts';
+import { buildFolder, builds, etcdBuild, type GoBuild, programPath } from '../../scripts/lib/builds.ts';
+import { cacheFolder } from '../../scripts/lib/cache.ts';
+import { run } from '../../scripts/lib/command.ts';
+import { withLock } from '../../scripts/lib/lock.ts';
+import { type Progress, secondsSince } from '../../scripts/lib/progress.ts';
+import { versions } from '../../scripts/lib/versions.ts';
 import { folderContent, type ImageContent, writeImageArchive } from '../../scripts/release/image-archive.ts';
-import { buildFolder, builds, etcdBuild, type GoBuild, programPath } from './builds.ts';
-import { cacheFolder } from './cache.ts';
-import { run } from './command.ts';
-import { withLock } from './lock.ts';
-import { type Progress, secondsSince } from './progress.ts';
-import { versions } from './versions.ts';
 
 /** An image of the local cluster with programs from the cache. It has the name that users know, like quay.io/coreos/etcd. */
 export type ClusterImage = {

@@ -1,14 +1,14 @@
 /** Builds the operator and installs it in the same steps as a user: images, function package, `kubectl apply -k`. */
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join, relative } from 'node:path';
+import { withLock } from '../../scripts/lib/lock.ts';
+import { type Progress, secondsSince, toStderr } from '../../scripts/lib/progress.ts';
 import { type BuiltImage, buildFunctionPackage, buildRuntime } from '../../scripts/release/build.ts';
 import { root } from '../../scripts/release/bundle.ts';
 import { functionName, runtimeName, systemNamespace } from '../../scripts/release/names.ts';
 import { type Cluster, CommandFailed } from './cluster.ts';
 import { type Registry, registryNamespace, startDemoRegistry } from './demo-registry.ts';
-import { withLock } from './lock.ts';
 import { PATIENCE_MS } from './processes.ts';
-import { type Progress, secondsSince, toStderr } from './progress.ts';
 
 export type InstallOptions = {
   readonly progress?: Progress;

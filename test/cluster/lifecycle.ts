@@ -1,5 +1,10 @@
 import { existsSync } from 'node:fs';
 import { mkdir, rm } from 'node:fs/promises';
+import { builds, ensureBuilds, etcdBuild, type GoBuild, kubernetesBuild } from '../../scripts/lib/builds.ts';
+import { succeeds } from '../../scripts/lib/command.ts';
+import { withLock } from '../../scripts/lib/lock.ts';
+import { type Progress, secondsSince, toStderr } from '../../scripts/lib/progress.ts';
+import { memberEtcdVersions, requestedKubernetes, versions } from '../../scripts/lib/versions.ts';
 import {
   addonWorkloads,
   applyAddon,
@@ -14,14 +19,11 @@ import {
   waitForWorkloads,
 } from './addons.ts';
 import { argocdPrograms, startArgocd } from './argocd.ts';
-import { builds, ensureBuilds, etcdBuild, type GoBuild, kubernetesBuild } from './builds.ts';
-import { succeeds } from './command.ts';
 import { processesInGroups, removeGroups } from './control-groups.ts';
 import { answersReady, controlPlanePrograms, startControlPlane } from './control-plane.ts';
 import { ensurePackages } from './debian.ts';
 import { localFaults } from './faults.ts';
 import { certManager, ensureImages, etcdImage, s3Server, systemImages } from './images.ts';
-import { withLock } from './lock.ts';
 import { blockServiceNetwork, makeBridge, removeBridge } from './network.ts';
 import {
   bootNode,
@@ -35,9 +37,7 @@ import {
 import { makePki } from './pki.ts';
 import { adminKubeconfig, daemon, nodeNames, stateFolder } from './places.ts';
 import { findDaemon, identify, type ProcessIdentity, stopDaemon, stopProcesses } from './processes.ts';
-import { type Progress, secondsSince, toStderr } from './progress.ts';
 import { type ClusterRecord, readRecord, writeRecord } from './record.ts';
-import { memberEtcdVersions, requestedKubernetes, versions } from './versions.ts';
 
 const lockFile = `${stateFolder}.lock`;
 

@@ -3,8 +3,8 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { parseAllDocuments } from 'yaml';
 import { present } from '../../api/present.ts';
-import { builds, programPath } from './builds.ts';
-import { run } from './command.ts';
+import { builds, programPath } from '../../scripts/lib/builds.ts';
+import { run } from '../../scripts/lib/command.ts';
 import { adminKubeconfig } from './places.ts';
 import { PATIENCE_MS } from './processes.ts';
 

@@ -1,4 +1,4 @@
-import { run, succeeds } from './command.ts';
+import { run, succeeds } from '../../scripts/lib/command.ts';
 import {
   bridge,
   cableName,

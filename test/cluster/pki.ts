@@ -1,6 +1,6 @@
 import { access, mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { run } from './command.ts';
+import { run } from '../../scripts/lib/command.ts';
 import { adminKubeconfig, apiServerPort, configFolder, hostAddress, nodeNames, pkiFolder } from './places.ts';
 
 type Identity = { readonly file: string; readonly subject: string; readonly names?: readonly string[] };

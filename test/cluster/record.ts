@@ -1,9 +1,9 @@
 /** What `up` stores about the local cluster, so that other processes can repair it and restart its programs. */
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { kubernetesBuild, programPath } from './builds.ts';
+import { kubernetesBuild, programPath } from '../../scripts/lib/builds.ts';
+import { versions } from '../../scripts/lib/versions.ts';
 import { stateFolder } from './places.ts';
-import { versions } from './versions.ts';
 
 export type ClusterRecord = {
   /** The machine's settings before `up`. `down` restores them. */

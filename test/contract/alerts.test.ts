@@ -6,10 +6,10 @@ import { join } from 'node:path';
 import { before, describe, test } from 'node:test';
 import { parse, stringify } from 'yaml';
 import { etcdConfigFile } from '../../runtime/core/pods/etcd-config.ts';
+import { run } from '../../scripts/lib/command.ts';
+import { versions } from '../../scripts/lib/versions.ts';
 import { root } from '../../scripts/release/bundle.ts';
-import { run } from '../cluster/command.ts';
 import { ensureProgram } from '../cluster/debian.ts';
-import { versions } from '../cluster/versions.ts';
 import { EtcdWorkbench } from './etcd-process.ts';
 import { configOf, freePlace } from './etcd-real.ts';
 

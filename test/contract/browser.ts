@@ -6,7 +6,7 @@ import { readFile } from 'node:fs/promises';
 import { createRequire } from 'node:module';
 import type { AxeResults } from 'axe-core';
 import { type Browser, type BrowserContextOptions, chromium, type Page } from 'playwright-core';
-import { run } from '../cluster/command.ts';
+import { run } from '../../scripts/lib/command.ts';
 import { ensureProgram } from '../cluster/debian.ts';
 
 /** Without these, the browser itself asks servers of its makers for updates. */

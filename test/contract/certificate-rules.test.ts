@@ -21,7 +21,7 @@ import { known } from '../../runtime/core/cluster/fact.ts';
 import { certificateProblem } from '../../runtime/core/cluster/trust.ts';
 import { etcdConfigFile } from '../../runtime/core/pods/etcd-config.ts';
 import { EtcdFault } from '../../runtime/ports/etcd.ts';
-import { memberEtcdVersions } from '../cluster/versions.ts';
+import { memberEtcdVersions } from '../../scripts/lib/versions.ts';
 import { tlsSecret } from '../e2e/own-secrets.ts';
 import { EtcdWorkbench } from './etcd-process.ts';
 import { configOf, freePlace } from './etcd-real.ts';

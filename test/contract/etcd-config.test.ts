@@ -17,7 +17,7 @@ import {
   everyAddress,
   lockedConfig,
 } from '../../runtime/core/pods/etcd-config.ts';
-import { memberEtcdVersions } from '../cluster/versions.ts';
+import { memberEtcdVersions } from '../../scripts/lib/versions.ts';
 import { freePorts } from '../free-ports.ts';
 import { EtcdWorkbench } from './etcd-process.ts';
 

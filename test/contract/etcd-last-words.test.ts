@@ -11,7 +11,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { createEtcdClients } from '../../runtime/adapters/etcd/clients.ts';
 import { type EtcdConfig, etcdConfigFile, everyAddress, lockedConfig } from '../../runtime/core/pods/etcd-config.ts';
 import { classifyExit, type ExitCause } from '../../runtime/core/pods/exit-causes.ts';
-import { memberEtcdVersions } from '../cluster/versions.ts';
+import { memberEtcdVersions } from '../../scripts/lib/versions.ts';
 import { type Ended, EtcdWorkbench } from './etcd-process.ts';
 import { configOf, freePlace } from './etcd-real.ts';
 

@@ -5,7 +5,7 @@ import { once } from 'node:events';
 import { access, mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { ensureEtcd } from '../cluster/builds.ts';
+import { ensureEtcd } from '../../scripts/lib/builds.ts';
 import { freeze } from '../freeze.ts';
 
 /** The path of etcd's binary. It comes from ETCD_BIN_DIR (as `etcd-3.6.16`). Without that variable we build it into the cache. */

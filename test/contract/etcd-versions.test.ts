@@ -5,7 +5,7 @@ import { minorOf, upgradeRefusal } from '../../api/upgrade-path.ts';
 import { createEtcdClients } from '../../runtime/adapters/etcd/clients.ts';
 import { etcdConfigFile, lockedConfig } from '../../runtime/core/pods/etcd-config.ts';
 import { classifyExit } from '../../runtime/core/pods/exit-causes.ts';
-import { memberEtcdVersions } from '../cluster/versions.ts';
+import { memberEtcdVersions } from '../../scripts/lib/versions.ts';
 import { EtcdWorkbench } from './etcd-process.ts';
 import { configOf, freePlace } from './etcd-real.ts';
 import { eventually } from './patience.ts';

@@ -15,7 +15,7 @@ import {
   type EtcdMemberClient,
   type EtcdMemberStatus,
 } from '../../runtime/ports/etcd.ts';
-import { memberEtcdVersions } from '../cluster/versions.ts';
+import { memberEtcdVersions } from '../../scripts/lib/versions.ts';
 import { fakeEtcd } from './etcd-fake.ts';
 import type { EtcdLab, EtcdUnderTest, Place, Start } from './etcd-lab.ts';
 import { realEtcd } from './etcd-real.ts';

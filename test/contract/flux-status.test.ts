@@ -8,9 +8,9 @@ import { join } from 'node:path';
 import { before, test } from 'node:test';
 import { parse } from 'yaml';
 import { checked, healthOf, type Live, readYaml } from '../../deploy/argocd/health.fixture.ts';
+import { builds, ensureBuilds, programPath } from '../../scripts/lib/builds.ts';
+import { run } from '../../scripts/lib/command.ts';
 import { root } from '../../scripts/release/bundle.ts';
-import { builds, ensureBuilds, programPath } from '../cluster/builds.ts';
-import { run } from '../cluster/command.ts';
 
 type Expressions = { readonly kind: string; readonly failed: string; readonly current: string };
 

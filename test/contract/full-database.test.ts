@@ -12,7 +12,7 @@ import { known } from '../../runtime/core/cluster/fact.ts';
 import type { SeenPod } from '../../runtime/core/cluster/observed.ts';
 import { etcdConfigFile } from '../../runtime/core/pods/etcd-config.ts';
 import { EtcdFault, type EtcdMemberClient } from '../../runtime/ports/etcd.ts';
-import { memberEtcdVersions } from '../cluster/versions.ts';
+import { memberEtcdVersions } from '../../scripts/lib/versions.ts';
 import { type EtcdProcess, EtcdWorkbench } from './etcd-process.ts';
 import { configOf, freePlace } from './etcd-real.ts';
 import { eventually } from './patience.ts';

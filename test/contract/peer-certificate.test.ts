@@ -12,7 +12,7 @@ import { peerNames } from '../../functions/tls/certificate-names.ts';
 import { peers } from '../../runtime/adapters/peers.ts';
 import { peersName } from '../../runtime/core/cluster/trust.ts';
 import { type EtcdTlsFiles, etcdConfigFile } from '../../runtime/core/pods/etcd-config.ts';
-import { memberEtcdVersions } from '../cluster/versions.ts';
+import { memberEtcdVersions } from '../../scripts/lib/versions.ts';
 import type { Place } from './etcd-lab.ts';
 import { type EtcdProcess, EtcdWorkbench } from './etcd-process.ts';
 import { configOf, freePlace } from './etcd-real.ts';

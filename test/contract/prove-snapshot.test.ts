@@ -15,7 +15,7 @@ import { COMPARE, type ProofOrder, proofJob, RESTORE, SERVE } from '../../runtim
 import type { ProofReport } from '../../runtime/core/snapshots/proof-plan.ts';
 import { DEFAULT_INSTALLATION } from '../../runtime/core/store/installation.ts';
 import { manifestKey, type SnapshotManifest } from '../../runtime/core/store/manifest.ts';
-import { memberEtcdVersions } from '../cluster/versions.ts';
+import { memberEtcdVersions } from '../../scripts/lib/versions.ts';
 import { freePorts } from '../free-ports.ts';
 import { etcdBinary } from './etcd-process.ts';
 import { realEtcd } from './etcd-real.ts';

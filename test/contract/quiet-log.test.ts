@@ -8,7 +8,7 @@ import { createEtcdClients } from '../../runtime/adapters/etcd/clients.ts';
 import { isBehind } from '../../runtime/core/members/commit-entry.ts';
 import { etcdConfigFile } from '../../runtime/core/pods/etcd-config.ts';
 import { EtcdFault, type EtcdMemberClient } from '../../runtime/ports/etcd.ts';
-import { memberEtcdVersions } from '../cluster/versions.ts';
+import { memberEtcdVersions } from '../../scripts/lib/versions.ts';
 import type { Place, Start } from './etcd-lab.ts';
 import { type EtcdProcess, EtcdWorkbench } from './etcd-process.ts';
 import { configOf, freePlace } from './etcd-real.ts';

@@ -10,7 +10,7 @@ import { CLIENT_AUTH, type Identity, issue, SERVER_AUTH } from '../../functions/
 import { createEtcdClients } from '../../runtime/adapters/etcd/clients.ts';
 import { type EtcdTlsFiles, etcdConfigFile } from '../../runtime/core/pods/etcd-config.ts';
 import { type EtcdClients, EtcdFault, type EtcdFaultReason, type EtcdMemberClient } from '../../runtime/ports/etcd.ts';
-import { memberEtcdVersions } from '../cluster/versions.ts';
+import { memberEtcdVersions } from '../../scripts/lib/versions.ts';
 import type { Place, Start } from './etcd-lab.ts';
 import { EtcdWorkbench } from './etcd-process.ts';
 import { configOf, freePlace } from './etcd-real.ts';

@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { CreateBucketCommand, ListMultipartUploadsCommand, ListObjectsV2Command, S3Client } from '@aws-sdk/client-s3';
 import type { S3Destination } from '../../runtime/adapters/s3/s3-store.ts';
-import { builds, ensureBuilds, programPath } from '../cluster/builds.ts';
+import { builds, ensureBuilds, programPath } from '../../scripts/lib/builds.ts';
 import { freePorts } from '../free-ports.ts';
 
 export type S3Server = AsyncDisposable & {

@@ -17,7 +17,7 @@ import { etcdConfigFile } from '../../runtime/core/pods/etcd-config.ts';
 import { AGENT, REVISION_BUMP, seedPod, seedReport } from '../../runtime/core/restore/seeding.ts';
 import { DEFAULT_INSTALLATION } from '../../runtime/core/store/installation.ts';
 import { EtcdFault } from '../../runtime/ports/etcd.ts';
-import { memberEtcdVersions } from '../cluster/versions.ts';
+import { memberEtcdVersions } from '../../scripts/lib/versions.ts';
 import { freePorts } from '../free-ports.ts';
 import { EtcdWorkbench, etcdBinary } from './etcd-process.ts';
 import { configOf } from './etcd-real.ts';

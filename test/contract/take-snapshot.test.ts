@@ -12,8 +12,8 @@ import { snapshotKey } from '../../runtime/agent/snapshot-keys.ts';
 import { readManifest, takeSnapshot } from '../../runtime/agent/take-snapshot.ts';
 import { manifestKey } from '../../runtime/core/store/manifest.ts';
 import { StoreFault } from '../../runtime/ports/snapshot-store.ts';
-import { ensureEtcd } from '../cluster/builds.ts';
-import { memberEtcdVersions } from '../cluster/versions.ts';
+import { ensureEtcd } from '../../scripts/lib/builds.ts';
+import { memberEtcdVersions } from '../../scripts/lib/versions.ts';
 import { realEtcd } from './etcd-real.ts';
 
 const run = promisify(execFile);

@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 import type { ClusterForecast } from '../../kubectl/cluster/forecast.ts';
 import type { KubeObject } from '../../runtime/ports/kube.ts';
-import { run } from '../cluster/command.ts';
+import { run } from '../../scripts/lib/command.ts';
 import type { Place } from './place.ts';
 
 const program = join(import.meta.dirname, '../../kubectl/main.ts');

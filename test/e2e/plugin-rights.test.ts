@@ -7,7 +7,7 @@ import { test } from 'node:test';
 import type { InstallationCheck } from '../../kubectl/commands/check/model.ts';
 import type { ClusterPolicies } from '../../kubectl/commands/policy/model.ts';
 import type { ClusterReport } from '../../kubectl/commands/report/model.ts';
-import { CommandFailed, run } from '../cluster/command.ts';
+import { CommandFailed, run } from '../../scripts/lib/command.ts';
 import { claim } from './claim.ts';
 import { eventually, notYet } from './eventually.ts';
 import { inNamespace, type Place } from './place.ts';

@@ -3,9 +3,9 @@ import assert from 'node:assert/strict';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
+import { run } from '../../scripts/lib/command.ts';
 import { root } from '../../scripts/release/bundle.ts';
 import { bundlePlugin, pluginName } from '../../scripts/release/plugin.ts';
-import { run } from '../cluster/command.ts';
 import type { Place } from './place.ts';
 
 export type Following = {

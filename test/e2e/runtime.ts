@@ -3,9 +3,9 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { parse, stringify } from 'yaml';
+import { run } from '../../scripts/lib/command.ts';
 import { runtimeName, systemNamespace } from '../../scripts/release/names.ts';
 import type { Cluster } from '../cluster/cluster.ts';
-import { run } from '../cluster/command.ts';
 
 const LOG_LINES = 40;
 

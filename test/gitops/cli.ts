@@ -5,9 +5,9 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
+import { builds, ensureBuilds } from '../../scripts/lib/builds.ts';
 import { runtimeName, systemNamespace } from '../../scripts/release/names.ts';
 import { installHealthChecks } from '../cluster/argocd.ts';
-import { builds, ensureBuilds } from '../cluster/builds.ts';
 import { type Cluster, connect, namedKubeconfig } from '../cluster/cluster.ts';
 import { installOperator } from '../cluster/install.ts';
 

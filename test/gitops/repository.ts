@@ -3,8 +3,8 @@ import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import type { KubeObject, Resource } from '../../runtime/ports/kube.ts';
+import { run } from '../../scripts/lib/command.ts';
 import { argocdNamespace } from '../cluster/argocd.ts';
-import { run } from '../cluster/command.ts';
 import { eventually, notYet, type Patience } from '../e2e/eventually.ts';
 import type { Place } from '../e2e/place.ts';
 

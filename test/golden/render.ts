@@ -8,8 +8,8 @@ import { listenInsecurely } from '../../functions/server/listener.ts';
 import { createMetrics } from '../../functions/server/metrics.ts';
 import { createRunner } from '../../functions/server/runner.ts';
 import { compose } from '../../functions/steps.ts';
-import { builds, ensureBuilds, programPath } from '../cluster/builds.ts';
-import { run } from '../cluster/command.ts';
+import { builds, ensureBuilds, programPath } from '../../scripts/lib/builds.ts';
+import { run } from '../../scripts/lib/command.ts';
 
 const root = join(import.meta.dirname, '../..');
 

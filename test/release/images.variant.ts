@@ -4,6 +4,8 @@ import { mkdir, mkdtemp, open, readdir, readFile, rm, writeFile } from 'node:fs/
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { after, before, test } from 'node:test';
+import { builds, ensureBuilds, programPath } from '../../scripts/lib/builds.ts';
+import { run } from '../../scripts/lib/command.ts';
 import { buildFunctionPackage } from '../../scripts/release/build.ts';
 import { architecture as ownArchitecture } from '../../scripts/release/image-archive.ts';
 import { imageIndex } from '../../scripts/release/image-index.ts';
@@ -14,8 +16,6 @@ import {
   pinnedNodeSystem,
   places,
 } from '../../scripts/release/pinned-node-files.ts';
-import { builds, ensureBuilds, programPath } from '../cluster/builds.ts';
-import { run } from '../cluster/command.ts';
 import { ensureProgram } from '../cluster/debian.ts';
 
 type Descriptor = {

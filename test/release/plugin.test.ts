@@ -4,10 +4,10 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { run } from '../../scripts/lib/command.ts';
 import { architecture } from '../../scripts/release/image-archive.ts';
 import { release } from '../../scripts/release/names.ts';
 import { singleExecutable } from '../../scripts/release/plugin-files.ts';
-import { run } from '../cluster/command.ts';
 import { startFakeKube } from '../fakes/fake-kube.ts';
 
 test('the single executable has all commands, also those that read more code on demand', async (t) => {

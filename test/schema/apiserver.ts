@@ -14,9 +14,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { present } from '../../api/present.ts';
-import { ensureBuilds, ensureEtcd, kubernetesBuild, programPath } from '../cluster/builds.ts';
-import { run } from '../cluster/command.ts';
-import { requestedKubernetes, versions } from '../cluster/versions.ts';
+import { ensureBuilds, ensureEtcd, kubernetesBuild, programPath } from '../../scripts/lib/builds.ts';
+import { run } from '../../scripts/lib/command.ts';
+import { requestedKubernetes, versions } from '../../scripts/lib/versions.ts';
 import { freePorts } from '../free-ports.ts';
 import type { Definition } from './definitions.ts';
 

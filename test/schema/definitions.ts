@@ -2,9 +2,9 @@
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { parse, parseAllDocuments } from 'yaml';
+import { builds, ensureBuilds, programPath } from '../../scripts/lib/builds.ts';
+import { run } from '../../scripts/lib/command.ts';
 import type { Schema } from '../../scripts/schema.ts';
-import { builds, ensureBuilds, programPath } from '../cluster/builds.ts';
-import { run } from '../cluster/command.ts';
 
 /** The fields of a CustomResourceDefinition that tests read. */
 export interface Definition {

@@ -11,7 +11,7 @@ import { API_VERSION } from '../../api/names.ts';
 import type { Struct } from '../../functions/composing/exchange.ts';
 import { render } from '../../functions/policy/pipeline.ts';
 import type { KubeObject } from '../../runtime/ports/kube.ts';
-import { builds, programPath } from '../cluster/builds.ts';
+import { builds, programPath } from '../../scripts/lib/builds.ts';
 import { type ApiServer, startApiServer } from './apiserver.ts';
 import { definitions } from './definitions.ts';
 

@@ -1,4 +1,4 @@
-import { oldestKubernetes } from '../cluster/versions.ts';
+import { oldestKubernetes } from '../../scripts/lib/versions.ts';
 import { runTogether } from './together.ts';
 
 await runTogether('without policies', oldestKubernetes);

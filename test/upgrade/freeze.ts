@@ -5,8 +5,8 @@
 import { existsSync } from 'node:fs';
 import { mkdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { run } from '../../scripts/lib/command.ts';
 import { root } from '../../scripts/release/bundle.ts';
-import { run } from '../cluster/command.ts';
 import { type Frozen, membersIn, pipelineOf } from './pipeline.ts';
 import { CLUSTERS } from './specs.ts';
 

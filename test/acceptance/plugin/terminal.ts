@@ -4,8 +4,8 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { TestContext } from 'node:test';
+import { run } from '../../../scripts/lib/command.ts';
 import { bundlePlugin } from '../../../scripts/release/plugin.ts';
-import { run } from '../../cluster/command.ts';
 import type { Place } from '../../e2e/place.ts';
 
 export type Terminal = {

@@ -4,7 +4,7 @@ import { randomInt } from 'node:crypto';
 import { once } from 'node:events';
 import { PORTS } from '../../../api/names.ts';
 import type { KubeObject } from '../../../runtime/ports/kube.ts';
-import { run } from '../../cluster/command.ts';
+import { run } from '../../../scripts/lib/command.ts';
 import { bridge, hostAddress } from '../../cluster/places.ts';
 import { EtcdWorkbench, etcdBinary } from '../../contract/etcd-process.ts';
 import { serverIdentity } from '../../e2e/own-secrets.ts';

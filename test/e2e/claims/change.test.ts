@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { LABELS, peerURL } from '../../../api/names.ts';
 import type { Resource } from '../../../runtime/ports/kube.ts';
-import { CommandFailed } from '../../cluster/command.ts';
+import { CommandFailed } from '../../../scripts/lib/command.ts';
 import {
   claim,
   claimIn,

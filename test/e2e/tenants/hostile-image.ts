@@ -2,11 +2,11 @@
 import { createHash } from 'node:crypto';
 import { join } from 'node:path';
 import { build } from 'esbuild';
+import type { Progress } from '../../../scripts/lib/progress.ts';
 import { nodeRuntimeFiles } from '../../../scripts/release/image-archive.ts';
 import type { Cluster } from '../../cluster/cluster.ts';
 import { ensureImages } from '../../cluster/images.ts';
 import { bringImage } from '../../cluster/install.ts';
-import type { Progress } from '../../cluster/progress.ts';
 import { VERSION } from '../claim.ts';
 
 const program = async (): Promise<string> => {

@@ -2,8 +2,8 @@
 import { spawn } from 'node:child_process';
 import type { EtcdClusterSpec } from '../../../../api/generated/etcdcluster.gen.ts';
 import type { EtcdPolicy } from '../../../../api/generated/etcdpolicy.gen.ts';
+import { toStderr } from '../../../../scripts/lib/progress.ts';
 import { ensureProgram } from '../../../cluster/debian.ts';
-import { toStderr } from '../../../cluster/progress.ts';
 import { edit, inMemory, OLDER_VERSION, ready, VERSION } from '../../../e2e/claim.ts';
 import { writer } from '../../../e2e/client.ts';
 import { restrictedContainer } from '../../../e2e/place.ts';

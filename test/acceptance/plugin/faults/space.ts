@@ -1,7 +1,7 @@
 /** The faults of docs/faults/space.md. */
 import assert from 'node:assert/strict';
 import { join, relative } from 'node:path';
-import { run } from '../../../cluster/command.ts';
+import { run } from '../../../../scripts/lib/command.ts';
 import { inNode, requireInit } from '../../../cluster/node.ts';
 import { diskInNode, isNodeName, nodeDisk } from '../../../cluster/places.ts';
 import { podOf } from '../../../e2e/claim.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { neededBuilds } from '../../test/cluster/lifecycle.ts';
 import { buildFolder, builds, builtName, ensureEtcd, etcdBuild } from './builds.ts';
-import { neededBuilds } from './lifecycle.ts';
 import { publishedReplacements, stagingModules } from './modules.ts';
 
 test("stagingModules finds each staging module of Kubernetes' go.mod once, in blocks and in single lines", () => {

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
-import { cp, mkdir, readFile, rename, rm, rmdir, writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
-import { architecture } from '../../scripts/release/image-archive.ts';
+import { access, constants, cp, mkdir, readFile, rename, rm, rmdir, writeFile } from 'node:fs/promises';
+import { delimiter, join } from 'node:path';
+import { architecture } from '../release/image-archive.ts';
 import { cacheFolder } from './cache.ts';
 import { CommandFailed, run } from './command.ts';
 import { compile } from './compiling.ts';
@@ -370,4 +370,19 @@ async function copyAssets(folder: string, { assets = {}, graph }: GoBuild): Prom
 export function builtName(path: string): string {
   const parts = path.split('/').filter((part) => !/^v\d+$/.test(part));
   return parts.at(-1) ?? path;
+}
+
+/** Returns the machine's own program if it has one. For a cluster that already exists we build only the missing tools. */
+export async function ownOrBuilt(program: string, build: GoBuild, progress: Progress = toStderr): Promise<string> {
+  for (const folder of (process.env.PATH ?? '').split(delimiter)) {
+    const path = join(folder, program);
+    try {
+      await access(path, constants.X_OK);
+      return path;
+    } catch {
+      // The next folder may have it.
+    }
+  }
+  await ensureBuilds([build], progress);
+  return programPath(build, program);
 }
