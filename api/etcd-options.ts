@@ -22,7 +22,11 @@ type Schema = { readonly description: string } & (
 export type EtcdOption = {
   /** Name in etcd's configuration file. etcd ignores unknown names, so a wrong one would have no effect. */
   readonly key: string;
+  /** The name in minor versions that use another one, usually with the prefix `experimental-`. */
+  readonly keyByMinor?: Readonly<Record<string, string>>;
   readonly schema: Schema;
+  /** Converts a valid value to the form that the configuration file needs, if that differs. */
+  readonly encode?: (value: string) => number;
   /** What a person should give instead of a wrong value. The message puts "give" before it. */
   readonly expected: string;
   /** This value means the same as no value. So no member restarts when a person adds it to a claim or removes it. */
@@ -31,6 +35,33 @@ export type EtcdOption = {
 
 const wholeNumber = (minimum: number, maximum = Number.MAX_SAFE_INTEGER) =>
   ({ type: 'integer', format: 'int64', minimum, maximum }) as const;
+
+const NANOSECONDS: Readonly<Record<string, number>> = { ms: 1e6, s: 1e9, m: 60e9, h: 3_600e9 };
+/** At most two parts of three digits, so that the sum in nanoseconds is an exact JSON number. */
+const DURATION = '^([0-9]{1,3}(ms|s|m|h)){1,2}$';
+
+/**
+ * The schema and encoding of an option that is a Go duration. etcd's flags accept `5s`, but its configuration file only accepts
+ * integer nanoseconds.
+ */
+export const duration = (name: string, description: string) =>
+  ({
+    schema: {
+      type: 'string',
+      maxLength: 20,
+      pattern: DURATION,
+      description,
+      'x-kubernetes-validations': [
+        { rule: `self.matches('${DURATION}')`, message: `spec.options.${name} must be a duration such as 5s or 1m30s` },
+      ],
+    },
+    expected: 'a duration such as 5s or 1m30s',
+    encode: (value: string): number =>
+      [...value.matchAll(/(\d+)([a-z]+)/g)].reduce(
+        (sum, [, count, unit = '']) => sum + Number(count) * (NANOSECONDS[unit] ?? 0),
+        0,
+      ),
+  }) as const;
 
 const DURATION_OR_NUMBER = '^([0-9]+|([0-9]+([.][0-9]*)?(ns|us|µs|ms|s|m|h))+)$';
 
@@ -135,6 +166,16 @@ export const givenOptions = (options: EtcdMemberOptions = {}) =>
     const value = options[name as keyof EtcdMemberOptions];
     return value === undefined ? [] : [{ name, option, value }];
   });
+
+/** The key and value of an option in the configuration file of this minor version of etcd. */
+export const configEntry = (
+  { key, keyByMinor, encode }: EtcdOption,
+  value: number | string,
+  minor: string,
+): readonly [key: string, value: number | string] => [
+  keyByMinor?.[minor] ?? key,
+  encode === undefined ? value : encode(String(value)),
+];
 
 /** Whether a claim may set the option to this value. */
 export const accepts = ({ schema }: EtcdOption, value: number | string): boolean => {

@@ -2,11 +2,13 @@
  * Tests what each option does to real etcd, started from the configuration file that the operator writes. Parsing a key proves
  * nothing: etcd 3.5 accepts a retention without a mode and then never compacts.
  */
+
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { Etcd3 } from 'etcd3';
-import { ETCD_OPTIONS, type EtcdOption } from '../../api/etcd-options.ts';
+import { accepts, configEntry, duration, ETCD_OPTIONS, type EtcdOption } from '../../api/etcd-options.ts';
 import type { EtcdMemberOptions } from '../../api/generated/etcdmember.gen.ts';
+import { minorOf } from '../../api/upgrade-path.ts';
 import { createEtcdClients } from '../../runtime/adapters/etcd/clients.ts';
 import { createEtcdHealthProbe } from '../../runtime/adapters/etcd/health-probe.ts';
 import { type EtcdConfig, etcdConfigFile, lockedConfig } from '../../runtime/core/pods/etcd-config.ts';
@@ -16,13 +18,13 @@ import { configOf, freePlace } from './etcd-real.ts';
 import { eventually } from './patience.ts';
 
 /** Starts a single-member cluster and waits until it serves. */
-async function startMember(version: string, settings: Partial<EtcdConfig> = {}) {
+async function startMember(version: string, settings: Partial<EtcdConfig> = {}, extraLines = '') {
   await using stack = new AsyncDisposableStack();
   const bench = stack.use(await EtcdWorkbench.open());
   const place = await freePlace('a');
   const bootstrap = { state: 'new', token: 'options', initialCluster: [place] } as const;
   const config = { ...configOf(version, place, bench.path('data'), bootstrap), ...settings };
-  const etcd = await bench.start(version, 'a', etcdConfigFile(config));
+  const etcd = await bench.start(version, 'a', etcdConfigFile(config) + extraLines);
   const clients = stack.adopt(createEtcdClients(), (opened) => opened.close());
   const client = clients.at({ url: place.clientURL });
   // At log level warn, etcd does not log that it is ready.
@@ -169,6 +171,30 @@ for (const version of memberEtcdVersions) {
       const current = await client.put('key', 'current');
       await eventually(() => assert.rejects(client.countKeys(old), { reason: 'Compacted' }));
       assert.equal(await client.countKeys(current), 1n);
+    });
+
+    test('a duration option reaches etcd under the key of this version', async () => {
+      const option: EtcdOption = {
+        key: 'watch-progress-notify-interval',
+        keyByMinor: { '3.5': 'experimental-watch-progress-notify-interval' },
+        ...duration('watchProgressNotifyInterval', 'Interval between progress notifications.'),
+      };
+      assert.deepEqual(
+        ['200ms', '1h30m', '5', '5x'].map((value) => accepts(option, value)),
+        [true, true, false, false],
+      );
+      const [key, value] = configEntry(option, '200ms', minorOf(version));
+      await using member = await startMember(version, {}, `${key}: ${JSON.stringify(value)}\n`);
+      // The first response confirms the watch. Without the option, the second one would take ten minutes.
+      const stream = await member.admin.watchClient.watch();
+      let responses = 0;
+      stream.on('data', () => {
+        responses += 1;
+      });
+      stream.on('error', () => {});
+      stream.write({ create_request: { key: Buffer.from('quiet'), progress_notify: true } });
+      await eventually(async () => assert.ok(responses > 1));
+      stream.cancel();
     });
 
     test('each declared default behaves like the unset option', async () => {

@@ -2,7 +2,7 @@
  * Writes etcd's configuration file from typed values. etcd silently ignores an unknown key, and refuses to start with a value of
  * the wrong type. So this file chooses each key by minor version, and writes each value by its type.
  */
-import { accepts, givenOptions } from '../../../api/etcd-options.ts';
+import { accepts, configEntry, givenOptions } from '../../../api/etcd-options.ts';
 import type { EtcdMemberOptions } from '../../../api/generated/etcdmember.gen.ts';
 import { present } from '../../../api/present.ts';
 
@@ -124,7 +124,9 @@ const withCompactionMode = (options: EtcdMemberOptions = {}): EtcdMemberOptions 
     : { ...options, autoCompactionMode: options.autoCompactionMode ?? 'periodic' };
 
 const entries = (config: EtcdConfig): Record<string, Value> => {
-  const options = givenOptions(withCompactionMode(config.options)).map(({ option, value }) => [option.key, value]);
+  const options = givenOptions(withCompactionMode(config.options)).map(({ option, value }) =>
+    configEntry(option, value, config.minor),
+  );
   return {
     name: config.name,
     'data-dir': config.dataDir,
