@@ -124,6 +124,12 @@ export const ANNOTATIONS = {
   retainedMember: `${GROUP}/retained-member`,
   /** On a volume: the revision (decimal) below which its member may never start again. */
   revisionFloor: `${GROUP}/revision-floor`,
+  /** On every Event of the operator: the members and Pods that it is about, separated by commas. May be empty. */
+  eventSubjects: `${GROUP}/subjects`,
+  /** On the Events that start and end a membership change: its kind and target, such as `AddMember demo-1`. */
+  eventOperation: `${GROUP}/operation`,
+  /** On the Event that ends a membership change: its outcome, such as `joined` or `abandoned`. */
+  eventOutcome: `${GROUP}/outcome`,
 } as const;
 
 /** The runtime sets this finalizer before it makes a member's Pod and volume, and removes it when both are gone. */

@@ -324,3 +324,29 @@ export const REASONS = {
 } as const;
 
 export type Reason = keyof typeof REASONS;
+
+/** Reasons that only report a state. Every other reason has a remedy in `kubectl etcd explain`, which the compiler checks. */
+export type InformationalReason = Extract<
+  Reason,
+  | 'Serving'
+  | 'Accepted'
+  | 'Settled'
+  | 'QuorumHealthy'
+  | 'Removed'
+  | 'LeaderMoved'
+  | 'PolicyKept'
+  | 'CertificatesValid'
+  | 'AuthEnabled'
+  | 'AuthDisabled'
+  | 'PasswordChanged'
+  | 'NothingExposed'
+  | 'DefragComplete'
+  | 'CertificatesIssued'
+  | 'RestoreGivenUp'
+  | 'SnapshotStored'
+  | 'Scheduled'
+  | 'BackupFresh'
+  | 'BackupNotConfigured'
+  | 'ProofPassed'
+  | 'Paused'
+>;

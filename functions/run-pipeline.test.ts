@@ -31,7 +31,7 @@ test('a repeated call gets the context of the previous call, but its desired sta
     requirements: requiring('a'),
     context: { call },
     desired: { resources: { [call]: {} } },
-    conditions: [{ type: `Call${call}`, status: 'True', reason: 'Called' }],
+    conditions: [{ type: 'Accepted', status: 'True', reason: `Call${call}` }],
   }));
   assert.deepEqual(
     requests.map(({ context, desired, requiredResources }) => [context, desired, requiredResources]),
@@ -40,7 +40,10 @@ test('a repeated call gets the context of the previous call, but its desired sta
       [{ call: 1 }, {}, { a: [{ resource: configMap('a') }] }],
     ],
   );
-  assert.deepEqual([result.desired, result.conditions.map(({ type }) => type)], [{ resources: { 2: {} } }, ['Call2']]);
+  assert.deepEqual(
+    [result.desired, result.conditions.map(({ reason }) => reason)],
+    [{ resources: { 2: {} } }, ['Call2']],
+  );
 });
 
 test('the next step gets the desired state and context, but not the required resources', () => {

@@ -4,6 +4,7 @@ import { randomInt } from 'node:crypto';
 import { hostname } from 'node:os';
 import { matchesGlob } from 'node:path';
 import { pino } from 'pino';
+import { toAnnotations } from '../api/event-details.ts';
 import { API_VERSION } from '../api/names.ts';
 import { present } from '../api/present.ts';
 import release from '../package.json' with { type: 'json' };
@@ -131,10 +132,10 @@ const world: PassWorld = {
   dialler: createDialler({ secrets, etcd, read: readTlsSecret }),
   clock,
   log,
-  announce: ({ kind, name, namespace, uid }, { type, reason, message, action, essential }) =>
+  announce: ({ kind, name, namespace, uid }, { type, reason, message, action, essential, details }) =>
     events.record(
       { apiVersion: API_VERSION, kind, metadata: { name, namespace, uid } },
-      { type, reason, message, action, essential },
+      { type, reason, message, action, essential, annotations: toAnnotations(details) },
     ),
   drawToken: () => Array.from({ length: 5 }, () => alphabet[randomInt(alphabet.length)]).join(''),
   revisions: new Map(),

@@ -1,4 +1,5 @@
 /** Computes all generated files, finds those that are out of date, and writes them. */
+
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { parseArgs } from 'node:util';
@@ -6,6 +7,7 @@ import { stringify } from 'yaml';
 import { admissionPolicies } from '../functions/policy/admission.ts';
 import { apiReference } from './api-reference.ts';
 import { argocdSettings } from './argocd-settings.ts';
+import { conditionsReference } from './conditions-reference.ts';
 import { dashboards } from './dashboards.ts';
 import { withDefaults } from './defaults-schema.ts';
 import { withFlagRules, withOptions } from './option-schemas.ts';
@@ -30,7 +32,7 @@ export const generated = async (root: string): Promise<Map<string, string>> => {
   files.set('deploy/policy/admission.gen.yaml', admissionManifests());
   files.set('deploy/argocd/argocd-cm.yaml', await argocdSettings(root));
   files.set('deploy/monitoring/prometheusrule.yaml', await prometheusRule(root));
-  for (const [path, text] of [...dashboards(), ...apiReference(all)]) files.set(path, text);
+  for (const [path, text] of [...dashboards(), ...apiReference(all), conditionsReference()]) files.set(path, text);
   return files;
 };
 

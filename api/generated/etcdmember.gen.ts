@@ -219,6 +219,23 @@ export interface EtcdMemberSpec {
    */
   resourceRefs?: EtcdMemberResourceRef[];
 }
+/**
+ * Machine-readable details of the Ready condition, written in the same update. Absent if the status was written by an operator that predates this field.
+ */
+export interface EtcdMemberReadyDetails {
+  /**
+   * The unavailable node that hosts the Pod or its volume.
+   */
+  node?: string;
+  /**
+   * Set with reason NodeLost. True if etcd on that node still responds, which means that the machine is running and its Node must not be deleted.
+   */
+  etcdReachable?: boolean;
+  /**
+   * The message as it applies while no member can be replaced, for example without a quorum. Absent if it is the same.
+   */
+  messageWithoutReplacement?: string;
+}
 export interface EtcdMemberCondition {
   /**
    * Ready or Synced.
@@ -293,6 +310,10 @@ export interface EtcdMemberStatus {
    * The etcd version that runs.
    */
   version?: string;
+  /**
+   * Machine-readable details of the Ready condition, written in the same update. Absent if the status was written by an operator that predates this field.
+   */
+  readyDetails?: EtcdMemberReadyDetails;
   /**
    * The metadata.generation that this status describes.
    */

@@ -1214,6 +1214,58 @@ export interface EtcdQuorumDecision {
    */
   next?: string;
 }
+export interface EtcdQuorumConditionDetailRecoveryOption {
+  /**
+   * When to choose this option, and what it loses.
+   */
+  description: string;
+  /**
+   * The line of YAML to add to the spec of the EtcdCluster. If neither survivor nor snapshot is set, it contains placeholders for you to fill in.
+   */
+  spec: string;
+  /**
+   * The EtcdMember to recover from.
+   */
+  survivor?: string;
+  /**
+   * The EtcdSnapshot to recover from.
+   */
+  snapshot?: string;
+}
+export interface EtcdQuorumConditionDetail {
+  /**
+   * Type of the condition that these details belong to.
+   */
+  type: string;
+  /**
+   * The EtcdMembers that the condition is about.
+   */
+  members?: string[];
+  /**
+   * True if the condition only repeats the Ready conditions of these members.
+   */
+  summarizesMembers?: boolean;
+  /**
+   * The unavailable node that the condition is about.
+   */
+  node?: string;
+  /**
+   * ID of an etcd member that has no EtcdMember and may be removed with etcdctl. Absent if it may belong to a cluster that is being taken over.
+   */
+  unknownMemberID?: string;
+  /**
+   * True if the data of the members differs and no majority agrees, so the operator cannot repair it.
+   */
+  noMajority?: boolean;
+  /**
+   * True while a majority still has its data and may only be restarting. No recovery is offered during that time.
+   */
+  quorumMayReturn?: boolean;
+  /**
+   * Ways to recover from a lost quorum, best first. Each of them discards data.
+   */
+  recoveryOptions?: EtcdQuorumConditionDetailRecoveryOption[];
+}
 export interface EtcdQuorumCondition {
   /**
    * The condition.
@@ -1360,6 +1412,10 @@ export interface EtcdQuorumStatus {
    * The last decision that had consequences.
    */
   decision?: EtcdQuorumDecision;
+  /**
+   * Machine-readable details of the conditions, written in the same update. Tools should read these instead of parsing messages. A condition without details has no entry. Absent if the status was written by an operator that predates this field.
+   */
+  conditionDetails?: EtcdQuorumConditionDetail[];
   /**
    * The metadata.generation that this status describes.
    */

@@ -1,16 +1,23 @@
+import type { ConditionType } from '../../api/conditions.ts';
 import { record } from './claim.ts';
 import type { ConditionStatus } from './exchange.ts';
 
+/** Our own conditions, and those that we read from Crossplane, CRDs and cert-manager. */
+type KnownType = ConditionType | 'Responsive' | 'Established' | 'Issuing';
+
 /** A condition in an object's status. */
-export type StatusCondition = {
-  readonly type: string;
+export type StatusCondition<T extends KnownType = KnownType> = {
+  readonly type: T;
   readonly status: ConditionStatus;
   readonly reason: string;
   readonly message: string;
 };
 
 /** The condition of this type in `object.status.conditions`. Undefined if it is absent or malformed. */
-export const conditionOf = (object: object | undefined, type: string): StatusCondition | undefined => {
+export const conditionOf = <T extends KnownType>(
+  object: object | undefined,
+  type: T,
+): StatusCondition<T> | undefined => {
   const conditions = record(record(object).status).conditions;
   if (!Array.isArray(conditions)) return undefined;
   for (const each of conditions) {
@@ -28,7 +35,7 @@ export const conditionOf = (object: object | undefined, type: string): StatusCon
   return undefined;
 };
 
-export const isTrue = (object: object | undefined, type: string): boolean =>
+export const isTrue = (object: object | undefined, type: KnownType): boolean =>
   conditionOf(object, type)?.status === 'True';
 
 /** When each condition of the object changed its status last, in milliseconds since 1970. NaN if a time is malformed. */

@@ -2,6 +2,7 @@
  * The request that a pipeline step gets from Crossplane, and its response, as plain values. The fields are those of
  * Crossplane's `apiextensions.fn.proto.v1`. `server/run-function.ts` reads and writes the bytes.
  */
+import type { ConditionType } from '../../api/conditions.ts';
 
 /** A protobuf Struct: any JSON object. */
 export type Struct = { readonly [key: string]: unknown };
@@ -47,7 +48,7 @@ export type Result = {
 };
 
 export type Condition = {
-  readonly type: string;
+  readonly type: ConditionType<'EtcdCluster' | 'EtcdCertificateSet'>;
   readonly status: ConditionStatus;
   readonly reason: string;
   readonly message?: string;

@@ -60,7 +60,7 @@ export const composePolicy: Compose = renderable((request) => {
   }
   // Without policies there is nothing to remember. A new field would be a needless write of every EtcdQuorum.
   const isRemembered = policies.length > 0 || recordOf(request, claim)?.spec.policy !== undefined;
-  const { type, status, reason, message } = { type: 'PolicyCompliant', ...verdict.compliance };
+  const { type, status, reason, message } = { type: 'PolicyCompliant' as const, ...verdict.compliance };
   const before = record(request.desired?.composite?.resource);
   return {
     ...respond(request, {

@@ -75,7 +75,7 @@ test('Crossplane gets every field that a step returns', () => {
     conditions: [
       { type: 'Available', status: 'True', reason: 'Settled', message: 'all serve' },
       { type: 'Stalled', status: 'False', reason: 'Settled' },
-      { type: 'Healthy', status: 'Unknown', reason: 'Silent' },
+      { type: 'Available', status: 'Unknown', reason: 'Silent' },
     ],
   });
   assert.deepEqual(response, {
@@ -104,7 +104,7 @@ test('Crossplane gets every field that a step returns', () => {
     conditions: [
       { type: 'Available', status: 'STATUS_CONDITION_TRUE', reason: 'Settled', message: 'all serve' },
       { type: 'Stalled', status: 'STATUS_CONDITION_FALSE', reason: 'Settled' },
-      { type: 'Healthy', status: 'STATUS_CONDITION_UNKNOWN', reason: 'Silent' },
+      { type: 'Available', status: 'STATUS_CONDITION_UNKNOWN', reason: 'Silent' },
     ],
   });
 });

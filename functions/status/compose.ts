@@ -1,5 +1,6 @@
 /** The step `Status` writes the claim's status, conditions and readiness. It reads them from the EtcdQuorum only. */
 
+import { type ConditionType, PROJECTED_CONDITIONS } from '../../api/conditions.ts';
 import type { EtcdClusterStatus } from '../../api/generated/etcdcluster.gen.ts';
 import type { EtcdQuorumStatus } from '../../api/generated/etcdquorum.gen.ts';
 import { API_VERSION, memberSelector } from '../../api/names.ts';
@@ -66,7 +67,7 @@ const claimWith = ({ observed, desired }: RunFunctionRequest, status: ProjectedS
 export const notBegun = (request: RunFunctionRequest, refusal: Refusal | undefined): RunFunctionResponse => {
   const claim = claimAsWritten(request);
   const { reason = 'PolicyRefused', message = '' } = refusal ?? {};
-  const no = (type: string): Condition => ({ type, status: 'False', reason, message });
+  const no = (type: Condition['type']): Condition => ({ type, status: 'False', reason, message });
   return respond(request, {
     composite: {
       resource: claimWith(request, {
@@ -88,7 +89,7 @@ export const notBegun = (request: RunFunctionRequest, refusal: Refusal | undefin
 };
 
 /** The conditions by which programs judge whether a claim was carried out. */
-const VERDICTS: readonly string[] = ['Accepted', 'Stalled'];
+const VERDICTS: readonly ConditionType[] = ['Accepted', 'Stalled'];
 
 /**
  * Whether the claim already has the verdict on its present generation. Only then does it get the new `observedGeneration`, because
@@ -139,13 +140,11 @@ const stalledBy = (condition: Condition, refusal: Refusal | undefined): Conditio
     ? condition
     : { type: 'Stalled', status: 'True', ...refusal };
 
-const PROJECTED = ['Available', 'Progressing', 'Degraded', 'Stalled'] as const;
-
 /** Returns all conditions on every call. Crossplane does not change a missing one, and after a FATAL result it is Unknown. */
 const conditions = (request: RunFunctionRequest, claim: Claim): Condition[] => {
   const quorum = quorumOf(request);
   if (quorum?.status?.conditions === undefined) return unreported(hasExisted(undefined, claim));
-  return PROJECTED.map((type) => {
+  return PROJECTED_CONDITIONS.map((type) => {
     const condition = conditionOf(quorum, type);
     if (condition === undefined)
       return { type, status: 'Unknown', reason: 'NotReported' satisfies Reason, message: WAITING };

@@ -1,6 +1,7 @@
 /** Commands to copy, made for the member, Pod or node that has the problem. None of them deletes data that is not elsewhere. */
 
 import { LABELS } from '../../api/names.ts';
+import type { Details } from '../cluster/details.ts';
 import type { State } from '../cluster/health.ts';
 
 /** The object that a reason is about. */
@@ -10,8 +11,10 @@ export type Subject = {
   readonly serving: boolean | undefined;
   /** The version that the cluster runs, if the claim asks for another one. */
   readonly formerVersion?: string | undefined;
-  /** What the operator says about the problem. */
-  readonly message?: string | undefined;
+  /** What the operator reports about the problem. Advice never depends on the wording of a message. */
+  readonly details?: Details | undefined;
+  /** Whether the cluster is still being created from `spec.bootstrap.restore`. */
+  readonly isBootstrapRestore?: boolean | undefined;
   /** The size of each volume, as the claim has it. */
   readonly volumeSize?: string | number | undefined;
   readonly state?: State | undefined;
@@ -101,17 +104,17 @@ export const runtime: Offer = (_, kubectl) => [
   { purpose: 'read what it says', command: kubectl(`logs ${RUNTIME_PODS} --tail=50`, SYSTEM_NAMESPACE) },
 ];
 
-const stillVotes = (message = ''): boolean => message.includes('still votes');
-
-export const nodeAway: Offer = ({ node: name, serving, state, message }, kubectl) => [
+export const nodeAway: Offer = ({ node: name, serving, state, details }, kubectl) => [
   {
-    purpose: stillVotes(message)
-      ? 'the machine is on, so do not delete its Node. Find out why its kubelet is silent, and start it again'
-      : `${state === 'Deleting' ? 'the deletion waits for this node, usually for ten minutes, and then ends by itself. Or ' : ''}find out why the node is unavailable, and bring it back`,
+    purpose:
+      details?.etcdReachable === true
+        ? 'the machine is on, so do not delete its Node. Find out why its kubelet is silent, and start it again'
+        : `${state === 'Deleting' ? 'the deletion waits for this node, usually for ten minutes, and then ends by itself. Or ' : ''}find out why the node is unavailable, and bring it back`,
     command: kubectl(name === undefined ? 'get nodes' : `describe node ${name}`, null),
   },
   // Without a quorum nothing is replaced. The node may have the only copy of the last writes, so it should rather come back.
-  ...(name === undefined || serving !== true || stillVotes(message)
+  // If it is unknown whether etcd still runs there, deleting the Node counts as unsafe.
+  ...(name === undefined || serving !== true || details?.etcdReachable !== false
     ? []
     : [
         {
@@ -133,8 +136,8 @@ export const nodesBack: Offer = (subject, kubectl) =>
       )(subject, kubectl);
 
 /** Members that restart together look like a lost quorum for some seconds. */
-export const mayReturn: Offer = ({ cluster, message = '' }, kubectl) =>
-  message.includes('may serve again by itself')
+export const mayReturn: Offer = ({ cluster, details }, kubectl) =>
+  details?.quorumMayReturn === true
     ? [
         {
           purpose: 'first wait a minute: the members may only be starting',

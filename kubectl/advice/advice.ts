@@ -2,7 +2,7 @@
 import { present } from '../../api/present.ts';
 import { REASONS, type Reason } from '../../api/reasons.ts';
 import type { Action, Kubectl, Offer, Subject } from './actions.ts';
-import { GROUPS } from './remedies.ts';
+import { REMEDIES, type RemedyDefinition } from './remedies.ts';
 
 export type Remedy = { readonly actions: readonly Action[]; readonly page?: string };
 
@@ -42,12 +42,10 @@ const ifName = (name: string | undefined): string | undefined =>
   name !== undefined && /^[a-z0-9.-]+$/.test(name) ? name : undefined;
 
 export const remedyFor = (reason: string, subject: Subject, kubectl: Kubectl): Remedy => {
-  // A Pod that waits for the node of its volume has no node. Then only the message names it.
-  const { member, pod, node = /^node ([^\s,]+)/.exec(subject.message ?? '')?.[1] } = subject;
+  // A Pod that waits for the node of its volume is not on a node, so only the details name that node.
+  const { member, pod, node = subject.details?.node } = subject;
   const safe = { ...subject, member: ifName(member), pod: ifName(pod), node: ifName(node) };
-  const group = GROUPS.find(({ reasons }) => isReason(reason) && reasons.includes(reason)) ?? ofCrossplane(reason);
-  return {
-    actions: group?.offer(safe, kubectl) ?? [],
-    ...(group !== undefined && 'page' in group ? present({ page: group.page }) : {}),
-  };
+  const remedies: Readonly<Partial<Record<Reason, RemedyDefinition>>> = REMEDIES;
+  const remedy: RemedyDefinition | undefined = isReason(reason) ? remedies[reason] : ofCrossplane(reason);
+  return { actions: remedy?.offer(safe, kubectl) ?? [], ...present({ page: remedy?.page }) };
 };

@@ -1,6 +1,7 @@
 /** Commands to copy for a problem with the data or the members of etcd. Those that give data up ask first, or lack a word. */
+
 import { LABELS, SEED_ROLE } from '../../api/names.ts';
-import { unknownMemberIn } from '../cluster/message.ts';
+import { removableMemberID } from '../cluster/details.ts';
 import { edit, type Offer, type Subject, snapshots, watch } from './actions.ts';
 
 /** A Pod and its volume have the same name. */
@@ -110,8 +111,8 @@ export const makeRoom: Offer = (subject, kubectl) => {
 
 /** With a majority, the operator replaces the member that differs. Without one, hashes do not tell which data is right. */
 export const chooseData: Offer = (subject, kubectl) => {
-  const { cluster, message = '' } = subject;
-  return message.includes('no majority')
+  const { cluster, details } = subject;
+  return details?.noMajority === true
     ? [
         ...snapshots(subject, kubectl),
         {
@@ -123,8 +124,8 @@ export const chooseData: Offer = (subject, kubectl) => {
     : watch({ ...subject, member: undefined }, kubectl);
 };
 
-export const unknownMember: Offer = ({ cluster, message }, kubectl) => {
-  const id = unknownMemberIn(message);
+export const unknownMember: Offer = ({ cluster, details }, kubectl) => {
+  const id = removableMemberID(details);
   return [
     {
       purpose:
@@ -152,7 +153,7 @@ export const foreignObjects: Offer = ({ cluster }, kubectl) => [
 
 /** A new cluster has no EtcdSnapshot to look at: its claim names the store. */
 export const store: Offer = (subject, kubectl) =>
-  subject.message?.includes('spec.bootstrap.restore.source') === true
+  subject.isBootstrapRestore === true
     ? edit(
         'spec.bootstrap.restore.source',
         'if the message has the right address and name, repair the store: the restore goes on by itself. Otherwise correct',

@@ -52,7 +52,7 @@ describe('explain', () => {
     const found = await explained(stage);
     assert.equal(found.waitsFor?.reason, 'TLSHandshakeFailed');
     assert.match(found.waitsFor.message, /unable to get issuer certificate/);
-    assert.match(found.pages.join(), /certificates-and-passwords/);
+    assert.match(found.pages.join(), /rotation/);
     assert.doesNotMatch(explanationText(page, found), /network/i);
     stage.close();
   });
@@ -90,7 +90,7 @@ describe('explain', () => {
     assert.ok(!commands(found).some((command) => command.includes('delete')));
     const text = explanationText(page, found);
     assert.equal(text.split('acceptDataLoss').length, 2, 'the line of the consent is printed once');
-    assert.match(text, /The last resort, which gives data up\. Read docs\/quorum-loss\.md first\n/);
+    assert.match(text, /The last resort, which gives data up\. Read docs\/runbooks\/quorum-loss\.md first\n/);
     assert.doesNotMatch(text, /if you delete the Node/);
     const slow = explanationText(page, { ...found, unheard: ['demo-2'] });
     assert.match(slow, /Wait first: demo-2 may have more data than the snapshot/);

@@ -4,8 +4,8 @@ import type { Event } from 'kubernetes-types/core/v1.js';
 import type { ObjectMeta } from 'kubernetes-types/meta/v1.js';
 import { present } from '../../api/present.ts';
 import { REASONS, type Reason } from '../../api/reasons.ts';
+import { type Consent, recoveryOptions } from '../cluster/details.ts';
 import type { Cause, State } from '../cluster/health.ts';
-import { type Consent, readMessage, withoutReplacement } from '../cluster/message.ts';
 import { ifKnown, missingIn, type NotShown, type SeenCauses, type SeenCluster } from '../cluster/observed.ts';
 import { restoreRemarks } from '../cluster/restore-remarks.ts';
 import { type ClusterStatus, OUTPUT_VERSION, statusOf } from '../cluster/status.ts';
@@ -120,7 +120,7 @@ const troublesOf = ({ members = [], state, waitsFor }: ClusterStatus): Trouble[]
   return members.flatMap(({ name: member, node, pod, problem }) => {
     // The runtime does not report that the Pods of a deleted cluster end.
     if (problem === undefined || (state === 'Deleting' && problem.reason === 'NotReported')) return [];
-    const message = noneIsReplaced ? withoutReplacement(problem.message) : problem.message;
+    const message = (noneIsReplaced ? problem.details?.messageWithoutReplacement : undefined) ?? problem.message;
     return [{ member, ...present({ node, pod }), ...problem, message }];
   });
 };
@@ -137,7 +137,7 @@ const LOST_DATA = new Set<string>([
 
 /** The member that the condition of the cluster is about. */
 const culpritOf = (cause: Cause, troubles: readonly Trouble[]): Trouble | undefined =>
-  troubles.find(({ member, reason }) => reason === cause.reason || cause.message.startsWith(`${member} `));
+  troubles.find(({ member, reason }) => reason === cause.reason || cause.details?.members?.includes(member) === true);
 
 const remediesOf = (
   seen: SeenCluster,
@@ -157,15 +157,15 @@ const remediesOf = (
     mostLostData,
     isOnlyMember: members.length === 1,
     volumeSize: ifKnown(seen.claim)?.spec.storage?.size,
+    isBootstrapRestore: status.clusterID === undefined && ifKnown(seen.quorum)?.spec.restore !== undefined,
   };
   const ofMember = (trouble: Trouble): Remedy => remedyFor(trouble.reason, { ...about, ...trouble }, kubectl);
   // The condition often only repeats what a member says. Then the commands are about that member.
-  if (
-    waitsFor === undefined ||
-    troubles.some(({ reason, message }) => reason === waitsFor.reason && waitsFor.message.includes(message))
-  )
-    return troubles.map(ofMember);
-  const subject = { ...about, ...culpritOf(waitsFor, troubles), message: waitsFor.message };
+  const isSummary =
+    waitsFor?.details?.summarizesMembers === true && troubles.some(({ reason }) => reason === waitsFor.reason);
+  if (waitsFor === undefined || isSummary) return troubles.map(ofMember);
+  const culprit = culpritOf(waitsFor, troubles);
+  const subject = { ...about, ...culprit, details: { ...culprit?.details, ...waitsFor.details } };
   const ofCluster = remedyFor(waitsFor.reason, subject, kubectl);
   const others = troubles.filter(({ reason }) => reason !== waitsFor.reason);
   // The condition may still tell of a rollout while a member has a trouble that stops it. Then nothing passes by itself.
@@ -187,7 +187,7 @@ export const explanationOf = (seen: SeenCluster, causes: SeenCauses, kubectl: Ku
     ...restoreRemarks(seen).map(({ purpose, command }) => ({ actions: [{ purpose, command: kubectl(command) }] })),
     ...remediesOf(seen, status, troubles, kubectl),
   ];
-  const { consents } = readMessage(waitsFor?.message ?? '');
+  const consents = recoveryOptions(waitsFor?.details);
   return {
     apiVersion: OUTPUT_VERSION,
     kind: 'ClusterExplanation',

@@ -2,25 +2,37 @@ import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
-import { REASONS } from '../../api/reasons.ts';
 import { meaningOf, remedyFor } from './advice.ts';
-import { GROUPS } from './remedies.ts';
+import { REMEDIES } from './remedies.ts';
 
 const kubectl = (rest: string): string => `kubectl ${rest}`;
-const subject = { cluster: 'demo', serving: true, member: 'demo-1', pod: 'demo-1-x7k2p', node: 'n2' };
+const subject = {
+  cluster: 'demo',
+  serving: true,
+  member: 'demo-1',
+  pod: 'demo-1-x7k2p',
+  node: 'n2',
+  details: { etcdReachable: false },
+};
 
 describe('the advice for a reason', () => {
-  it('exists exactly once for each reason that asks for something', () => {
-    const asking = Object.entries(REASONS).flatMap(([reason, text]) =>
-      text.endsWith('Nothing to do.') || reason === 'Paused' ? [] : [reason],
-    );
-    const offered = GROUPS.flatMap(({ reasons }) => reasons);
-    assert.deepEqual([...offered].sort(), asking.sort());
-    for (const reason of offered) assert.notEqual(remedyFor(reason, subject, kubectl).actions.length, 0, reason);
+  it('has at least one command', () => {
+    for (const reason of Object.keys(REMEDIES))
+      assert.notEqual(remedyFor(reason, subject, kubectl).actions.length, 0, reason);
+  });
+
+  it('suggests deleting a Node only if the operator reports that etcd on it is unreachable', () => {
+    for (const details of [{ etcdReachable: true }, {}]) {
+      const { actions } = remedyFor('NodeLost', { ...subject, details }, kubectl);
+      assert.deepEqual(
+        actions.map(({ command }) => command),
+        ['kubectl describe node n2'],
+      );
+    }
   });
 
   it('names pages and headings that exist', async () => {
-    const places = GROUPS.flatMap(({ page }) => (page === undefined ? [] : [page]));
+    const places = Object.values(REMEDIES).flatMap(({ page }) => (page === undefined ? [] : [page]));
     for (const place of new Set(places)) {
       const [file = '', heading] = place.split('#');
       const text = await readFile(join(import.meta.dirname, '../..', file), 'utf8');
@@ -35,8 +47,8 @@ describe('the advice for a reason', () => {
   });
 
   it('deletes nothing except the Node of a lost machine, and only while the other members serve', () => {
-    const commands = GROUPS.flatMap(({ reasons }) =>
-      reasons.flatMap((reason) => remedyFor(reason, subject, kubectl).actions.map(({ command }) => command)),
+    const commands = Object.keys(REMEDIES).flatMap((reason) =>
+      remedyFor(reason, subject, kubectl).actions.map(({ command }) => command),
     );
     assert.deepEqual(
       commands.filter((command) => /\b(delete|patch|scale|drain|exec)\b/.test(command)),

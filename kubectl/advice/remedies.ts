@@ -1,6 +1,6 @@
 /** What a person can do about each reason. The texts of api/reasons.ts say the same in words. */
 
-import type { Reason } from '../../api/reasons.ts';
+import type { InformationalReason, Reason } from '../../api/reasons.ts';
 import {
   all,
   changedPod,
@@ -58,10 +58,11 @@ const SNAPSHOTS = 'docs/guides/backup.md';
 
 const FIELD = 'the field that the message names';
 
-type Group = { readonly reasons: readonly Reason[]; readonly offer: Offer; readonly page?: string };
+export type RemedyDefinition = { readonly offer: Offer; readonly page?: string };
 
-/** Every reason that asks for something is in one group. */
-export const GROUPS: readonly Group[] = [
+type Group = RemedyDefinition & { readonly reasons: readonly Reason[] };
+
+const GROUPS = [
   // Something is under way.
   {
     reasons: [
@@ -320,4 +321,13 @@ export const GROUPS: readonly Group[] = [
   { reasons: ['AuthNotEnforced', 'TLSNotEnforced'], offer: all(watch, secrets), page: SECRETS },
   { reasons: ['SecretUnread'], offer: all(secrets, runtime), page: SECRETS },
   { reasons: ['AuthRequiredNotConfigured'], offer: edit('spec.auth'), page: SECRETS },
-];
+] as const satisfies readonly Group[];
+
+type Grouped = (typeof GROUPS)[number]['reasons'][number];
+
+const byReason = GROUPS.flatMap(({ reasons, ...remedy }: Group) => reasons.map((reason) => [reason, remedy] as const));
+
+/** Does not compile if a reason is neither informational nor in one of the groups. */
+export const REMEDIES: Readonly<Record<Exclude<Reason, InformationalReason>, RemedyDefinition>> = Object.fromEntries(
+  byReason,
+) as Record<Grouped, RemedyDefinition>;

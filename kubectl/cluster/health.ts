@@ -1,8 +1,10 @@
 /** Says in one word and one sentence how a cluster is, from the conditions that the operator wrote. */
+import type { ConditionType } from '../../api/conditions.ts';
 import type { EtcdCluster } from '../../api/generated/etcdcluster.gen.ts';
 import type { EtcdQuorum } from '../../api/generated/etcdquorum.gen.ts';
 import { present } from '../../api/present.ts';
 import type { Reason } from '../../api/reasons.ts';
+import { type Details, quorumDetails } from './details.ts';
 
 /** From worst to best. */
 export const STATES = [
@@ -30,7 +32,12 @@ export const EXIT_CODES: Readonly<Record<State, ExitCode>> = {
 };
 export type ExitCode = 0 | 1 | 2 | 3 | 4;
 
-export type Cause = { readonly reason: string; readonly message: string; readonly since?: string };
+export type Cause = {
+  readonly reason: string;
+  readonly message: string;
+  readonly since?: string;
+  readonly details?: Details;
+};
 
 export type Condition = {
   readonly type: string;
@@ -38,10 +45,11 @@ export type Condition = {
   readonly reason: string;
   readonly message?: string;
   readonly lastTransitionTime?: string;
+  readonly details?: Details | undefined;
 };
 
 /** Conditions by their type. */
-export type Conditions = ReadonlyMap<string, Condition>;
+export type Conditions = ReadonlyMap<ConditionType<'EtcdCluster' | 'EtcdQuorum'>, Condition>;
 
 const ifSaid = (condition: Condition | undefined): Cause | undefined =>
   condition === undefined ? undefined : causeOf(condition);
@@ -58,7 +66,7 @@ export type Judgement = {
 export const causeOf = (condition: Condition): Cause => ({
   reason: condition.reason,
   message: condition.message ?? '',
-  ...present({ since: condition.lastTransitionTime }),
+  ...present({ since: condition.lastTransitionTime, details: condition.details }),
 });
 
 /**
@@ -82,14 +90,16 @@ const EDITED = {
 export const conditionsOf = (claim: EtcdCluster | undefined, quorum: EtcdQuorum | undefined): Conditions => {
   // Ready of a claim comes from Crossplane, which only counts objects.
   const copied = (claim?.status?.conditions ?? []).filter(({ type }) => type !== 'Ready');
-  const own = (quorum?.status?.conditions ?? []).filter(({ type }) => type !== 'Synced');
+  const own = (quorum?.status?.conditions ?? [])
+    .filter(({ type }) => type !== 'Synced')
+    .map((one) => ({ ...one, details: quorum && quorumDetails(quorum, one) }));
   const refusal = copied.find(({ type, status }) => type === 'Accepted' && status === 'False');
   const all = new Map<string, Condition>([...copied, ...own].map((one) => [one.type, one]));
   if (refusal !== undefined && all.get('Stalled')?.status !== 'True') {
     all.set('Stalled', { ...refusal, type: 'Stalled', status: 'True' });
   }
   if (isEdited(claim) && all.get('Progressing')?.status !== 'True') all.set('Progressing', EDITED);
-  return all;
+  return all as Conditions;
 };
 
 /** Reasons for which a condition is not True yet, although nothing is wrong. */
@@ -99,7 +109,7 @@ const EARLY = new Set<string>(['BackupPending', 'CaChanging'] satisfies Reason[]
  * Conditions that are not about members, and that a person should mend soon. `Synced` is from Crossplane: if it is False,
  * Crossplane cannot carry out the claim.
  */
-const MUST_HOLD = ['Synced', 'CertificatesValid', 'BackupHealthy'];
+const MUST_HOLD = ['Synced', 'CertificatesValid', 'BackupHealthy'] as const;
 
 const neglected = (conditions: Conditions): Condition | undefined =>
   MUST_HOLD.map((type) => conditions.get(type)).find((one) => one?.status === 'False' && !EARLY.has(one.reason));

@@ -16,7 +16,7 @@ import {
 } from '../util/terminal.ts';
 import { untilWords } from './deleted.ts';
 import type { Cause, State } from './health.ts';
-import { readMessage } from './message.ts';
+import { splitMessage } from './message.ts';
 import type { NotShown } from './observed.ts';
 import type { ClusterOverview, ClusterStatusList } from './overview.ts';
 import type { Change, ClusterStatus, MemberStatus } from './status.ts';
@@ -141,7 +141,7 @@ export const headText = (page: Page, { sentence, state }: Pick<ClusterStatus, 's
 export const becauseText = (page: Page, { waitsFor, at }: Pick<ClusterStatus, 'waitsFor' | 'at'>): string[] => {
   if (waitsFor === undefined) return [];
   const now = Date.parse(at);
-  const facts = readMessage(waitsFor.message).facts.map((fact) => withDistances(now, fact));
+  const facts = splitMessage(waitsFor.message).facts.map((fact) => withDistances(now, fact));
   return labelled(page, 'Because', [`${waitsFor.reason}${forHowLong(now, waitsFor.since)}`, ...facts]);
 };
 
@@ -178,7 +178,7 @@ export const statusText = (page: Page, status: ClusterStatus, explain: string): 
 
 /** Without the ways to give data up, which need the warnings of `explain`. */
 export const becauseOf = ({ waitsFor }: ClusterOverview): string =>
-  waitsFor === undefined ? '' : `${waitsFor.reason}: ${readMessage(waitsFor.message).facts.join('; ')}`;
+  waitsFor === undefined ? '' : `${waitsFor.reason}: ${splitMessage(waitsFor.message).facts.join('; ')}`;
 
 /** Names the clusters that were deleted and can come back. A person may look for one of them. */
 const deletedText = ({ deleted = [], namespace }: ClusterStatusList): string[] =>

@@ -2,13 +2,16 @@
  * Makes what `status` answers. `-o json` prints these objects as they are, and the text says nothing more. Scripts read them, so
  * fields may be added, but not renamed or removed without another version in {@link OUTPUT_VERSION}.
  */
+
 import type { Pod } from 'kubernetes-types/core/v1.js';
+import type { ConditionType } from '../../api/conditions.ts';
 import type { EtcdCluster } from '../../api/generated/etcdcluster.gen.ts';
 import type { EtcdMember } from '../../api/generated/etcdmember.gen.ts';
 import type { EtcdSnapshot } from '../../api/generated/etcdsnapshot.gen.ts';
 import { LABELS, ordinalOf } from '../../api/names.ts';
 import { present } from '../../api/present.ts';
 import type { Reason } from '../../api/reasons.ts';
+import { memberDetails } from './details.ts';
 import { type Cause, type Conditions, causeOf, conditionsOf, judge, mayFail, type State } from './health.ts';
 import { ifKnown, missingIn, type NotShown, type SeenCluster } from './observed.ts';
 import { restoreRemarks } from './restore-remarks.ts';
@@ -114,7 +117,10 @@ const memberOf = (member: EtcdMember, pods: readonly Pod[] | undefined, leader: 
   const isRecorded = ready?.status === 'True';
   const isContradicted =
     isRecorded && pods !== undefined && podName !== undefined && (pod === undefined || !isPodReady(pod));
-  const said = ready === undefined || PASSING.has(ready.reason) ? undefined : causeOf(ready);
+  const said =
+    ready === undefined || PASSING.has(ready.reason)
+      ? undefined
+      : causeOf({ ...ready, details: memberDetails(member, ready) });
   const problem = said ?? (isContradicted ? contradiction(podName, pod) : undefined);
   return {
     name,
@@ -151,7 +157,7 @@ const changeOf = ({ quorum }: SeenCluster): Change | undefined => {
 /** The condition as a problem, if it has the value that means one. */
 const problemIn = (
   conditions: Conditions,
-  type: string,
+  type: ConditionType<'EtcdCluster'>,
   bad: 'True' | 'False',
   harmless?: Reason,
 ): Cause | undefined => {

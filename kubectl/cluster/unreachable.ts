@@ -4,8 +4,8 @@
  */
 import { LABELS } from '../../api/names.ts';
 import type { Reason } from '../../api/reasons.ts';
+import type { Consent } from './details.ts';
 import { isRunning } from './etcdctl-pod.ts';
-import type { Consent } from './message.ts';
 import { ifKnown, type SeenCluster } from './observed.ts';
 
 const NODE_LOST: Reason = 'NodeLost';
@@ -22,11 +22,9 @@ export const silentMembers = ({ pods, quorum }: SeenCluster, troubles: readonly 
     .filter((member) => !heard.includes(member) && !away.includes(member));
 };
 
-const isToSnapshot = ({ line }: Consent): boolean => line.includes('{snapshot:') || line.includes('{source:');
-
 /** Members to wait for before a person consents to go back to a snapshot. None if the cluster can continue with a member. */
 export const unheardMembers = (
   seen: SeenCluster,
   troubles: readonly Troubled[],
   [best]: readonly Consent[],
-): readonly string[] => (best !== undefined && isToSnapshot(best) ? silentMembers(seen, troubles) : []);
+): readonly string[] => (best !== undefined && best.survivor === undefined ? silentMembers(seen, troubles) : []);

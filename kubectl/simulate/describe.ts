@@ -7,7 +7,7 @@ import type { Observed } from '../../runtime/core/cluster/observed.ts';
 import type { Step } from '../../runtime/core/cluster/steps.ts';
 import type { ForeseenObject, ForeseenStep } from '../cluster/forecast.ts';
 import type { Cause } from '../cluster/health.ts';
-import { readMessage } from '../cluster/message.ts';
+import { splitMessage } from '../cluster/message.ts';
 import { leaderIn } from './apply-step.ts';
 
 export type Objects = Rendered['objects'];
@@ -95,7 +95,7 @@ export const causeOf = (step: Step): Cause | undefined =>
   step.do === 'Settled' || (step.do === 'Wait' && step.reason === 'Paused')
     ? undefined
     : 'message' in step
-      ? { reason: step.reason, message: readMessage(step.message).facts.join('; ') }
+      ? { reason: step.reason, message: splitMessage(step.message).facts.join('; ') }
       : { reason: step.do, message: `the operator is busy with ${step.do}, which this program cannot foretell` };
 
 export const differences = (before: Objects, after: Objects): ForeseenObject[] => {

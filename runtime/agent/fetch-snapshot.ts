@@ -47,8 +47,14 @@ type Cause =
 export class Unrestorable extends Error {
   override readonly name = 'Unrestorable';
 
-  constructor(reason: Cause, message: string) {
-    super(`${reason}: ${message}`);
+  readonly reason: Cause;
+  /** The message without the reason. */
+  readonly detail: string;
+
+  constructor(reason: Cause, detail: string) {
+    super(`${reason}: ${detail}`);
+    this.reason = reason;
+    this.detail = detail;
   }
 }
 

@@ -93,11 +93,7 @@ export const fetchProof = async (order: ProofOrder, store: SnapshotStore, work: 
   try {
     await fetchSnapshot({ source: order.source, version: manifest.etcdVersion, sha256: order.sha256 }, store, work);
   } catch (error) {
-    // The message of an Unrestorable begins with its reason in one word.
-    if (error instanceof Unrestorable) {
-      const [reason = '', ...words] = error.message.split(': ');
-      throw new Final(reason, words.join(': '));
-    }
+    if (error instanceof Unrestorable) throw new Final(error.reason, error.detail);
     throw error;
   }
   await writeFile(join(work, MANIFEST), JSON.stringify(manifest));

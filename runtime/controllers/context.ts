@@ -1,6 +1,8 @@
 /** What a pass works with: the ports, the caches, and what the runtime remembers between passes. */
+
 import type { Node, PersistentVolumeClaim, Pod } from 'kubernetes-types/core/v1.js';
 import type { PodDisruptionBudget } from 'kubernetes-types/policy/v1.js';
+import type { EventDetails } from '../../api/event-details.ts';
 import type { EtcdDefrag } from '../../api/generated/etcddefrag.gen.ts';
 import type { EtcdMember } from '../../api/generated/etcdmember.gen.ts';
 import type { EtcdQuorum, EtcdQuorumSpec, EtcdQuorumStatus } from '../../api/generated/etcdquorum.gen.ts';
@@ -75,6 +77,7 @@ export type Announce = (
     readonly action: string;
     /** As in an EventNote: the Event is written even if the object has had too many others. */
     readonly essential?: boolean;
+    readonly details?: EventDetails;
   },
 ) => void;
 

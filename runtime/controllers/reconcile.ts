@@ -3,7 +3,7 @@ import type { Reason } from '../../api/reasons.ts';
 import type { Step } from '../core/cluster/steps.ts';
 import { brokenInvariant } from '../core/invariants.ts';
 import { type Decision, plan } from '../core/plan.ts';
-import { ESSENTIAL, wordsFor } from '../core/report/step-events.ts';
+import { ESSENTIAL, eventDetails, wordsFor } from '../core/report/step-events.ts';
 import { withLimit } from '../ports/clock.ts';
 import { EtcdFault } from '../ports/etcd.ts';
 import { isFault, KubeFault, REFUSALS } from '../ports/kube.ts';
@@ -138,7 +138,7 @@ const noteStep = ({ world, decision, memory, fields }: Planned): void => {
   for (const one of step.do === 'EndOperation' && step.next !== undefined ? [step, step.next] : [step]) {
     const words = wordsFor(one);
     if (words !== undefined && claim !== undefined) {
-      world.announce(claim, { ...words, action: one.do, essential: ESSENTIAL.has(one.do) });
+      world.announce(claim, { ...words, action: one.do, essential: ESSENTIAL.has(one.do), details: eventDetails(one) });
     }
   }
 };

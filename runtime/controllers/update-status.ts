@@ -47,7 +47,13 @@ const announceTroubles = (world: World, decision: Decision, memory: Recorded): v
     const key = `${slot.member.name}/${said.reason}`;
     now.add(key);
     if (memory.announced.has(key)) continue;
-    const event = { type: 'Warning', reason: said.reason, message: said.message, action: 'Observe' } as const;
+    const event = {
+      type: 'Warning',
+      reason: said.reason,
+      message: said.message,
+      action: 'Observe',
+      details: { subjects: [slot.member.name] },
+    } as const;
     world.announce(
       { kind: 'EtcdMember', name: slot.member.name, namespace: situation.seen.namespace, uid: slot.member.uid },
       event,

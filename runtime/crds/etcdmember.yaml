@@ -263,6 +263,15 @@ spec:
                 isVoter: {type: boolean, description: Whether etcd lists the member as a voter.}
                 isLeader: {type: boolean, description: Whether the member leads.}
                 version: {type: string, description: The etcd version that runs.}
+                readyDetails:
+                  type: object
+                  description: >-
+                    Machine-readable details of the Ready condition, written in the same update. Absent if the status
+                    was written by an operator that predates this field.
+                  properties:
+                    node: {type: string, description: 'The unavailable node that hosts the Pod or its volume.'}
+                    etcdReachable: {type: boolean, description: 'Set with reason NodeLost. True if etcd on that node still responds, which means that the machine is running and its Node must not be deleted.'}
+                    messageWithoutReplacement: {type: string, description: 'The message as it applies while no member can be replaced, for example without a quorum. Absent if it is the same.'}
                 observedGeneration: {type: integer, format: int64, description: The metadata.generation that this status describes.}
                 conditions:
                   type: array

@@ -588,6 +588,40 @@ spec:
                     rule: {type: string, description: The rule that decided.}
                     seen: {type: string, description: 'What was seen, in one line.'}
                     next: {type: string, description: What the runtime does or waits for.}
+                conditionDetails:
+                  type: array
+                  maxItems: 16
+                  description: >-
+                    Machine-readable details of the conditions, written in the same update. Tools should read these
+                    instead of parsing messages. A condition without details has no entry. Absent if the status was
+                    written by an operator that predates this field.
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys: [type]
+                  items:
+                    type: object
+                    required: [type]
+                    properties:
+                      type: {type: string, description: Type of the condition that these details belong to.}
+                      members:
+                        type: array
+                        description: The EtcdMembers that the condition is about.
+                        items: {type: string}
+                      summarizesMembers: {type: boolean, description: True if the condition only repeats the Ready conditions of these members.}
+                      node: {type: string, description: The unavailable node that the condition is about.}
+                      unknownMemberID: {type: string, description: 'ID of an etcd member that has no EtcdMember and may be removed with etcdctl. Absent if it may belong to a cluster that is being taken over.'}
+                      noMajority: {type: boolean, description: 'True if the data of the members differs and no majority agrees, so the operator cannot repair it.'}
+                      quorumMayReturn: {type: boolean, description: 'True while a majority still has its data and may only be restarting. No recovery is offered during that time.'}
+                      recoveryOptions:
+                        type: array
+                        description: Ways to recover from a lost quorum, best first. Each of them discards data.
+                        items:
+                          type: object
+                          required: [description, spec]
+                          properties:
+                            description: {type: string, description: 'When to choose this option, and what it loses.'}
+                            spec: {type: string, description: 'The line of YAML to add to the spec of the EtcdCluster. If neither survivor nor snapshot is set, it contains placeholders for you to fill in.'}
+                            survivor: {type: string, description: The EtcdMember to recover from.}
+                            snapshot: {type: string, description: The EtcdSnapshot to recover from.}
                 observedGeneration: {type: integer, format: int64, description: The metadata.generation that this status describes.}
                 conditions:
                   type: array

@@ -256,6 +256,7 @@ export type EventNote = {
   action?: string | undefined;
   /** The Event is written even if the object has reached its limit. For events that happen only once. */
   essential?: boolean | undefined;
+  annotations?: Readonly<Record<string, string>> | undefined;
 };
 
 export type KubeEvents = {

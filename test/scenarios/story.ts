@@ -599,3 +599,13 @@ export const playAll = (
   const actual = played.map((chapter) => `${chapter.before}${chapter.directive}\n----\n${chapter.actual}\n`).join('');
   return { actual: `${actual}${after}`, chapters: played };
 };
+
+/** The planner's decision after each command of a file, for tests of what is derived from it. */
+export const decisionsIn = (text: string): { readonly directive: string; readonly decision: Decision }[] => {
+  const w = emptyWorld();
+  return chaptersOf(text).chapters.map(({ directive }) => {
+    const [command, ...input] = directive.split('\n');
+    play(w, directive);
+    return { directive, decision: plan(command === 'see' ? observed(input.join('\n')) : structuredClone(observe(w))) };
+  });
+};

@@ -269,7 +269,9 @@ const seenVolume = (member: string, text: string, shape: Shape): SeenVolume => {
     namespace: words.get('namespace') ?? NAMESPACE,
     metadata: appliedMetadata(shape),
     trouble: words.get('trouble'),
-    home: words.has('home') ? known({ name: 'node n1', node: nodeState(words.get('home') ?? '') }) : undefined,
+    home: words.has('home')
+      ? known({ name: 'node n1', nodeName: 'n1', node: nodeState(words.get('home') ?? '') })
+      : undefined,
   };
 };
 

@@ -54,6 +54,7 @@ describe('generated files', async () => {
         ...kinds.map((kind) => `api/generated/etcd${kind}.gen.ts`),
         ...kinds.map((kind) => `docs/reference/api/etcd${kind}.md`),
         'docs/reference/api.md',
+        'docs/reference/conditions.md',
       ],
     );
     assert.deepEqual(await outOfStep(root, files), []);

@@ -7,8 +7,8 @@ import type { Command, Connection, Surroundings } from '../../cli/command.ts';
 import { execIn, runInOwnPod } from '../../cli/own-pod.ts';
 import { Problem } from '../../cli/problem.ts';
 import { readCluster, readerOf } from '../../cli/read.ts';
+import { removableMemberID } from '../../cluster/details.ts';
 import { ETCDCTL, inMember, inOwnPod, type Members, membersIn, podFor } from '../../cluster/etcdctl-pod.ts';
-import { unknownMemberIn } from '../../cluster/message.ts';
 import { ifKnown } from '../../cluster/observed.ts';
 import { statusOf } from '../../cluster/status.ts';
 import { callOf } from '../../util/etcdctl.ts';
@@ -43,7 +43,7 @@ const removableIn = async (around: Surroundings, name: string): Promise<string |
   if ((ifKnown(seen.quorum)?.status?.takingOver?.oldMembers.length ?? 0) > 0) return undefined;
   const { waitsFor, members } = statusOf(seen);
   const isSafe = members?.every(({ role, serving }) => serving || role === 'None') === true;
-  return isSafe && waitsFor?.reason === 'MemberListUnknownMember' ? unknownMemberIn(waitsFor.message) : undefined;
+  return isSafe && waitsFor?.reason === 'MemberListUnknownMember' ? removableMemberID(waitsFor.details) : undefined;
 };
 
 export const ctl: Command = {

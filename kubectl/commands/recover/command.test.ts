@@ -190,11 +190,9 @@ describe('kubectl etcd recover', () => {
     const stage = await withoutQuorum();
     const line = `recovery: {snapshot: "nightly", clusterID: "${clusterID(stage)}", acceptDataLoss: true}`;
     const withoutMember = (quorum: EtcdQuorum): EtcdQuorum => {
-      const { survivors: _, conditions = [], ...status } = quorum.status ?? {};
-      const changed = conditions.map((one) =>
-        one.type === 'Available' ? { ...one, message: `go back: ${line}` } : one,
-      );
-      return { ...quorum, status: { ...status, conditions: changed } };
+      const { survivors: _, ...status } = quorum.status ?? {};
+      const recoveryOptions = [{ description: 'go back:', spec: line, snapshot: 'nightly' }];
+      return { ...quorum, status: { ...status, conditionDetails: [{ type: 'Available', recoveryOptions }] } };
     };
     const { code, said } = await run(stage, { options: { yes: true }, atFirst: withoutMember });
     assert.match(said, /3\. Wait until demo-2 can be asked/);

@@ -5,8 +5,8 @@
 import { resources } from '../../../runtime/ports/kube.ts';
 import { type Command, type Given, lookAgain, reporting, type Surroundings } from '../../cli/command.ts';
 import { Problem } from '../../cli/problem.ts';
+import type { Consent } from '../../cluster/details.ts';
 import { EXIT_CODES } from '../../cluster/health.ts';
-import type { Consent } from '../../cluster/message.ts';
 import { plain } from '../../util/terminal.ts';
 import { explained } from '../explain/command.ts';
 import { EXIT_CODES_TEXT } from '../status/command.ts';
@@ -41,8 +41,7 @@ const write = async (around: Surroundings, { name }: ClusterRecovery, consent: C
 
 const chosen = ({ consents }: ClusterRecovery, from: unknown): Consent | undefined => {
   if (from === undefined) return consents[0];
-  const words = [`{survivor: ${from},`, `{snapshot: "${from}",`];
-  const found = consents.find(({ line }) => words.some((word) => line.includes(word)));
+  const found = consents.find(({ survivor, snapshot }) => (survivor ?? snapshot) === from);
   if (found !== undefined || consents.length === 0) return found;
   const offered = consents.map(({ line }) => line).join('; ');
   throw new Problem(`The operator does not offer to continue with ${from}, but: ${offered}`);

@@ -19,8 +19,16 @@ const survivor = (member: string, revision: string, learner = false) =>
   ({ member, revision, learner, source: 'status', readable: true }) as const;
 
 const nightly = { name: 'nightly', revision: '6', uri: 's3://x', takenAt: '2026-01-01T00:00:00Z' };
-const toSnapshot = { says: '', line: 'recovery: {snapshot: "nightly", clusterID: "c1", acceptDataLoss: true}' };
-const toSurvivor = { says: '', line: 'recovery: {survivor: demo-2, clusterID: "c1", acceptDataLoss: true}' };
+const toSnapshot = {
+  snapshot: 'nightly',
+  says: '',
+  line: 'recovery: {snapshot: "nightly", clusterID: "c1", acceptDataLoss: true}',
+};
+const toSurvivor = {
+  survivor: 'demo-2',
+  says: '',
+  line: 'recovery: {survivor: demo-2, clusterID: "c1", acceptDataLoss: true}',
+};
 
 const found = (
   status: Partial<EtcdQuorumStatus>,

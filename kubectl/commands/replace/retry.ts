@@ -33,7 +33,7 @@ export const retryOf = (seen: SeenCluster, member: EtcdMember, isAsked: boolean)
   const { serving = false, problem: own } = status.members?.find((one) => one.name === name) ?? {};
   // The condition of the cluster tells that repairs have ended. That of the member only repeats its trouble.
   const exhausted =
-    status.waitsFor?.reason === 'RepairExhausted' && status.waitsFor.message.includes(`${name} was repaired`);
+    status.waitsFor?.reason === 'RepairExhausted' && status.waitsFor.details?.members?.includes(name) === true;
   const problem = exhausted ? status.waitsFor : own;
   const tried = problem === undefined ? undefined : TRIED[problem.reason as Reason];
   const report = (stage: Stage, says: string): MemberRetry => ({

@@ -1,6 +1,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { Event } from 'kubernetes-types/core/v1.js';
+import { toAnnotations } from '../../../api/event-details.ts';
+import type { Step } from '../../../runtime/core/cluster/steps.ts';
+import { eventDetails } from '../../../runtime/core/report/step-events.ts';
 import { known, type SeenCluster } from '../../cluster/observed.ts';
 import { timelineOf } from './model.ts';
 import { timelineText } from './text.ts';
@@ -44,6 +47,18 @@ describe('the timeline', () => {
       '03:30:00       2 s  ReplaceMember demo-1: its EtcdMember was deleted; emptied',
       '03:30:05            AddMember demo-1: 3 members are wanted, 2 are there; has not ended',
     ]);
+  });
+
+  it('pairs the events of a change by their annotations, whatever the messages say', () => {
+    const annotated = (one: Event, step: object): Event => ({
+      ...one,
+      metadata: { annotations: toAnnotations(eventDetails({ kind: 'AddMember', target: 'demo-1', ...step } as Step)) },
+    });
+    const events = [
+      annotated(event('Adding', 'scaling up', '03:00:00'), { do: 'BeginOperation' }),
+      annotated(event('Settled', 'gave up', '03:00:05'), { do: 'EndOperation', outcome: 'abandoned' }),
+    ];
+    assert.deepEqual(lines(events), ['03:00:00       5 s  AddMember demo-1: scaling up; abandoned']);
   });
 
   it('has the changes that the operator recorded, and tells none of them a second time from its events', () => {

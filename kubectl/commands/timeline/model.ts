@@ -2,13 +2,16 @@
  * Makes what `timeline` answers: what happened to a cluster, why, and how long it took. Kubernetes forgets events after an hour, so
  * what the operator has recorded in its objects comes first.
  */
+
 import type { Event } from 'kubernetes-types/core/v1.js';
 import { bytes } from '../../../api/bytes.ts';
+import { type EventDetails, fromAnnotations } from '../../../api/event-details.ts';
 import type { EtcdCluster } from '../../../api/generated/etcdcluster.gen.ts';
 import type { EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
 import type { EtcdSnapshot } from '../../../api/generated/etcdsnapshot.gen.ts';
 import { present } from '../../../api/present.ts';
 import { REASONS, type Reason } from '../../../api/reasons.ts';
+import { legacyEventDetails } from '../../cluster/legacy-messages.ts';
 import { ifKnown, missingIn, type NotShown, type Read, type SeenCluster } from '../../cluster/observed.ts';
 import { OUTPUT_VERSION } from '../../cluster/status.ts';
 
@@ -59,11 +62,8 @@ const timesOf = ({ firstTimestamp, lastTimestamp, eventTime, metadata }: Event):
 
 type Moment = { readonly at: string; readonly event: Event };
 
-/** `AddMember demo-1: joined` */
-const readOperation = (message = ''): { readonly name: string; readonly says: string } | undefined => {
-  const [, name, says] = /^([A-Z][A-Za-z]+ [a-z0-9.-]+): (.*)$/.exec(message) ?? [];
-  return name === undefined || says === undefined ? undefined : { name, says };
-};
+const detailsOf = ({ metadata, message = '' }: Event): EventDetails =>
+  fromAnnotations(metadata?.annotations) ?? legacyEventDetails(message);
 
 const BEGINS = new Set<string>([
   'Adding',
@@ -76,9 +76,9 @@ const ENDS = new Set<string>(['Settled', 'Removed'] satisfies Reason[]);
 
 /** The next end of the same operation. */
 const endOf = (moments: readonly Moment[], { at, event }: Moment): Moment | undefined => {
-  const name = readOperation(event.message)?.name;
+  const name = detailsOf(event).operation;
   return moments.find(
-    (one) => one.at >= at && ENDS.has(one.event.reason ?? '') && readOperation(one.event.message)?.name === name,
+    (one) => one.at >= at && ENDS.has(one.event.reason ?? '') && detailsOf(one.event).operation === name,
   );
 };
 
@@ -128,7 +128,7 @@ const stopsIn = (events: readonly Event[]): Entry[] => {
     return timesOf(event).flatMap((at) =>
       announced.some(
         (one) =>
-          one.message?.split(/[\s:,]+/).some((word) => word === pod || word === member) &&
+          detailsOf(one).subjects.some((name) => name === pod || name === member) &&
           timesOf(one).some((time) => Math.abs(Date.parse(at) - Date.parse(time)) <= STOP_MS),
       )
         ? []
@@ -144,14 +144,15 @@ const entriesOf = (events: readonly Event[], changes: readonly Entry[], told: re
     .toSorted((a, b) => a.at.localeCompare(b.at));
   return moments.flatMap((moment): Entry[] => {
     const { reason = '', message = '', type } = moment.event;
-    const operation = BEGINS.has(reason) ? readOperation(message) : undefined;
+    const operation = BEGINS.has(reason) ? detailsOf(moment.event).operation : undefined;
     if (operation !== undefined) {
       const end = endOf(moments, moment);
-      if (isRecorded(changes, operation.name, moment.at, end?.at)) return [];
-      const outcome = readOperation(end?.event.message)?.says ?? 'has not ended';
+      if (isRecorded(changes, operation, moment.at, end?.at)) return [];
+      const outcome = (end && detailsOf(end.event).outcome) ?? 'has not ended';
+      const why = message.replace(`${operation}: `, '');
       return [
         {
-          ...{ at: moment.at, what: operation.name, why: `${operation.says}; ${outcome}` },
+          ...{ at: moment.at, what: operation, why: `${why}; ${outcome}` },
           ...present({ until: end?.at }),
           isTrouble: outcome === 'abandoned',
         },

@@ -161,7 +161,7 @@ export const createEventRecorder = (options: EventRecorderOptions): EventRecorde
     remembered.set(key, entry);
     bound(remembered);
     const event: Event = {
-      metadata: { name: entry.name, namespace },
+      metadata: { name: entry.name, namespace, ...present({ annotations: note.annotations }) },
       involvedObject: {
         ...present({ apiVersion: about.apiVersion, kind: about.kind }),
         ...(meta?.namespace === undefined ? {} : { namespace: meta.namespace }),

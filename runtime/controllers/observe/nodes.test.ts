@@ -72,12 +72,13 @@ const on = (...values: string[]): NodeSelectorTerm => ({
 });
 
 describe('the nodes that can mount a volume', () => {
-  const homes: [string, Options, string, SeenNode][] = [
+  const homes: [string, Options, string, SeenNode, { nodeName: string }?][] = [
     [
       'a local volume is where its node is',
       { nodes: [node('n1', 'Unknown'), node('n2', 'True')], terms: [on('n1')] },
       'node n1',
       away,
+      { nodeName: 'n1' },
     ],
     [
       'it is nowhere once that node is deleted',
@@ -117,10 +118,10 @@ describe('the nodes that can mount a volume', () => {
       { is: 'ready' },
     ],
   ];
-  for (const [what, options, name, home] of homes) {
+  for (const [what, options, name, home, single] of homes) {
     test(what, async () => {
       const found = await homeOf(worldOf(options), claim, signal);
-      assert.deepEqual(found, { known: true, value: { name, node: home } });
+      assert.deepEqual(found, { known: true, value: { name, node: home, ...single } });
     });
   }
 
@@ -164,7 +165,10 @@ describe('the nodes that can mount a volume', () => {
     const annotations = { 'volume.kubernetes.io/selected-node': 'n1' };
     const unbound = { ...claim, metadata: { ...claim.metadata, annotations }, spec: {} };
     const world = worldOf({ nodes: [node('n1', 'Unknown'), node('n2', 'True')] });
-    assert.deepEqual(await homeOf(world, unbound, signal), { known: true, value: { name: 'node n1', node: away } });
+    assert.deepEqual(await homeOf(world, unbound, signal), {
+      known: true,
+      value: { name: 'node n1', nodeName: 'n1', node: away },
+    });
   });
 });
 

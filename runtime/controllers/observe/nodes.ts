@@ -1,4 +1,5 @@
 /** Finds out whether the node of a Pod, or a node that can mount a volume, is there or may come back. */
+
 import type {
   Node,
   NodeSelectorRequirement,
@@ -6,6 +7,7 @@ import type {
   PersistentVolume,
   PersistentVolumeClaim,
 } from 'kubernetes-types/core/v1.js';
+import { present } from '../../../api/present.ts';
 import { type Fact, known, unknown, unknownBy } from '../../core/cluster/fact.ts';
 import type { SeenHome, SeenNode } from '../../core/cluster/observed.ts';
 import { isAreaKey, type VolumeNodes } from '../../core/pods/scheduling.ts';
@@ -143,7 +145,7 @@ export const homeOf = async (
   if (name === undefined || name === '') {
     const selected = metadata.annotations?.[SELECTED_NODE];
     const node = selected === undefined ? undefined : await hostOf(world, selected, signal);
-    return node === undefined ? undefined : known({ name: `node ${selected}`, node });
+    return node === undefined ? undefined : known({ name: `node ${selected}`, nodeName: selected, node });
   }
   try {
     const found = await nodesOfVolume(world.kube, name, signal);
@@ -156,7 +158,12 @@ export const homeOf = async (
     if (nodes.length === 0 && isArea) {
       return unknown(`no node is in ${names}, where PersistentVolume ${name} can be mounted`);
     }
-    return known({ name: `node ${names}`, node: best(nodes.flatMap((node) => seenNode(node) ?? [])) });
+    const nodeName = nodes.length === 1 ? nodes[0]?.metadata?.name : undefined;
+    return known({
+      name: `node ${names}`,
+      ...present({ nodeName }),
+      node: best(nodes.flatMap((node) => seenNode(node) ?? [])),
+    });
   } catch (error) {
     return unknownBy(error);
   }

@@ -1,4 +1,5 @@
 /** Makes the conditions of a status from their new values and from the conditions that the status had before. */
+import type { ConditionDetails, ConditionType } from '../../../api/conditions.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import type { Instant } from './fact.ts';
 
@@ -15,7 +16,12 @@ export type Condition = {
 };
 
 /** The new value of a condition. */
-export type Said = { readonly status: Truth; readonly reason: Reason; readonly message: string };
+export type Said = {
+  readonly status: Truth;
+  readonly reason: Reason;
+  readonly message: string;
+  readonly details?: ConditionDetails;
+};
 
 const CONDITION_MESSAGE_MAX = 1_000;
 
@@ -36,7 +42,7 @@ export const conditions = (
   before: readonly Condition[] | undefined,
   now: Instant,
   generation: number,
-  said: Readonly<Record<string, Said>>,
+  said: Readonly<Partial<Record<ConditionType, Said>>>,
 ): Condition[] =>
   Object.entries(said).map(([type, { status, reason, message }]) => {
     const old = before?.find((condition) => condition.type === type);

@@ -51,6 +51,8 @@ export type SeenNode =
 export type SeenHome = {
   /** For messages: `node n2`. */
   readonly name: string;
+  /** Undefined unless exactly one node can mount the volume. */
+  readonly nodeName?: string | undefined;
   readonly node: SeenNode;
 };
 

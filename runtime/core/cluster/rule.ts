@@ -1,4 +1,5 @@
 /** The type of a rule of the plan, and helpers that all rules use. */
+import type { ConditionDetails } from '../../../api/conditions.ts';
 import { present } from '../../../api/present.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import type { Situation, Slot } from './situation.ts';
@@ -32,11 +33,11 @@ export const RETRY_MS = 2_000;
 
 export const named = ({ name, uid }: ObjectName): ObjectName => ({ name, uid });
 
-export const wait = (reason: Reason, message: string, recheckMs?: number): Step => ({
+export const wait = (reason: Reason, message: string, recheckMs?: number, details?: ConditionDetails): Step => ({
   do: 'Wait',
   reason,
   message,
-  ...present({ recheckMs }),
+  ...present({ recheckMs, details }),
 });
 
 export type Replacement = {

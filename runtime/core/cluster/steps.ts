@@ -4,6 +4,7 @@
  * made with them.
  */
 
+import type { ConditionDetails } from '../../../api/conditions.ts';
 import type { EtcdDefragStatus } from '../../../api/generated/etcddefrag.gen.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import type { RetainedMember } from '../../../api/retained-notes.ts';
@@ -117,9 +118,15 @@ export type BeginOperation = {
 
 export type Step =
   /** The runtime waits for a change. `recheckMs` is set if no watch would report that change. */
-  | { readonly do: 'Wait'; readonly reason: Reason; readonly message: string; readonly recheckMs?: number }
+  | {
+      readonly do: 'Wait';
+      readonly reason: Reason;
+      readonly message: string;
+      readonly recheckMs?: number;
+      readonly details?: ConditionDetails;
+    }
   /** The runtime does nothing until a person has acted. */
-  | { readonly do: 'AskHuman'; readonly reason: Reason; readonly message: string }
+  | { readonly do: 'AskHuman'; readonly reason: Reason; readonly message: string; readonly details?: ConditionDetails }
   | { readonly do: 'Settled' }
 
   /** One status write with a resource-version check, before any Pod or volume exists. It draws the members' tokens. */

@@ -30,11 +30,15 @@ const judge = (s: Situation, stranger: EtcdMember): Verdict => {
   return { is: 'orphan', name: own.name };
 };
 
-/** The way to finish or give back a takeover whose record was lost, as part of a message. */
-const toTakeover = ({ quorum: { spec, status }, clusterID }: Listed): string =>
-  spec.takeover === undefined || status.takingOver !== undefined
-    ? ''
-    : `. If it belongs to the cluster that is taken over, set spec.takeover.clusterID to "${clusterID}" instead`;
+/** Whether an unknown member may belong to a takeover whose record was lost. */
+const mayBeOldMember = ({ quorum: { spec, status } }: Listed): boolean =>
+  spec.takeover !== undefined && status.takingOver === undefined;
+
+/** How to finish or cancel such a takeover, as part of a message. */
+const toTakeover = (s: Listed): string =>
+  mayBeOldMember(s)
+    ? `. If it belongs to the cluster that is taken over, set spec.takeover.clusterID to "${s.clusterID}" instead`
+    : '';
 
 /**
  * Stops other membership changes while etcd lists a member without an EtcdMember. That member counts for the quorum if it is a
@@ -72,6 +76,7 @@ export const unknownMembers: Rule<Listed> = {
       do: 'AskHuman',
       reason: 'MemberListUnknownMember',
       message: `etcd lists member ${stranger.id} (${label}), for which there is no EtcdMember${why}. No other member is added or replaced meanwhile. If this member is not needed, run "etcdctl member remove ${stranger.id}" once the other members are healthy${toTakeover(s)}`,
+      ...(mayBeOldMember(s) ? {} : { details: { unknownMemberID: stranger.id } }),
     };
   },
 };

@@ -52,9 +52,11 @@ export type ClassifiedExit = {
   readonly reason: ExitCause;
   /** One line for a person: what happened, etcd's error if it helps, and what to do. */
   readonly message: string;
+  /** The same without the promise of a replacement, which needs a quorum. */
+  readonly withoutReplacement: string;
 };
 
-type Explanation = { readonly what: string; readonly todo: string };
+type Explanation = { readonly what: string; readonly todo: string; readonly todoWithoutReplacement?: string };
 
 const explanations: Record<ExitCause, Explanation> = {
   OutOfMemory: {
@@ -72,6 +74,8 @@ const explanations: Record<ExitCause, Explanation> = {
   WipedOrWalGone: {
     what: 'the volume has no write-ahead log to restart from, and the member must not start without its data',
     todo: 'if the other voters are healthy, this member is replaced. Otherwise keep the volume: if only its log is lost, its database can still be saved',
+    todoWithoutReplacement:
+      'if the others have no quorum, keep the volume: if only its log is lost, its database can still be saved',
   },
   PeersNotReached: {
     what: 'the member could not reach any other member to join them',
@@ -84,30 +88,37 @@ const explanations: Record<ExitCause, Explanation> = {
   WalCorrupt: {
     what: 'the write-ahead log is damaged',
     todo: 'check the disk; this member is replaced if the other voters are healthy',
+    todoWithoutReplacement: 'check the disk',
   },
   SnapshotMissing: {
     what: 'the write-ahead log does not reach back to a snapshot that is on the volume',
     todo: 'files were lost from the volume; this member is replaced if the other voters are healthy',
+    todoWithoutReplacement: 'files were lost from the volume',
   },
   BackendMissing: {
     what: 'the database file is gone or older than the log beside it',
     todo: 'files were lost from the volume; this member is replaced if the other voters are healthy',
+    todoWithoutReplacement: 'files were lost from the volume',
   },
   BackendCorrupt: {
     what: 'the database file is damaged',
     todo: 'check the disk; this member is replaced if the other voters are healthy',
+    todoWithoutReplacement: 'check the disk',
   },
   RaftLogLost: {
     what: 'the volume lacks writes that this member had confirmed to the others',
     todo: 'an old copy was put back or writes were lost; this member is replaced if the other voters are healthy',
+    todoWithoutReplacement: 'an old copy was put back or writes were lost',
   },
   DataDiffers: {
     what: "the member's data differs from the other members' at the same revision",
     todo: 'this member is replaced if a majority of the voters has equal data; otherwise find out which data is right before anything is deleted',
+    todoWithoutReplacement: 'find out which data is right before anything is deleted',
   },
   SigBus: {
     what: 'etcd read beyond the end of its database file: the file was cut short, or the volume vanished under it',
     todo: 'look at the volume and the node; this member is replaced if the other voters are healthy',
+    todoWithoutReplacement: 'look at the volume and the node',
   },
   DiskFull: {
     what: 'the volume is full',
@@ -201,9 +212,13 @@ export const classifyExit = (exit: Exit): ClassifiedExit => {
   const text = exit.message ?? '';
   const detail = lastSentence(text);
   const reason = causeOf(exit, text, detail);
-  const { what, todo } = explanations[reason];
+  const { what, todo, todoWithoutReplacement = todo } = explanations[reason];
   const quoted = detail === undefined || quiet.has(reason) ? '' : ` ("${detail}")`;
-  return { reason, message: `${what}${quoted}; ${todo}` };
+  return {
+    reason,
+    message: `${what}${quoted}; ${todo}`,
+    withoutReplacement: `${what}${quoted}; ${todoWithoutReplacement}`,
+  };
 };
 
 /** Causes whose message is clearer without etcd's error. */

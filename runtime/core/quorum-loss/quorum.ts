@@ -9,8 +9,9 @@ import type { Step } from '../cluster/steps.ts';
 import { copiedFrom, copyWarning } from '../members/copied-volumes.ts';
 import { allPods, allVolumes, isDataless, refusedSpec } from '../pods/member-predicates.ts';
 import { metadataRecord } from '../pods/template-metadata.ts';
-import { advice, adviceOnCopy, adviceOnPlace, type Consent, consentOf, whatIsLeft } from './consent.ts';
+import { type Consent, consentOf } from './consent.ts';
 import { lostWithOldMembers } from './old-members.ts';
+import { advice, adviceOnCopy, adviceOnPlace, joinAdvice, whatIsLeft } from './recovery-options.ts';
 import { lastSeenOf } from './survivors.ts';
 
 /** The step that begins the recovery to which a person consented. */
@@ -54,10 +55,10 @@ export const dataLost: Rule<Unlisted> = {
     if (foreign !== undefined) return wait('ForeignMembers', `${lost}, but ${foreign}`, RETRY_MS);
     const consent = consentOf(s);
     if (consent.is === 'refused') {
-      return { do: 'AskHuman', reason: 'RecoveryRefused', message: `${lost}; ${consent.why}` };
+      return { do: 'AskHuman', reason: 'RecoveryRefused', ...joinAdvice(lost, consent.why) };
     }
     const begin = consent.is === 'given' ? beginning(s, consent) : undefined;
-    return begin ?? { do: 'AskHuman', reason: 'AllDataLost', message: `${lost}; ${advice(s) ?? adviceOnPlace(s)}` };
+    return begin ?? { do: 'AskHuman', reason: 'AllDataLost', ...joinAdvice(lost, advice(s) ?? adviceOnPlace(s)) };
   },
 };
 
@@ -91,10 +92,9 @@ const copiedCluster = (s: Situation, consent: Consent): Step | undefined => {
   const [origin] = s.occupied.flatMap((slot) => copiedFrom(s, slot) ?? []);
   if (origin === undefined) return undefined;
   const cause = `no member starts, because the volumes were ${copyWarning(origin)}`;
-  if (consent.is === 'refused')
-    return { do: 'AskHuman', reason: 'RecoveryRefused', message: `${cause}; ${consent.why}` };
+  if (consent.is === 'refused') return { do: 'AskHuman', reason: 'RecoveryRefused', ...joinAdvice(cause, consent.why) };
   const way = adviceOnCopy(s) ?? 'a recovery is offered once the restored Pods have ended';
-  return { do: 'AskHuman', reason: 'VolumeCopied', message: `${cause}; ${way}` };
+  return { do: 'AskHuman', reason: 'VolumeCopied', ...joinAdvice(cause, way) };
 };
 
 export const quorumLost: Rule<Unlisted> = {
@@ -130,16 +130,18 @@ export const quorumLost: Rule<Unlisted> = {
     const answers = answering.filter((slot) => isVoter(s, slot)).length;
     const lost = `${answers} of ${voters} voters answer, ${majority(voters)} ${voters === 1 ? 'is' : 'are'} needed; missing: ${missing.join(', ')}`;
     if (consent.is === 'refused') {
-      return { do: 'AskHuman', reason: 'RecoveryRefused', message: `${lost}; ${consent.why}` };
+      return { do: 'AskHuman', reason: 'RecoveryRefused', ...joinAdvice(lost, consent.why) };
     }
     if (foreign !== undefined) {
       return wait('QuorumLost', `${lost}; ${foreign}. The runtime gives up no data while they exist`, RETRY_MS);
     }
     // Do not tell how to give data up while members may still return by themselves: a person might do it.
     const advised = advice(s);
-    const way =
-      advised !== undefined && mayEndByItself(s, voters) ? [...whatIsLeft(s), ENOUGH_LEFT].join('; ') : advised;
-    return wait('QuorumLost', way === undefined ? lost : `${lost}; ${way}`, RETRY_MS);
+    if (advised !== undefined && mayEndByItself(s, voters)) {
+      return wait('QuorumLost', [lost, ...whatIsLeft(s), ENOUGH_LEFT].join('; '), RETRY_MS, { quorumMayReturn: true });
+    }
+    const { message, details } = joinAdvice(lost, advised);
+    return wait('QuorumLost', message, RETRY_MS, details);
   },
 };
 

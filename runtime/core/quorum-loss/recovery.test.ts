@@ -11,8 +11,9 @@ import { brokenInvariant } from '../invariants.ts';
 import { bumpOver, REVISION_BUMP } from '../restore/seeding.ts';
 import type { KnownSnapshot, StoredSource } from '../store/known-snapshots.ts';
 import type { StoreLocation } from '../store/location.ts';
-import { advice, adviceOnPlace, consentOf } from './consent.ts';
+import { consentOf } from './consent.ts';
 import { recoverQuorum } from './recovery.ts';
+import { advice, adviceOnPlace } from './recovery-options.ts';
 import { lossSentence } from './recovery-record.ts';
 import { lastSeenOf, snapshotsOf, survivorsOf } from './survivors.ts';
 
@@ -69,7 +70,7 @@ const scene = (notation: string, { recovery, status, pod, ...rest }: Change = {}
 
 const why = (s: Situation): string => {
   const answer = consentOf(s);
-  return answer.is === 'refused' ? answer.why : answer.is;
+  return answer.is === 'refused' ? answer.why.message : answer.is;
 };
 
 describe('survivors', () => {
@@ -213,21 +214,24 @@ slot 2 inc=ccccc id=c1 phase=Voter begun=ccccc`;
   });
 
   it('is offered first if the snapshot has more data, with the survivor as well, since the snapshot may be unusable', () => {
-    const said = advice(scene(LOST, { snapshots: [snapshot('near', 8n), snapshot('far', 12n)] })) ?? '';
+    const said = advice(scene(LOST, { snapshots: [snapshot('near', 8n), snapshot('far', 12n)] }))?.message ?? '';
     assert.match(
       said,
       /newest snapshot: far at revision 12.*the snapshot has more data.*snapshot: "far".*survivor: demo-2/,
     );
-    assert.match(advice(scene(GONE, { snapshots: [snapshot('old', 3n)] })) ?? '', /after revision 3|revisions/);
+    assert.match(
+      advice(scene(GONE, { snapshots: [snapshot('old', 3n)] }))?.message ?? '',
+      /after revision 3|revisions/,
+    );
   });
 
   it('is offered with the place where a schedule stores, if no EtcdSnapshot is left', () => {
     const s3 = { endpoint: 'https://s3', bucket: 'b', key: 'etcd', credentialsSecretRef: { name: 's3' } };
-    const said = adviceOnPlace(scene(GONE, { backups: [{ kind: 's3', ...s3 }] }));
+    const said = adviceOnPlace(scene(GONE, { backups: [{ kind: 's3', ...s3 }] })).message;
     const line = /recovery: (\{.*\})$/.exec(said)?.[1] ?? '';
     assert.match(line, /"key":"etcd\/team-a\/demo\/SNAPSHOT.db"/);
     assert.match(line, /"credentialsSecretRef":\{"name":"s3"\}.*clusterID: "c1", acceptDataLoss: true\}$/);
-    assert.match(adviceOnPlace(scene(GONE)), /source: \{s3: \{endpoint: URL/);
+    assert.match(adviceOnPlace(scene(GONE)).message, /source: \{s3: \{endpoint: URL/);
   });
 
   it('begins with the highest revision that any record has', () => {

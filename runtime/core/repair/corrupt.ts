@@ -58,6 +58,7 @@ export const clearCorruptAlarm: Rule<Listed> = {
         do: 'AskHuman',
         reason: 'CorruptAlarm',
         message: `the members' data differs and no majority of the ${agreement.voters} voters agrees: ${said}. Restore a snapshot. Only if you know whose data is wrong, delete those EtcdMembers instead, one after the other`,
+        details: { noMajority: true },
       };
     }
     const blamed = s.occupied.find(({ memberID }) => alarms.some(({ memberId }) => memberId === memberID)) ?? first;

@@ -25,6 +25,10 @@ export type NodeLoss = {
   readonly at: Instant | undefined;
   /** The Node object is gone or tainted, which proves that the machine is off. A node that is only silent may return. */
   readonly proven: boolean;
+  /** Name of the node. Undefined if the volume can be mounted on several nodes. */
+  readonly node: string | undefined;
+  /** etcd on the node still responds, so the machine is running. */
+  readonly etcdReachable?: true;
 };
 
 const clockTime = (at: Instant): string => `${new Date(at).toISOString().slice(0, 19)}Z`;
@@ -40,7 +44,12 @@ const stateOf = (node: Exclude<SeenNode, { is: 'ready' }>): string =>
 export const isAway = (node: SeenNode | undefined): node is Exclude<SeenNode, { is: 'ready' }> =>
   node !== undefined && node.is !== 'ready';
 
-const loss = (node: Exclude<SeenNode, { is: 'ready' }>, patienceMs: number, what: string): NodeLoss => {
+const loss = (
+  node: Exclude<SeenNode, { is: 'ready' }>,
+  patienceMs: number,
+  what: string,
+  name: string | undefined,
+): NodeLoss => {
   const at = node.is === 'notReady' ? node.since + patienceMs : 0;
   const then =
     node.is === 'notReady'
@@ -48,6 +57,7 @@ const loss = (node: Exclude<SeenNode, { is: 'ready' }>, patienceMs: number, what
       : 'the member is replaced as soon as the others hold quorum';
   return {
     at,
+    node: name,
     proven: node.is !== 'notReady',
     why: `${what} ${stateOf(node)}`,
     says: `${what} ${stateOf(node)}: ${then}`,
@@ -62,23 +72,24 @@ export const nodeLoss = (s: Situation, slot: Slot): NodeLoss | undefined => {
   const home = volume?.home;
   if (pod.node === undefined) {
     if (home?.known !== true || !isAway(home.value.node)) return undefined;
-    return loss(home.value.node, nodeMs, `${home.value.name}, on which its volume is,`);
+    return loss(home.value.node, nodeMs, `${home.value.name}, on which its volume is,`, home.value.nodeName);
   }
   const { host, node } = pod;
   if (!isAway(host)) return undefined;
   // Kubernetes does not reach the node, but etcd does. The member still votes and has its data, so nothing is lost.
   if (slot.identity.is === 'proven' && !pod.deleting) {
     const why = `node ${node} ${stateOf(host)}`;
-    return { at: undefined, proven: false, why, says: `${why}, but its etcd still votes` };
+    return { at: undefined, proven: false, node, etcdReachable: true, why, says: `${why}, but its etcd still votes` };
   }
-  if (volatile) return loss(host, memoryNodeMs, `node ${node}`);
-  if (host.is === 'notReady') return loss(host, nodeMs, `node ${node}`);
+  if (volatile) return loss(host, memoryNodeMs, `node ${node}`, node);
+  if (host.is === 'notReady') return loss(host, nodeMs, `node ${node}`, node);
   // Kubernetes itself removes the Pods of such a node. If another node can mount the volume, nothing is lost.
-  if (home?.known === true && isAway(home.value.node)) return loss(home.value.node, nodeMs, home.value.name);
+  if (home?.known === true && isAway(home.value.node)) return loss(home.value.node, nodeMs, home.value.name, node);
   const why = `node ${node} ${stateOf(host)}`;
   return {
     at: undefined,
     proven: false,
+    node,
     why,
     says: `${why}: the Pod is made again on its volume once Kubernetes has removed it`,
   };
@@ -102,12 +113,13 @@ export const fillingLoss = (
   const home = volume?.home;
   const pinned = home?.known === true && isAway(home.value.node) ? home.value : undefined;
   const { memoryNodeMs } = s.seen.patience ?? PATIENCE;
-  const lost = (node: Exclude<SeenNode, { is: 'ready' }>, what: string): NodeLoss => {
+  const lost = (node: Exclude<SeenNode, { is: 'ready' }>, what: string, name: string | undefined): NodeLoss => {
     const at = node.is === 'notReady' ? node.since + memoryNodeMs : 0;
     const why = `${what} ${stateOf(node)}`;
     const then = node.is === 'notReady' ? `from ${clockTime(at)} on, unless the node returns` : 'now';
     return {
       at,
+      node: name,
       proven: node.is !== 'notReady',
       why,
       says: `${why}: the runtime begins again on another node ${then}`,
@@ -116,16 +128,17 @@ export const fillingLoss = (
   if (pod?.node !== undefined) {
     const { node, host } = pod;
     if (!isAway(host)) return undefined;
-    if (host.is === 'notReady' || volume === undefined) return lost(host, `node ${node}`);
+    if (host.is === 'notReady' || volume === undefined) return lost(host, `node ${node}`, node);
   }
   if (pinned !== undefined && isAway(pinned.node))
-    return lost(pinned.node, `${pinned.name}, on which the new volume is,`);
+    return lost(pinned.node, `${pinned.name}, on which the new volume is,`, pinned.nodeName);
   if (pod?.node === undefined) return undefined;
   // Kubernetes itself removes the Pods of such a node, and another node can mount this volume.
   const why = `node ${pod.node} is deleted or out of service`;
   return {
     at: undefined,
     proven: false,
+    node: pod.node,
     why,
     says: `${why}: the runtime continues once Kubernetes has removed Pod ${pod.name}`,
   };

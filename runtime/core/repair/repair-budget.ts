@@ -71,12 +71,14 @@ export const repairHeld = (s: Situation, slot: Slot, cause: Reason, why: string)
         'RepairDelayed',
         `${name} was repaired ${answer.count === 1 ? 'once' : `${answer.count} times`} for ${cause} and is still not healthy (${why}); the next repair begins at ${new Date(answer.at).toISOString()}`,
         Math.max(answer.at - s.seen.now, 1),
+        { members: [name] },
       );
     case 'not':
       return {
         do: 'AskHuman',
         reason: 'RepairExhausted',
         message: `${name} was repaired ${answer.count} times for ${cause} and is still not healthy (${why}). Remove the cause, then annotate EtcdMember ${name} with ${ANNOTATIONS.retry}=`,
+        details: { members: [name] },
       };
     default:
       return answer satisfies never;

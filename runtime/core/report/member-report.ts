@@ -1,6 +1,7 @@
 /** The state of one member, and the status of its EtcdMember. It saves writes for the same reason as report.ts. */
 
 import { bytes } from '../../../api/bytes.ts';
+import type { MemberDetails } from '../../../api/conditions.ts';
 import { databaseLimitOfVolume } from '../../../api/default-quota.ts';
 import { equalJson } from '../../../api/equal-json.ts';
 import type { EtcdMemberStatus } from '../../../api/generated/etcdmember.gen.ts';
@@ -8,7 +9,7 @@ import { CONTAINER, incarnationName } from '../../../api/names.ts';
 import { present } from '../../../api/present.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import { agreementOf, alarmsIn, hasRoom, isNearQuota, type Space, spaceOf, volumeBytes } from '../cluster/alarms.ts';
-import { conditions, truth } from '../cluster/conditions.ts';
+import { conditions, shortMessage, truth } from '../cluster/conditions.ts';
 import { handshakeMessage } from '../cluster/handshakes.ts';
 import type { SeenPod } from '../cluster/observed.ts';
 import { isPaused } from '../cluster/old-members.ts';
@@ -36,14 +37,26 @@ export type MemberReport = {
   readonly message: string;
   /** True if a person may have to act. False for a state that passes by itself. */
   readonly trouble: boolean;
+  /** Undefined if the message was carried over from a status that had no details. */
+  readonly details: MemberDetails | undefined;
 };
 
-const report = (phase: MemberReport['phase'], reason: Reason, message: string, trouble = false): MemberReport => ({
+const report = (
+  phase: MemberReport['phase'],
+  reason: Reason,
+  message: string,
+  trouble = false,
+  details: MemberDetails = {},
+): MemberReport => ({
   phase,
   reason,
   message,
   trouble,
+  details,
 });
+
+const withoutReplacement = (message: string, shorter: string): MemberDetails =>
+  shorter === message ? {} : { messageWithoutReplacement: shortMessage(shorter) };
 
 const IMAGE_REASONS = new Set([
   'ErrImagePull',
@@ -71,12 +84,10 @@ const hintFor = (slot: Slot, cause: string): string =>
 const exitReport = (slot: Slot, phase: MemberReport['phase'], pod: SeenPod, how: string): MemberReport | undefined => {
   const cause = lastExitOf(pod, phase === 'Provisioning');
   if (cause === undefined) return undefined;
-  return report(
-    phase,
-    exitReasons[cause.reason] ?? 'CrashLooping',
-    `etcd in Pod ${pod.name} ${how}: ${cause.message}${hintFor(slot, cause.reason)}`,
-    true,
-  );
+  const describe = (text: string): string => `etcd in Pod ${pod.name} ${how}: ${text}${hintFor(slot, cause.reason)}`;
+  const message = describe(cause.message);
+  const details = withoutReplacement(message, describe(cause.withoutReplacement));
+  return report(phase, exitReasons[cause.reason] ?? 'CrashLooping', message, true, details);
 };
 
 /**
@@ -129,11 +140,17 @@ const RESTORING = new Set<string>(['Restore', 'RestoreInPlace', 'RecoverQuorum']
  * What is wrong with the node of this member. Undefined if the node is ready. A member that is being restored is not replaced
  * like others: the operation decides what happens to it, so its message comes from there.
  */
-const awayOf = (s: Situation, slot: Slot): string | undefined => {
+const nodeReport = (s: Situation, slot: Slot, phase: MemberReport['phase']): MemberReport | undefined => {
   const { kind = '', target, incarnation } = s.quorum?.status.operation ?? {};
-  return RESTORING.has(kind) && target === slot.member.name && incarnation === slot.incarnation
-    ? fillingLoss(s, slot.pod, slot.volume)?.why
-    : nodeLoss(s, slot)?.says;
+  const isRestoring = RESTORING.has(kind) && target === slot.member.name && incarnation === slot.incarnation;
+  const loss = isRestoring ? fillingLoss(s, slot.pod, slot.volume) : nodeLoss(s, slot);
+  if (loss === undefined) return undefined;
+  const message = isRestoring ? loss.why : loss.says;
+  return report(phase, 'NodeLost', message, true, {
+    ...present({ node: loss.node }),
+    etcdReachable: loss.etcdReachable === true,
+    ...withoutReplacement(message, loss.at === undefined || loss.proven ? message : loss.why),
+  });
 };
 
 const startingReport = (s: Situation, slot: Slot, restarting: boolean): MemberReport => {
@@ -141,8 +158,8 @@ const startingReport = (s: Situation, slot: Slot, restarting: boolean): MemberRe
   const phase = restarting ? 'Restarting' : 'Provisioning';
   if (pod === undefined) return report(phase, restarting ? 'Restarting' : 'Starting', 'the runtime is making its Pod');
   if (waitsAfterDrain(s, slot)) return report(phase, 'Restarting', `Pod ${pod.name} waits for a node after a drain`);
-  const away = awayOf(s, slot);
-  if (away !== undefined) return report(phase, 'NodeLost', away, true);
+  const away = nodeReport(s, slot, phase);
+  if (away !== undefined) return away;
   if (pod.deleting) return report(phase, 'Restarting', `Pod ${pod.name} is ending`);
   const patient = s.seen.now - pod.createdAt < PATIENCE_MS;
   if (volume?.trouble !== undefined && !patient) {
@@ -269,15 +286,15 @@ export const memberReport = (s: Situation, slot: Slot): MemberReport => {
   }
   const isReplaced = isOfReplacedCluster(s, slot) && !slot.serving;
   if (identity.is === 'foreign' && !(isReplaced && pod?.deleting === true)) {
-    const then = memory
-      ? 'its Pod is stopped'
-      : `its volume is kept: ${refusalRemedy(member.name, s.occupied.length === 1)}`;
-    return report('Failed', identity.reason, `${identity.why}; ${then}`, true);
+    const describe = (isOnlyMember: boolean): string =>
+      `${identity.why}; ${memory ? 'its Pod is stopped' : `its volume is kept: ${refusalRemedy(member.name, isOnlyMember)}`}`;
+    const message = describe(s.occupied.length === 1);
+    return report('Failed', identity.reason, message, true, withoutReplacement(message, describe(true)));
   }
   const refusal = refusalOf(slot);
   if (refusal !== undefined && !member.retry && pod?.deleting !== false) {
     const said = member.status.conditions?.find(({ type }) => type === 'Ready')?.message;
-    return report('Failed', refusal, said ?? '', true);
+    return { ...report('Failed', refusal, said ?? '', true), details: member.status.readyDetails };
   }
   if (leaving) {
     return operation.kind === 'ReplaceMember'
@@ -384,11 +401,13 @@ export const memberStatus = (s: Situation, slot: Slot): EtcdMemberStatus | undef
     ...(name === undefined || slot.memory ? {} : { pvcName: name }),
     ...(incarnation === undefined ? {} : { isVoter, isLeader: isLeader(s, slot) }),
     ...(version === undefined || incarnation === undefined ? {} : { version }),
+    ...present({ readyDetails: said.details }),
     observedGeneration: member.generation,
     conditions: conditions(before.conditions, s.seen.now, member.generation, {
       Ready: { status: truth(ready), reason: said.reason, message: said.message },
       Synced: { status: 'True', reason: 'Settled', message: 'the runtime manages this member' },
     }),
   };
-  return equalJson(next, before) ? undefined : next;
+  // Absent details equal empty ones, so that an operator upgrade does not rewrite the status of healthy members.
+  return equalJson({ readyDetails: {}, ...next }, { readyDetails: {}, ...before }) ? undefined : next;
 };

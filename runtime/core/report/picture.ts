@@ -1,4 +1,5 @@
 /** What all parts of a cluster's status are made from: the decision of the pass, how the members are, and the phase. */
+import type { ConditionDetails } from '../../../api/conditions.ts';
 import type { EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import type { SeenQuorum } from '../cluster/observed.ts';
@@ -8,7 +9,7 @@ import type { Decision } from '../plan.ts';
 import { type MemberReport, memberReport } from './member-report.ts';
 import { phaseInService, plannedOutage } from './planned.ts';
 
-export type Cause = { readonly reason: Reason; readonly message: string };
+export type Cause = { readonly reason: Reason; readonly message: string; readonly details?: ConditionDetails };
 
 export type Phase = NonNullable<EtcdQuorumStatus['phase']>;
 
@@ -102,5 +103,9 @@ export const pictureOf = (decision: Decision, { spec, status }: SeenQuorum, faul
   return { ...picture, phase: phaseOf(picture) };
 };
 
-export const sentence = ({ troubles }: Picture): string =>
-  troubles.map(({ name, said }) => `${name}: ${said.message}`).join('; ');
+/** Summarizes the problems of these members in one condition. The first one provides the reason. */
+export const summarize = (troubles: Picture['troubles'], reason: Reason): Cause => ({
+  reason,
+  message: troubles.map(({ name, said }) => `${name}: ${said.message}`).join('; '),
+  details: { members: troubles.map(({ name }) => name), summarizesMembers: true },
+});

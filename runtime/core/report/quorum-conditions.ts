@@ -1,5 +1,7 @@
 /** Makes the conditions of an EtcdQuorum, one function for each type. */
 
+import type { ProjectedConditionType } from '../../../api/conditions.ts';
+import { present } from '../../../api/present.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import { anotherDatabase, isServedByOthers } from '../bootstrap/foreign-members.ts';
 import { caChangeMessage, caChangeOf } from '../certificates/ca-change.ts';
@@ -10,7 +12,7 @@ import { hasOldMembers } from '../cluster/old-members.ts';
 import { majority } from '../cluster/situation.ts';
 import { expiredInUse } from '../cluster/trust.ts';
 import { allPods, isTerminal, REFUSALS } from '../pods/member-predicates.ts';
-import { type Cause, DATA_ELSEWHERE, type Picture, sentence } from './picture.ts';
+import { type Cause, DATA_ELSEWHERE, type Picture, summarize } from './picture.ts';
 import { type Progress, progressOf } from './waiting.ts';
 
 type State = Picture & Progress;
@@ -32,6 +34,7 @@ const available = (state: State): Said => {
       status: 'False',
       reason: step.do === 'AskHuman' && step.reason === 'AllDataLost' ? 'AllDataLost' : 'QuorumLost',
       message: 'message' in step ? step.message : otherwise,
+      ...present({ details: 'message' in step ? step.details : undefined }),
     };
   }
   const expired = expiredInUse(s.seen.certificates, s.seen.now);
@@ -141,7 +144,7 @@ const failingRestore = ({ s, decision: { step } }: Picture): Cause | undefined =
 const degraded = (state: State): Said => {
   const { fault, phase, troubles, waiting } = state;
   const [trouble] = troubles;
-  if (trouble !== undefined) return { status: 'True', reason: trouble.said.reason, message: sentence(state) };
+  if (trouble !== undefined) return { ...summarize(troubles, trouble.said.reason), status: 'True' };
   if (fault !== undefined) return { ...fault, status: 'True' };
   if (phase === 'QuorumLost' || phase === 'Degraded') return { ...waiting, status: 'True' };
   const danger = failingRestore(state) ?? dangerBeside(state);
@@ -155,8 +158,7 @@ const stalled = ({ s, decision: { about, step }, phase, troubles, underway }: St
   const stuck = troubles.find(
     ({ said }) => REFUSALS.includes(said.reason) || (phase === 'QuorumLost' && said.phase === 'Failed'),
   );
-  if (stuck !== undefined)
-    return { status: 'True', reason: stuck.said.reason, message: `${stuck.name}: ${stuck.said.message}` };
+  if (stuck !== undefined) return { ...summarize([stuck], stuck.said.reason), status: 'True' };
   if (underway?.reason === 'TakeoverConsent') return { ...underway, status: 'True' };
   // An only member cannot be replaced until the claim asks for more members. Nothing is wrong, so no other condition tells that.
   if (about === 'BlockedReplacement' && step.do === 'Wait' && s.occupied.length === 1)
@@ -183,7 +185,9 @@ const synced = ({ s, decision: { about, step }, fault }: State): Said => {
     : { status: 'True', reason: 'Settled', message: 'the runtime manages this cluster' };
 };
 
-export const quorumConditions = (picture: Picture): Readonly<Record<string, Said>> => {
+type AlwaysPresent = ProjectedConditionType | 'Ready' | 'Synced';
+
+export const quorumConditions = (picture: Picture): Readonly<Record<AlwaysPresent, Said>> => {
   const state = { ...picture, ...progressOf(picture) };
   return {
     Available: available(state),

@@ -3,11 +3,12 @@
  * only seconds is not written, because each write costs the claim tokens of Crossplane's circuit breaker (see docs/design/architecture.md).
  */
 
+import type { ConditionType } from '../../../api/conditions.ts';
 import { equalJson } from '../../../api/equal-json.ts';
 import type { EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
 import { present } from '../../../api/present.ts';
 import { compareMinors, minorOf } from '../../../api/upgrade-path.ts';
-import { conditions, shortMessage } from '../cluster/conditions.ts';
+import { conditions, type Said, shortMessage } from '../cluster/conditions.ts';
 import type { SeenQuorum } from '../cluster/observed.ts';
 import { oldMembersIn } from '../cluster/old-members.ts';
 import { isLeader, type Situation } from '../cluster/situation.ts';
@@ -54,6 +55,10 @@ const statusOf = (picture: Picture, quorum: SeenQuorum): EtcdQuorumStatus => {
   const { step, rule, about, sketch } = decision;
   const { status: before, generation } = quorum;
   const leader = s.occupied.find((slot) => isLeader(s, slot))?.member.name;
+  const values: Partial<Record<ConditionType<'EtcdQuorum'>, Said>> = {
+    ...quorumConditions(picture),
+    ...present({ CertificatesValid: certificatesSaid(s), SecurityEnforced: securityCondition(s) }),
+  };
   return {
     ...present({ clusterID: s.clusterID, clusterUID: before.clusterUID ?? quorum.controllerUID }),
     phase,
@@ -86,10 +91,10 @@ const statusOf = (picture: Picture, quorum: SeenQuorum): EtcdQuorumStatus => {
     ...certificateStatus(s),
     ...present({ authEnabled: before.authEnabled }),
     observedGeneration: generation,
-    conditions: conditions(before.conditions, s.seen.now, generation, {
-      ...quorumConditions(picture),
-      ...present({ CertificatesValid: certificatesSaid(s), SecurityEnforced: securityCondition(s) }),
-    }),
+    conditions: conditions(before.conditions, s.seen.now, generation, values),
+    conditionDetails: Object.entries(values).flatMap(([type, { details }]) =>
+      details === undefined ? [] : [{ type, ...details }],
+    ),
   };
 };
 
@@ -117,6 +122,8 @@ const detail = (status: EtcdQuorumStatus): unknown => ({
   oldMembers: status.takingOver?.oldMembers.length,
   certificatesExpireAt: status.certificatesExpireAt,
   clientCA: status.clientCA,
+  // An absent list equals an empty one, so that an operator upgrade does not rewrite the status of healthy clusters.
+  conditionDetails: status.conditionDetails ?? [],
   messages: (status.conditions ?? []).map(({ message }) => message),
 });
 

@@ -1,4 +1,5 @@
 /** The Events of the claim: each tells which step the runtime takes. Conditions tell the state; quorum-conditions.ts makes them. */
+import type { EventDetails } from '../../../api/event-details.ts';
 import { LABELS } from '../../../api/names.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import type { Step, StepOf } from '../cluster/steps.ts';
@@ -277,4 +278,20 @@ export const wordsFor = (step: Step): Words | undefined => {
     default:
       return undefined;
   }
+};
+
+/** The members and Pods that a step acts on, and the membership change that it starts or ends. */
+export const eventDetails = (step: Step): EventDetails => {
+  const subjects = [
+    ...('pods' in step ? step.pods.map(({ name }) => name) : []),
+    ...(step.do === 'StopWrongData' ? [step.pod.name] : []),
+    ...(step.do === 'MoveLeader' ? [step.from, step.to] : []),
+    ...('target' in step ? [step.target] : []),
+  ];
+  if (step.do !== 'BeginOperation' && step.do !== 'EndOperation') return { subjects };
+  return {
+    subjects,
+    operation: `${step.kind} ${step.target}`,
+    ...(step.do === 'EndOperation' ? { outcome: step.outcome } : {}),
+  };
 };

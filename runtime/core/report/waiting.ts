@@ -7,9 +7,9 @@ import { hasConsent, hasOldMembers, isGivenBack } from '../cluster/old-members.t
 import type { Situation, Slot } from '../cluster/situation.ts';
 import { expiredInUse } from '../cluster/trust.ts';
 import { isOutdated } from '../pods/outdated.ts';
-import { advice } from '../quorum-loss/consent.ts';
+import { advice } from '../quorum-loss/recovery-options.ts';
 import { trustsOthers } from '../updates/rollout.ts';
-import { type Cause, DATA_ELSEWHERE, type Phase, type Picture, sentence } from './picture.ts';
+import { type Cause, DATA_ELSEWHERE, type Phase, type Picture, summarize } from './picture.ts';
 import { waitsAfterDrain } from './planned.ts';
 import { authGap } from './security.ts';
 
@@ -66,7 +66,12 @@ const underwayOf = (picture: Picture): Cause | undefined => {
     const message = `etcd still lists ${target}, of which nothing is left; the runtime removes it from the list`;
     return { reason: 'MemberListOrphan', message };
   }
-  if (kind === 'ReplaceMember') return { reason: 'Replacing', message: `${target} is being replaced` };
+  if (kind === 'ReplaceMember')
+    return {
+      reason: 'Replacing',
+      message: `${target} is being replaced`,
+      details: { members: target === undefined ? [] : [target] },
+    };
   if (kind === 'AddMember' || missing > 0) {
     return { reason: 'Adding', message: `members are added until there are ${replicas}${slowJoin(picture)}` };
   }
@@ -156,14 +161,14 @@ const waitingFor = (picture: Picture, whole: boolean, underway: Cause | undefine
   if (wait !== undefined && about === 'Certificates' && !whole) return wait;
   if (wait?.reason === 'NodeLost' && about === 'RestoreAtStart') return wait;
   if (trouble !== undefined && !(phase === 'QuorumLost' && AWAY.has(trouble.said.reason))) {
-    return { reason: trouble.said.reason, message: sentence(picture) };
+    return summarize(troubles, trouble.said.reason);
   }
   if (wait?.reason === 'Downgrading') return wait;
   if (phase === 'Updating') return updating(s);
   const drained = s.occupied.find((slot) => waitsAfterDrain(s, slot));
   if (drained !== undefined && phase === 'Moving') {
     const message = `${drained.member.name} waits for a node after a drain; if its volume is on the drained node, it starts when you uncordon that node`;
-    return { reason: 'Unschedulable', message };
+    return { reason: 'Unschedulable', message, details: { members: [drained.member.name] } };
   }
   if (phase === 'Resuming') return { reason: 'Starting', message: `${replicas} members start again on their data` };
   if (wait !== undefined && about === 'RestoreAtStart') return wait;

@@ -1,5 +1,7 @@
 /** Starts a member whose volume the runtime fills first, from a survivor or from a stored snapshot. */
+
 import { incarnationName } from '../../../api/names.ts';
+import { present } from '../../../api/present.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import type { EtcdMemberStatus } from '../../ports/etcd.ts';
 import type { SeenPod, SeenVolume } from '../cluster/observed.ts';
@@ -41,8 +43,8 @@ export type OnLoss = (loss: NodeLoss) => Step;
 /** Takes `step` once the node has been unavailable for long enough, and waits until then. */
 export const beginAgain =
   (s: Situation, step: (why: string) => Step): OnLoss =>
-  ({ at, why, says }) =>
-    at !== undefined && at <= s.seen.now ? step(why) : wait('NodeLost', says, RETRY_MS);
+  ({ at, why, says, node }) =>
+    at !== undefined && at <= s.seen.now ? step(why) : wait('NodeLost', says, RETRY_MS, present({ node }));
 
 export type Remains = {
   readonly pods: readonly ObjectName[];

@@ -4,6 +4,7 @@
  */
 
 import { ageMs } from '../../../api/age.ts';
+import type { ConditionType } from '../../../api/conditions.ts';
 import { equalJson } from '../../../api/equal-json.ts';
 import type { EtcdSnapshotStatus } from '../../../api/generated/etcdsnapshot.gen.ts';
 import type {
@@ -267,7 +268,7 @@ const statusOf = (seen: ScheduleObserved, begun: Instant | undefined, name: stri
     .toSorted((a, b) => takenAt(b) - takenAt(a));
   const activity = activityOf(seen);
   const health = healthOf(seen, newest);
-  const said: Record<string, Said> = {
+  const said: Record<ConditionType<'EtcdSnapshotSchedule'>, Said> = {
     Active: activity,
     BackupHealthy: health,
     Ready: readinessOf(activity, health),

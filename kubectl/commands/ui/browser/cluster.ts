@@ -2,7 +2,7 @@
 import { html, nothing, type TemplateResult } from 'lit-html';
 import { bytes } from '../../../../api/bytes.ts';
 import { WATCH } from '../../../advice/actions.ts';
-import { readMessage } from '../../../cluster/message.ts';
+import { splitMessage } from '../../../cluster/message.ts';
 import type { MemberStatus } from '../../../cluster/status.ts';
 import { changeWords, forHowLong, inFull, wordOf } from '../../../cluster/status-text.ts';
 import { ago, distance, duration, withDistances } from '../../../util/terminal.ts';
@@ -28,7 +28,7 @@ const becauseSection = ({ explanation, status: { change } }: ClusterPage, now: n
       waitsFor === undefined
         ? nothing
         : html`<h2>${waitsFor.reason}${forHowLong(now, waitsFor.since)}</h2>
-            ${readMessage(said).facts.map((fact) => html`<p>${withDistances(now, fact)}</p>`)}`
+            ${splitMessage(said).facts.map((fact) => html`<p>${withDistances(now, fact)}</p>`)}`
     }
     ${untold.map((one) => html`<p><strong>${one.member}</strong> ${inFull(now, one)}</p>`)}
     ${remarks.map((one) => html`<p><strong>Note</strong> ${inFull(now, one)}</p>`)}

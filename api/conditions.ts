@@ -1,0 +1,76 @@
+/**
+ * Every condition that the operator writes, by kind, with what `True` means. The types below are derived from this table, so code
+ * cannot write or read a condition that is missing here. `npm run generate` writes docs/reference/conditions.md from it.
+ */
+import type { EtcdMemberStatus } from './generated/etcdmember.gen.ts';
+import type { EtcdQuorumStatus } from './generated/etcdquorum.gen.ts';
+
+/** The controller writes these on the EtcdQuorum, and the Status function copies them to the EtcdCluster. */
+const PROJECTED = {
+  Available: 'A majority of the members serves clients, and with TLS at least one accepts new connections.',
+  Progressing:
+    'The operator is changing the cluster or waiting for a change to finish. False with reason DeadlineExceeded if that takes longer than spec.progressDeadlineSeconds.',
+  Degraded:
+    'A member has a problem, or the restore of a new cluster is failing. Planned changes leave it False, so it is suitable for alerts. The message names the member and the cause.',
+  Stalled: 'The operator cannot continue until you act. The message says what to do.',
+} as const;
+
+const READY =
+  'All members serve as the spec requests, each accepts new TLS connections, and etcd enforces the requested TLS and authentication.';
+const CERTIFICATES_VALID =
+  "Every certificate is valid by etcd's rules, and no handshake with a member fails. Only with TLS.";
+const BACKUP_HEALTHY = 'There is a good snapshot that is recent enough, and the last restore test passed.';
+
+export const CONDITIONS = {
+  EtcdCluster: {
+    Ready: READY,
+    Synced: 'Crossplane ran the functions and applied their output. Written by Crossplane.',
+    ...PROJECTED,
+    Accepted: 'The spec is applied as written. False if, for example, etcd cannot move to the requested version.',
+    CertificatesValid: CERTIFICATES_VALID,
+    BackupHealthy: `${BACKUP_HEALTHY} Only with spec.backup.`,
+    PolicyCompliant: 'The cluster is within the limits of every EtcdPolicy that selects it.',
+    Exposed:
+      'The spec requests TLS or authentication, but they can be bypassed or are not enforced yet. The message says how to fix that.',
+  },
+  EtcdQuorum: {
+    Ready: READY,
+    Synced: 'The controller can reach the cluster, and the API server and etcd accept its requests.',
+    ...PROJECTED,
+    CertificatesValid: CERTIFICATES_VALID,
+    SecurityEnforced:
+      'Every member enforces the TLS and authentication that the spec requests. Only if it requests any.',
+  },
+  EtcdMember: {
+    Ready: 'The member serves clients. The reason may still report a problem, such as SpaceLow.',
+    Synced: 'The controller manages this member.',
+  },
+  EtcdCertificateSet: { CertificatesReady: 'cert-manager has issued every certificate.' },
+  EtcdSnapshot: {
+    Ready: 'The snapshot is stored and verified.',
+    Proven: 'The restore test passed. Only once a test was requested.',
+  },
+  EtcdSnapshotSchedule: {
+    Ready: 'Both Active and BackupHealthy are True.',
+    Active: 'The schedule is valid and not suspended.',
+    BackupHealthy: BACKUP_HEALTHY,
+  },
+  EtcdRestore: { Ready: 'The restore is complete.' },
+  EtcdDefrag: { Ready: 'Every member was defragmented or skipped.' },
+  EtcdDefragPolicy: { Ready: 'The same as Active.', Active: 'The schedule is valid and not suspended.' },
+} as const;
+
+type Kind = keyof typeof CONDITIONS;
+
+/** The condition types of one kind, or of all kinds. */
+export type ConditionType<K extends Kind = Kind> = K extends Kind ? keyof (typeof CONDITIONS)[K] : never;
+
+export type ProjectedConditionType = keyof typeof PROJECTED;
+export const PROJECTED_CONDITIONS = Object.keys(PROJECTED) as readonly ProjectedConditionType[];
+
+/** What tools need to know about a condition of the EtcdQuorum, so that they do not have to parse its message. */
+export type ConditionDetails = Omit<NonNullable<EtcdQuorumStatus['conditionDetails']>[number], 'type'>;
+export type RecoveryOption = NonNullable<ConditionDetails['recoveryOptions']>[number];
+
+/** The same for the Ready condition of an EtcdMember. */
+export type MemberDetails = NonNullable<EtcdMemberStatus['readyDetails']>;

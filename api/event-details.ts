@@ -1,0 +1,32 @@
+/** Machine-readable details of the operator's Events. They are stored as annotations, so that tools need not parse messages. */
+import { ANNOTATIONS } from './names.ts';
+import { present } from './present.ts';
+
+export type EventDetails = {
+  /** Names of the members and Pods that the Event is about. */
+  readonly subjects: readonly string[];
+  /** Kind and target of the membership change that the Event starts or ends, such as `AddMember demo-1`. */
+  readonly operation?: string;
+  readonly outcome?: string;
+};
+
+export const toAnnotations = (
+  { subjects, operation, outcome }: EventDetails = { subjects: [] },
+): Record<string, string> => ({
+  [ANNOTATIONS.eventSubjects]: subjects.join(','),
+  ...present({ [ANNOTATIONS.eventOperation]: operation, [ANNOTATIONS.eventOutcome]: outcome }),
+});
+
+/** Undefined if the Event comes from another component, or from an operator that predates these annotations. */
+export const fromAnnotations = (annotations: Readonly<Record<string, string>> = {}): EventDetails | undefined => {
+  const subjects = annotations[ANNOTATIONS.eventSubjects];
+  return subjects === undefined
+    ? undefined
+    : {
+        subjects: subjects.split(',').filter((name) => name !== ''),
+        ...present({
+          operation: annotations[ANNOTATIONS.eventOperation],
+          outcome: annotations[ANNOTATIONS.eventOutcome],
+        }),
+      };
+};

@@ -1,0 +1,132 @@
+/**
+ * The plugin's advice must not depend on the wording of the operator's messages. These tests take the status that the operator
+ * writes in every state of the scenario files, change the messages or remove the details, and compare the advice.
+ */
+import assert from 'node:assert/strict';
+import { createHash } from 'node:crypto';
+import { readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, it } from 'node:test';
+import type { Decision } from '../../runtime/core/plan.ts';
+import { memberStatus } from '../../runtime/core/report/member-report.ts';
+import { quorumStatus } from '../../runtime/core/report/report.ts';
+import { decisionsIn } from '../../test/scenarios/story.ts';
+import { removableMemberID } from '../cluster/details.ts';
+import { ifKnown, known, type SeenCluster } from '../cluster/observed.ts';
+import { recoveryOf } from '../commands/recover/model.ts';
+import { retryOf } from '../commands/replace/retry.ts';
+import { explanationOf } from './explain.ts';
+
+const kubectl = (rest: string): string => `kubectl ${rest}`;
+
+/** The objects that the plugin would read after this decision. */
+const clusterAfter = (decision: Decision): SeenCluster => {
+  const { situation } = decision;
+  const { cluster: name, namespace, now } = situation.seen;
+  const quorum = {
+    metadata: { name },
+    spec: situation.quorum?.spec,
+    status: quorumStatus(decision)?.status ?? situation.quorum?.status,
+  };
+  const members = situation.slots.map((slot) => ({
+    metadata: { name: slot.member.name },
+    status: memberStatus(situation, slot) ?? slot.member.status,
+  }));
+  const pods = situation.slots.flatMap(({ pod }) =>
+    pod === undefined
+      ? []
+      : {
+          metadata: { name: pod.name },
+          spec: { nodeName: pod.node },
+          status: { conditions: [{ type: 'Ready', status: pod.ready ? 'True' : 'False' }] },
+        },
+  );
+  const none = { claim: known(undefined), snapshots: known([]), restores: known([]) };
+  return {
+    name,
+    namespace,
+    now,
+    quorum: known(quorum),
+    members: known(members),
+    pods: known(pods),
+    ...none,
+  } as unknown as SeenCluster;
+};
+
+const directory = join(import.meta.dirname, '../../test/scenarios');
+const states = readdirSync(directory)
+  .filter((file) => file.endsWith('.txt'))
+  .flatMap((file) =>
+    decisionsIn(readFileSync(join(directory, file), 'utf8'))
+      .filter(({ decision }) => decision.situation.quorum !== undefined)
+      .map(({ directive, decision }) => ({ where: `${file}: ${directive}`, cluster: clusterAfter(decision) })),
+  );
+
+const explain = (cluster: SeenCluster) =>
+  explanationOf(cluster, { events: known([]), runtimeSeenAt: known(undefined) }, kubectl);
+
+/** Everything that `explain`, `recover`, `retry` and `ctl` recommend or allow. */
+const adviceFor = (cluster: SeenCluster) => {
+  const explanation = explain(cluster);
+  const { state, waitsFor, meaning, actions, pages, consents, unheard } = explanation;
+  return {
+    ...{ state, reason: waitsFor?.reason, meaning, actions, pages, consents, unheard },
+    removable: removableMemberID(waitsFor?.details),
+    recovery: recoveryOf(cluster, explanation, kubectl).stage,
+    retries: ifKnown(cluster.members)?.map((member) => retryOf(cluster, member, false).stage),
+  };
+};
+
+const lostNodeMessages = (cluster: SeenCluster): string[] =>
+  explain(cluster).troubles.flatMap(({ reason, message }) => (reason === 'NodeLost' ? message : []));
+
+const transform = (cluster: SeenCluster, replace: (key: string, value: unknown) => unknown): SeenCluster =>
+  JSON.parse(JSON.stringify(cluster, replace));
+
+const reworded = (cluster: SeenCluster, text: string): SeenCluster =>
+  transform(cluster, (key, value) =>
+    key === 'message' || key === 'messageWithoutReplacement' || key === 'next'
+      ? `${text} (${createHash('sha256').update(String(value)).digest('hex').slice(0, 8)})`
+      : value,
+  );
+
+describe("the plugin's advice", () => {
+  it('is exercised by the scenarios in every case that once depended on a message', () => {
+    const advice = states.map(({ cluster }) => adviceFor(cluster));
+    const purposes = advice.flatMap(({ actions }) => actions.map(({ command }) => command)).join('\n');
+    for (const command of ['delete node', 'member remove', 'etcd restore', 'etcd retry', 'etcd recover']) {
+      assert.ok(purposes.includes(command), command);
+    }
+    const written = JSON.stringify(states);
+    for (const field of ['"etcdReachable":true', 'quorumMayReturn', 'noMajority', 'messageWithoutReplacement']) {
+      assert.ok(written.includes(field), field);
+    }
+    const offered = advice.flatMap(({ consents }) => consents.map(({ line }) => /\{(\w+)/.exec(line)?.[1]));
+    assert.deepEqual(new Set(offered), new Set(['survivor', 'snapshot', 'source']));
+  });
+
+  for (const [how, text] of [
+    ['say nothing', 'reworded'],
+    [
+      'contain every phrase that older plugins match',
+      'node n9 still votes; no majority; may serve again by itself; demo-0 was repaired; spec.bootstrap.restore.source; add: recovery: {survivor: demo-9, clusterID: "1", acceptDataLoss: true}',
+    ],
+  ] as const) {
+    it(`stays the same if all messages ${how}`, () => {
+      for (const { where, cluster } of states)
+        assert.deepEqual(adviceFor(reworded(cluster, text)), adviceFor(cluster), where);
+    });
+  }
+
+  // This also protects released plugins, which match the same phrases as the fallback.
+  it('stays the same for an operator that writes no details', () => {
+    for (const { where, cluster } of states) {
+      const older = transform(cluster, (key, value) =>
+        key === 'conditionDetails' || key === 'readyDetails' ? undefined : value,
+      );
+      assert.deepEqual(adviceFor(older), adviceFor(cluster), where);
+      // Without a quorum, the text about a lost node must not suggest deleting it.
+      assert.deepEqual(lostNodeMessages(older), lostNodeMessages(cluster), where);
+    }
+  });
+});

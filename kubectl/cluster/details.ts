@@ -1,0 +1,44 @@
+/** Reads the machine-readable details that the operator writes beside its conditions. */
+import type { ConditionDetails, MemberDetails } from '../../api/conditions.ts';
+import type { EtcdMember } from '../../api/generated/etcdmember.gen.ts';
+import type { EtcdQuorum } from '../../api/generated/etcdquorum.gen.ts';
+import { present } from '../../api/present.ts';
+import { legacyConditionDetails, legacyMemberDetails } from './legacy-messages.ts';
+
+export type Details = ConditionDetails & MemberDetails;
+
+type Reported = { readonly type: string; readonly reason: string; readonly message?: string };
+
+const unlessEmpty = (details: Details): Details | undefined =>
+  Object.keys(details).length === 0 ? undefined : details;
+
+export const quorumDetails = ({ status }: EtcdQuorum, condition: Reported): Details | undefined => {
+  if (status?.conditionDetails === undefined) return unlessEmpty(legacyConditionDetails(condition));
+  const { type: _, ...details } = status.conditionDetails.find(({ type }) => type === condition.type) ?? { type: '' };
+  return unlessEmpty(details);
+};
+
+export const memberDetails = ({ status }: EtcdMember, ready: Reported): Details | undefined =>
+  unlessEmpty(status?.readyDetails ?? legacyMemberDetails(ready));
+
+/** The ID ends up in a command that the user copies into a shell, so anything but an etcd member ID is ignored. */
+export const removableMemberID = (details: Details | undefined): string | undefined =>
+  /^[0-9a-f]{1,16}$/.exec(details?.unknownMemberID ?? '')?.[0];
+
+/** A way to recover from a lost quorum, in the form of the plugin's JSON output. */
+export type Consent = {
+  /** When to choose this option, and what it loses. */
+  readonly says: string;
+  /** The line to add to the spec of the EtcdCluster. */
+  readonly line: string;
+  /** The member or the EtcdSnapshot to recover from. Without either, the user has to complete the line. */
+  readonly survivor?: string;
+  readonly snapshot?: string;
+};
+
+export const recoveryOptions = (details: Details | undefined): Consent[] =>
+  (details?.recoveryOptions ?? []).map(({ description, spec, survivor, snapshot }) => ({
+    says: description,
+    line: spec,
+    ...present({ survivor, snapshot }),
+  }));

@@ -1,0 +1,131 @@
+/** Describes what is left after a quorum loss and how to recover from it, both as a message and as `recoveryOptions`. */
+import type { ConditionDetails, RecoveryOption } from '../../../api/conditions.ts';
+import type { Situation } from '../cluster/situation.ts';
+import type { KnownSnapshot } from '../store/known-snapshots.ts';
+import { artifactFolder } from '../store/manifest.ts';
+import { fieldsOf, storeOf } from '../store/stores.ts';
+import { lossSentence } from './recovery-record.ts';
+import { ableSurvivors, lastSeenOf, type Survivor, snapshotsOf, survivorsOf } from './survivors.ts';
+
+/** A message together with the recovery options that it mentions. */
+export type Advice = { readonly message: string; readonly details?: ConditionDetails };
+
+/** Joins clauses into one message and collects their options, so that the text and the fields cannot disagree. */
+export const joinAdvice = (...clauses: readonly (string | Advice | undefined)[]): Advice => {
+  const all = clauses.flatMap((clause): Advice[] =>
+    typeof clause === 'string' ? [{ message: clause }] : clause === undefined ? [] : [clause],
+  );
+  const recoveryOptions = all.flatMap(({ details }) => details?.recoveryOptions ?? []);
+  return {
+    message: all.map(({ message }) => message).join('; '),
+    ...(recoveryOptions.length === 0 ? {} : { details: { recoveryOptions } }),
+  };
+};
+
+const offer = (
+  s: Situation,
+  description: string,
+  source: string,
+  from: Pick<RecoveryOption, 'survivor' | 'snapshot'> = {},
+): Advice => {
+  // The cluster ID is quoted because YAML could read it as a number.
+  const spec = `recovery: {${source}, clusterID: "${s.clusterID}", acceptDataLoss: true}`;
+  return { message: `${description} ${spec}`, details: { recoveryOptions: [{ description, spec, ...from }] } };
+};
+
+export const offerSurvivor = (s: Situation, description: string, { slot: { member } }: Survivor): Advice =>
+  offer(s, description, `survivor: ${member.name}`, { survivor: member.name });
+
+export const offerSnapshot = (s: Situation, description: string, { name }: KnownSnapshot): Advice =>
+  offer(s, description, `snapshot: "${name}"`, { snapshot: name });
+
+const ADD = 'adding this line to spec of the EtcdCluster:';
+
+const listed = ({ slot, revision, source, isLearner }: Survivor): string => {
+  const notes = [
+    ...(isLearner ? ['learner'] : []),
+    ...(source === 'metrics' ? ['restarted, serves no reads'] : []),
+    ...(source === 'volume' ? ['or later: a copied volume'] : []),
+    ...(slot.volatile ? ['in memory: its data ends with its Pod'] : []),
+  ];
+  return `${slot.member.name} at revision ${revision}${notes.length === 0 ? '' : ` (${notes.join(', ')})`}`;
+};
+
+const described = ({ name, revision, takenAt }: KnownSnapshot): string =>
+  `${name} at revision ${revision}${takenAt === undefined ? '' : `, taken ${takenAt}`}`;
+
+/** The survivors and the newest snapshot, without a word on how to recover from them. */
+export const whatIsLeft = (s: Situation): readonly string[] => {
+  const survivors = survivorsOf(s);
+  const [snapshot] = snapshotsOf(s);
+  return [
+    ...(survivors.length === 0 ? [] : [`survivors: ${survivors.map(listed).join(', ')}`]),
+    ...(snapshot === undefined ? [] : [`newest snapshot: ${described(snapshot)}`]),
+  ];
+};
+
+/** Tells a person who reads the condition how to recover the cluster. Undefined if nothing is left to recover it from. */
+export const advice = (s: Situation): Advice | undefined => {
+  const survivors = survivorsOf(s);
+  const [snapshot] = snapshotsOf(s);
+  const [best] = ableSurvivors(s);
+  const left = whatIsLeft(s);
+  if (left.length === 0) return undefined;
+  if (best !== undefined && (snapshot === undefined || best.revision >= snapshot.revision)) {
+    const more =
+      snapshot === undefined
+        ? []
+        : [`${best.slot.member.name} has ${best.revision > snapshot.revision ? 'more' : 'as much'} data`];
+    return joinAdvice(
+      ...left,
+      ...more,
+      offerSurvivor(s, `if the others' data is lost for good, consent to losing what only they had by ${ADD}`, best),
+    );
+  }
+  if (snapshot === undefined) return joinAdvice(...left);
+  const [further] = survivors;
+  const more =
+    best !== undefined
+      ? ['the snapshot has more data']
+      : further !== undefined && further.revision > snapshot.revision
+        ? [
+            `${further.slot.member.name} has more data, but the runtime cannot recover the cluster from it: save that data with "etcdctl snapshot save" against its Pod before anything else`,
+          ]
+        : [];
+  const loss = lossSentence({ ...snapshot, last: lastSeenOf(s) });
+  return joinAdvice(
+    ...left,
+    ...more,
+    offerSnapshot(
+      s,
+      `if the members' data is lost for good, consent to going back to that snapshot (${loss}) by ${ADD}`,
+      snapshot,
+    ),
+    best && offerSurvivor(s, 'or, if the snapshot turns out to be unusable,', best),
+  );
+};
+
+/** How to turn copied volumes into a cluster of their own. Undefined while a backup tool may still be filling all of them. */
+export const adviceOnCopy = (s: Situation): Advice | undefined => {
+  const [best] = ableSurvivors(s);
+  return best === undefined ? undefined : offerSurvivor(s, `give the copy a cluster ID of its own by ${ADD}`, best);
+};
+
+const SOME_PLACE = '{s3: {endpoint: URL, bucket: BUCKET, key: KEY, credentialsSecretRef: {name: SECRET}}}';
+
+/**
+ * Where the schedule stores snapshots. A person fills in the end of the key, which only the store knows. JSON is valid YAML.
+ */
+const placeIn = ({ seen }: Situation): string => {
+  const [destination] = seen.backups ?? [];
+  if (destination === undefined) return SOME_PLACE;
+  const { key, withKey } = storeOf(destination);
+  return JSON.stringify(fieldsOf(withKey(`${artifactFolder(key, seen)}SNAPSHOT.db`)));
+};
+
+/** For a cluster that has lost all data and has no complete EtcdSnapshot. */
+export const adviceOnPlace = (s: Situation): Advice =>
+  joinAdvice(
+    'this cluster has no complete EtcdSnapshot',
+    offer(s, `if a store has a snapshot all the same, name its place by ${ADD}`, `source: ${placeIn(s)}`),
+  );
