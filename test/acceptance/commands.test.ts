@@ -1,6 +1,6 @@
 /**
- * Gives each kubectl command of every page to the real kubectl, which finds wrong verbs, flags, kinds and explained fields. Most need a
- * state that their page describes, and some delete nodes. So they run as a user without rights, and may end at the server's refusal.
+ * Runs every kubectl command in the docs to catch wrong verbs, flags, kinds and `explain` fields. Most commands depend on the state that
+ * their page describes and some delete nodes, so they run as a user without permissions, and a Forbidden response counts as success.
  */
 import assert from 'node:assert/strict';
 import { glob, readFile } from 'node:fs/promises';
@@ -12,7 +12,7 @@ import { connected } from '../e2e/place.ts';
 
 const { cluster } = await connected();
 
-/** The arguments of the commands in examples and sentences, up to what a shell does with them. kubectl/pages.test.ts has the plugin. */
+/** Arguments of the commands in code blocks and inline code, up to the first shell operator. kubectl/pages.test.ts covers the plugin. */
 const commandsIn = (text: string): string[][] =>
   [...text.replaceAll('\\\n', ' ').matchAll(/(?:^ *\$? *|`)kubectl (?!etcd\b|krew\b)([^`\n]+)/gm)].map(
     ([, line = '']) =>
@@ -21,18 +21,18 @@ const commandsIn = (text: string): string[][] =>
       ),
   );
 
-/** These need files of the reader, or kinds of other programs. So kubectl only reads their flags. */
-const NEEDS_MORE = /(^| )(-f|-k|--from-file|--patch-file|apply|config)\b|aenix\.io|argocd/;
+/** These need the reader's files or third-party kinds, so only their flags are checked. */
+const FLAGS_ONLY = /(^| )(-f|-k|--from-file|--patch-file|apply|config)\b|aenix\.io|argocd/;
 
-const complaintAbout = async (words: readonly string[]): Promise<string | undefined> => {
+const findUsageError = async (words: readonly string[]): Promise<string | undefined> => {
   const isFragment = words.filter((word) => !word.startsWith('-')).length === 1;
-  const onlyFlags = isFragment || NEEDS_MORE.test(words.join(' '));
+  const onlyFlags = isFragment || FLAGS_ONLY.test(words.join(' '));
   // The last `--as` counts, so a page must not name another user.
   const args = words.filter((word) => !word.startsWith('--as'));
   // A sentence may end a command at `-f`, which would take `--help` for its file.
   const help = args.at(-1) === '-f' ? ['FILE', '--help'] : ['--help'];
   try {
-    await cluster.kubectl(['--as=reader-without-rights', ...args, ...(onlyFlags ? help : [])]);
+    await cluster.kubectl(['--as=reader-without-permissions', ...args, ...(onlyFlags ? help : [])]);
     return undefined;
   } catch (error) {
     if (!(error instanceof CommandFailed)) throw error;
@@ -42,11 +42,11 @@ const complaintAbout = async (words: readonly string[]): Promise<string | undefi
 
 test('a wrong verb, flag, kind or field is found', async () => {
   for (const wrong of ['gett pods', 'apply -f a --sever-side', 'get etcdclustres', 'explain etcdcluster.spec.size']) {
-    assert.ok(await complaintAbout(wrong.split(' ')), wrong);
+    assert.ok(await findUsageError(wrong.split(' ')), wrong);
   }
 });
 
-test('kubectl understands each of its commands in the pages', async (t) => {
+test('kubectl accepts every command in the docs', async (t) => {
   const commands = new Map<string, { page: string; words: string[] }>();
   for await (const page of glob(['README.md', 'docs/**/*.md'], { cwd: root, exclude: ['docs/decisions/**'] })) {
     for (const words of commandsIn(await readFile(join(root, page), 'utf8')))
@@ -54,8 +54,8 @@ test('kubectl understands each of its commands in the pages', async (t) => {
   }
   const wrong: string[] = [];
   for (const { page, words } of commands.values()) {
-    const complaint = await complaintAbout(words);
-    if (complaint !== undefined) wrong.push(`${page}: ${complaint}`);
+    const usageError = await findUsageError(words);
+    if (usageError !== undefined) wrong.push(`${page}: ${usageError}`);
   }
   t.diagnostic(`${commands.size} commands`);
   assert.ok(commands.size > 80);

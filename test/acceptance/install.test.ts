@@ -78,7 +78,7 @@ describe('on a new cluster', onlyLocal, () => {
       assert.match(await check(place, '--before-install'), /you may install the operator/);
       const started = performance.now();
       await follow(place, `## ${way}`);
-      await follow(place, '## Is it ready?');
+      await follow(place, '## Verifying the installation');
       t.diagnostic(`installed after ${secondsSince(started)}`);
       await place.apply(claim('demo'));
       await ready(place, 'demo', patience);

@@ -108,7 +108,7 @@ export async function installArgocd(): Promise<void> {
 /** Runs the command with which docs/guides/gitops.md installs our health checks. Argo CD then uses them at once. */
 export async function installHealthChecks(): Promise<void> {
   const page = await readFile(join(import.meta.dirname, '../../docs/guides/gitops.md'), 'utf8');
-  const [, line] = /^\$ kubectl (patch configmap argocd-cm .+)$/m.exec(page) ?? [];
+  const [, line] = /^kubectl (patch configmap argocd-cm .+)$/m.exec(page) ?? [];
   if (line === undefined) throw new Error('docs/guides/gitops.md has no command that patches the ConfigMap argocd-cm');
   await adminKubectl(line.split(' '));
 }

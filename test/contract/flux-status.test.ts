@@ -35,17 +35,17 @@ const verdictsOn = async (kind: string): Promise<Record<string, Verdict>> => {
 /** The rows of the table in docs/guides/gitops.md that compares Argo CD with Flux, each with an object in that state. */
 const STATES = {
   'was just applied': 'applied',
-  forms: 'forming',
-  'has not answered the newest commit': 'changed',
-  'gets more members': 'resizing',
-  'gets other options': 'rolling-out',
-  'is as the claim asks': 'healthy',
+  'is bootstrapping': 'forming',
+  'has an unreconciled spec change': 'changed',
+  'is scaling up': 'resizing',
+  'is rolling out new options': 'rolling-out',
+  'matches its spec': 'healthy',
   'is paused': 'paused',
-  'serves, and you have to choose': 'rollout-held',
-  'has a claim that is refused': 'upgrade-refused',
+  'serves, but needs your decision': 'rollout-held',
+  'has a rejected spec': 'upgrade-refused',
   'has lost one of three nodes': 'node-lost',
-  'has lost its quorum': 'quorum-lost',
-  'has no good backup': 'backup-failed',
+  'has lost quorum': 'quorum-lost',
+  'has no healthy backup': 'backup-failed',
 };
 
 before(() => ensureBuilds([builds.fluxStatus]));

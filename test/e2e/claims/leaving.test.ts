@@ -26,7 +26,7 @@ describe('docs/guides/migrating-away.md', () => {
       const pods = await podsOf(place, 'demo');
       await using writes = await writer(place, 'demo');
 
-      await reader.follow('leaving.md', 'Leave');
+      await reader.follow('guides/migrating-away.md', 'Detach a cluster');
       await eventually('each Pod has a ReplicaSet', async () => {
         const found = await controllers(place);
         if (found.join() !== 'ReplicaSet,ReplicaSet,ReplicaSet') notYet(found.join());
@@ -40,7 +40,7 @@ describe('docs/guides/migrating-away.md', () => {
         if (open.length !== 3 || open.includes(lost?.metadata.name ?? '')) notYet(open.join());
       });
 
-      await reader.follow('leaving.md', 'Come back');
+      await reader.follow('guides/migrating-away.md', 'Reattach a cluster');
       await ready(place, 'demo', { deadlineMs: 180_000 });
       assert.deepEqual(await oneCluster(place, 'demo', 3), before);
       await servedThroughout(writes, t);
