@@ -1,4 +1,4 @@
-/** Reads the commands in the pages, since a person at night copies them as they are. */
+/** Validates the `kubectl etcd` commands in the docs, which users copy verbatim during incidents. */
 import assert from 'node:assert/strict';
 import { glob, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -8,9 +8,10 @@ import { callOf } from './util/etcdctl.ts';
 
 const root = join(import.meta.dirname, '..');
 const pages = ['README.md'];
-for await (const page of glob('docs/{.,faults,kubectl-etcd}/*.md', { cwd: root })) pages.push(page);
+for await (const page of glob(['docs/**/*.md', 'test/acceptance/plugin/transcripts/*.txt'], { cwd: root }))
+  pages.push(page);
 
-/** The words after `kubectl etcd`, from examples and from sentences, without what a shell does with them. */
+/** Extracts the arguments after `kubectl etcd` from code blocks and inline code, without redirections and comments. */
 const commandsIn = (text: string): string[][] =>
   [...text.matchAll(/(?:^ *\$? *|`|\()kubectl etcd ([^`|\n)]+)/gm)].map(([, words = '']) =>
     words
@@ -19,7 +20,7 @@ const commandsIn = (text: string): string[][] =>
       .split(/\s+/),
   );
 
-test('every command of kubectl etcd in the pages exists, with its flags', async () => {
+test('every kubectl etcd command and flag in the docs exists', async () => {
   const wrong: string[] = [];
   let count = 0;
   for (const page of pages) {
@@ -28,7 +29,7 @@ test('every command of kubectl etcd in the pages exists, with its flags', async 
       await runProgram(words, async () => 0, {
         out: () => {},
         err: (text) => {
-          // A sentence may name a command without its arguments.
+          // Prose may mention a command without its arguments.
           if (!text.includes('missing required argument')) wrong.push(`${page}: ${words.join(' ')}: ${text}`);
         },
       });
@@ -38,7 +39,7 @@ test('every command of kubectl etcd in the pages exists, with its flags', async 
   assert.ok(count > 40, `${count} commands`);
 });
 
-test('the commands that make room in a full database are allowed', async () => {
+test('the etcdctl commands in the full-database runbook are allowed', async () => {
   const calls = commandsIn(await readFile(join(root, 'docs/runbooks/database-full.md'), 'utf8'))
     .filter(([name]) => name === 'ctl')
     .map((words) => callOf(words.slice(words.indexOf('--') + 1), words.includes('--write'), 'demo'));

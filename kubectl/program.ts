@@ -1,4 +1,4 @@
-/** The table of commands, and the flags that all of them have. */
+/** The command table, the global flags and argument parsing. */
 
 import { CommanderError, InvalidArgumentError, Option, Command as Parser } from 'commander';
 import type { AccessFlags } from './access/kubeconfig.ts';
@@ -27,8 +27,8 @@ import { ui } from './commands/ui/command.ts';
 import { version } from './commands/version/command.ts';
 import type { Flag, Grammar } from './util/completion.ts';
 
-/** In the order of the help: first what is needed most. */
-const COMMANDS: readonly Command[] = [
+/** In the order shown by `--help`, most frequently used first. */
+export const COMMANDS: readonly Command[] = [
   status,
   explain,
   ui,
@@ -56,20 +56,20 @@ const COMMANDS: readonly Command[] = [
   version,
 ];
 
-/** The first words of commands that have two. */
-const GROUPS: Readonly<Record<string, string>> = { snapshot: 'list, take, prove and download snapshots' };
+/** Descriptions of the command groups, such as `snapshot` in `snapshot take`. */
+const GROUPS: Readonly<Record<string, string>> = { snapshot: 'List, take, test and download snapshots' };
 
 export type Flags = AccessFlags & { readonly output: Output; readonly requestTimeout?: number | undefined };
 
 const UNITS: Readonly<Record<string, number>> = { ms: 1, s: 1_000, m: 60_000, h: 3_600_000 };
-/** For kubectl, 0 means no limit. Here each call has to end, so 0 means a day. */
+/** kubectl treats a timeout of 0 as unlimited. Every call here needs a deadline, so 0 means one day. */
 const LONGEST_MS = 86_400_000;
 
-/** `10s`, `1m30s` or a number of seconds, as kubectl reads it. */
+/** Parses a duration as kubectl does: `10s`, `1m30s` or a number of seconds. */
 export const milliseconds = (text: string): number => {
   const parts = [...text.matchAll(/(\d+(?:\.\d+)?)(ms|s|m|h|$)/g)];
   if (parts.length === 0 || parts.map(([part]) => part).join('') !== text) {
-    throw new InvalidArgumentError('Write a time such as 10s or 1m.');
+    throw new InvalidArgumentError('Expected a duration such as 10s or 1m.');
   }
   const sum = parts.reduce((total, [, count, unit]) => total + Number(count) * (UNITS[unit || 's'] ?? 0), 0);
   return sum === 0 ? LONGEST_MS : Math.min(sum, LONGEST_MS);
@@ -77,19 +77,19 @@ export const milliseconds = (text: string): number => {
 
 const withFlags = (parser: Parser): Parser =>
   parser
-    .option('-n, --namespace <name>', 'namespace; absent: that of the context')
-    .option('--context <name>', 'context of the kubeconfig')
-    .option('--kubeconfig <file>', 'kubeconfig; absent: KUBECONFIG, then ~/.kube/config')
-    .option('--cluster <name>', 'Kubernetes cluster of the kubeconfig')
-    .option('--user <name>', 'user of the kubeconfig')
-    .option('-s, --server <url>', 'address of the API server')
-    .option('--as <user>', 'user to impersonate')
-    .option('--request-timeout <time>', 'how long one request may take, such as 10s', milliseconds)
-    .addOption(new Option('-o, --output <format>', 'for scripts').choices(['text', 'json', 'yaml']).default('text'));
+    .option('-n, --namespace <name>', "Namespace (defaults to the current context's)")
+    .option('--context <name>', 'Name of the kubeconfig context to use')
+    .option('--kubeconfig <file>', 'Path to the kubeconfig file (defaults to $KUBECONFIG, then ~/.kube/config)')
+    .option('--cluster <name>', 'Name of the kubeconfig cluster to use')
+    .option('--user <name>', 'Name of the kubeconfig user to use')
+    .option('-s, --server <url>', 'Address of the Kubernetes API server')
+    .option('--as <user>', 'User to impersonate')
+    .option('--request-timeout <time>', 'Timeout for a single API request, such as 10s', milliseconds)
+    .addOption(new Option('-o, --output <format>', 'Output format').choices(['text', 'json', 'yaml']).default('text'));
 
 export type Run = (command: Command, flags: Flags, given: Given) => Promise<number>;
 
-/** Commander would read the flags of another program as its own, so it does not get what follows two hyphens. */
+/** Splits off the arguments after `--`, which belong to another binary and must not be parsed as our flags. */
 const split = (args: readonly string[]): { readonly own: readonly string[]; readonly rest: readonly string[] } => {
   const at = args.indexOf('--');
   const takesRest = COMMANDS.some(({ name, rest }) => rest !== undefined && args.slice(0, at).includes(name));
@@ -105,11 +105,11 @@ const parserFor = (act: Act, write: Write): { readonly program: Parser; readonly
       .exitOverride()
       .configureOutput({ writeOut: write.out, writeErr: write.err })
       .configureHelp({ showGlobalOptions: true })
-      .helpOption('-h, --help', 'show this help')
+      .helpOption('-h, --help', 'Show this help')
       .showSuggestionAfterError();
   const program = withFlags(prepared(new Parser('kubectl etcd')))
-    .description('Shows etcd clusters of the etcd operator, why they are as they are, and what you can do.')
-    .helpCommand('help [command]', 'help for a command');
+    .description('Inspect, troubleshoot and operate etcd clusters managed by the etcd operator.')
+    .helpCommand('help [command]', 'Show help for a command');
   const groups = new Map<string, Parser>();
   const parentOf = (group: string | undefined): Parser => {
     if (group === undefined) return program;
@@ -129,7 +129,7 @@ const parserFor = (act: Act, write: Write): { readonly program: Parser; readonly
   return { program, leaves };
 };
 
-/** Reads the arguments and runs one command. Wrong arguments end with code 1. */
+/** Parses the arguments and runs one command. Returns its exit code, or 1 for invalid arguments. */
 export const runProgram = async (args: readonly string[], run: Run, write: Write): Promise<number> => {
   let code = 0;
   const { own, rest } = split(args);
@@ -146,6 +146,9 @@ export const runProgram = async (args: readonly string[], run: Run, write: Write
   }
 };
 
+/** The parser of the plugin and those of its commands, in help order. The command reference is generated from them. */
+export const parsers = (): ReturnType<typeof parserFor> => parserFor(async () => {}, { out: () => {}, err: () => {} });
+
 const flagsOf = ({ options }: Parser): Flag[] =>
   options.map(({ short, long, description, required, argChoices }) => ({
     names: [short, long].filter((name) => name != null),
@@ -154,10 +157,9 @@ const flagsOf = ({ options }: Parser): Flag[] =>
     choices: argChoices,
   }));
 
-/** What a shell needs to know for completing a command. */
+/** The commands and flags, in the form that shell completion needs. */
 export const grammar = (): Grammar => {
-  const silent = { out: () => {}, err: () => {} };
-  const { program, leaves } = parserFor(async () => {}, silent);
+  const { program, leaves } = parsers();
   return {
     flags: flagsOf(program),
     groups: GROUPS,

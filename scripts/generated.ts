@@ -7,6 +7,7 @@ import { stringify } from 'yaml';
 import { admissionPolicies } from '../functions/policy/admission.ts';
 import { apiReference } from './api-reference.ts';
 import { argocdSettings } from './argocd-settings.ts';
+import { commandReference } from './command-reference.ts';
 import { conditionsReference } from './conditions-reference.ts';
 import { dashboards } from './dashboards.ts';
 import { withDefaults } from './defaults-schema.ts';
@@ -33,6 +34,7 @@ export const generated = async (root: string): Promise<Map<string, string>> => {
   files.set('deploy/argocd/argocd-cm.yaml', await argocdSettings(root));
   files.set('deploy/monitoring/prometheusrule.yaml', await prometheusRule(root));
   for (const [path, text] of [...dashboards(), ...apiReference(all), conditionsReference()]) files.set(path, text);
+  files.set('docs/reference/commands.md', commandReference());
   return files;
 };
 

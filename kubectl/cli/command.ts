@@ -1,6 +1,7 @@
 /**
- * What a command is. Each command is a file in kubectl/commands and a line in the table of program.ts. Most commands read something
- * and print it: they are made by {@link reporting}, which takes care of `-o`, `--watch`, exit codes and control characters.
+ * The interface of a command. Each command has a directory in kubectl/commands and an entry in the table in program.ts.
+ * Read-only commands are built with {@link reporting}, which handles `-o`, exit codes, control characters and, if the
+ * command declares the flag, `--watch`.
  */
 import type { CallOptions, Kube } from '../../runtime/ports/kube.ts';
 import type { Kubectl } from '../advice/actions.ts';
@@ -11,26 +12,26 @@ import { Problem } from './problem.ts';
 
 export type Output = 'text' | 'json' | 'yaml';
 
-/** What a command gets from the process, so that a test can give it something else. */
+/** Everything that a command needs from the process, injected so that tests can replace it. */
 export type Surroundings = {
   readonly page: Page;
   readonly output: Output;
-  /** Whether the output is a terminal whose screen can be cleared. */
+  /** Whether stdout is a terminal that supports clearing the screen. */
   readonly redraws: boolean;
-  /** Whether a person can answer a question. Without that, a command must not ask. */
+  /** Whether the session is interactive. A command must not prompt otherwise. */
   readonly canAsk: boolean;
-  /** Undefined if the person has pressed Ctrl-C or Ctrl-D. */
+  /** Prompts for one line. Resolves to undefined on Ctrl-C or Ctrl-D. */
   ask(question: string): Promise<string | undefined>;
-  /** Ends when the person presses Ctrl-C. */
+  /** Aborted on Ctrl-C. */
   readonly signal: AbortSignal;
   now(): number;
-  /** Ends early if the person presses Ctrl-C. */
+  /** Sleeps, and returns early on Ctrl-C. */
   pause(ms: number): Promise<void>;
   print(text: string): void;
   complain(text: string): void;
-  /** The text of a file, or of the standard input for `-`. */
+  /** Reads a file, or stdin if the path is `-`. */
   readText(path: string): Promise<string>;
-  /** Writes a new file, which only this person can read. Returns its whole path. */
+  /** Creates a file that only the current user can read, and returns its absolute path. */
   save(name: string, content: Uint8Array | AsyncIterable<Uint8Array>): Promise<string>;
   /** Connects on the first call, so that `help` and `version` need no kubeconfig. */
   connect(): Promise<Connection>;
@@ -40,29 +41,31 @@ export type Connection = {
   readonly kube: Kube;
   readonly namespace: string;
   readonly deadlineMs: number | undefined;
-  /** Makes commands to copy that reach the same Kubernetes cluster and namespace. */
+  /**
+   * Formats kubectl commands for the user to copy, with the flags that select this Kubernetes cluster and namespace.
+   */
   readonly kubectl: Kubectl;
-  /** The metrics of a member, as Prometheus reads them. */
+  /** Fetches a member's metrics in the Prometheus text format. */
   metrics(namespace: string, pod: string, options: CallOptions): Promise<string>;
-  /** Runs kubectl itself with the same connection, and returns its exit code. */
+  /** Runs kubectl with the same connection flags and returns its exit code. */
   run(args: readonly string[], readsInput: boolean): Promise<number>;
-  /** What kubectl prints. Undefined if it fails, for example because a right is missing. */
+  /** Runs kubectl and returns its output, or undefined if it fails, for example for lack of permission. */
   read(args: readonly string[]): Promise<string | undefined>;
-  /** The bytes that kubectl prints, however many. Throws at their end if it fails. */
+  /** Runs kubectl and streams its output. Throws at the end of the stream if kubectl failed. */
   stream(args: readonly string[]): AsyncIterable<Uint8Array>;
-  /** Gives kubectl a text to read. Returns what it prints, and why it failed. */
+  /** Runs kubectl with `input` on stdin and returns its output and error message. */
   ask(args: readonly string[], input: string): Promise<{ readonly said: string; readonly complaint: string }>;
 };
 
 export type Given = {
   readonly name: string | undefined;
-  /** What follows the name or two hyphens, for commands with {@link Command.second} or {@link Command.rest}. */
+  /** The arguments after the name or `--`, for commands with {@link Command.second} or {@link Command.rest}. */
   readonly rest: readonly string[];
   /** The command's own options, by their long names in camelCase. */
   readonly options: Readonly<Record<string, unknown>>;
 };
 
-/** A word that a person gives. `names` says what a shell completes there: clusters if absent. */
+/** A positional argument. `names` selects what the shell completes for it, and defaults to cluster names. */
 export type Argument = { readonly name: string; readonly what: string; readonly names?: Named };
 
 export type Command = {
@@ -70,25 +73,25 @@ export type Command = {
   readonly name: string;
   /** One line for the list of commands. */
   readonly summary: string;
-  /** As `<name>`, or as `[name]` if it may be absent. */
+  /** Written `<name>` if required and `[name]` if optional. */
   readonly argument?: Argument;
-  /** Comes after {@link argument}. The command finds it first in {@link Given.rest}. */
+  /** The positional argument after {@link argument}, passed as the first element of {@link Given.rest}. */
   readonly second?: Argument;
-  /** Words for another program. After two hyphens they may begin with a hyphen. */
+  /** Variadic arguments. After `--` they may start with a hyphen. */
   readonly rest?: { readonly name: string; readonly what: string };
   readonly options?: readonly { readonly flags: string; readonly what: string }[];
-  /** Printed after the options: exit codes, examples. */
+  /** Help text printed after the options, such as exit codes and examples. */
   readonly more?: string;
   /** Returns the exit code. */
   run(around: Surroundings, given: Given): Promise<number>;
 };
 
 type Reporting<R extends object> = {
-  /** Reads what is asked. The result is what `-o json` prints, so it has a stable shape. */
+  /** Collects the report. `-o json` prints it as is, so its shape must stay backward compatible. */
   report(around: Surroundings, given: Given): Promise<R>;
-  /** The same for people. It gets only text without control characters. */
+  /** Renders the report as text. Control characters have already been removed from it. */
   text(page: Page, report: R, around: Surroundings, given: Given): Promise<string> | string;
-  /** Does not depend on the output format, since scripts use both. */
+  /** The exit code is independent of the output format, because scripts rely on both. */
   exitCode(report: R): ExitCode;
 };
 
@@ -100,7 +103,10 @@ export const formatted = async (output: Exclude<Output, 'text'>, report: object)
 const LOOK_EVERY_MS = 2_000;
 const CLEAR = '\u001b[H\u001b[2J';
 
-/** Looks once more, after a pause. An API server that restarts must not end what follows a cluster. */
+/**
+ * Waits for the poll interval and polls again. Returns the last result on a transient error, so that an API server
+ * restart does not terminate a watch.
+ */
 export const lookAgain = async <T>(around: Surroundings, look: () => Promise<T>, last: T): Promise<T> => {
   await around.pause(LOOK_EVERY_MS);
   try {
@@ -112,7 +118,7 @@ export const lookAgain = async <T>(around: Surroundings, look: () => Promise<T>,
   }
 };
 
-/** Ages change with each look. Without a terminal, only news is worth another copy of the whole answer. */
+/** The report without its timestamps. When the screen is not redrawn, a watch prints again only if this changes. */
 const essence = (report: object): string => JSON.stringify(report, (key, value) => (key === 'at' ? undefined : value));
 
 export const reporting =
@@ -131,7 +137,7 @@ export const reporting =
     let printed = '';
     while (!signal.aborted) {
       const news = essence(found);
-      if (redraws) around.print(`${CLEAR}${await show(found)}\n\nCtrl-C ends this.`);
+      if (redraws) around.print(`${CLEAR}${await show(found)}\n\nPress Ctrl-C to exit.`);
       else if (news !== printed) around.print(await show(found));
       printed = news;
       found = await lookAgain(around, look, found);

@@ -23,16 +23,16 @@ const commandWith = (begin: () => Promise<void>, looks: (Stage | Error)[]): Comm
 });
 
 describe('a request to the operator', () => {
-  it('names the right that is missing', async () => {
+  it('names the missing permission', async () => {
     const answer =
       'create etcdsnapshots a: Forbidden (403): etcdsnapshots.x is forbidden: User "me" cannot create resource "etcdsnapshots" in API group "x" in the namespace "a"';
     const command = commandWith(() => Promise.reject(new KubeFault('Forbidden', answer)), []);
     await assert.rejects(runAs(openPlace(), command, {}), {
-      message: 'Nothing was changed. You lack the right to create etcdsnapshots in namespace a.',
+      message: 'Nothing was changed. You lack permission to create etcdsnapshots in namespace a.',
     });
   });
 
-  it('is followed on while the API server restarts, and tells each thing once', async () => {
+  it('is polled across an API server restart, and each state is printed once', async () => {
     const away = new KubeFault('Unavailable', 'no connection');
     const command = commandWith(async () => {}, ['Running', away, 'Running', 'Done']);
     const { code, said } = await runAs(openPlace(), command, {}, { meanwhile: async () => {} });

@@ -1,6 +1,6 @@
 /**
- * Commands that ask the operator for something and follow it to its end. Each is made by {@link task}, which takes care of the
- * question, of `--yes`, `-o`, exit codes, and of leaving and coming back. The operator does the work, also if this program ends.
+ * Commands that request an operation from the operator and wait for it to finish. {@link task} handles the confirmation
+ * prompt, `--yes`, `-o`, exit codes and resuming. The operator does the work, so it continues if the plugin exits.
  */
 import { isFault } from '../../runtime/ports/kube.ts';
 import { STAGE_CODES, type Staged } from '../advice/progress.ts';
@@ -11,47 +11,50 @@ import { type Command, formatted, type Given, lookAgain, type Surroundings } fro
 import { Problem } from './problem.ts';
 
 export const TASK_CODES_TEXT = `
-You can leave at any point with Ctrl-C and run this again. The operator goes on without it.
+Ctrl-C only stops waiting: the operator continues the operation.
 
-Exit codes, the same for every output format:
-  0  it is done
-  1  it could not be found out, or you left before the end
-  2  it was refused, or it failed
-  4  nothing was begun: it waits for your consent, at a terminal or by --yes`;
+Exit codes:
+  0  The operation completed
+  1  The result is unknown, or the command was interrupted
+  2  The operation was refused or failed
+  4  Not started: confirm at the prompt or pass --yes`;
 
 export type Prepared<R extends Staged> = {
   readonly report: R;
-  /** What a person has to type, and what that means. Absent if it does no harm. */
+  /** The confirmation prompt and the word that the user must type. Omitted for harmless operations. */
   readonly consent?: {
     readonly question: string;
     readonly word: string;
-    /** What would be given up. If it is another thing after the answer, the answer does not count. */
+    /** Identifies the data that would be discarded. The confirmation is void if this changes during the prompt. */
     readonly about: string;
   };
-  /** Asks the operator for it. Only called while the report is `Ready`. */
+  /** Submits the request. Only called while the report's stage is `Ready`. */
   begin(): Promise<void>;
-  /** What has become of it. */
+  /** Reads the current progress of the request. */
   look(): Promise<R>;
 };
 
 type Task<R extends Staged> = {
   prepare(around: Surroundings, given: Given): Promise<Prepared<R>>;
-  /** What stands first, before anything is begun. It gets only text without control characters. Undefined: `says` is enough. */
+  /**
+   * Renders the summary shown before the operation starts, from a report without control characters. If it returns
+   * undefined, the report's `says` is printed instead.
+   */
   text?(page: Page, report: R): string | undefined;
 };
 
 const agrees = async (around: Surroundings, given: Given, { consent }: Prepared<Staged>): Promise<boolean> => {
   if (consent === undefined || given.options.yes === true) return true;
   if (!around.canAsk || around.output !== 'text') return false;
-  const answer = await around.ask(`\n${consent.question} Enter alone changes nothing: `);
+  const answer = await around.ask(`\n${consent.question} (Enter cancels): `);
   return answer?.trim() === consent.word;
 };
 
-/** The API server puts the missing right into the middle of a long sentence. This says the right alone. */
+/** Extracts the missing permission from the API server's verbose Forbidden message. */
 export const refusal = (message: string): string => {
   const [, verb, resource, namespace] =
     /cannot (\w+) resource "([\w/]+)".* in the namespace "([\w-]+)"/.exec(message) ?? [];
-  return verb === undefined ? message : `You lack the right to ${verb} ${resource} in namespace ${namespace}.`;
+  return verb === undefined ? message : `You lack permission to ${verb} ${resource} in namespace ${namespace}.`;
 };
 
 const beginning = async ({ begin }: Prepared<Staged>): Promise<void> => {
@@ -81,16 +84,16 @@ export const task =
     let said = sentence(found);
     if (found.stage === 'Ready') {
       if (!(await agrees(around, given, prepared))) {
-        say(`\nNothing was changed.${around.canAsk ? '' : ' To go on without a question, add --yes.'}`);
+        say(`\nNothing was changed.${around.canAsk ? '' : ' To proceed without a prompt, add --yes.'}`);
         return await ended(found);
       }
-      // A member may have failed while the person was reading.
+      // A member may have failed while the prompt was open.
       if (prepared.consent !== undefined && given.options.yes !== true) {
         const { about } = prepared.consent;
         prepared = await prepare(around, given);
         found = plain(prepared.report);
         if (prepared.consent?.about !== about) {
-          say('\nThe cluster has changed meanwhile, so nothing was changed. Run this again.');
+          say('\nThe cluster state changed during the prompt, so nothing was done. Run the command again.');
           return await ended(found);
         }
       }

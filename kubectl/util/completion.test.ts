@@ -3,15 +3,15 @@ import { describe, it } from 'node:test';
 import { grammar } from '../program.ts';
 import { completionOf, completionText } from './completion.ts';
 
-/** The last word is the one that is typed. A space at the end begins a new one. */
+/** The last word is the one being completed. A trailing space starts a new word. */
 const after = (line: string) => completionOf(grammar(), line.split(' '));
 const words = (line: string) => {
   const { candidates } = after(line);
   return typeof candidates === 'string' ? candidates : candidates.map(({ word }) => word);
 };
 
-describe('a shell completes', () => {
-  it('commands, with what they do', () => {
+describe('shell completion offers', () => {
+  it('commands with their descriptions', () => {
     assert.deepEqual(words(''), [
       'status',
       'explain',
@@ -37,7 +37,7 @@ describe('a shell completes', () => {
       'version',
     ]);
     assert.deepEqual(words('-n team-a ex'), ['explain']);
-    assert.match(completionText(after('ex').candidates as []), /^explain\twhy the operator acts.*\n:4$/);
+    assert.match(completionText(after('ex').candidates as []), /^explain\tExplain what the operator is doing.*\n:4$/);
   });
 
   it('names of clusters, once, and only where a command takes one', () => {
@@ -47,7 +47,7 @@ describe('a shell completes', () => {
     for (const line of ['status demo ', 'version ', 'nonsense ']) assert.deepEqual(words(line), [], line);
   });
 
-  it('commands of two words, and what each of their words names', () => {
+  it('subcommands and their arguments', () => {
     assert.deepEqual(words('snapshot '), ['list', 'take', 'prove', 'download']);
     assert.equal(words('snapshot take '), 'clusters');
     assert.deepEqual(words('snapshot take demo '), [], 'the name of a new snapshot');
@@ -57,7 +57,7 @@ describe('a shell completes', () => {
     assert.deepEqual([candidates, cluster], ['snapshots', 'demo']);
   });
 
-  it('flags of the command and those of all commands', () => {
+  it('command flags and global flags', () => {
     assert.deepEqual(words('status --w'), ['--watch']);
     assert.deepEqual(words('version --w'), []);
     assert.deepEqual(words('status --names'), ['--namespace']);
@@ -70,13 +70,13 @@ describe('a shell completes', () => {
     assert.deepEqual(words('status --context '), []);
   });
 
-  it('commands of etcdctl that may be run', () => {
+  it('the allowed etcdctl commands', () => {
     assert.deepEqual(words('ctl demo -- mem'), ['member']);
     assert.deepEqual(words('ctl demo -- member '), ['list']);
     assert.deepEqual(words('ctl demo -- get '), []);
   });
 
-  it('from the API server that the flags so far name', () => {
+  it('names from the API server selected by the preceding flags', () => {
     assert.deepEqual(after('-n team-a --context=prod status ').given, { namespace: 'team-a', context: 'prod' });
   });
 });

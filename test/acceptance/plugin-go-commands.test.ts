@@ -1,4 +1,4 @@
-/** Tries what takes the place of each of the eleven commands of the Go operator's plugin. */
+/** Runs the equivalent of each of the eleven commands of the cozystack/etcd-operator plugin. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { bucketIn } from '../e2e/bucket.ts';
@@ -17,7 +17,7 @@ const askEtcd = async (place: Place, path: string, body: object): Promise<unknow
 };
 const put = (place: Place, value: string) => askEtcd(place, '/v3/kv/put', { key: btoa('big'), value: btoa(value) });
 
-/** Fills the database with versions of one key, until the operator cannot make room by itself. */
+/** Fills the database with revisions of one key until the operator can no longer reclaim space. */
 const fill = (place: Place): Promise<unknown> =>
   eventually(
     'the database is full',
@@ -36,7 +36,7 @@ const alarmsAndSpace = async ({ type }: Terminal, place: Place): Promise<void> =
   await type('kubectl etcd ctl demo --write -- alarm disarm', /The operator does this by itself/, 1);
   await type('kubectl etcd explain demo', /compact --physical/, 4);
   await type('kubectl etcd snapshot take demo full', /is complete/);
-  await type('kubectl etcd snapshot download full', /Its checksum is right/);
+  await type('kubectl etcd snapshot download full', /Checksum verified/);
   await type('etcdutl snapshot restore full.db --data-dir restored 2>/dev/null && ls restored/member/snap', /^db$/m);
   const revision = `kubectl etcd ctl demo -- get / -w fields | sed -n 's/^"Revision" : //p'`;
   await type(`kubectl etcd ctl demo --write -- compact --physical "$(${revision})"`, /compacted revision/);
@@ -50,7 +50,7 @@ const members = async ({ type }: Terminal, place: Place): Promise<void> => {
   await type('kubectl etcd replace demo-1 --yes', /demo-1 was replaced/);
   await type('kubectl etcd lead demo-1', /demo-1 leads, until/);
   assert.equal((await leaderAndFollower(place, 'demo')).leader, 'demo-1');
-  await eventually('etcd takes a stranger', () =>
+  await eventually('etcd accepts an unknown member', () =>
     askEtcd(place, '/v3/cluster/member/add', { peerURLs: ['http://elsewhere:2380'], isLearner: true }),
   );
   await condition(() => claimIn(place, 'demo'), 'Stalled', { reason: 'MemberListUnknownMember' }, PATIENCE);
@@ -66,7 +66,7 @@ const members = async ({ type }: Terminal, place: Place): Promise<void> => {
 };
 
 test(
-  'each command of the Go operator has one that does its work here',
+  'every command of the cozystack/etcd-operator plugin has a working equivalent',
   inNamespace('go-commands', async (place, t) => {
     const bucket = await bucketIn(place.cluster, 'backups');
     const backup = { schedule: '0 0 1 1 *', destination: { s3: bucket.location } };
@@ -77,6 +77,6 @@ test(
     await terminal.type('kubectl etcd ctl demo -- endpoint status --cluster -w table', /DB SIZE/);
     await alarmsAndSpace(terminal, place);
     await members(terminal, place);
-    await assertInPage('from-the-go-plugin.md', terminal);
+    await assertInPage('go-plugin.txt', terminal);
   }),
 );

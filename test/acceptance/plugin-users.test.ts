@@ -1,4 +1,4 @@
-/** Three people with different rights use `kubectl etcd` on a cluster with mutual TLS and passwords. The docs show what they see. */
+/** Runs `kubectl etcd` with three RBAC roles against a cluster with mutual TLS and authentication. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { run } from '../../scripts/lib/command.ts';
@@ -13,7 +13,7 @@ const asEditor = async ({ type }: Terminal): Promise<void> => {
   await type('kubectl etcd ctl demo -- get /app --prefix', /hello/);
   await type('kubectl etcd snapshot take demo first', /is complete/);
   await type('kubectl etcd snapshot prove first', /can be restored/);
-  await type('kubectl etcd snapshot download first', /Its checksum is right/);
+  await type('kubectl etcd snapshot download first', /Checksum verified/);
   await type('kubectl etcd plan demo replicas=5', /demo-4 joins/);
   await type('kubectl etcd defrag demo now --all', /3 members defragmented/);
   await type('kubectl etcd replace demo-1', /add --yes/, 4);
@@ -30,12 +30,12 @@ const asViewer = async ({ type }: Terminal): Promise<void> => {
   await type('kubectl etcd certs demo', /ends in/);
   await type('kubectl etcd plan demo replicas=5', /demo-4 joins/);
   await type('kubectl etcd report demo', /Not shown/);
-  await type('kubectl etcd version', /you lack the right to list pods/);
-  await type('kubectl etcd ctl demo -- get /app --prefix', /You lack the right to create pods/, 1);
-  await type('kubectl etcd snapshot take demo second', /You lack the right to create etcdsnapshots/, 1);
-  await type('kubectl etcd snapshot download first', /You lack the right to create pods/, 1);
-  await type('kubectl etcd replace demo-1 --yes', /You lack the right to delete etcdmembers/, 1);
-  await type('kubectl etcd restore demo first --yes', /You lack the right to create etcdrestores/, 1);
+  await type('kubectl etcd version', /you lack permission to list pods/);
+  await type('kubectl etcd ctl demo -- get /app --prefix', /You lack permission to create pods/, 1);
+  await type('kubectl etcd snapshot take demo second', /You lack permission to create etcdsnapshots/, 1);
+  await type('kubectl etcd snapshot download first', /You lack permission to create pods/, 1);
+  await type('kubectl etcd replace demo-1 --yes', /You lack permission to delete etcdmembers/, 1);
+  await type('kubectl etcd restore demo first --yes', /You lack permission to create etcdrestores/, 1);
 };
 
 const asAdministrator = async ({ type }: Terminal, place: Place): Promise<void> => {
@@ -52,7 +52,7 @@ const asAdministrator = async ({ type }: Terminal, place: Place): Promise<void> 
 };
 
 test(
-  'each person gets what their rights allow, the names of the missing rights, and no secret',
+  'each role can do what it is permitted to, sees which permissions are missing, and sees no secrets',
   inNamespace('users', async (place, t) => {
     const secrets = await securedCluster(place);
     for (const [role, work] of [
@@ -69,7 +69,7 @@ test(
         secrets.filter((secret) => shown.includes(secret)),
         [],
       );
-      await assertInPage(`with-${role ?? 'all-rights'}.md`, terminal);
+      await assertInPage(`${role ?? 'admin'}.txt`, terminal);
     }
   }),
 );

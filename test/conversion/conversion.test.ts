@@ -65,8 +65,11 @@ describe('kubectl etcd convert', () => {
   });
 
   test('says what is wrong with a file that has nothing to convert, or is a template', async () => {
-    await assert.rejects(converted('../../examples/minimal.yaml'), /minimal\.yaml has nothing to convert/);
-    await assert.rejects(converted('../../deploy/chart/templates/_manifests.tpl'), /is not YAML.*\n.*helm template/s);
+    await assert.rejects(converted('../../examples/minimal.yaml'), /minimal\.yaml contains no manifests to convert/);
+    await assert.rejects(
+      converted('../../deploy/chart/templates/_manifests.tpl'),
+      /is not valid YAML.*\n.*helm template/s,
+    );
     await assert.rejects(runAs(openPlace(), convert, {}), /kubectl etcd convert -f FILE/);
   });
 });

@@ -1,4 +1,4 @@
-/** What `kubectl etcd` tells a person who has only the role `view` in one namespace. */
+/** Runs `kubectl etcd` as a user who has only the `view` role in one namespace. */
 import assert from 'node:assert/strict';
 import { mkdtemp, readdir, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -22,17 +22,17 @@ const asViewer =
   };
 
 test(
-  'a person who may only view a namespace gets answers, and the names of the missing rights',
+  'a user with only the view role gets partial output and the names of the missing permissions',
   inNamespace('viewer', async (place, t) => {
     const folder = await mkdtemp(join(tmpdir(), 'kubectl-etcd-'));
     t.after(() => rm(folder, { recursive: true }));
     await place.kubectl(['create', 'rolebinding', 'viewer', '--clusterrole=view', '--user=viewer']);
-    // Without members, the claim has a status within seconds.
+    // With no members, the EtcdCluster has a status within seconds.
     await place.apply(claim('demo', { replicas: 0 }));
     const ask = asViewer(place, folder);
-    await eventually('the policies are told', async () => {
+    await eventually('the policies are reported', async () => {
       const told = await ask<ClusterPolicies>('policy', 'demo').catch((error: unknown) => {
-        // The operator has not judged the claim yet.
+        // The operator has not evaluated the policies yet.
         if (error instanceof CommandFailed && error.exitCode === 1) return notYet(error.message);
         throw error;
       });
@@ -42,7 +42,7 @@ test(
       );
       assert.equal(told.fields.find(({ field }) => field === 'version')?.value, claim('demo').spec.version);
     });
-    // Much is hidden from this person, so the command must not say that all is well.
+    // This user cannot read most of what is checked, so the command must not report success.
     await assert.rejects(
       ask<InstallationCheck>('check'),
       (error) => error instanceof CommandFailed && error.exitCode === 1,

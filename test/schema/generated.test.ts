@@ -55,6 +55,7 @@ describe('generated files', async () => {
         ...kinds.map((kind) => `docs/reference/api/etcd${kind}.md`),
         'docs/reference/api.md',
         'docs/reference/conditions.md',
+        'docs/reference/commands.md',
       ],
     );
     assert.deepEqual(await outOfStep(root, files), []);

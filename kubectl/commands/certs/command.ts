@@ -1,4 +1,4 @@
-/** `kubectl etcd certs`: when the certificates of a cluster end, and who renews them. */
+/** `kubectl etcd certs`: shows when a cluster's certificates expire and what renews them. */
 import { type Resource, resources } from '../../../runtime/ports/kube.ts';
 import { type Command, reporting } from '../../cli/command.ts';
 import { attempt, type Reader, readCluster, readerOf } from '../../cli/read.ts';
@@ -8,7 +8,7 @@ import { certificatesText } from './text.ts';
 
 export const readIssued = (reader: Reader, namespace: string): Promise<Read<readonly IssuedCertificate[]>> =>
   attempt(
-    'when cert-manager renews them',
+    'cert-manager renewal times',
     `list certificates in namespace ${namespace}`,
     reader.kube
       .list(resources.certificates as Resource<IssuedCertificate>, { namespace, ...reader })
@@ -17,14 +17,14 @@ export const readIssued = (reader: Reader, namespace: string): Promise<Read<read
 
 export const certs: Command = {
   name: 'certs',
-  summary: 'when the certificates of a cluster end, and who renews them',
-  argument: { name: '<name>', what: 'name of an EtcdCluster' },
-  options: [{ flags: '-w, --watch', what: 'look again every two seconds, until Ctrl-C' }],
+  summary: "Show when a cluster's certificates expire and how they are renewed",
+  argument: { name: '<name>', what: 'Name of the EtcdCluster' },
+  options: [{ flags: '-w, --watch', what: 'Refresh every two seconds until interrupted' }],
   more: `
-Exit codes, the same for every output format:
-  0  all certificates are valid
-  1  it could not be found out
-  2  a certificate has ended, is not valid, or could not be renewed`,
+Exit codes:
+  0  All certificates are valid
+  1  The state could not be determined
+  2  A certificate has expired, is invalid or could not be renewed`,
   run: reporting<ClusterCertificates>({
     report: async (around, { name = '' }) => {
       const connection = await around.connect();

@@ -1,4 +1,4 @@
-/** `kubectl etcd check`: whether this Kubernetes cluster can run the operator, and whether the operator is installed well. */
+/** `kubectl etcd check`: verifies the operator's prerequisites and its installation. */
 import release from '../../../package.json' with { type: 'json' };
 import { type Command, reporting } from '../../cli/command.ts';
 import { readerOf } from '../../cli/read.ts';
@@ -8,13 +8,15 @@ import { checkText } from './text.ts';
 
 export const check: Command = {
   name: 'check',
-  summary: 'whether Kubernetes can run the operator, and whether it is installed well',
-  options: [{ flags: '--before-install', what: 'only what has to be there before the operator' }],
+  summary: "Check the operator's prerequisites and installation",
+  options: [{ flags: '--before-install', what: 'Check only the prerequisites' }],
   more: `
-Changes nothing. Exit codes, the same for every output format:
-  0  all is well; there may be warnings
-  1  something could not be checked, for example because you lack a right
-  2  something is wrong`,
+This command is read-only.
+
+Exit codes:
+  0  All checks passed, possibly with warnings
+  1  A check could not run, for example for lack of permission
+  2  A check failed`,
   run: reporting<InstallationCheck>({
     report: async (around, { options }) => {
       const connection = await around.connect();

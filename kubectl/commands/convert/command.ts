@@ -1,4 +1,6 @@
-/** `kubectl etcd convert`: manifests of the predecessor of this API, as manifests for this operator. It asks no API server. */
+/**
+ * `kubectl etcd convert`: converts etcd.aenix.io manifests to this operator's API, without contacting an API server.
+ */
 import { readFile } from 'node:fs/promises';
 import { text } from 'node:stream/consumers';
 import type { Command } from '../../cli/command.ts';
@@ -14,7 +16,9 @@ const documentsIn = async (file: string): Promise<unknown[]> => {
   return [...parseAllDocuments(written)].map((document) => {
     const [error] = document.errors;
     if (error !== undefined) {
-      throw new Problem(`${file} is not YAML: ${error.message}\nA template has to be rendered first: helm template …`);
+      throw new Problem(
+        `${file} is not valid YAML: ${error.message}\nIf it is a template, render it first: helm template …`,
+      );
     }
     return document.toJS();
   });
@@ -22,23 +26,24 @@ const documentsIn = async (file: string): Promise<unknown[]> => {
 
 export const convert: Command = {
   name: 'convert',
-  summary: 'manifests of etcd.aenix.io/v1alpha1, converted for this operator',
+  summary: "Convert etcd.aenix.io/v1alpha1 manifests to this operator's API",
   options: [
-    { flags: '-f, --filename <file>', what: 'YAML with one or more manifests; - reads the standard input' },
-    { flags: '--ending <text>', what: 'what to add to the names of clusters; absent: -new' },
-    { flags: '--takeover', what: 'let the new clusters take over the running ones, with their data' },
+    { flags: '-f, --filename <file>', what: 'YAML file with one or more manifests, or - for stdin' },
+    { flags: '--ending <text>', what: 'Suffix to append to cluster names (defaults to -new)' },
+    { flags: '--takeover', what: 'Configure the new clusters to take over the running ones and their data' },
   ],
   more: `
-The manifests are printed, and nothing is applied. A warning names each field that was left out or means something else now.`,
+Prints the converted manifests without applying them, and warns about each field
+that was dropped or has a different meaning.`,
   run: async (around, { options: { filename, ending = '-new', takeover } }) => {
-    if (filename === undefined) throw new Problem('Name the file with the manifests: kubectl etcd convert -f FILE');
+    if (filename === undefined) throw new Problem('No input file. Usage: kubectl etcd convert -f FILE');
     const { manifests, warnings } = convertDocuments(
       await documentsIn(String(filename)),
       String(ending),
       takeover === true,
     );
     for (const warning of warnings) around.complain(warning);
-    if (manifests.length === 0) throw new Problem(`${filename} has nothing to convert.`);
+    if (manifests.length === 0) throw new Problem(`${filename} contains no manifests to convert.`);
     await printManifests(around, manifests);
     return 0;
   },

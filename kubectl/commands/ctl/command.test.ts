@@ -36,7 +36,7 @@ after(() => fake.close());
 const pods = async (): Promise<string[]> =>
   (await fake.kube.list(resources.pods, { namespace })).items.map(({ metadata }) => metadata.name);
 
-/** `run` stands for kubectl. */
+/** `run` replaces kubectl. */
 const call = (line: string, run: (args: readonly string[]) => Promise<number>, options = {}): Promise<number> => {
   const [name, ...rest] = line.split(' ');
   const around: Partial<Surroundings> = {
@@ -60,7 +60,7 @@ const call = (line: string, run: (args: readonly string[]) => Promise<number>, o
   return ctl.run(around as Surroundings, { name, rest, options });
 };
 
-/** The Pod for a login starts as soon as it exists. */
+/** Acts as the kubelet: marks the temporary etcdctl Pod as running. */
 const startPods = async (): Promise<void> => {
   const name = (await pods()).find((one) => one.includes('etcdctl')) ?? '';
   const running = { status: { phase: 'Running' } };
@@ -79,7 +79,7 @@ describe('kubectl etcd ctl', () => {
     assert.deepEqual(ran.slice(-2), ['get', 'a']);
   });
 
-  it('makes a Pod for a password and for a command without an end, and deletes it also after a failure', async () => {
+  it('uses a temporary Pod for authentication and long-running commands, and deletes it even after a failure', async () => {
     for (const line of ['locked get a', 'plain watch a']) {
       const running = call(line, async (args) => {
         assert.ok(args.some((arg) => arg.includes('-etcdctl-')));
@@ -91,12 +91,12 @@ describe('kubectl etcd ctl', () => {
     }
   });
 
-  it('says which right is missing', async () => {
+  it('names the missing permission', async () => {
     const never = () => assert.fail('nothing is run');
     const noPods = fake.inject.fault({ plural: 'pods', status: 403, reason: 'Forbidden', times: 1 });
     await assert.rejects(call('plain get a', never), /you lack the right to list pods in namespace team-a/);
     noPods.remove();
-    await assert.rejects(call('foreign get a', never), /its claim has no spec\.auth/);
+    await assert.rejects(call('foreign get a', never), /authentication enabled but no spec\.auth/);
   });
 
   it('removes an unknown member, but not while old members of a takeover vote', async () => {

@@ -1,4 +1,4 @@
-/** `kubectl etcd ctl`: runs etcdctl with the right endpoints, certificates and password. */
+/** `kubectl etcd ctl`: runs etcdctl with the cluster's endpoints, certificates and password. */
 
 import { randomBytes } from 'node:crypto';
 import type { EtcdQuorum } from '../../../api/generated/etcdquorum.gen.ts';
@@ -17,7 +17,7 @@ const needsPassword = (quorum: EtcdQuorum, name: string): boolean => {
   if (quorum.status?.authEnabled !== true) return false;
   if (quorum.spec.auth?.enabled === true) return true;
   throw new Problem(
-    `${name} asks for passwords, and its claim has no spec.auth, so the password is not known. See docs/guides/rotation.md`,
+    `${name} has authentication enabled but no spec.auth, so the root password is unknown. See docs/guides/rotation.md`,
   );
 };
 
@@ -27,19 +27,22 @@ const placeOf = async (around: Surroundings, connection: Connection, name: strin
   const { namespace } = connection;
   const seen = await readCluster(readerOf(connection, around), namespace, name, around.now);
   for (const part of [seen.quorum, seen.pods]) {
-    if (!part.known) throw new Problem(`etcdctl cannot be run: ${part.missing.why}.`);
+    if (!part.known) throw new Problem(`Cannot run etcdctl: ${part.missing.why}.`);
   }
   const quorum = ifKnown(seen.quorum);
   const members = membersIn(name, namespace, ifKnown(seen.pods) ?? []);
   if (quorum !== undefined && members !== undefined) return { quorum, members };
-  throw new Problem(`No member of ${name} runs. To see why: ${connection.kubectl(`etcd explain ${name}`)}`);
+  throw new Problem(`No member of ${name} is running. For details: ${connection.kubectl(`etcd explain ${name}`)}`);
 };
 
-/** The unknown member about which the operator asks. While one of the others is away, its vote may be needed. */
+/**
+ * The ID of the unknown member that the operator reports, if it is safe to remove. While another member is down, the
+ * unknown member's vote may be needed for quorum.
+ */
 const removableIn = async (around: Surroundings, name: string): Promise<string | undefined> => {
   const connection = await around.connect();
   const seen = await readCluster(readerOf(connection, around), connection.namespace, name, around.now);
-  // The old members of a takeover have no EtcdMember that would tell whether they are away.
+  // The old members of a takeover have no EtcdMember, so their health is unknown.
   if ((ifKnown(seen.quorum)?.status?.takingOver?.oldMembers.length ?? 0) > 0) return undefined;
   const { waitsFor, members } = statusOf(seen);
   const isSafe = members?.every(({ role, serving }) => serving || role === 'None') === true;
@@ -48,28 +51,29 @@ const removableIn = async (around: Surroundings, name: string): Promise<string |
 
 export const ctl: Command = {
   name: 'ctl',
-  summary: 'run etcdctl, with endpoints, certificates and login',
-  argument: { name: '<name>', what: 'name of an EtcdCluster' },
-  rest: { name: '[command...]', what: 'what etcdctl is to do, after two hyphens' },
-  options: [{ flags: '--write', what: 'allow a command that changes keys, leases or users' }],
+  summary: "Run etcdctl with the cluster's endpoints, certificates and credentials",
+  argument: { name: '<name>', what: 'Name of the EtcdCluster' },
+  rest: { name: '[command...]', what: 'etcdctl command and flags, after --' },
+  options: [{ flags: '--write', what: 'Allow commands that modify keys, leases or users' }],
   more: `
 Examples:
   kubectl etcd ctl demo -- endpoint status --cluster -w table
   kubectl etcd ctl demo -- get /app --prefix --keys-only
   kubectl etcd ctl demo --write -- put /app/greeting hello
 
-The exit code is that of etcdctl.`,
+Exits with etcdctl's exit code.`,
   run: async (around, { name = '', rest, options }) => {
     const removable = rest[1] === 'remove' ? await removableIn(around, name) : undefined;
     const call = callOf(rest, options.write === true, name, removable);
     if ('refused' in call) throw new Problem(call.refused);
     if (call.readsPassword && around.canAsk) {
-      throw new Problem('Give the password on standard input, since a terminal would show it: … < FILE');
+      throw new Problem('Pass the password on stdin, because the terminal would echo it: … < FILE');
     }
     const connection = await around.connect();
     const { quorum, members } = await placeOf(around, connection, name);
     const { args, isEndless, readsInput } = call;
-    // Kubernetes does not end a command when its connection ends. In the Pod of a member it would run for ever.
+    // Kubernetes does not terminate an exec'd process when the connection closes, so a long-running command would stay
+    // in the member's Pod forever.
     if (!needsPassword(quorum, name) && !isEndless) {
       return await connection.run(
         execIn(members.pod.metadata.name, CONTAINER, readsInput, inMember(members, args)),
@@ -77,7 +81,7 @@ The exit code is that of etcdctl.`,
       );
     }
     const pod = podFor(quorum, members, nameEnding(name, `-${ETCDCTL}-${randomBytes(3).toString('hex')}`));
-    const why = 'etcdctl needs a Pod of its own to log in with a password, or to run until you stop it.';
+    const why = 'etcdctl needs a temporary Pod for password authentication and for long-running commands.';
     return await runInOwnPod(around, pod, why, (own) =>
       connection.run(execIn(own, ETCDCTL, readsInput, inOwnPod(args)), readsInput),
     );

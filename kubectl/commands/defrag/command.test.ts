@@ -35,7 +35,7 @@ const member = (name: string, outcome: 'Defragmented' | 'Skipped', reclaimedByte
 });
 
 describe('kubectl etcd defrag', () => {
-  it('says what the operator waits for, and how much space was given back', async () => {
+  it('reports what the operator is waiting for and how much space was reclaimed', async () => {
     const place = withCluster();
     const { code, said } = await runAs(
       place,
@@ -61,7 +61,7 @@ describe('kubectl etcd defrag', () => {
     assert.equal(code, 0);
   });
 
-  it('says so if no member was worth it', async () => {
+  it('reports when no member has enough reclaimable space', async () => {
     const place = withCluster();
     const { code, said } = await runAs(
       place,
@@ -74,7 +74,7 @@ describe('kubectl etcd defrag', () => {
     assert.equal(get(place, 'now').spec.rule, undefined);
   });
 
-  it('says why it failed, and follows one that exists instead of making another', async () => {
+  it('waits for an existing EtcdDefrag instead of creating another, and reports its failure', async () => {
     const place = withCluster();
     place.store.put(resources.etcddefrags, {
       metadata: { name: 'now', namespace: NAMESPACE },
@@ -85,7 +85,7 @@ describe('kubectl etcd defrag', () => {
     assert.deepEqual([code, said.trim()], [2, 'DefragFailed: demo-2: no space left on device']);
   });
 
-  it('does not begin for a cluster that does not exist', async () => {
+  it('fails for a cluster that does not exist', async () => {
     await assert.rejects(runAs(openPlace(), defrag, { name: 'demo' }), /demo/);
   });
 });

@@ -1,4 +1,4 @@
-/** `kubectl etcd defrag`: gives free space in the database files of a cluster back. */
+/** `kubectl etcd defrag`: creates an EtcdDefrag to reclaim free space in the members' database files. */
 import type { EtcdDefrag } from '../../../api/generated/etcddefrag.gen.ts';
 import { type Resource, resources } from '../../../runtime/ports/kube.ts';
 import type { Command } from '../../cli/command.ts';
@@ -12,17 +12,18 @@ const kind = resources.etcddefrags as Resource<EtcdDefrag>;
 
 export const defrag: Command = {
   name: 'defrag',
-  summary: 'give free space in the database files of a cluster back, one member after the other',
-  argument: { name: '<name>', what: 'name of an EtcdCluster' },
+  summary: "Defragment a cluster's members one at a time to reclaim disk space",
+  argument: { name: '<name>', what: 'Name of the EtcdCluster' },
   second: {
     name: '[defrag]',
-    what: 'name of the new EtcdDefrag; absent: that of the cluster and the time',
+    what: 'Name of the EtcdDefrag to create (defaults to the cluster name and a timestamp)',
     names: 'new',
   },
-  options: [{ flags: '--all', what: 'also members with less than 200Mi of free space' }],
+  options: [{ flags: '--all', what: 'Include members with less than 200Mi of reclaimable space' }],
   more: `
-A member answers no client while it is defragmented: some seconds for each gigabyte. The leader comes last.
-If the EtcdDefrag exists already, this only follows it.
+A member does not serve clients while it is being defragmented, which takes a few
+seconds per gigabyte. The leader is defragmented last.
+If the EtcdDefrag already exists, the command only waits for it.
 ${TASK_CODES_TEXT}`,
   run: task<DefragTask>({
     prepare: async (around, { name: cluster = '', rest, options }) => {
@@ -37,14 +38,14 @@ ${TASK_CODES_TEXT}`,
       return {
         report:
           existing === undefined
-            ? defragTask(namespace, name, 'Ready', `Defragments ${cluster}, one member after the other`)
+            ? defragTask(namespace, name, 'Ready', `Defragmenting ${cluster}, one member at a time`)
             : defraggingOf(namespace, existing),
         begin: async () => {
           await kube.create(kind, newDefrag(name, namespace, cluster, rule), reader);
         },
         look: async () => {
           const defragmentation = await found();
-          if (defragmentation === undefined) throw new Problem(`The EtcdDefrag ${name} was deleted before its end`);
+          if (defragmentation === undefined) throw new Problem(`The EtcdDefrag ${name} was deleted before it finished`);
           return defraggingOf(namespace, defragmentation);
         },
       };

@@ -1,4 +1,4 @@
-/** `kubectl etcd explain`: why the operator does what it does, or nothing, and what a person can do. */
+/** `kubectl etcd explain`: explains why the operator is acting or waiting, and suggests next steps. */
 
 import type { Kubectl } from '../../advice/actions.ts';
 import { type ClusterExplanation, explanationOf } from '../../advice/explain.ts';
@@ -16,7 +16,7 @@ type Explained = {
   readonly explanation: ClusterExplanation;
 };
 
-/** What `explain` knows of a cluster. Without `where`, it is in the namespace that the person has chosen. */
+/** Reads a cluster and builds its explanation. `where` is the namespace, and defaults to the connection's. */
 export const explained = async (around: Surroundings, name: string, where?: string): Promise<Explained> => {
   const connection = await around.connect();
   const namespace = where ?? connection.namespace;
@@ -32,14 +32,14 @@ export const explained = async (around: Surroundings, name: string, where?: stri
 
 export const explain: Command = {
   name: 'explain',
-  summary: 'why the operator acts or waits, and what you can do',
-  argument: { name: '<name>', what: 'name of an EtcdCluster' },
-  options: [{ flags: '-w, --watch', what: 'look again every two seconds, until Ctrl-C' }],
+  summary: 'Explain what the operator is doing or waiting for, and suggest next steps',
+  argument: { name: '<name>', what: 'Name of the EtcdCluster' },
+  options: [{ flags: '-w, --watch', what: 'Refresh every two seconds until interrupted' }],
   more: EXIT_CODES_TEXT,
   run: reporting<ClusterExplanation>({
     report: async (around, { name = '' }) => (await explained(around, name)).explanation,
     text: (page, report) => explanationText(page, report),
-    // Without the runtime nothing is repaired, however well the cluster still looks.
+    // Nothing is repaired while the operator is down, so even a healthy cluster exits with 2.
     exitCode: ({ state, runtimeProblem }) => EXIT_CODES[state] || (runtimeProblem === undefined ? 0 : 2),
   }),
 };

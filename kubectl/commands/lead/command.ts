@@ -1,4 +1,4 @@
-/** `kubectl etcd lead`: annotates an EtcdMember, and the operator lets it lead when that is safe. */
+/** `kubectl etcd lead`: annotates an EtcdMember, so that the operator transfers leadership to it once that is safe. */
 
 import type { Command } from '../../cli/command.ts';
 import { TASK_CODES_TEXT, task } from '../../cli/task.ts';
@@ -7,10 +7,10 @@ import { isAskedToLead, type LeaderChange, leaderChange } from './model.ts';
 
 export const lead: Command = {
   name: 'lead',
-  summary: 'let another member lead',
-  argument: { name: '<member>', what: 'name of an EtcdMember, such as demo-1', names: 'members' },
+  summary: 'Transfer leadership to a member',
+  argument: { name: '<member>', what: 'Name of the EtcdMember, such as demo-1', names: 'members' },
   more: `
-You do not need this before a drain or a restart: then the operator moves leadership by itself.
+Not needed before a drain or restart, when the operator transfers leadership automatically.
 ${TASK_CODES_TEXT}`,
   run: task<LeaderChange>({
     prepare: async (around, { name = '' }) => {

@@ -27,7 +27,7 @@ const ofOperator =
 const kubectl = (args: string): string => (args.includes('demo-0-a') ? ofMember : ofOperator);
 
 describe('kubectl etcd logs', () => {
-  it('puts the lines of members and operator into one order, without those about other clusters', async () => {
+  it('merges member and operator lines chronologically, and omits those about other clusters', async () => {
     const { code, said } = await runAs(withMember(), logs, { name: 'demo' }, { kubectl });
     assert.equal(code, 0);
     assert.deepEqual(said.trim().split('\n'), [
@@ -37,7 +37,7 @@ describe('kubectl etcd logs', () => {
     ]);
   });
 
-  it('shows each line once while it follows', async () => {
+  it('prints each line once with --follow', async () => {
     let text = ofMember;
     const { said } = await runAs(
       withMember(),
@@ -55,7 +55,7 @@ describe('kubectl etcd logs', () => {
     assert.deepEqual(said.match(/last|news/g), ['last', 'news']);
   });
 
-  it('says whose log is missing', async () => {
+  it('reports which logs could not be read', async () => {
     const mine = (args: string) => (args.includes('demo-0-a') ? ofMember : undefined);
     const { code, said } = await runAs(withMember(), logs, { name: 'demo' }, { kubectl: mine });
     assert.equal(code, 1);

@@ -1,4 +1,4 @@
-/** `kubectl etcd logs`: what the members and the operator log about a cluster, in one order of time. */
+/** `kubectl etcd logs`: merges the logs of a cluster's members and the operator in chronological order. */
 import { ageMs } from '../../../api/age.ts';
 import { CONTAINER, LABELS } from '../../../api/names.ts';
 import { RUNTIME_LABEL, SYSTEM_NAMESPACE } from '../../advice/actions.ts';
@@ -11,16 +11,16 @@ import { plain } from '../../util/terminal.ts';
 import { inOrder, isAbout, type LogLine, logText, readLog } from './model.ts';
 
 const OPERATOR = 'operator';
-/** Of each log. With more lines, a person would not see what happened first. */
+/** Limit per log, so that the output stays readable. */
 const MOST_LINES = 500;
-/** Longer than a look takes, so that no line falls between two looks. */
+/** Longer than one poll takes, so that no line is missed between two polls. */
 const OVERLAP = '15s';
 
 type Source = { readonly from: string; readonly args: readonly string[] };
 
 const options = (since: string): string[] => ['--timestamps', `--since=${since}`, `--tail=${MOST_LINES}`];
 
-/** Two processes of the operator run, and one of them works. */
+/** Selects both operator replicas, because either may be the leader. */
 const operator: Source = {
   from: OPERATOR,
   args: [`--namespace=${SYSTEM_NAMESPACE}`, `--selector=${RUNTIME_LABEL}`],
@@ -38,17 +38,20 @@ type News = {
 };
 
 const sourcesOf = ({ pods }: SeenCluster): Source[] => {
-  if (!pods.known) throw new Problem(`The members cannot be found: ${pods.missing.why}.`);
+  if (!pods.known) throw new Problem(`Cannot list the member Pods: ${pods.missing.why}.`);
   const members = pods.value.flatMap(({ metadata: { name, labels } = {} }): Source[] =>
     name === undefined ? [] : [{ from: labels?.[LABELS.member] ?? name, args: [name, `--container=${CONTAINER}`] }],
   );
   return [...members, operator];
 };
 
-/** Returns what it has not returned before. Members may be replaced meanwhile, so each call asks for the Pods anew. */
+/**
+ * Creates a function that returns the lines it has not yet returned. Each call lists the Pods again, because members
+ * may have been replaced.
+ */
 const createTail = (around: Surroundings, connection: Connection, name: string) => {
   const { namespace } = connection;
-  /** The time of the last line, by the Pod. */
+  /** Timestamp of the last line returned, by source. */
   const shown = new Map<string, string>();
   const isOurs = isAbout(namespace, name);
   return async (since: string): Promise<News> => {
@@ -74,18 +77,18 @@ const printLines = ({ page, print }: Surroundings, lines: readonly LogLine[]): v
 
 export const logs: Command = {
   name: 'logs',
-  summary: 'what members and operator log, in one order of time',
-  argument: { name: '<name>', what: 'name of an EtcdCluster' },
+  summary: 'Print member and operator logs, merged in chronological order',
+  argument: { name: '<name>', what: 'Name of the EtcdCluster' },
   options: [
-    { flags: '-f, --follow', what: 'go on until Ctrl-C' },
-    { flags: '--since <age>', what: 'begin so long ago, such as 30m or 12h; absent: 10m' },
+    { flags: '-f, --follow', what: 'Stream new lines until interrupted' },
+    { flags: '--since <age>', what: 'Only show lines newer than this, such as 30m or 12h (defaults to 10m)' },
   ],
   more: `
-Of each log, at most the last ${MOST_LINES} lines are shown. Times are in UTC.
-The exit code is 1 if a log could not be read.`,
+Shows at most the last ${MOST_LINES} lines of each log. Times are in UTC.
+Exits with 1 if a log could not be read.`,
   run: async (around, { name = '', options: { since = '10m', follow } }) => {
     const age = ageMs(String(since));
-    if (age === undefined) throw new Problem(`--since ${since} is no age. Write one such as 30m or 12h.`);
+    if (age === undefined) throw new Problem(`Invalid --since value ${since}: expected a duration such as 30m or 12h.`);
     if (follow === true && around.output !== 'text') throw new Problem('Use --follow or -o, not both.');
     const connection = await around.connect();
     const news = createTail(around, connection, name);
@@ -98,7 +101,7 @@ The exit code is 1 if a log could not be read.`,
       around.print(await formatted(around.output, report));
     }
     if (missing.length > 0) {
-      const why = 'You may lack the right to get pods/log, or the container has not started.';
+      const why = 'You may lack permission to get pods/log, or the container has not started.';
       around.complain(`Not shown: the logs of ${missing.join(', ')}. ${why}`);
     }
     while (follow === true && !around.signal.aborted) {

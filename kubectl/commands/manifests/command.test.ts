@@ -1,4 +1,4 @@
-/** The real runtime lets a cluster go, which then has only what a person can keep without the operator. */
+/** Runs the real controller against fakes, and checks what remains once it no longer manages the cluster. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { ReplicaSet } from 'kubernetes-types/apps/v1.js';
@@ -32,7 +32,7 @@ const uids = (objects: readonly { readonly metadata: { readonly uid: string } }[
   objects.map(({ metadata }) => metadata.uid);
 
 describe('kubectl etcd manifests', () => {
-  it('prints one ReplicaSet for each member, which selects its Pod and would make the same etcd again', async () => {
+  it('prints one ReplicaSet for each member, which selects its Pod and would recreate it with the same configuration', async () => {
     const stage = await withMembers();
     const found = await printed(stage);
     assert.equal(found.length, 3);
@@ -52,7 +52,7 @@ describe('kubectl etcd manifests', () => {
     stage.close();
   });
 
-  it('mounts the Secrets of the claim, since the copies of the operator would not be renewed', async () => {
+  it("mounts the Secrets named in the spec, because the operator's copies would not be renewed", async () => {
     const stage = openStage();
     await formedWithTls(stage);
     const [first] = await printed(stage);
@@ -77,7 +77,7 @@ describe('kubectl etcd manifests', () => {
   });
 });
 
-/** As the controller of ReplicaSets makes a Pod again that is gone. */
+/** Recreates a deleted Pod, as the ReplicaSet controller would. */
 const makeAgain = (stage: Stage, { metadata, spec }: ReplicaSet): void => {
   const name = `${metadata?.name}-again`;
   const template = spec?.template;
@@ -96,7 +96,7 @@ const formed: Readonly<Record<string, (stage: Stage) => Promise<void>>> = {
   'with TLS': formedWithTls,
 };
 
-/** A person may take the steps slowly. The operator passes over the cluster after each of them. */
+/** The user may pause between the steps, so the operator reconciles after each one. */
 const leave = async (stage: Stage): Promise<void> => {
   stage.remove(resources.etcdclusters, 'demo', 'Orphan');
   await stage.pass(60_000);
@@ -110,7 +110,7 @@ const leave = async (stage: Stage): Promise<void> => {
 
 describe('the steps of docs/guides/migrating-away.md', () => {
   for (const [how, form] of Object.entries(formed)) {
-    it(`leave Pods and volumes alone, and a claim takes them back, ${how}`, async () => {
+    it(`preserve Pods and volumes, which a new EtcdCluster adopts, ${how}`, async () => {
       const stage = openStage();
       await form(stage);
       const [first] = await printed(stage);

@@ -1,4 +1,4 @@
-/** `kubectl etcd manifests`: what keeps a cluster running when the operator is gone. It changes nothing. */
+/** `kubectl etcd manifests`: prints manifests that keep a cluster running without the operator. */
 import { LABELS } from '../../../api/names.ts';
 import { resources } from '../../../runtime/ports/kube.ts';
 import type { Command } from '../../cli/command.ts';
@@ -9,10 +9,11 @@ import { plainManifests } from './model.ts';
 
 export const manifests: Command = {
   name: 'manifests',
-  summary: 'plain manifests, with which a cluster goes on without the operator',
-  argument: { name: '<name>', what: 'name of an EtcdCluster' },
+  summary: 'Print manifests that keep a cluster running without the operator',
+  argument: { name: '<name>', what: 'Name of the EtcdCluster' },
   more: `
-They are printed, and nothing is applied. Do not apply them while the operator manages the cluster. See docs/guides/migrating-away.md`,
+Prints the manifests without applying them. Do not apply them while the operator
+still manages the cluster. See docs/guides/migrating-away.md`,
   run: async (around, { name = '' }) => {
     const connection = await around.connect();
     const { kube, namespace } = connection;

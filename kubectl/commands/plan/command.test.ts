@@ -16,7 +16,7 @@ before(async () => {
 });
 after(() => stage.close());
 
-/** Answers as kubectl does to a dry run. */
+/** Responds as kubectl does to a server-side dry run. */
 const dryRun: Person['asked'] = (args, input) => {
   const patch = / -p (\{.*\}) --dry-run=server /.exec(args)?.[1];
   const claim = patch === undefined ? JSON.parse(input) : merged(stage.claim, JSON.parse(patch) as Patch);
@@ -32,7 +32,7 @@ const fileWith = (name: string, spec: Partial<EtcdCluster['spec']>): string =>
   JSON.stringify({ apiVersion: 'v1', kind: 'EtcdCluster', metadata: { name }, spec });
 
 describe('kubectl etcd plan', () => {
-  it('tells in which order members restart, and changes nothing', async () => {
+  it('shows the restart order and changes nothing', async () => {
     const version = stage.store.version;
     const { code, said } = await ask(`${CLUSTER} version=3.6.17`);
     assert.equal(code, 0);
@@ -43,13 +43,13 @@ describe('kubectl etcd plan', () => {
     assert.equal(stage.store.version, version);
   });
 
-  it('tells that data is copied to a new member, and deleted with one that leaves', async () => {
+  it('shows that data is copied to a new member and deleted with a removed one', async () => {
     assert.match((await ask(`${CLUSTER} replicas=4`)).said, /1\. demo-3 joins, and copies all data from the others/);
     assert.match((await ask(`${CLUSTER} replicas=2`)).said, /1\. demo-\d leaves, and its data is deleted/);
   });
 
-  it('foretells nothing about a takeover', async () => {
-    const message = /takes over a cluster that ran before/;
+  it('refuses to simulate a takeover', async () => {
+    const message = /is taking over an existing cluster/;
     const file = fileWith('other', { version: '3.6.16', takeover: { service: 'mydb' } });
     await assert.rejects(runAs(stage, plan, { options: { filename: 'claim.yaml' } }, { asked: dryRun, file }), message);
     const oldMembers = [{ id: 'a1', name: 'mydb-0' }];
@@ -60,18 +60,18 @@ describe('kubectl etcd plan', () => {
     say(undefined);
   });
 
-  it('says so if nothing changes', async () => {
+  it('reports when nothing would change', async () => {
     const { code, said } = await ask(`${CLUSTER} replicas=3`);
     assert.deepEqual([code, said], [0, 'Nothing happens to demo: no member and no other object of it changes.\n']);
   });
 
-  it('tells what the operator refuses, and the way out', async () => {
+  it('reports a change that the operator would reject', async () => {
     const { code, said } = await ask(`${CLUSTER} version=4.0.0`);
     assert.equal(code, 2);
     assert.match(said, /^This edit of demo is refused\. No member changes\.\n\nRefused {5}UpgradeRefused: /);
   });
 
-  it('tells what the API server refuses', async () => {
+  it('reports a change that the API server rejects', async () => {
     const complaint =
       'The EtcdCluster "demo" is invalid: spec.storage.size: Invalid value: "1Mi": a volume cannot shrink\n';
     const { code, said } = await ask(`${CLUSTER} storage.size=1Mi`, { asked: () => ({ said: '', complaint }) });
@@ -79,7 +79,7 @@ describe('kubectl etcd plan', () => {
     assert.match(said, /Refused {5}The EtcdCluster "demo" is invalid: .*cannot shrink/);
   });
 
-  it('names the missing right for a dry run, and tells the rest', async () => {
+  it('names the permission missing for the dry run, and still shows the plan', async () => {
     const complaint =
       'Error from server (Forbidden): etcdclusters.etcd-operator.cozystack.io "demo" is forbidden: User "eve" cannot patch resource "etcdclusters" in API group "etcd-operator.cozystack.io" in the namespace "team-a"';
     const { said } = await ask(`${CLUSTER} version=3.6.17`, { asked: () => ({ said: '', complaint }) });
@@ -90,7 +90,7 @@ describe('kubectl etcd plan', () => {
     );
   });
 
-  it('tells which member has to serve first', async () => {
+  it('shows which member must be serving first', async () => {
     const late = stage.member(0);
     const conditions = [{ type: 'Ready', status: 'False', reason: 'NodeLost', message: 'its node is away' }];
     const say = (status: object | undefined): void =>
@@ -102,7 +102,7 @@ describe('kubectl etcd plan', () => {
     assert.match(said, /3\. demo-\d restarts/);
   });
 
-  it('tells what a new claim makes', async () => {
+  it('shows what a new EtcdCluster creates', async () => {
     const file = fileWith('other', { version: '3.6.16', replicas: 5, storage: { size: '2Gi' } });
     const { code, said } = await runAs(stage, plan, { options: { filename: 'claim.yaml' } }, { asked: dryRun, file });
     assert.equal(code, 0);
@@ -110,13 +110,13 @@ describe('kubectl etcd plan', () => {
     assert.match(said, /Created .*Service other-client/);
   });
 
-  it('tells that a new claim with replicas 0 makes no member', async () => {
+  it('shows that a new EtcdCluster with 0 replicas has no members', async () => {
     const file = fileWith('other', { version: '3.6.16', replicas: 0 });
     const { said } = await runAs(stage, plan, { options: { filename: 'claim.yaml' } }, { asked: dryRun, file });
     assert.match(said, /^This makes a new cluster other without members, since replicas is 0\./);
   });
 
-  it('predicts no new cluster without permission to read the policies, but still an edit', async () => {
+  it('needs permission to read policies for a new cluster, but not for an existing one', async () => {
     const { kube } = stage.server;
     const list: typeof kube.list = (resource, options) =>
       resource.kind === 'EtcdPolicy' ? Promise.reject(new KubeFault('Forbidden', 'no')) : kube.list(resource, options);
@@ -131,7 +131,7 @@ describe('kubectl etcd plan', () => {
     assert.match(said, /Not shown .*list etcdpolicies/);
   });
 
-  it('says how to name an edit', async () => {
+  it('explains how to specify a change', async () => {
     await assert.rejects(ask(CLUSTER), /Name a file with -f, or a cluster and its new values/);
     await assert.rejects(ask(`${CLUSTER} replicas`), /replicas is no new value/);
     await assert.rejects(

@@ -1,6 +1,6 @@
 /**
- * `kubectl etcd plan`: what an edit of a claim would do, before it is made. The API server judges the edit in a dry run, and the
- * operator's own rules carry it out on a copy of the cluster.
+ * `kubectl etcd plan`: previews a change to an EtcdCluster. The API server validates the change in a dry run, and the
+ * operator's planner then runs against an in-memory copy of the cluster.
  */
 
 import { equalJson } from '../../../api/equal-json.ts';
@@ -36,13 +36,13 @@ const outcomeOf = ({ refusal, stops, waitsFor, steps, objects }: Foreseen): Clus
 
 type Answer = Omit<ClusterForecast, 'apiVersion' | 'kind' | 'name' | 'namespace' | 'at'>;
 
-/** What people write. Crossplane writes into `spec.crossplane`. */
+/** The user's part of the spec, without `spec.crossplane`, which Crossplane owns. */
 const written = ({ spec }: { readonly spec: EtcdClusterSpec }): EtcdClusterSpec => {
   const { crossplane: _, ...own } = spec as EtcdClusterSpec & { readonly crossplane?: unknown };
   return own;
 };
 
-/** A cluster that has formed. */
+/** A cluster that has been bootstrapped. */
 type Running = {
   readonly claim: Stored<EtcdCluster>;
   readonly seen: SeenCluster;
@@ -52,21 +52,21 @@ type Running = {
 
 const runningIn = (claim: Stored<EtcdCluster>, seen: SeenCluster): Running | undefined => {
   const [missing] = missingIn([seen.quorum, seen.members]);
-  if (missing !== undefined) throw new Problem(`It is not known how ${seen.name} is: ${missing.why}.`);
+  if (missing !== undefined) throw new Problem(`Cannot determine the state of ${seen.name}: ${missing.why}.`);
   if (claim.metadata.deletionTimestamp !== undefined) throw new Problem(`${seen.name} is being deleted.`);
   const [quorum, members = []] = [ifKnown(seen.quorum), ifKnown(seen.members)];
   if (quorum?.status?.clusterID !== undefined) return { claim, seen, quorum, members };
-  // The operator makes the record again within seconds. Until then this would look like a new cluster.
+  // The operator rebuilds the EtcdQuorum within seconds. Until then, the cluster would be mistaken for a new one.
   if (claim.status?.clusterID !== undefined)
-    throw new Problem(`The operator has lost its record of ${seen.name}, and makes it again. Try again in a minute.`);
+    throw new Problem(`The operator is rebuilding the EtcdQuorum of ${seen.name}. Try again in a minute.`);
   return undefined;
 };
 
 const NOTHING: Foreseen = { waitsFor: [], steps: [], objects: [] };
 
-/** Most people may not read Secrets, and a new certificate may not exist yet. */
+/** Certificates are not validated, because most users cannot read Secrets and a new one may not exist yet. */
 const CERTIFICATES =
-  'certificates are not looked at. Members wait for valid ones, and restart twice more if another CA signs them: see docs/guides/rotation.md#another-ca';
+  'certificates are not checked. Members wait for valid ones, and restart two more times if the CA changes: see docs/guides/rotation.md#another-ca';
 
 const remarksOn = (
   { steps }: Foreseen,
@@ -78,17 +78,17 @@ const remarksOn = (
   const fewest = Math.min(members, asked.replicas ?? members);
   return [
     ...(fewest < 3 && steps.some((step) => step.do === 'RestartMember')
-      ? ['with fewer than three members, clients are not served while one of them restarts']
+      ? ['with fewer than three members, the cluster is unavailable while a member restarts']
       : []),
     ...(!equalJson(spec.tls, asked.tls) ? [CERTIFICATES] : []),
     ...(metadata.annotations?.['crossplane.io/paused'] === 'true'
-      ? ['a person has paused Crossplane for this claim, so an edit has no effect before that ends']
+      ? ['Crossplane reconciliation is paused for this EtcdCluster, so changes take effect only after it is resumed']
       : []),
-    ...(keeper === undefined ? [] : [`${keeper} manages this claim: make the edit in Git`]),
+    ...(keeper === undefined ? [] : [`${keeper} manages this EtcdCluster: make the change in Git`]),
   ];
 };
 
-/** The answer about a cluster that has not formed yet. */
+/** Builds the plan for a cluster that has not been bootstrapped yet. */
 const aboutNew = async (
   place: Pick<ClusterForecast, 'name' | 'namespace'>,
   asked: EtcdClusterSpec,
@@ -104,12 +104,14 @@ const aboutNew = async (
     outcome: foreseen.refusal === undefined ? 'New' : 'Refused',
     ...present({ makes }),
     ...foreseen,
-    remarks: isKnown ? ['the cluster has not formed yet, so the operator begins again with the edited claim'] : [],
+    remarks: isKnown
+      ? ['the cluster is not bootstrapped yet, so the operator restarts the bootstrap with the new spec']
+      : [],
     notShown: [],
   };
 };
 
-/** Runs the operator's own preflight checks, and ends the steps before the first member whose replacement could not start. */
+/** Runs the operator's preflight checks, and truncates the steps at the first member whose new Pod could not start. */
 const withPreflight = async (
   foreseen: Foreseen,
   all: readonly Successors[],
@@ -129,7 +131,7 @@ const withPreflight = async (
     );
     const refusal =
       admission?.refusal ??
-      (await ask('whether the new Pods may run where their volumes are', 'read volumes and nodes', () =>
+      (await ask('whether the new Pods can be scheduled where their volumes are', 'read volumes and nodes', () =>
         checkPlacement(kube, successors, admission?.admitted ?? [], signal),
       ));
     if (refusal === undefined) continue;
@@ -168,12 +170,15 @@ const aboutEdit = async (
   } catch (error) {
     if (!(error instanceof Misfit)) throw error;
     throw new Problem(
-      `The operator has made ${error.message} in another way than this program would, so nothing can be foretold. If an EtcdPolicy was just changed, wait until the operator has carried that out. Otherwise use the program of the operator's version: kubectl etcd version`,
+      `Cannot simulate the change: the operator rendered ${error.message} differently than this plugin would. If an EtcdPolicy has just changed, wait until the operator has applied it. Otherwise use the plugin version that matches the operator: kubectl etcd version`,
     );
   }
 };
 
-/** The old members are not in the copy of the cluster. So the copy would not show that the new ones leave with their data. */
+/**
+ * The simulation does not include the old members of a takeover, so it would miss that new members are removed with
+ * their data.
+ */
 const isTakingOver = (running: Running | undefined, asked: EtcdClusterSpec): boolean =>
   running === undefined
     ? asked.takeover !== undefined
@@ -185,7 +190,7 @@ const foretell = async (around: Surroundings, given: Given): Promise<ClusterFore
   const edit = await editOf(around, given, connection.namespace);
   const { name, namespace } = edit;
   const claim = await readClaim(reader, namespace, name);
-  // Without a claim, this says which ones there are.
+  // If the EtcdCluster does not exist, this fails with a list of those that do.
   const seen =
     claim === undefined && 'claim' in edit ? undefined : await readCluster(reader, namespace, name, around.now);
   const at = new Date(around.now()).toISOString();
@@ -201,7 +206,7 @@ const foretell = async (around: Surroundings, given: Given): Promise<ClusterFore
   const asked = written(judged);
   if (isTakingOver(running, asked)) {
     throw new Problem(
-      `${name} takes over a cluster that ran before. What an edit does until that is over cannot be foretold: see docs/guides/migration.md`,
+      `${name} is taking over an existing cluster, and changes cannot be simulated until that completes. See docs/guides/migration.md`,
     );
   }
   const answer =
@@ -221,19 +226,27 @@ const readClaim = async (
     return await kube.get({ resource: resources.etcdclusters, namespace, name }, { signal, deadlineMs });
   } catch (error) {
     if (!isFault(error, 'Forbidden')) throw error;
-    throw new Problem(`You lack the right to get etcdclusters in namespace ${namespace}.`);
+    throw new Problem(`You lack permission to get etcdclusters in namespace ${namespace}.`);
   }
 };
 
 export const plan: Command = {
   name: 'plan',
-  summary: 'what an edit of a claim would do, before you make it',
-  argument: { name: '[name]', what: 'name of an EtcdCluster, if no file is given' },
-  rest: { name: '[field=value...]', what: 'new values in spec, such as replicas=5 or storage.size=20Gi' },
-  options: [{ flags: '-f, --filename <file>', what: 'the edited claim; - reads the standard input' }],
+  summary: 'Preview what the operator would do for a change to an EtcdCluster',
+  argument: { name: '[name]', what: 'Name of the EtcdCluster (omit with -f)' },
+  rest: {
+    name: '[field=value...]',
+    what: 'Spec fields to set, such as replicas=5 or storage.size=20Gi; null removes a field',
+  },
+  options: [{ flags: '-f, --filename <file>', what: 'File with the modified EtcdCluster, or - for stdin' }],
   more: `
-Changes nothing. Exit codes: 0 the operator would carry it out, 1 not known, 2 refused,
-4 the operator would begin, and then wait for a person`,
+This command is read-only.
+
+Exit codes:
+  0  The operator would apply the change
+  1  The outcome could not be determined
+  2  All or part of the change would be rejected
+  4  The operator would start, then stop and wait for manual action`,
   run: reporting<ClusterForecast>({
     report: foretell,
     text: forecastText,

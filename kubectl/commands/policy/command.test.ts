@@ -14,7 +14,7 @@ const claimed = {
   resources: { limits: { memory: '1Gi' } },
 };
 
-/** The claim has its own memory. Two policies give a size, and one of them a CPU request. */
+/** The spec sets the memory limit. Two policies default the storage size, and one of them also the CPU request. */
 const withPolicies = (status: object = {}, conditions: object[] = compliant('True', 'PolicyKept')): Place => {
   const place = openPlace();
   const { store } = place;
@@ -44,7 +44,7 @@ const withPolicies = (status: object = {}, conditions: object[] = compliant('Tru
 const lines = (said: string): string[] => said.split('\n').map((line) => line.replaceAll(/ +/g, ' ').trim());
 
 describe('kubectl etcd policy', () => {
-  it('shows from where each field comes, and which policy wins', async () => {
+  it('shows the source of each field and which policy takes precedence', async () => {
     const { code, said } = await runAs(withPolicies(), policy, { name: 'demo' });
     assert.equal(code, 0, said);
     const found = lines(said);
@@ -68,7 +68,7 @@ describe('kubectl etcd policy', () => {
     );
   });
 
-  it('says what is not allowed, refused and still to come, with code 2', async () => {
+  it('reports violations, rejections and pending defaults, and exits with 2', async () => {
     const violated = withPolicies(
       { violations: { 'plan-free': 'spec.replicas 3 (allowed: 0, 1)' }, waiting: { all: 'storage.size' } },
       compliant('False', 'PolicyViolated'),
@@ -84,7 +84,7 @@ describe('kubectl etcd policy', () => {
     assert.match(second.said, /^A policy refuses the claim demo[\s\S]*PolicyRefused.*EtcdPolicy bank does not/);
   });
 
-  it('shows the rest without the right to read policies, and names that right', async () => {
+  it('shows partial output without permission to list policies, and names that permission', async () => {
     const { server } = withPolicies();
     const { kube } = server;
     const forbidden: typeof kube.list = (resource, options) =>
@@ -99,7 +99,7 @@ describe('kubectl etcd policy', () => {
     assert.match(said, /Not shown +modes and limits of the policies: you lack the right to list etcdpolicies/);
   });
 
-  it('says plainly that no policy is for a cluster, and does not guess before the operator has judged', async () => {
+  it('reports that no policy applies, and Unknown until the operator has evaluated the policies', async () => {
     const place = openPlace();
     const metadata = { name: 'demo', namespace: NAMESPACE };
     const put = (conditions: object[]) =>

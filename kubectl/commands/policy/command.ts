@@ -1,4 +1,4 @@
-/** `kubectl etcd policy`: what a cluster has from its claim and from which policy, and what policies do not allow. */
+/** `kubectl etcd policy`: shows which fields come from the spec and which from policies, and any violated limits. */
 import { resources } from '../../../runtime/ports/kube.ts';
 import { type Command, reporting } from '../../cli/command.ts';
 import { attempt, readCluster, readerOf } from '../../cli/read.ts';
@@ -7,13 +7,13 @@ import { policyText } from './text.ts';
 
 export const policy: Command = {
   name: 'policy',
-  summary: 'what a cluster gets from which policy, and what policies do not allow',
-  argument: { name: '<name>', what: 'name of an EtcdCluster' },
+  summary: 'Show the policy defaults and limits that apply to a cluster',
+  argument: { name: '<name>', what: 'Name of the EtcdCluster' },
   more: `
-Exit codes, the same for every output format:
-  0  the cluster keeps to all policies, or none is for it
-  1  it could not be found out
-  2  a policy refuses the claim, or the cluster has something that a limit does not allow`,
+Exit codes:
+  0  The cluster complies with all policies, or none applies
+  1  The state could not be determined
+  2  A policy rejects the spec, or the cluster violates a limit`,
   run: reporting<ClusterPolicies>({
     report: async (around, { name = '' }) => {
       const connection = await around.connect();

@@ -1,4 +1,4 @@
-/** The real runtime recovers a cluster of fakes, while the command leads through it. */
+/** Runs the command while the real controller recovers a cluster of fakes. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { EtcdQuorum } from '../../../api/generated/etcdquorum.gen.ts';
@@ -21,19 +21,20 @@ const withoutQuorum = async (): Promise<Stage> => {
   lose(stage, 0);
   lose(stage, 1);
   await stage.pass(90_000);
-  // Fakes do everything at once. So the first look finds the data being copied, and the second one a member without a node.
+  // Fakes complete instantly, so hold them back: the first poll sees the data being copied, and the second an
+  // unscheduled member.
   stage.kubelet.hold(/./);
   stage.kubelet.refuse(/demo-1/);
   return stage;
 };
 
 type Person = {
-  /** Undefined: there is no terminal. */
+  /** The reply to the prompt. Undefined simulates a non-interactive session. */
   readonly answer?: (stage: Stage) => string | Promise<string>;
   readonly options?: Readonly<Record<string, unknown>>;
   /** Presses Ctrl-C when this is printed. */
   readonly leavesAt?: RegExp;
-  /** Changes what is read of the EtcdQuorum before the second pause has ended. */
+  /** Modifies the EtcdQuorum that the command reads until the second pause is over. */
   readonly atFirst?: (quorum: EtcdQuorum) => EtcdQuorum;
 };
 
@@ -88,7 +89,7 @@ const clusterID = ({ quorum }: Stage): string => quorum?.status?.clusterID ?? ''
 const consent = ({ claim }: Stage) => claim?.spec.recovery;
 
 describe('kubectl etcd recover', () => {
-  it('leads from the loss to a whole cluster, after a person has typed the cluster ID', async () => {
+  it('recovers the cluster after the user types the cluster ID', async () => {
     const stage = await withoutQuorum();
     const lost = clusterID(stage);
     const { code, said } = await run(stage, { answer: clusterID });
@@ -98,7 +99,7 @@ describe('kubectl etcd recover', () => {
       /demo-1: VolumeLost/,
       /2\. See what is left.*\n.*\n +demo-2 +member +\d+ +- +only writes after revision/,
       /3\. Only if their data is lost for good/,
-      /The consent is in the claim: recovery: \{survivor: demo-2/,
+      /Updated the EtcdCluster's spec: recovery: \{survivor: demo-2/,
       /The operator copies the survivor's data/,
       /The operator adds the other members: 2\/3 serve/,
       /demo has its quorum\. .* recovered from member demo-2/,
@@ -114,18 +115,18 @@ describe('kubectl etcd recover', () => {
     stage.close();
   });
 
-  it('can be stopped and continued', async () => {
+  it('can be interrupted and resumed', async () => {
     const stage = await withoutQuorum();
     const first = await run(stage, { answer: clusterID, leavesAt: /The operator copies/ });
     assert.equal(first.code, 3);
-    assert.match(first.said, /You can leave with Ctrl-C/);
-    const second = await run(stage, { answer: () => assert.fail('the person has consented already') });
+    assert.match(first.said, /You can exit with Ctrl-C/);
+    const second = await run(stage, { answer: () => assert.fail('the user has already confirmed') });
     assert.equal(second.code, 0, second.said);
     assert.doesNotMatch(second.said, /3\. Only if/);
     stage.close();
   });
 
-  it('writes nothing without a terminal, after another answer, or if Argo CD manages the claim', async () => {
+  it('writes nothing without a terminal, after a wrong reply, or if Argo CD manages the EtcdCluster', async () => {
     const stage = await withoutQuorum();
     const silent = await run(stage);
     assert.deepEqual([silent.code, consent(stage)], [3, undefined]);
@@ -143,7 +144,7 @@ describe('kubectl etcd recover', () => {
     stage.close();
   });
 
-  it('writes nothing if the members have returned while the person was reading', async () => {
+  it('writes nothing if the members come back during the prompt', async () => {
     const stage = openStage();
     stage.apply({});
     await stage.settled();
@@ -157,12 +158,12 @@ describe('kubectl etcd recover', () => {
         return id;
       },
     });
-    assert.match(said, /The cluster has changed meanwhile, so nothing was written/);
+    assert.match(said, /The cluster state changed during the prompt, so nothing was written/);
     assert.deepEqual([code, consent(stage)], [0, undefined]);
     stage.close();
   });
 
-  it('offers nothing in the first minute, in which members may return by themselves, and then goes on', async () => {
+  it('offers no recovery in the first minute, while members may still come back', async () => {
     const stage = openStage();
     stage.apply({});
     await stage.settled();
@@ -176,17 +177,17 @@ describe('kubectl etcd recover', () => {
     stage.close();
   });
 
-  it('continues only with what the operator offers', async () => {
+  it('accepts only a source that the operator offers', async () => {
     const stage = await withoutQuorum();
     await assert.rejects(
       run(stage, { options: { yes: true, from: 'demo-1' } }),
-      /does not offer to continue with demo-1, but: recovery: \{survivor: demo-2/,
+      /Cannot recover from demo-1\. The available options are: recovery: \{survivor: demo-2/,
     );
     assert.equal(consent(stage), undefined);
     stage.close();
   });
 
-  it('waits for a slow member, although the operator offers a snapshot meanwhile', async () => {
+  it('waits for a slow member even if the operator offers a snapshot', async () => {
     const stage = await withoutQuorum();
     const line = `recovery: {snapshot: "nightly", clusterID: "${clusterID(stage)}", acceptDataLoss: true}`;
     const withoutMember = (quorum: EtcdQuorum): EtcdQuorum => {
@@ -200,7 +201,7 @@ describe('kubectl etcd recover', () => {
     stage.close();
   });
 
-  it('says how to renew a consent that is older than the loss', async () => {
+  it('explains how to renew a confirmation that predates the quorum loss', async () => {
     const stage = openStage();
     stage.apply({});
     await stage.settled();

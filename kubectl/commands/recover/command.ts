@@ -1,6 +1,6 @@
 /**
- * `kubectl etcd recover`: leads a person through a lost quorum. It changes only `spec.recovery` of the claim, by which a person
- * consents to a loss of data. The operator does the rest, also if this program ends.
+ * `kubectl etcd recover`: guides the user through recovery from quorum loss. It writes only `spec.recovery` of the
+ * EtcdCluster, which confirms the data loss. The operator does the rest, even if the plugin exits.
  */
 import { resources } from '../../../runtime/ports/kube.ts';
 import { type Command, type Given, lookAgain, reporting, type Surroundings } from '../../cli/command.ts';
@@ -16,27 +16,29 @@ import { progressText, recoveryText } from './text.ts';
 const look = async (around: Surroundings, { name = '', options }: Given): Promise<ClusterRecovery> => {
   const { seen, explanation } = await explained(around, name);
   const found = plain(recoveryOf(seen, explanation, (await around.connect()).kubectl));
-  // A person who names the data has decided about the members that do not answer.
+  // Choosing a source with --from means that the user does not want to wait for unreachable members.
   return options.from === undefined ? found : { ...found, unheard: [] };
 };
 
 type Fields = { readonly recovery?: Readonly<Record<string, unknown>> };
 
-/** Reads the line that the operator offers. A place in a store has a part that only a person can fill in. */
+/**
+ * Parses a recovery option offered by the operator. One with a `source` has a placeholder that the user must fill in.
+ */
 const fieldsOf = async ({ line }: Consent): Promise<NonNullable<Fields['recovery']>> => {
   const { recovery } = (await import('yaml')).parse(line) as Fields;
   if (recovery !== undefined && recovery.source === undefined) return recovery;
   throw new Problem(
-    `Only you know where the snapshot is. Complete this line, and add it to spec of the claim: ${line}`,
+    `The snapshot's location is unknown. Complete this line and add it to the EtcdCluster's spec: ${line}`,
   );
 };
 
 const write = async (around: Surroundings, { name }: ClusterRecovery, consent: Consent): Promise<void> => {
   const { kube, namespace } = await around.connect();
-  // A former consent may name something else. The API server refuses a consent to two things.
+  // Clear the source of any earlier recovery, because the API server rejects more than one.
   const recovery = { survivor: null, snapshot: null, source: null, ...(await fieldsOf(consent)) };
   await kube.mergePatch({ resource: resources.etcdclusters, namespace, name }, { spec: { recovery } }, around);
-  around.print(`\nThe consent is in the claim: ${consent.line}\nYou can leave with Ctrl-C, and come back at any time.`);
+  around.print(`\nUpdated the EtcdCluster's spec: ${consent.line}\nYou can exit with Ctrl-C and resume at any time.`);
 };
 
 const chosen = ({ consents }: ClusterRecovery, from: unknown): Consent | undefined => {
@@ -44,24 +46,25 @@ const chosen = ({ consents }: ClusterRecovery, from: unknown): Consent | undefin
   const found = consents.find(({ survivor, snapshot }) => (survivor ?? snapshot) === from);
   if (found !== undefined || consents.length === 0) return found;
   const offered = consents.map(({ line }) => line).join('; ');
-  throw new Problem(`The operator does not offer to continue with ${from}, but: ${offered}`);
+  throw new Problem(`Cannot recover from ${from}. The available options are: ${offered}`);
 };
 
 const agrees = async (around: Surroundings, { clusterID }: ClusterRecovery, consent: Consent): Promise<boolean> => {
   const answer = await around.ask(
-    `\nThis consents to ${consent.line}\nIf the other data is lost for good, type the cluster ID ${clusterID}. Enter alone changes nothing: `,
+    `\nThis will set ${consent.line}\nIf the other members' data is permanently lost, type the cluster ID ${clusterID} to confirm (Enter cancels): `,
   );
   return answer?.trim() === clusterID;
 };
 
-/** What the person has decided. `again`: the cluster changed meanwhile, so the person has to read the new state first. */
+/** The outcome of the prompt. `again` means that the user has to review a newer cluster state first. */
 type Decision = 'leave' | 'follow' | 'again';
 
 const decide = async (around: Surroundings, given: Given, found: ClusterRecovery): Promise<Decision> => {
   const consent = chosen(found, given.options.from);
   if (consent === undefined) return 'leave';
   if (found.unheard.length > 0) return 'again';
-  // A tool applies this claim from Git, so the consent arrives later. At a terminal, this program waits and shows the progress.
+  // A GitOps tool manages this EtcdCluster, so the user must commit the change. On a terminal, wait for it and show
+  // progress.
   if (found.keptBy !== undefined) return around.canAsk ? 'follow' : 'leave';
   if (given.options.yes !== true) {
     if (!around.canAsk) return 'leave';
@@ -69,10 +72,10 @@ const decide = async (around: Surroundings, given: Given, found: ClusterRecovery
       around.print('\nNothing was changed.');
       return 'leave';
     }
-    // Members may have returned meanwhile. Then the consent would give data up for nothing.
+    // Members may have come back during the prompt, in which case a recovery would discard data needlessly.
     const { consents } = await look(around, given);
     if (!consents.some(({ line }) => line === consent.line)) {
-      around.print('The cluster has changed meanwhile, so nothing was written.');
+      around.print('The cluster state changed during the prompt, so nothing was written.');
       return 'again';
     }
   }
@@ -80,7 +83,7 @@ const decide = async (around: Surroundings, given: Given, found: ClusterRecovery
   return 'follow';
 };
 
-/** The page is printed again only if this text changes. Ages and events are not in it, since they change all the time. */
+/** The output is printed again only when this summary changes. It omits ages and events, which change constantly. */
 const gistOf = (found: ClusterRecovery): string =>
   progressText(found) ??
   [found.stage, found.waitsFor?.reason, ...found.unheard, ...found.consents.map(({ line }) => line)].join();
@@ -89,7 +92,7 @@ const guide = async (around: Surroundings, given: Given): Promise<number> => {
   const mayWait = around.canAsk || given.options.yes === true;
   let found = await look(around, given);
   let shown: string | undefined;
-  /** The state that the person saw when deciding. */
+  /** The state that the user saw when deciding. */
   let decided: string | undefined;
   for (;;) {
     const gist = gistOf(found);
@@ -98,7 +101,7 @@ const guide = async (around: Surroundings, given: Given): Promise<number> => {
     shown = gist;
     if (found.stage === 'NotLost' || !mayWait) break;
     if (found.stage === 'Undecided') {
-      // The operator has refused the consent, and the page says why.
+      // The operator rejected the recovery request, and the output already shows why.
       if (decided !== undefined && decided !== gist && found.waitsFor?.reason === REFUSED) break;
       const decision = decided === undefined ? await decide(around, given, found) : 'follow';
       if (decision === 'leave') break;
@@ -112,15 +115,15 @@ const guide = async (around: Surroundings, given: Given): Promise<number> => {
 
 export const recover: Command = {
   name: 'recover',
-  summary: 'lead you through a lost quorum, step by step',
-  argument: { name: '<name>', what: 'name of an EtcdCluster' },
+  summary: 'Recover a cluster from quorum loss, step by step',
+  argument: { name: '<name>', what: 'Name of the EtcdCluster' },
   options: [
-    { flags: '--yes', what: 'consent to the loss of data that the operator offers, without a question' },
-    { flags: '--from <name>', what: 'continue with this member or snapshot, if the operator offers it' },
+    { flags: '--yes', what: 'Accept the data loss of the recovery option without prompting' },
+    { flags: '--from <name>', what: 'Member or snapshot to recover from (must be one that the operator offers)' },
   ],
   more: `
-It changes nothing until you type the cluster ID, or add --yes.
-You can leave at any point and run this again. The operator goes on without it.
+Nothing is changed until you type the cluster ID or pass --yes.
+If you interrupt the command, the recovery continues. Run it again to resume.
 ${EXIT_CODES_TEXT}`,
   run: (around, given) =>
     around.output === 'text'

@@ -1,4 +1,4 @@
-/** The real runtime replaces a member of a cluster of fakes, while the command follows it. */
+/** Runs the commands while the real controller reconciles a cluster of fakes. */
 
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
@@ -28,7 +28,7 @@ const run = (stage: Stage, command: Command, name: string, answer?: () => string
 const incarnations = (stage: Stage) => stage.members.map(({ status }) => status?.incarnation);
 
 describe('kubectl etcd replace', () => {
-  it('replaces a member after a person has typed its name, and keeps the data', async () => {
+  it('replaces a member after the user types its name, and keeps the data', async () => {
     const stage = await withMembers();
     const [first, before, last] = incarnations(stage);
     const { code, said } = await run(stage, replace, 'demo-1', () => 'demo-1');
@@ -42,7 +42,7 @@ describe('kubectl etcd replace', () => {
     stage.close();
   });
 
-  it('refuses if the others could not hold the quorum, also if one fails while the person reads', async () => {
+  it('refuses if quorum would be lost, including when a member fails during the prompt', async () => {
     const stage = await withMembers();
     const before = incarnations(stage);
     const { code, said } = await run(stage, replace, 'demo-1', async () => {
@@ -51,7 +51,7 @@ describe('kubectl etcd replace', () => {
       return 'demo-1';
     });
     assert.equal(code, 2, said);
-    const again = await run(stage, replace, 'demo-1', () => assert.fail('there is nothing to ask'));
+    const again = await run(stage, replace, 'demo-1', () => assert.fail('unexpected prompt'));
     assert.match(
       again.said,
       /Without demo-1, demo would lose its quorum: 2 of demo-0 and demo-2 have to serve, and now only demo-0 would/,
@@ -68,7 +68,7 @@ describe('kubectl etcd replace', () => {
     stage.close();
   });
 
-  it('names the members that there are', async () => {
+  it('lists the existing members for an unknown name', async () => {
     const stage = await withMembers();
     await assert.rejects(run(stage, replace, 'demo-7'), /no EtcdMember demo-7\. It has: demo-0, demo-1, demo-2\./);
     stage.close();

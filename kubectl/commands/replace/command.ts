@@ -1,6 +1,6 @@
 /**
- * `kubectl etcd replace` and `kubectl etcd retry`: a new member in place of an old one, and one more try for a member that the
- * operator has given up. They delete or annotate the EtcdMember, and the operator does the rest, also if this program ends.
+ * `kubectl etcd replace` deletes an EtcdMember so that the operator replaces it. `kubectl etcd retry` annotates one
+ * that the operator has stopped repairing. The operator does the rest, even if the plugin exits.
  */
 import type { EtcdMember } from '../../../api/generated/etcdmember.gen.ts';
 import { ANNOTATIONS, LABELS } from '../../../api/names.ts';
@@ -20,7 +20,9 @@ const readerFor = async (around: Surroundings): Promise<Reader> => readerOf(awai
 
 type Found = { readonly member: Stored<EtcdMember>; readonly seen: SeenCluster };
 
-/** The member with its cluster, of which every part has to be known: a gap could hide that another member is away. */
+/**
+ * Reads a member and its cluster. Fails if any part is unreadable, because that could hide that another member is down.
+ */
 export const memberNamed = async (around: Surroundings, name: string): Promise<Found> => {
   const { namespace } = await around.connect();
   const reader = await readerFor(around);
@@ -30,18 +32,18 @@ export const memberNamed = async (around: Surroundings, name: string): Promise<F
   if (member === undefined || cluster === undefined) {
     const known = members.map(({ metadata }) => metadata.name).slice(0, 20);
     throw new Problem(
-      `Namespace ${namespace} has no EtcdMember ${name}. ${known.length === 0 ? 'It has none at all.' : `It has: ${known.join(', ')}.`}`,
+      `Namespace ${namespace} has no EtcdMember ${name}. ${known.length === 0 ? 'It has no members.' : `It has: ${known.join(', ')}.`}`,
     );
   }
   const seen = await readCluster(reader, namespace, cluster, around.now);
   for (const part of [seen.quorum, seen.members, seen.pods]) {
     if (!part.known)
-      throw new Problem(`It is not known how ${cluster} is, so nothing was changed: ${part.missing.why}.`);
+      throw new Problem(`Cannot determine the state of ${cluster}, so nothing was changed: ${part.missing.why}.`);
   }
   return { member, seen };
 };
 
-/** Sets an annotation that the operator removes when it takes the request up. */
+/** Sets a request annotation, which the operator removes when it handles the request. */
 export const askOfMember = async (around: Surroundings, name: string, request: 'retry' | 'lead'): Promise<void> => {
   const { kube, namespace } = await around.connect();
   const metadata = { annotations: { [ANNOTATIONS[request]]: '' } };
@@ -54,7 +56,7 @@ const replacementText = (page: Page, { stage, says, name, remarks = [] }: Member
         paint(
           page,
           'bold',
-          `This deletes ${name} with its volume. A new member takes its place, and gets the data from the others.`,
+          `This deletes ${name} and its volume. A new member replaces it and replicates the data from the others.`,
         ),
         ...wrap(says, page.width),
         ...remarks.flatMap((remark) => wrap(remark, page.width)),
@@ -63,11 +65,11 @@ const replacementText = (page: Page, { stage, says, name, remarks = [] }: Member
 
 export const replace: Command = {
   name: 'replace',
-  summary: 'replace a member by a new one with a new volume',
-  argument: { name: '<member>', what: 'name of an EtcdMember, such as demo-1', names: 'members' },
-  options: [{ flags: '--yes', what: 'replace it without a question' }],
+  summary: 'Replace a member with a new one on a new volume',
+  argument: { name: '<member>', what: 'Name of the EtcdMember, such as demo-1', names: 'members' },
+  options: [{ flags: '--yes', what: 'Skip the confirmation prompt' }],
   more: `
-It is refused if the other members could not hold the quorum.
+Refuses to proceed if the remaining members could not maintain quorum.
 ${TASK_CODES_TEXT}`,
   run: task<MemberReplacement>({
     prepare: async (around, { name = '' }) => {
@@ -77,11 +79,11 @@ ${TASK_CODES_TEXT}`,
       const { uid } = member.metadata;
       return {
         report,
-        consent: { question: `To replace it, type the name of the member, ${name}.`, word: name, about: uid },
+        consent: { question: `Type the member name ${name} to confirm`, word: name, about: uid },
         begin: async () => {
           const done = await kube.delete({ resource: kind, namespace, name }, { uid, ...(await readerFor(around)) });
           if (done !== 'deleted')
-            throw new Problem(`EtcdMember ${name} has just been replaced by another one. Run this again.`);
+            throw new Problem(`EtcdMember ${name} has just been replaced. Run the command again.`);
         },
         look: async () => {
           const reader = await readerFor(around);
@@ -96,8 +98,8 @@ ${TASK_CODES_TEXT}`,
 
 export const retry: Command = {
   name: 'retry',
-  summary: 'let the operator try a member once more that it has given up',
-  argument: { name: '<member>', what: 'name of an EtcdMember, such as demo-1', names: 'members' },
+  summary: 'Retry a member that the operator has stopped repairing',
+  argument: { name: '<member>', what: 'Name of the EtcdMember, such as demo-1', names: 'members' },
   more: TASK_CODES_TEXT,
   run: task<MemberRetry>({
     prepare: async (around, { name = '' }) => {

@@ -58,7 +58,7 @@ const reported = async (place: Pick<Place, 'server'>) => {
 };
 
 describe('kubectl etcd report', () => {
-  it('packs objects, events, logs and the answers of other commands', async () => {
+  it('archives objects, events, logs and the output of other commands', async () => {
     const { code, said, files } = await reported(withCluster());
     assert.equal(code, 0);
     assert.match(said, /^\/home\/me\/demo-report-20260101-003000\.tar\.gz has \d+ files[\s\S]*Check it +Look through/);
@@ -71,14 +71,14 @@ describe('kubectl etcd report', () => {
     assert.doesNotMatch(files.get('objects/etcdclusters.yaml') ?? '', /other/);
   });
 
-  it('has no secrets, and nothing about clusters of others', async () => {
+  it('includes no secrets and nothing about other clusters', async () => {
     const { files } = await reported(withCluster());
     const all = [...files].flat().join('\n');
     assert.doesNotMatch(all, /hunter2|aHVudGVyMg|kind: Secret\n|vault/);
     assert.match(files.get('logs/operator.log') ?? '', /team-a\/demo[\s\S]*lease lost/);
   });
 
-  it('names what the person may not read, in the archive and on the terminal, and packs the rest', async () => {
+  it('lists what the user cannot read, in the archive and on the terminal, and archives the rest', async () => {
     const { server } = withCluster();
     const { kube } = server;
     const list: typeof kube.list = (resource, options) =>

@@ -1,4 +1,4 @@
-/** `kubectl etcd report`: an archive for an issue, with what is known of a cluster, and without secrets. */
+/** `kubectl etcd report`: writes a diagnostic archive for a bug report, with secrets redacted. */
 import { isFault, type KubeObject, type Resource, resources } from '../../../runtime/ports/kube.ts';
 import { RUNTIME_LABEL, SYSTEM_NAMESPACE } from '../../advice/actions.ts';
 import { type Command, type Connection, reporting, type Surroundings } from '../../cli/command.ts';
@@ -22,8 +22,8 @@ import { belongsTo, CHECK_FIRST, type ClusterReport, operatorLog, reportText } f
 type Part = { readonly path: string; readonly content: Read<string> };
 
 /**
- * The connection of a person, by which no secret is read. The answers of the commands are made from such objects, too: in their tables
- * a password would stand beside a name in another way than in an object.
+ * Wraps a connection so that every object is redacted as it is read. The other commands' output is built from these
+ * objects too, because a password in one of their tables would no longer match the redaction patterns.
  */
 const cautious = (connection: Connection): Connection => {
   const { kube } = connection;
@@ -41,7 +41,7 @@ const cautious = (connection: Connection): Connection => {
   };
 };
 
-/** Their answers, as a person would see them. */
+/** Commands whose text output is included in the archive. */
 const ANSWERS: readonly Command[] = [status, explain, policy, certs, snapshotListing, timeline, check, version];
 
 const answerOf = async (around: Surroundings, command: Command, name: string): Promise<Part> => {
@@ -61,7 +61,7 @@ const answerOf = async (around: Surroundings, command: Command, name: string): P
   }
 };
 
-/** Never Secrets. The ConfigMap for clients has nothing that the claim does not say. */
+/** Secrets are never collected. The client ConfigMap is omitted because it only repeats the EtcdCluster. */
 const KINDS: readonly Resource[] = [
   resources.etcdclusters,
   resources.etcdquorums,
@@ -106,18 +106,18 @@ const manifests = async (resource: Resource, found: Read<readonly KubeObject[]>)
   return [{ path, content: known(found.value.map((one) => stringify(one, { lineWidth: 0 })).join('---\n')) }];
 };
 
-/** Of each log. Most issues are about what happened last. */
+/** Limits per log. The most recent lines are usually the relevant ones. */
 const LOG_LIMITS = ['--timestamps', '--tail=3000', '--limit-bytes=900000'];
 
 const logOf = async ({ read }: Connection, path: string, args: readonly string[]): Promise<Part> => {
   const text = await read(['logs', ...args, ...LOG_LIMITS]);
-  const why = 'you may lack the right to get pods/log, or the container has not started';
+  const why = 'you may lack permission to get pods/log, or the container has not started';
   return { path, content: text === undefined ? { known: false, missing: { what: path, why } } : known(text) };
 };
 
 const logsOf = async (connection: Connection, name: string, pods: readonly KubeObject[]): Promise<Part[]> => {
   const parts: Part[] = [];
-  // One after the other: each call starts kubectl.
+  // Read sequentially, because each call spawns kubectl.
   for (const pod of pods) {
     const { metadata, status: state } = pod as {
       status?: { containerStatuses?: { restartCount: number }[] };
@@ -158,7 +158,7 @@ const collected = async (around: Surroundings, connection: Connection, name: str
 
 const readme = (name: string, at: string, notShown: readonly NotShown[]): string =>
   [
-    `What "kubectl etcd report ${name}" found at ${at}. Begin with explain.txt.`,
+    `Collected by "kubectl etcd report ${name}" at ${at}. Start with explain.txt.`,
     '',
     ...CHECK_FIRST,
     '',
@@ -169,16 +169,17 @@ const readme = (name: string, at: string, notShown: readonly NotShown[]): string
 
 export const report: Command = {
   name: 'report',
-  summary: 'an archive for an issue: objects, events and logs of a cluster, without secrets',
-  argument: { name: '<name>', what: 'name of an EtcdCluster' },
+  summary: "Collect a cluster's objects, events and logs in a redacted archive for a bug report",
+  argument: { name: '<name>', what: 'Name of the EtcdCluster' },
   more: `
-Writes NAME-report-TIME.tar.gz into the present folder, and changes nothing in Kubernetes.
-What you may not read is missing in the archive, and named. The exit code is 0 if the archive was written.`,
+Writes NAME-report-TIME.tar.gz to the current directory and changes nothing in Kubernetes.
+Anything that you lack permission to read is omitted and listed as missing.
+Exits with 0 if the archive was written.`,
   run: reporting<ClusterReport>({
     report: async (around, { name = '' }) => {
       const connection = cautious(await around.connect());
       const { namespace } = connection;
-      // Without such a cluster, this says which ones there are.
+      // If the cluster does not exist, this fails with a list of those that do.
       const { now } = await readCluster(readerOf(connection, around), namespace, name, around.now);
       const at = new Date(now).toISOString();
       const parts = await collected({ ...around, connect: async () => connection }, connection, name);

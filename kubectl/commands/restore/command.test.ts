@@ -1,4 +1,4 @@
-/** The command against a fake API server, in which the test does what the operator would do. */
+/** Runs the command against a fake API server, with the test acting as the operator. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { EtcdRestore } from '../../../api/generated/etcdrestore.gen.ts';
@@ -43,7 +43,7 @@ const snapshot = ({ store }: Place, name: string, status: EtcdSnapshotStatus = {
 
 const restores = ({ store }: Place) => store.list(resources.etcdrestores, NAMESPACE) as unknown as EtcdRestore[];
 
-/** What the operator writes into the EtcdRestore. */
+/** Updates the EtcdRestore's status as the operator would. */
 const phase = (place: Place, status: object) => (): void => {
   const [found] = restores(place);
   place.store.put(resources.etcdrestores, json({ ...found, status }));
@@ -53,7 +53,7 @@ const revision = () => '[{"Status":{"header":{"revision":42}}},{"Status":{"heade
 const demo = { name: 'demo', rest: ['nightly'] };
 
 describe('kubectl etcd restore', () => {
-  it('says what is lost, has the name typed, and follows the restore to its end', async () => {
+  it('shows what would be lost, prompts for the name and waits for the restore to finish', async () => {
     const place = openCluster();
     snapshot(place, 'nightly');
     const { code, said } = await runAs(place, restore, demo, {
@@ -80,7 +80,7 @@ describe('kubectl etcd restore', () => {
     });
   });
 
-  it('writes nothing without a terminal, and nothing for another answer', async () => {
+  it('writes nothing without a terminal or after a wrong reply', async () => {
     const place = openCluster();
     snapshot(place, 'nightly');
     const silent = await runAs(place, restore, demo);
@@ -92,7 +92,7 @@ describe('kubectl etcd restore', () => {
     assert.deepEqual(restores(place), []);
   });
 
-  it('does not use an answer that was about other data', async () => {
+  it('discards the confirmation if the cluster ID changes during the prompt', async () => {
     const place = openCluster();
     snapshot(place, 'nightly');
     const { code, said } = await runAs(place, restore, demo, {
@@ -102,23 +102,23 @@ describe('kubectl etcd restore', () => {
         return 'demo';
       },
     });
-    assert.match(said, /The cluster has changed meanwhile/);
+    assert.match(said, /The cluster state changed during the prompt/);
     assert.deepEqual([code, restores(place)], [4, []]);
   });
 
-  it('takes a restore up again, and begins no second one beside it', async () => {
+  it('resumes waiting for a running restore, and does not start a second one', async () => {
     const place = openCluster();
     snapshot(place, 'nightly');
     snapshot(place, 'older');
     const first = await runAs(place, restore, { ...demo, options: { yes: true } });
-    assert.equal(first.code, 1, 'the person has left');
+    assert.equal(first.code, 1, 'the user interrupted the command');
     const other = await runAs(place, restore, { name: 'demo', rest: ['older'], options: { yes: true } });
     assert.match(other.said, /demo is already being restored, from nightly/);
     const again = await runAs(place, restore, demo, { meanwhile: [phase(place, { phase: 'Complete' })] });
     assert.deepEqual([other.code, again.code, restores(place).length], [2, 0, 1]);
   });
 
-  it('lists what each snapshot would lose. Unknown is not nothing', async () => {
+  it('lists what each snapshot would lose, and does not report an unknown loss as none', async () => {
     const place = openCluster({ pastRestores: [{ lostClusterID: 'c0' }] });
     snapshot(place, 'nightly');
     snapshot(place, 'former', { clusterID: 'c0' });
@@ -131,7 +131,7 @@ describe('kubectl etcd restore', () => {
     assert.doesNotMatch(said, /broken/);
   });
 
-  it('sends a person to recover after a lost quorum, and refuses a snapshot that failed its proof', async () => {
+  it('suggests recover after quorum loss, and refuses a snapshot that failed its restore test', async () => {
     const lost = openCluster({ phase: 'QuorumLost' });
     snapshot(lost, 'nightly');
     const { code, said } = await runAs(lost, restore, { ...demo, options: { yes: true } });

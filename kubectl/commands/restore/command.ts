@@ -1,6 +1,6 @@
 /**
- * `kubectl etcd restore`: returns a running cluster to the data of a snapshot. It says first what is lost. It only writes an
- * EtcdRestore, and the operator does the rest, also if this program ends.
+ * `kubectl etcd restore`: restores a running cluster from a snapshot, after showing what would be lost. It only creates
+ * an EtcdRestore. The operator does the rest, even if the plugin exits.
  */
 import type { EtcdRestore } from '../../../api/generated/etcdrestore.gen.ts';
 import { type Resource, resources } from '../../../runtime/ports/kube.ts';
@@ -18,7 +18,10 @@ import { restoreText } from './text.ts';
 
 const kind = resources.etcdrestores as Resource<EtcdRestore>;
 
-/** No object has the present revision, so this asks a member. If the person lacks that right, the command says how many minutes are lost. */
+/**
+ * Queries a member for the current revision, which no Kubernetes object records. Without permission to exec, the loss
+ * is reported only as a time span.
+ */
 const revisionNow = async (
   { read }: Connection,
   { name, namespace, pods }: SeenCluster,
@@ -31,14 +34,14 @@ const revisionNow = async (
 
 export const restore: Command = {
   name: 'restore',
-  summary: 'return a running cluster to the data of a snapshot',
-  argument: { name: '<name>', what: 'name of an EtcdCluster' },
+  summary: 'Restore a running cluster from a snapshot',
+  argument: { name: '<name>', what: 'Name of the EtcdCluster' },
   second: {
     name: '[snapshot]',
-    what: 'name of an EtcdSnapshot; without it, all are listed with what would be lost',
+    what: 'Name of the EtcdSnapshot (omit to list the snapshots and what each would lose)',
     names: 'snapshots',
   },
-  options: [{ flags: '--yes', what: 'accept the loss of data without a question' }],
+  options: [{ flags: '--yes', what: 'Accept the data loss without prompting' }],
   more: TASK_CODES_TEXT,
   run: task<ClusterRestore>({
     prepare: async (around, { name = '', rest }) => {
@@ -46,7 +49,8 @@ export const restore: Command = {
       const { kube, namespace, kubectl } = connection;
       const reader = readerOf(connection, around);
       const seen = await readCluster(reader, namespace, name, around.now);
-      if (!seen.quorum.known) throw new Problem(`It is not known what ${name} would lose: ${seen.quorum.missing.why}.`);
+      if (!seen.quorum.known)
+        throw new Problem(`Cannot determine what ${name} would lose: ${seen.quorum.missing.why}.`);
       const [snapshots, restores, revision] = await Promise.all([
         readAll(reader, resources.etcdsnapshots, namespace),
         readAll(reader, kind, namespace),
@@ -69,7 +73,7 @@ export const restore: Command = {
       return {
         report,
         consent: {
-          question: `To accept this loss, type the name of the cluster, ${name}.`,
+          question: `Type the cluster name ${name} to accept this data loss`,
           word: name,
           about: ifKnown(seen.quorum)?.status?.clusterID ?? '',
         },
@@ -81,7 +85,7 @@ export const restore: Command = {
           const found = await kube.get(ref, reader);
           if (found !== undefined) return followRestore({ name, namespace, now: around.now() }, found, kubectl);
           throw new Problem(
-            `EtcdRestore ${ref.name} was deleted. If that was before the members joined, ${name} has its own data again.`,
+            `EtcdRestore ${ref.name} was deleted. If that happened before the members joined, ${name} is back on its original data.`,
           );
         },
       };

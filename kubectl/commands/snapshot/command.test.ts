@@ -43,7 +43,7 @@ const failed = (type: 'Ready' | 'Proven', reason: string, message: string) => ({
 });
 
 describe('kubectl etcd snapshot take', () => {
-  it('stores it where the schedule does, which also has what a policy gives, and waits until it is complete', async () => {
+  it("uses the schedule's destination, which includes policy defaults, and waits for completion", async () => {
     const place = withCluster({ schedule: '@daily', destination: { pvc: { claimName: 'in-the-claim' } } });
     place.store.put(resources.etcdsnapshotschedules, {
       metadata: { name: 'demo', namespace: NAMESPACE },
@@ -56,29 +56,29 @@ describe('kubectl etcd snapshot take', () => {
       { meanwhile: [() => put(place, 'before', complete)] },
     );
     assert.equal(code, 0, said);
-    assert.match(said, /stores it in bucket etcd at https:\/\/s3\.example\.org/);
+    assert.match(said, /storing it in bucket etcd at https:\/\/s3\.example\.org/);
     assert.match(said, /Snapshot before is complete, 1\.3 GiB\. It has everything up to revision 42\./);
   });
 
-  it('says why it failed, and follows one that exists instead of making another', async () => {
+  it('waits for an existing EtcdSnapshot instead of creating another, and reports its failure', async () => {
     const place = withCluster();
     put(place, 'before', { phase: 'Failed', ...failed('Ready', 'StoreFull', 'enlarge it') });
     const { code, said } = await runAs(place, snapshotTaking, { name: 'demo', rest: ['before'] });
     assert.deepEqual([code, said.trim()], [2, 'Snapshot before has failed. StoreFull: enlarge it']);
   });
 
-  it('does not guess a store, and takes the volume or the neighbour that the person names', async () => {
+  it('requires a destination, and accepts one from --pvc or --beside', async () => {
     const place = withCluster();
     await assert.rejects(runAs(place, snapshotTaking, { name: 'demo' }), /demo has no spec\.backup.*--pvc/);
     const { said } = await runAs(place, snapshotTaking, { name: 'demo', rest: ['one'], options: { pvc: 'backups' } });
-    assert.match(said, /stores it in volume backups/);
+    assert.match(said, /storing it in volume backups/);
     assert.deepEqual(get(place, 'one')?.spec.destination, { pvc: { claimName: 'backups' } });
     put(place, 'old', complete);
     await runAs(place, snapshotTaking, { name: 'demo', rest: ['two'], options: { beside: 'old' } });
     assert.deepEqual(get(place, 'two')?.spec.destination, { s3 });
   });
 
-  it('can be left: the code says that the end is not known', async () => {
+  it('exits with 1 if it is interrupted before the snapshot completes', async () => {
     const place = withCluster();
     const { code, said } = await runAs(
       place,
@@ -94,7 +94,7 @@ describe('kubectl etcd snapshot take', () => {
 describe('kubectl etcd snapshot prove', () => {
   const proof = { reason: 'SnapshotProven', time: '2026-01-01T00:30:00Z', startTime: '2026-01-01T00:29:50Z' };
 
-  it('asks for a proof, and does not take the result of an older one for the answer', async () => {
+  it('requests a restore test and ignores the result of an earlier one', async () => {
     const place = withCluster();
     const old = { ...proof, request: 'schedule', result: 'Failed' as const, reason: 'SnapshotDiffers' };
     put(place, 'before', { ...complete, proof: old });
@@ -115,7 +115,7 @@ describe('kubectl etcd snapshot prove', () => {
     assert.doesNotMatch(said, /SnapshotDiffers/);
   });
 
-  it('does not call a proof without a result a good one', async () => {
+  it('does not report an inconclusive restore test as passed', async () => {
     const place = withCluster();
     put(place, 'before', complete);
     const asked = (): string => get(place, 'before')?.metadata.annotations?.[ANNOTATIONS.prove] ?? '';
@@ -131,7 +131,7 @@ describe('kubectl etcd snapshot prove', () => {
 });
 
 describe('kubectl etcd snapshot list', () => {
-  it('has the newest first, and the code 2 if that one is not good', async () => {
+  it('lists the newest first, and exits with 2 if that one is unusable', async () => {
     const place = withCluster();
     put(place, 'old', complete, { creationTimestamp: '2026-01-01T00:00:00Z' });
     assert.equal((await runAs(place, snapshotListing, { name: 'demo' })).code, 0);
@@ -142,7 +142,7 @@ describe('kubectl etcd snapshot list', () => {
     assert.match(said, /new: StoreFull.*: enlarge it/);
   });
 
-  it('tells a cluster without snapshots from a cluster that does not exist', async () => {
+  it('distinguishes a cluster without snapshots from one that does not exist', async () => {
     const place = withCluster();
     const { code, said } = await runAs(place, snapshotListing, { name: 'demo' });
     assert.deepEqual([code, said.trim()], [2, 'demo has no snapshot. To take one: kubectl etcd snapshot take demo']);

@@ -1,4 +1,4 @@
-/** `kubectl etcd snapshot`: which snapshots there are, a new one, and the proof that one can be restored. */
+/** `kubectl etcd snapshot`: lists snapshots, takes one, or runs a restore test (a proof). */
 import type { EtcdSnapshot } from '../../../api/generated/etcdsnapshot.gen.ts';
 import { ANNOTATIONS } from '../../../api/names.ts';
 import { type Resource, resources, type Stored } from '../../../runtime/ports/kube.ts';
@@ -31,27 +31,27 @@ export const snapshotNamed = async (around: Surroundings, name: string): Promise
   const found = await kube.get({ resource: kind, namespace, name }, readerOf(connection, around));
   if (found !== undefined) return found;
   throw new Problem(
-    `Namespace ${namespace} has no EtcdSnapshot ${name}. To see those that it has: ${kubectl('etcd snapshot list')}`,
+    `Namespace ${namespace} has no EtcdSnapshot ${name}. To list the snapshots: ${kubectl('etcd snapshot list')}`,
   );
 };
 
 export const snapshotListing: Command = {
   name: 'snapshot list',
-  summary: 'which snapshots there are, and whether they can bring the data back',
-  argument: { name: '[name]', what: 'name of an EtcdCluster; without it, the snapshots of all are listed' },
-  options: [{ flags: '-w, --watch', what: 'look again every two seconds, until Ctrl-C' }],
+  summary: 'List snapshots and the results of their restore tests',
+  argument: { name: '[name]', what: 'Name of the EtcdCluster (omit to list the snapshots of all clusters)' },
+  options: [{ flags: '-w, --watch', what: 'Refresh every two seconds until interrupted' }],
   more: `
-Exit codes, the same for every output format:
-  0  the newest snapshot of each cluster is good
-  1  it could not be found out
-  2  a cluster has no snapshot, or its newest one failed or did not pass its proof`,
+Exit codes:
+  0  The latest snapshot of every cluster is usable
+  1  The state could not be determined
+  2  A cluster has no snapshot, or its latest one failed or did not pass its restore test`,
   run: reporting<SnapshotList>({
     report: async (around, { name }) => {
       const connection = await around.connect();
       const { namespace } = connection;
       const reader = readerOf(connection, around);
       const found = snapshotList(await readAll(reader, kind, namespace), namespace, name, around.now());
-      // Without snapshots, the name may be wrong. That must not look like a cluster without a backup.
+      // An empty list may mean a mistyped name, which must not be reported as a cluster without backups.
       if (name !== undefined && found.items.length === 0) await readCluster(reader, namespace, name, around.now);
       return found;
     },
@@ -62,19 +62,22 @@ Exit codes, the same for every output format:
 
 export const snapshotTaking: Command = {
   name: 'snapshot take',
-  summary: 'take a snapshot now, and wait until it is stored',
-  argument: { name: '<name>', what: 'name of an EtcdCluster' },
+  summary: 'Take a snapshot and wait until it is stored',
+  argument: { name: '<name>', what: 'Name of the EtcdCluster' },
   second: {
     name: '[snapshot]',
-    what: 'name of the new EtcdSnapshot; absent: that of the cluster and the time',
+    what: 'Name of the EtcdSnapshot to create (defaults to the cluster name and a timestamp)',
     names: 'new',
   },
   options: [
-    { flags: '--pvc <name>', what: 'store it on this PersistentVolumeClaim instead of where spec.backup says' },
-    { flags: '--beside <snapshot>', what: 'store it where this EtcdSnapshot is stored' },
+    {
+      flags: '--pvc <name>',
+      what: 'Store the snapshot on this PersistentVolumeClaim instead of the spec.backup destination',
+    },
+    { flags: '--beside <snapshot>', what: 'Store the snapshot in the same destination as this EtcdSnapshot' },
   ],
   more: `
-If the EtcdSnapshot exists already, this only follows it.
+If the EtcdSnapshot already exists, the command only waits for it.
 ${TASK_CODES_TEXT}`,
   run: task<SnapshotTask>({
     prepare: async (around, { name: cluster = '', rest, options }) => {
@@ -94,7 +97,7 @@ ${TASK_CODES_TEXT}`,
         pvc,
         beside: beside === undefined ? undefined : await snapshotNamed(around, beside),
         schedules: await readAll(reader, resources.etcdsnapshotschedules, namespace).catch((error: unknown) => {
-          // Without the right to see schedules, the claim still says where snapshots belong.
+          // Without permission to list schedules, fall back to the destination in spec.backup.
           if (error instanceof Problem && backup !== undefined) return [];
           throw error;
         }),
@@ -102,11 +105,11 @@ ${TASK_CODES_TEXT}`,
       });
       if (destination === undefined) {
         throw new Problem(
-          `${cluster} has no spec.backup, so it is not known where its snapshots belong. Name a volume with --pvc, or an EtcdSnapshot with --beside. See docs/guides/backup.md`,
+          `${cluster} has no spec.backup, so the snapshot has no destination. Specify a volume with --pvc or an existing EtcdSnapshot with --beside. See docs/guides/backup.md`,
         );
       }
       return {
-        report: readyFor(namespace, `Takes snapshot ${name} of ${cluster}, and stores it in ${placeOf(destination)}`),
+        report: readyFor(namespace, `Taking snapshot ${name} of ${cluster} and storing it in ${placeOf(destination)}`),
         begin: async () => {
           await kube.create(kind, newSnapshot(name, namespace, cluster, destination), reader);
         },
@@ -118,10 +121,11 @@ ${TASK_CODES_TEXT}`,
 
 export const snapshotProving: Command = {
   name: 'snapshot prove',
-  summary: 'restore a snapshot into a temporary etcd, to see that it can be restored',
-  argument: { name: '<snapshot>', what: 'name of an EtcdSnapshot', names: 'snapshots' },
+  summary: 'Test a snapshot by restoring it into a temporary etcd',
+  argument: { name: '<snapshot>', what: 'Name of the EtcdSnapshot', names: 'snapshots' },
   more: `
-No cluster is touched. If a proof of this snapshot is under way, this only follows it.
+Running clusters are not affected. If a restore test of this snapshot is already
+in progress, the command only waits for it.
 ${TASK_CODES_TEXT}`,
   run: task<SnapshotTask>({
     prepare: async (around, { name = '' }) => {
@@ -132,13 +136,13 @@ ${TASK_CODES_TEXT}`,
       const request = open ?? new Date(around.now()).toISOString();
       if (snapshot.status?.phase !== 'Complete') {
         throw new Problem(
-          `Snapshot ${name} is not complete, so there is nothing to prove. ${takingOf(namespace, snapshot).says}`,
+          `Snapshot ${name} is not complete, so it cannot be tested. ${takingOf(namespace, snapshot).says}`,
         );
       }
       return {
         report:
           open === undefined
-            ? readyFor(namespace, `Restores snapshot ${name} into a temporary etcd, and compares the data`, snapshot)
+            ? readyFor(namespace, `Restoring snapshot ${name} into a temporary etcd to verify its data`, snapshot)
             : provingOf(namespace, snapshot, open),
         begin: async () => {
           const annotations = { [ANNOTATIONS.prove]: request };

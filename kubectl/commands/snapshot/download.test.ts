@@ -1,4 +1,4 @@
-/** The real agent sends a stored snapshot to the command. Only the store and the connection between them are fakes. */
+/** The real agent streams a stored snapshot to the command. Only the store and the connection are fakes. */
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { Readable } from 'node:stream';
@@ -24,7 +24,7 @@ const placeWith = (destination: Record<string, Record<string, string>>, uri: str
   return place;
 };
 
-/** `arriving`: how many chunks the connection passes on before it ends without an error. */
+/** `arriving` is the number of chunks that the connection delivers before it closes without an error. */
 const download = async (
   stored: readonly Buffer[],
   arriving = Number.POSITIVE_INFINITY,
@@ -55,10 +55,10 @@ const download = async (
 describe('kubectl etcd snapshot download', () => {
   it('writes the stored bytes', async () => assert.deepEqual(await download(databaseOf('a')), TAKEN));
 
-  it('refuses another database in the place of the snapshot', () =>
+  it('rejects a snapshot that was replaced in the store', () =>
     assert.rejects(download(databaseOf('b')), /No file was written.*it was altered/));
 
-  it('uses the identity of the node only on request', async () => {
+  it("uses the node's identity only with --node-identity", async () => {
     for (const nodeIdentity of [undefined, true]) {
       const place = placeWith(
         { s3: { endpoint: 'https://s3.example.org', bucket: 'backups' } },
@@ -67,16 +67,16 @@ describe('kubectl etcd snapshot download', () => {
       let made = '';
       const meanwhile = (): Promise<void> => {
         made = JSON.stringify(place.store.list(resources.pods));
-        return Promise.reject(new Error('the Pod is made'));
+        return Promise.reject(new Error('the Pod was created'));
       };
       await assert.rejects(
         runAs(place, snapshotDownload, { name: 'last', options: { nodeIdentity } }, { meanwhile }),
-        /the Pod is made/,
+        /the Pod was created/,
       );
       assert.equal(made.includes('AWS_EC2_METADATA_DISABLED'), nodeIdentity === undefined);
     }
   });
 
-  it('notices a connection that ends early without an error', () =>
-    assert.rejects(download(databaseOf('a'), 1), /No file was written.*did not arrive whole/));
+  it('detects a stream that is truncated without an error', () =>
+    assert.rejects(download(databaseOf('a'), 1), /No file was written.*download was incomplete/));
 });

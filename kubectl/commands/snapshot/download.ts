@@ -1,4 +1,4 @@
-/** `kubectl etcd snapshot download`: brings a stored snapshot to the machine of the person, as a file that `etcdutl` reads. */
+/** `kubectl etcd snapshot download`: saves a stored snapshot to a local file that `etcdutl` can read. */
 import { randomBytes } from 'node:crypto';
 import type { Pod } from 'kubernetes-types/core/v1.js';
 import { bytes } from '../../../api/bytes.ts';
@@ -39,22 +39,23 @@ const podFor = async (
   const pod = downloadPod(snapshot, own, { image, nodeIdentity }, member?.spec.template.spec);
   if (pod === undefined) {
     throw new Problem(
-      `Snapshot ${name} is not complete, or is being deleted. To see the others: ${kubectl('etcd snapshot list')}`,
+      `Snapshot ${name} is not complete, or is being deleted. To list the snapshots: ${kubectl('etcd snapshot list')}`,
     );
   }
   if (image !== '') return pod;
   throw new Problem(
-    `EtcdSnapshot ${name} does not name the image of the operator. Give it with --image. To see it: ${kubectl(`get deployment/${RUNTIME} -o wide`, SYSTEM_NAMESPACE)}`,
+    `EtcdSnapshot ${name} does not record the operator image. Specify it with --image. To find it: ${kubectl(`get deployment/${RUNTIME} -o wide`, SYSTEM_NAMESPACE)}`,
   );
 };
 
-/** kubectl can end a stream early without an error. So this checks the digest with which each snapshot of etcd ends. */
+/** Verifies the digest at the end of every etcd snapshot, because kubectl can truncate a stream without an error. */
 const saveFrom = async (around: Surroundings, pod: string, path: string): Promise<Saved> => {
   const { DatabaseDamaged, SENDING, verifiedDatabase } = await import('../../lazy.ts');
   const { stream } = await around.connect();
   const database = verifiedDatabase(stream(execIn(pod, SENDING.container, false, SENDING.command)));
   const file = await around.save(path, database.bytes).catch((error: Error) => {
-    const why = error instanceof DatabaseDamaged ? 'The snapshot did not arrive whole. Run this again.' : error.message;
+    const why =
+      error instanceof DatabaseDamaged ? 'The download was incomplete. Run the command again.' : error.message;
     throw new Problem(`No file was written. ${why}`);
   });
   const { sizeBytes, sha256 } = database.summary();
@@ -63,29 +64,30 @@ const saveFrom = async (around: Surroundings, pod: string, path: string): Promis
 
 export const snapshotDownload: Command = {
   name: 'snapshot download',
-  summary: 'copy a stored snapshot to your machine, checked and decrypted',
-  argument: { name: '<snapshot>', what: 'name of an EtcdSnapshot', names: 'snapshots' },
-  second: { name: '[file]', what: 'the new file; absent: the name of the snapshot with .db', names: 'new' },
+  summary: 'Download a snapshot to a local file, verified and decrypted',
+  argument: { name: '<snapshot>', what: 'Name of the EtcdSnapshot', names: 'snapshots' },
+  second: { name: '[file]', what: 'File to create (defaults to the snapshot name with .db)', names: 'new' },
   options: [
-    { flags: '--image <image>', what: 'image of the operator, if status.agentImage cannot be pulled any more' },
-    // A tenant chooses the store, and would see the token of the node in each request.
-    { flags: '--node-identity', what: 'log in with the cloud identity of the node; only for a store that you trust' },
+    { flags: '--image <image>', what: 'Operator image to use if status.agentImage can no longer be pulled' },
+    // Opt-in, because a tenant chooses the store and would see the node's token in every request.
+    { flags: '--node-identity', what: "Authenticate with the node's cloud identity (only for a store that you trust)" },
   ],
   more: `
-No cluster is touched. The exit code is 0 once the whole file is written and checked, and otherwise 1.`,
+Running clusters are not affected.
+Exits with 0 once the file is written and verified, and with 1 otherwise.`,
   run: reporting<SnapshotDownload>({
     report: async (around, { name = '', rest, options }) => {
       const pod = await podFor(around, name, options.image as string | undefined, options.nodeIdentity === true);
-      const why = 'A download needs a Pod that reads the store.';
+      const why = 'Downloading needs a temporary Pod to read from the store.';
       const saved = await runInOwnPod(around, pod, why, (own) => saveFrom(around, own, rest[0] ?? `${name}.db`));
       return { apiVersion: OUTPUT_VERSION, kind: 'SnapshotDownload', name, ...saved };
     },
     text: (page, { file, name, sizeBytes, sha256 }) =>
       sections(
-        [`${file} has snapshot ${name}, ${bytes(sizeBytes)}. Its checksum is right.`],
+        [`Saved snapshot ${name} to ${file} (${bytes(sizeBytes)}). Checksum verified.`],
         [
           ...labelled(page, 'SHA-256', [sha256]),
-          ...labelled(page, 'Take care', ['The file has all keys and values, and is not encrypted.']),
+          ...labelled(page, 'Warning', ['The file contains all keys and values, unencrypted.']),
         ],
       ),
     exitCode: () => 0,

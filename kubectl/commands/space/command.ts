@@ -1,4 +1,4 @@
-/** `kubectl etcd space`: which keys take the space of a database, and which are written most. */
+/** `kubectl etcd space`: shows database usage and writes by key prefix. */
 
 import { type Command, reporting } from '../../cli/command.ts';
 import { Problem } from '../../cli/problem.ts';
@@ -9,14 +9,15 @@ import { spaceText } from './text.ts';
 
 export const space: Command = {
   name: 'space',
-  summary: 'which keys take the space, and which are written most',
-  argument: { name: '<name>', what: 'name of an EtcdCluster' },
+  summary: 'Show database usage and writes by key prefix',
+  argument: { name: '<name>', what: 'Name of the EtcdCluster' },
   more: `
-No member is asked: the operator measures the keys when it proves a snapshot.
+The figures come from the latest snapshot that was measured in a restore test,
+so no member is queried.
 
-Exit codes, the same for every output format:
-  0  this is how the newest snapshot was that has been measured
-  1  no snapshot has been measured, or it could not be found out`,
+Exit codes:
+  0  The usage was printed
+  1  No snapshot has been measured, or the snapshots could not be read`,
   run: reporting<ClusterSpace>({
     report: async (around, { name = '' }) => {
       const connection = await around.connect();
@@ -26,7 +27,7 @@ Exit codes, the same for every output format:
       const found = spaceOf({ name, namespace, now }, snapshots.value, ifKnown(claim));
       if (!('missing' in found)) return found;
       throw new Problem(
-        `The keys of ${name} are measured when a snapshot is proven, and none has been measured yet. Run this, and then kubectl etcd space again: ${found.missing.map((rest) => kubectl(rest)).join(' && ')}`,
+        `Key usage is measured during restore tests, and no snapshot of ${name} has been measured yet. Run the following, then kubectl etcd space again: ${found.missing.map((rest) => kubectl(rest)).join(' && ')}`,
       );
     },
     text: spaceText,

@@ -1,4 +1,4 @@
-/** `kubectl etcd status`: how the clusters are, the worst first, or how one cluster is. */
+/** `kubectl etcd status`: lists clusters, least healthy first, or shows one cluster in detail. */
 
 import { type Command, reporting } from '../../cli/command.ts';
 import { Problem } from '../../cli/problem.ts';
@@ -9,23 +9,23 @@ import { type ClusterStatus, statusOf } from '../../cluster/status.ts';
 import { overviewText, statusText } from '../../cluster/status-text.ts';
 
 export const EXIT_CODES_TEXT = `
-Exit codes, the same for every output format:
-  0  all is as the claim asks
-  1  it could not be found out
-  2  clients are served, but something is wrong or being changed
-  3  clients are not served
-  4  the operator waits for a person; clients are served as far as is known`;
+Exit codes:
+  0  The cluster matches its spec
+  1  The state could not be determined
+  2  The cluster is serving clients, but is degraded or changing
+  3  The cluster is not serving clients
+  4  Manual action is required; the cluster is not known to be unavailable`;
 
 const isList = (report: ClusterStatus | ClusterStatusList): report is ClusterStatusList =>
   report.kind === 'ClusterStatusList';
 
 export const status: Command = {
   name: 'status',
-  summary: 'how the clusters of a namespace are, or one cluster with its members',
-  argument: { name: '[name]', what: 'name of an EtcdCluster; without it, all are listed, the worst first' },
+  summary: 'Show the health of all clusters, or of one cluster and its members',
+  argument: { name: '[name]', what: 'Name of the EtcdCluster (omit to list all, least healthy first)' },
   options: [
-    { flags: '-A, --all-namespaces', what: 'list the clusters of all namespaces' },
-    { flags: '-w, --watch', what: 'look again every two seconds, until Ctrl-C' },
+    { flags: '-A, --all-namespaces', what: 'List clusters in all namespaces' },
+    { flags: '-w, --watch', what: 'Refresh every two seconds until interrupted' },
   ],
   more: EXIT_CODES_TEXT,
   run: reporting<ClusterStatus | ClusterStatusList>({
@@ -49,7 +49,7 @@ export const status: Command = {
         ? overviewText(page, report)
         : statusText(page, report, (await around.connect()).kubectl(`etcd explain ${report.name}`)),
     exitCode: (report) => {
-      // The worst cluster comes first.
+      // The list is sorted with the least healthy cluster first.
       const state: State | undefined = isList(report) ? report.items[0]?.state : report.state;
       return state === undefined ? 0 : EXIT_CODES[state];
     },

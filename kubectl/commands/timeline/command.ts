@@ -1,4 +1,4 @@
-/** `kubectl etcd timeline`: what happened to a cluster, why, and how long it took. */
+/** `kubectl etcd timeline`: shows a cluster's history, with the cause and duration of each change. */
 import { ageMs } from '../../../api/age.ts';
 import { type Command, reporting } from '../../cli/command.ts';
 import { Problem } from '../../cli/problem.ts';
@@ -6,21 +6,22 @@ import { readCauses, readCluster, readerOf, withStops } from '../../cli/read.ts'
 import { type ClusterTimeline, timelineOf } from './model.ts';
 import { timelineText } from './text.ts';
 
-/** Milliseconds since the epoch, or since ever without the option. */
+/** The start of the time range in milliseconds since the epoch, or 0 without `--since`. */
 const beginOf = (since: unknown, now: number): number => {
   if (since === undefined) return 0;
   const age = ageMs(String(since));
-  if (age === undefined) throw new Problem(`--since ${since} is no age. Write one such as 30m, 12h or 7d.`);
+  if (age === undefined)
+    throw new Problem(`Invalid --since value ${since}: expected a duration such as 30m, 12h or 7d.`);
   return now - age;
 };
 
 export const timeline: Command = {
   name: 'timeline',
-  summary: 'what happened to a cluster, why, and how long it took',
-  argument: { name: '<name>', what: 'name of an EtcdCluster' },
+  summary: "Show a cluster's history, with the cause and duration of each change",
+  argument: { name: '<name>', what: 'Name of the EtcdCluster' },
   options: [
-    { flags: '--since <age>', what: 'only what happened in this time, such as 30m, 12h or 7d' },
-    { flags: '-w, --watch', what: 'look again every two seconds, until Ctrl-C' },
+    { flags: '--since <age>', what: 'Only show entries newer than this, such as 30m, 12h or 7d' },
+    { flags: '-w, --watch', what: 'Refresh every two seconds until interrupted' },
   ],
   run: reporting<ClusterTimeline>({
     report: async (around, { name = '', options }) => {
@@ -29,7 +30,8 @@ export const timeline: Command = {
       const { namespace } = connection;
       const reader = readerOf(connection, around);
       const seen = await readCluster(reader, namespace, name, around.now);
-      // The operator also writes the troubles of members to the claim. Only events of Pods tell that Kubernetes stopped them.
+      // The operator records member problems on the EtcdCluster too. Only Pod events show that Kubernetes stopped a
+      // Pod.
       const { events } = await readCauses(reader, seen, []);
       return timelineOf(seen, await withStops(reader, seen, events), from);
     },

@@ -1,4 +1,4 @@
-/** `kubectl etcd version`: the versions of this program and of the runtime, and whether they fit together. */
+/** `kubectl etcd version`: prints the plugin and operator versions, and warns if they do not match. */
 import release from '../../../package.json' with { type: 'json' };
 import { isFault, resources } from '../../../runtime/ports/kube.ts';
 import { RUNTIME_LABEL, SYSTEM_NAMESPACE } from '../../advice/actions.ts';
@@ -10,15 +10,15 @@ type Versions = {
   readonly apiVersion: typeof OUTPUT_VERSION;
   readonly kind: 'Versions';
   readonly client: string;
-  /** Tags of the images of the running runtime. Two while it is updated. */
+  /** Image tags of the running operator Pods. There are two during an upgrade. */
   readonly runtime?: readonly string[];
   readonly notShown?: string;
 };
 
 export const version: Command = {
   name: 'version',
-  summary: 'the versions of this program and of the operator',
-  options: [{ flags: '--client', what: 'only of this program; asks no API server' }],
+  summary: 'Print the plugin and operator versions',
+  options: [{ flags: '--client', what: 'Print only the plugin version, without contacting the API server' }],
   run: reporting<Versions>({
     report: async (around, { options }) => {
       const own = { apiVersion: OUTPUT_VERSION, kind: 'Versions', client: `v${release.version}` } as const;
@@ -28,11 +28,11 @@ export const version: Command = {
       try {
         const { items } = await kube.list(resources.pods, query);
         const images = items.flatMap(({ spec }) => spec?.containers.slice(0, 1).map(({ image = '' }) => image) ?? []);
-        if (images.length === 0) return { ...own, notShown: `namespace ${SYSTEM_NAMESPACE} has no Pod of the runtime` };
+        if (images.length === 0) return { ...own, notShown: `namespace ${SYSTEM_NAMESPACE} has no operator Pod` };
         return { ...own, runtime: [...new Set(images.map(tagOf))] };
       } catch (error) {
         if (!isFault(error, 'Forbidden')) throw error;
-        return { ...own, notShown: `you lack the right to list pods in namespace ${SYSTEM_NAMESPACE}` };
+        return { ...own, notShown: `you lack permission to list pods in namespace ${SYSTEM_NAMESPACE}` };
       }
     },
     text: (_, { client, runtime, notShown }) => {
@@ -44,7 +44,7 @@ export const version: Command = {
         ...(others.length === 0
           ? []
           : [
-              'These versions differ, so this program may not know all that the operator writes. Use the same version.',
+              'The versions differ, so the plugin may not understand everything that the operator reports. Install the matching plugin version.',
             ]),
       ].join('\n');
     },

@@ -1,4 +1,4 @@
-/** A shell in which a person has installed `kubectl etcd`. It keeps what was typed and printed, for a page of the docs. */
+/** A shell with `kubectl etcd` installed, which records a transcript of commands and output. */
 import assert from 'node:assert/strict';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -11,14 +11,14 @@ import type { Place } from '../../e2e/place.ts';
 export type Terminal = {
   readonly folder: string;
   readonly env: NodeJS.ProcessEnv;
-  /** Runs a line. Returns what it printed, and its exit code. */
+  /** Runs a command line and returns its output and exit code. */
   run(line: string): Promise<{ readonly said: string; readonly code: number }>;
-  /** Runs a line, and fails unless it prints this and ends with this code. */
+  /** Runs a command line and asserts on its output and exit code. */
   type(line: string, says: RegExp, code?: number): Promise<void>;
   transcript(): string;
 };
 
-/** A real account with a token, since `--as` would not show what kubectl does with a weak login. */
+/** Uses a real ServiceAccount token, because `--as` would not show how kubectl behaves with limited credentials. */
 const tokenWith = async (place: Place, role: string): Promise<string> => {
   await place.kubectl(['create', 'serviceaccount', role]);
   await place.kubectl([
@@ -31,7 +31,7 @@ const tokenWith = async (place: Place, role: string): Promise<string> => {
   return (await place.kubectl(['create', 'token', role])).trim();
 };
 
-/** The person has this ClusterRole in the namespace. Without a role, they may do everything. */
+/** Binds the given ClusterRole in the namespace. Without a role, the user is a cluster administrator. */
 export const openTerminal = async (place: Place, t: TestContext, role?: 'view' | 'edit'): Promise<Terminal> => {
   const folder = await mkdtemp(join(tmpdir(), 'kubectl-etcd-'));
   t.after(() => rm(folder, { recursive: true }));
@@ -56,25 +56,25 @@ export const openTerminal = async (place: Place, t: TestContext, role?: 'view' |
     type: async (line, says, code = 0) => {
       const { said, code: ended } = await runLine(line);
       console.log(`$ ${line}\n${said}exit ${ended}\n`);
-      // A test of its own, so that one run shows all commands that fail.
+      // A subtest, so that one run reports every failing command.
       await t.test(line, () => {
-        assert.match(said, says, `${line} has printed:\n${said}`);
-        assert.equal(ended, code, `${line} has ended with ${ended}, and printed:\n${said}`);
+        assert.match(said, says, `${line} printed:\n${said}`);
+        assert.equal(ended, code, `${line} exited with ${ended} and printed:\n${said}`);
       });
-      blocks.push(`\`\`\`console\n$ ${line}${code === 0 ? '' : `   # exit code ${code}`}\n${said}\`\`\`\n`);
+      blocks.push(`$ ${line}${code === 0 ? '' : `   # exit code ${code}`}\n${said}`);
     },
     transcript: () => blocks.join('\n').replaceAll(place.namespace, 'team-a').replaceAll(folder, '/home/me'),
   };
 };
 
-export const PAGES = join(import.meta.dirname, '../../../docs/kubectl-etcd');
-export const updatesPages = process.env.UPDATE_TRANSCRIPTS === '1';
-const HEADING = '## Transcript\n';
+const TRANSCRIPTS = join(import.meta.dirname, 'transcripts');
 
-/** Times and names differ in each run, so only commands and exit codes are compared. `UPDATE_TRANSCRIPTS=1` writes the page. */
+/**
+ * Compares the session with a recorded transcript. Times and names vary between runs, so only commands and exit codes
+ * are compared. Set `UPDATE_TRANSCRIPTS=1` to record it again.
+ */
 export const assertInPage = async (name: string, terminal: Terminal): Promise<void> => {
-  const path = join(PAGES, name);
-  const [head, shown = ''] = (await readFile(path, 'utf8')).split(HEADING);
-  if (updatesPages) await writeFile(path, `${head}${HEADING}\n${terminal.transcript()}`);
-  else assert.deepEqual(shown.match(/^\$ .*/gm), terminal.transcript().match(/^\$ .*/gm));
+  const path = join(TRANSCRIPTS, name);
+  if (process.env.UPDATE_TRANSCRIPTS === '1') await writeFile(path, terminal.transcript());
+  else assert.deepEqual((await readFile(path, 'utf8')).match(/^\$ .*/gm), terminal.transcript().match(/^\$ .*/gm));
 };
