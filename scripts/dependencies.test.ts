@@ -16,8 +16,8 @@ test('each dependency is pinned to one version, so that two installations run th
 });
 
 test('each dependency is listed with its reason, and no removed dependency is still listed', async () => {
-  const decision = await readFile(join(root, 'docs/decisions/0008-dependencies.md'), 'utf8');
-  const named = decision
+  const page = await readFile(join(root, 'docs/design/packaging.md'), 'utf8');
+  const named = page
     .split('\n')
     .filter((line) => line.startsWith('| `'))
     .flatMap((line) => [...(line.split('|')[1] ?? '').matchAll(/`([^`]+)`/g)].map(([, name]) => name));
