@@ -27,7 +27,7 @@ async function follow({ cluster }: Place, words: string, more = ''): Promise<voi
 /** The runbooks lead a person through this. It must keep the values of the installation. */
 async function installsAgainWithHelm(place: Place): Promise<void> {
   await follow(place, '## With Helm', "--set 'runtime.args={--workers=32}'");
-  const [saveValues] = await stepsOf('alerts.md', 'Install the operator again');
+  const [saveValues] = await stepsOf('runbooks/operator-down.md', 'Reinstall the operator');
   await run(['sh', '-ec', saveValues], { cwd: releaseFolder, env: place.cluster.env });
   await place.cluster.kubectl(['-n', systemNamespace, 'delete', 'deployments', '--all']);
   await follow(place, '## With Helm', '-f values.yaml');

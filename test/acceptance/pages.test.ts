@@ -95,17 +95,17 @@ test(
     try {
       await faults.stopNode(node, 'power');
       await condition(() => claimIn(place, 'demo'), 'Degraded', { reason: 'NodeLost' }, longWait);
-      const output = await follow('Are clients served?');
+      const output = await follow('Diagnosis');
       t.diagnostic(output);
       assert.match(output, new RegExp(`node ${node} has not been ready.*replaced from`));
       await follow('The node will not come back');
       assert.equal((await claimIn(place, 'demo')).status?.readyMembers, 3);
-      await follow('The member finds no node');
+      await follow('The member is unschedulable');
     } finally {
       await faults.startNode(node);
     }
     await nodeIsBack(connection, node);
-    await follow('Afterwards');
+    await follow('Spread the members again');
     const staying = (await podsOf(place, 'demo')).filter(({ metadata }) => metadata.deletionTimestamp === undefined);
     assert.equal(new Set(staying.map(({ spec }) => spec?.nodeName)).size, 3);
   }),
