@@ -8,31 +8,28 @@ import { allWrongImports, wrongImports } from './imports.ts';
 
 const root = join(import.meta.dirname, '..');
 
-describe('rooms', () => {
+describe('import rules', () => {
   const members = 'runtime/core/bootstrap/rules.ts';
-  it('are imported from above, and within themselves', () => {
+  it('allow imports from the same layer and from lower layers', () => {
     const down = [`import { named } from '../cluster/rule.ts';`, `import { allPods } from './standing.ts';`];
     assert.deepEqual(wrongImports(members, down.join('\n')), []);
   });
-  it('are not imported from below, not even for a type, since that would make a circle', () => {
+  it('reject imports from a higher layer, even of a type', () => {
     assert.deepEqual(wrongImports(members, `import type {\n  Consent,\n} from '../quorum-loss/consent.ts';`), [
-      `${members} imports runtime/core/quorum-loss/consent.ts, which is above it in the list ROOMS: move what both need down to bootstrap`,
+      `${members} imports runtime/core/quorum-loss/consent.ts, which is above it in LAYERS: move the shared code down to bootstrap`,
     ]);
     for (const source of [
       `import { observe } from '../../controllers/observe/observe.ts';`,
       `export * from '../../controllers/observe/observe.ts';`,
       `const { observe } = await import('../../controllers/observe/observe.ts');`,
     ]) {
-      assert.match(
-        wrongImports(members, source).join(),
-        /is above it in the list ROOMS: move what both need down to core/,
-      );
+      assert.match(wrongImports(members, source).join(), /is above it in LAYERS: move the shared code down to core/);
     }
   });
-  it('are closed to all other folders if they are for the machines of people', () => {
+  it('isolate the plugin from the operator', () => {
     assert.match(
       wrongImports('runtime/core/plan.ts', `import { judge } from '../../kubectl/cluster/health.ts';`).join(),
-      /nothing outside kubectl\/ may do that/,
+      /kubectl\/ must not be imported from outside/,
     );
     assert.match(
       wrongImports('kubectl/cluster/health.ts', `import { plan } from '../../runtime/core/plan.ts';`).join(),
@@ -40,40 +37,57 @@ describe('rooms', () => {
     );
     assert.deepEqual(wrongImports('kubectl/cluster/health.ts', `import { REASONS } from '../../api/reasons.ts';`), []);
   });
-  it('hold the rules of the operator for one command of kubectl, which loads them when it needs them', () => {
+  it('allow the plugin to load the operator rules only lazily', () => {
     const rules = `import { plan } from '../../runtime/core/plan.ts';`;
     assert.deepEqual(wrongImports('kubectl/simulate/simulate.ts', rules), []);
     const command = 'kubectl/commands/plan/command.ts';
-    for (const late of [
+    for (const lazy of [
       `import type { Installed } from '../../simulate/simulate.ts';`,
       `const { foresee } = await import('../../lazy.ts');`,
     ]) {
-      assert.deepEqual(wrongImports(command, late), []);
+      assert.deepEqual(wrongImports(command, lazy), []);
     }
     assert.match(
       wrongImports(command, `import { foresee } from '../../lazy.ts';`).join(),
-      /loads kubectl\/lazy\.ts at each start/,
+      /loads kubectl\/lazy\.ts at every start/,
     );
   });
-  it('are all in the list, so that a new one gets its place', () => {
-    assert.match(wrongImports('runtime/core/policy/limits.ts', '').join(), /limits\.ts: add policy to ROOMS/);
+  it('reject imports of runtime/ from functions/, except in tests', () => {
+    const source = `import type { Clock } from '../../runtime/ports/clock.ts';`;
+    assert.deepEqual(wrongImports('functions/server/runner.ts', source), [
+      'functions/server/runner.ts imports runtime/ports/clock.ts, but functions/ must not import runtime/: move the shared code to api/',
+    ]);
+    assert.deepEqual(wrongImports('functions/server/runner.test.ts', source), []);
   });
-  it('are kept in this repository', async () => {
+  it('reject imports of test/ from scripts/, except in tests', () => {
+    const source = `import { connect } from '../../test/cluster/cluster.ts';`;
+    for (const path of ['scripts/release/build.ts', 'scripts/lib/builds.ts']) {
+      assert.deepEqual(wrongImports(path, source), [
+        `${path} imports test/cluster/cluster.ts, but scripts/ must not import test/: move the shared code to scripts/lib/`,
+      ]);
+    }
+    assert.deepEqual(wrongImports('scripts/release/build.test.ts', source), []);
+    assert.deepEqual(wrongImports('scripts/release/build.ts', `import { run } from '../lib/command.ts';`), []);
+  });
+  it('require a new directory to be listed as a layer', () => {
+    assert.match(wrongImports('runtime/core/policy/limits.ts', '').join(), /limits\.ts: add policy to LAYERS/);
+  });
+  it('hold in this repository', async () => {
     assert.deepEqual(await allWrongImports(root), []);
   });
 });
 
 describe('the linter', () => {
-  /** Lints sources with this repository's settings. @returns the rules that each path breaks */
+  /** Lints sources with this repository's settings. @returns the rules that each path violates */
   const lint = async (sources: Readonly<Record<string, string>>): Promise<Record<string, string[]>> => {
-    const folder = await mkdtemp(join(tmpdir(), 'etcd-operator-lint-'));
+    const directory = await mkdtemp(join(tmpdir(), 'etcd-operator-lint-'));
     try {
-      for (const file of ['biome.json', 'scripts/pure.grit']) await cp(join(root, file), join(folder, file));
+      for (const file of ['biome.json', 'scripts/pure.grit']) await cp(join(root, file), join(directory, file));
       for (const [path, source] of Object.entries(sources)) {
-        // Fails if a folder was renamed. biome.json would no longer name it, and the linter would find nothing here.
+        // Fails if a directory was renamed, because biome.json would then no longer cover it.
         await access(join(root, dirname(path)));
-        await mkdir(dirname(join(folder, path)), { recursive: true });
-        await writeFile(join(folder, path), source);
+        await mkdir(dirname(join(directory, path)), { recursive: true });
+        await writeFile(join(directory, path), source);
       }
       const options = [
         '--vcs-enabled=false',
@@ -82,40 +96,40 @@ describe('the linter', () => {
         '--reporter=github',
       ];
       const { stdout } = spawnSync(join(root, 'node_modules/.bin/biome'), ['lint', ...options], {
-        cwd: folder,
+        cwd: directory,
         encoding: 'utf8',
       });
       const broken: Record<string, string[]> = {};
       for (const [, rule = '', path = ''] of stdout.matchAll(/^::error title=([^,]+),file=([^,]+)/gm)) {
-        broken[relative(folder, path)] = [...(broken[relative(folder, path)] ?? []), rule];
+        broken[relative(directory, path)] = [...(broken[relative(directory, path)] ?? []), rule];
       }
       return broken;
     } finally {
-      await rm(folder, { recursive: true, force: true });
+      await rm(directory, { recursive: true, force: true });
     }
   };
 
-  const ofTheWorld: Readonly<Record<string, readonly [source: string, rule: string]>> = {
-    'a module of Node': [`export { readFile } from 'node:fs';`, 'lint/style/noRestrictedImports'],
-    'a type of Node': [`export type { Stats } from 'node:fs';`, 'lint/style/noRestrictedImports'],
-    'a package for its effects': [`import 'pino';`, 'lint/style/noRestrictedImports'],
+  const sideEffects: Readonly<Record<string, readonly [source: string, rule: string]>> = {
+    'a Node module': [`export { readFile } from 'node:fs';`, 'lint/style/noRestrictedImports'],
+    'a Node type': [`export type { Stats } from 'node:fs';`, 'lint/style/noRestrictedImports'],
+    'a side-effect import': [`import 'pino';`, 'lint/style/noRestrictedImports'],
     'a package by dynamic import': [`export const etcd = await import('etcd3');`, 'lint/style/noRestrictedImports'],
     'an adapter': [`export * from '../adapters/system-clock.ts';`, 'lint/style/noRestrictedImports'],
-    'the server of functions': [`export * from '../server/wire.ts';`, 'lint/style/noRestrictedImports'],
+    'the function server': [`export * from '../server/wire.ts';`, 'lint/style/noRestrictedImports'],
     'the environment': ['export const debug = process.env.DEBUG;', 'lint/style/noRestrictedGlobals'],
     'the network': [`export const answer = await fetch('http://x');`, 'lint/style/noRestrictedGlobals'],
     output: ['console.log(1);', 'lint/style/noRestrictedGlobals'],
     'the clock': ['export const now = Date.now();', 'plugin'],
-    'the present as a date': ['export const now = new Date();', 'plugin'],
-    chance: ['export const token = Math.random();', 'plugin'],
+    'the current date': ['export const now = new Date();', 'plugin'],
+    randomness: ['export const token = Math.random();', 'plugin'],
   };
-  const plantedIn = (folders: readonly string[]): { path: string; source: string; rule: string }[] =>
-    folders.flatMap((folder) =>
-      Object.entries(ofTheWorld).map(([what, [source, rule]]) => ({ path: `${folder}/${what}.ts`, source, rule })),
+  const violationsIn = (directories: readonly string[]): { path: string; source: string; rule: string }[] =>
+    directories.flatMap((directory) =>
+      Object.entries(sideEffects).map(([what, [source, rule]]) => ({ path: `${directory}/${what}.ts`, source, rule })),
     );
 
   it('allows no side effects in pure code', async () => {
-    const planted = plantedIn([
+    const violations = violationsIn([
       'api',
       'functions/composing',
       'functions/members',
@@ -123,16 +137,16 @@ describe('the linter', () => {
       'runtime/core',
       'runtime/ports',
     ]);
-    const found = await lint(Object.fromEntries(planted.map(({ path, source }) => [path, source])));
-    assert.deepEqual(found, Object.fromEntries(planted.map(({ path, rule }) => [path, [rule]])));
+    const found = await lint(Object.fromEntries(violations.map(({ path, source }) => [path, source])));
+    assert.deepEqual(found, Object.fromEntries(violations.map(({ path, rule }) => [path, [rule]])));
   });
 
   it('allows side effects in all other code', async () => {
-    const planted = plantedIn(['functions/server', 'runtime/adapters']);
-    assert.deepEqual(await lint(Object.fromEntries(planted.map(({ path, source }) => [path, source]))), {});
+    const violations = violationsIn(['functions/server', 'runtime/adapters']);
+    assert.deepEqual(await lint(Object.fromEntries(violations.map(({ path, source }) => [path, source]))), {});
   });
 
-  it('allows pure code types of Kubernetes, shapes of ports and a given instant', async () => {
+  it('allows Kubernetes types, port types and a given timestamp in pure code', async () => {
     const source = [
       `export type { Pod } from 'kubernetes-types/core/v1.js';`,
       `export type { Clock } from '../ports/clock.ts';`,
@@ -141,12 +155,12 @@ describe('the linter', () => {
     assert.deepEqual(await lint({ 'runtime/core/plan.ts': source.join('\n') }), {});
   });
 
-  it('finds files that import each other', async () => {
-    const circle = {
+  it('finds import cycles', async () => {
+    const cycle = {
       'runtime/core/a.ts': `import { b } from './b.ts';\nexport const a = (): number => b();`,
       'runtime/core/b.ts': `import { a } from './a.ts';\nexport const b = (): number => a();`,
     };
     const rule = ['lint/suspicious/noImportCycles'];
-    assert.deepEqual(await lint(circle), { 'runtime/core/a.ts': rule, 'runtime/core/b.ts': rule });
+    assert.deepEqual(await lint(cycle), { 'runtime/core/a.ts': rule, 'runtime/core/b.ts': rule });
   });
 });

@@ -1,14 +1,14 @@
 /**
- * Checks the imports between rooms. A room is a folder in the list ROOMS. A file imports only from its own room and from rooms
- * further down in the list. So there is no circle between rooms, not even one of types. The linter finds circles of files, and
- * checks what pure code may touch: see biome.json.
+ * Checks the direction of imports. A file may import only from its own layer and from layers further down in LAYERS, which rules out
+ * cycles between layers, including type-only ones. Cycles between files and side effects in pure code are checked by the linter; see
+ * biome.json.
  */
 import { readdir, readFile } from 'node:fs/promises';
 import { dirname, join, normalize } from 'node:path';
 
-/** The rooms of a folder, from top to bottom. A name without a slash is a folder, or a file that has no room. */
-const ROOMS: Readonly<Record<string, readonly string[]>> = {
-  // The core decides. Controllers and adapters carry out its decisions, so they import it. All import the ports, which are interfaces.
+/** The layers of each directory, from top to bottom. A layer is a subdirectory or a single file. */
+const LAYERS: Readonly<Record<string, readonly string[]>> = {
+  // Controllers and adapters execute the core's decisions, so they import it. The ports are interfaces that all of them import.
   'runtime/': ['main.ts', 'agent', 'controllers', 'adapters', 'core', 'ports', 'crds'],
   'runtime/core/': [
     'report',
@@ -74,18 +74,18 @@ const ROOMS: Readonly<Record<string, readonly string[]>> = {
 };
 
 /**
- * Folders that nothing outside them imports, with what they may import themselves. `kubectl` runs on the machines of people: it has
- * to start fast, and the operator must not depend on it.
+ * Directories that no other shipped code may import, with the paths that they may import themselves. The plugin runs on users' machines: it
+ * has to start fast, and the operator must not depend on it.
  */
-const APART: Readonly<Record<string, readonly string[]>> = {
+const ISOLAZYD: Readonly<Record<string, readonly string[]>> = {
   'kubectl/': ['api/', 'runtime/ports/kube.ts', 'runtime/adapters/kube/', 'package.json'],
 };
 
 /**
- * The rooms of `kubectl` that only one command needs. The rest of the program loads them only then: `simulate` carries out an edit on a
- * copy of a cluster, by the operator's own rules, and these are more code than all other commands together. `browser` is a page.
+ * Plugin modules that must be loaded lazily, with the additional paths that they may import. `simulate` dry-runs an edit with the
+ * operator's own rules, which are more code than all other commands together. `browser` runs in the web page.
  */
-const LATE: Readonly<Record<string, readonly string[]>> = {
+const LAZY: Readonly<Record<string, readonly string[]>> = {
   'kubectl/simulate/': ['functions/', 'runtime/core/', 'runtime/ports/'],
   'kubectl/lazy.ts': [
     'runtime/controllers/preflight.ts',
@@ -98,73 +98,88 @@ const LATE: Readonly<Record<string, readonly string[]>> = {
   'kubectl/commands/ui/browser/': [],
 };
 
+/** Imports that are forbidden outside tests, although both directories may be imported from elsewhere. */
+const FORBIDDEN: readonly { readonly from: string; readonly to: string; readonly fix: string }[] = [
+  { from: 'functions/', to: 'runtime/', fix: 'move the shared code to api/' },
+  { from: 'scripts/', to: 'test/', fix: 'move the shared code to scripts/lib/' },
+];
+
 const isTest = (path: string): boolean => /\.test\.ts$|\.fixture\.ts$/.test(path);
 
-/** The files of this repository that a source imports, types included. */
-const importsOf = (path: string, source: string): string[] =>
+/** Returns the repository files that a source file imports, including type-only imports. */
+const parseImports = (path: string, source: string): string[] =>
   [...source.matchAll(/\b(?:from|import)\s*\(?\s*'(\.[^']+)'/g)].map(([, from = '']) =>
     normalize(join(dirname(path), from)),
   );
 
-const acrossBorders = (path: string, source: string): string[] =>
-  Object.entries(APART).flatMap(([folder, allowed]) => {
-    if (isTest(path)) return [];
-    const imported = importsOf(path, source);
-    const late = Object.entries(LATE).flatMap(([room, rules]) => (path.startsWith(room) ? rules : []));
-    return path.startsWith(folder)
+const isolationViolations = (path: string, source: string): string[] =>
+  Object.entries(ISOLAZYD).flatMap(([directory, allowed]) => {
+    // Scripts are not shipped, and they import the plugin to generate its reference.
+    if (isTest(path) || path.startsWith('scripts/')) return [];
+    const imported = parseImports(path, source);
+    const lazy = Object.entries(LAZY).flatMap(([layer, rules]) => (path.startsWith(layer) ? rules : []));
+    return path.startsWith(directory)
       ? imported
           .filter(
-            (target) => !target.startsWith(folder) && ![...allowed, ...late].some((one) => target.startsWith(one)),
+            (target) => !target.startsWith(directory) && ![...allowed, ...lazy].some((one) => target.startsWith(one)),
           )
-          .map((target) => `${path} imports ${target}, but ${folder} may import only ${allowed.join(', ')}`)
+          .map((target) => `${path} imports ${target}, but ${directory} may import only ${allowed.join(', ')}`)
       : imported
-          .filter((target) => target.startsWith(folder))
-          .map((target) => `${path} imports ${target}, but nothing outside ${folder} may do that`);
+          .filter((target) => target.startsWith(directory))
+          .map((target) => `${path} imports ${target}, but ${directory} must not be imported from outside`);
   });
 
-/** What a file loads at once, without types. */
-const loadedBy = (path: string, source: string): string[] =>
-  importsOf(path, source.replaceAll(/^(?:import|export) type [^;]*;/gm, '').replaceAll(/\bimport\([^)]*\)/g, ''));
+const forbiddenImports = (path: string, source: string): string[] =>
+  FORBIDDEN.filter(({ from }) => path.startsWith(from) && !isTest(path)).flatMap(({ from, to, fix }) =>
+    parseImports(path, source)
+      .filter((target) => target.startsWith(to))
+      .map((target) => `${path} imports ${target}, but ${from} must not import ${to}: ${fix}`),
+  );
 
-const tooEarly = (path: string, source: string): string[] => {
-  const isLate = (file: string): boolean => Object.keys(LATE).some((room) => file.startsWith(room));
-  return !path.startsWith('kubectl/') || isLate(path) || isTest(path)
+/** Returns the static imports of a file that remain at run time. */
+const staticImports = (path: string, source: string): string[] =>
+  parseImports(path, source.replaceAll(/^(?:import|export) type [^;]*;/gm, '').replaceAll(/\bimport\([^)]*\)/g, ''));
+
+const eagerImports = (path: string, source: string): string[] => {
+  const isLazy = (file: string): boolean => Object.keys(LAZY).some((layer) => file.startsWith(layer));
+  return !path.startsWith('kubectl/') || isLazy(path) || isTest(path)
     ? []
-    : loadedBy(path, source)
-        .filter(isLate)
-        .map((target) => `${path} loads ${target} at each start: write await import('…') where it is needed`);
+    : staticImports(path, source)
+        .filter(isLazy)
+        .map((target) => `${path} loads ${target} at every start: use await import('…') where it is needed`);
 };
 
-/** What is wrong with the imports of one file, a sentence each. */
+/** Returns one message for each invalid import of a file. */
 export const wrongImports = (path: string, source: string): string[] => [
-  ...acrossBorders(path, source),
-  ...tooEarly(path, source),
-  ...betweenRooms(path, source),
+  ...isolationViolations(path, source),
+  ...forbiddenImports(path, source),
+  ...eagerImports(path, source),
+  ...layerViolations(path, source),
 ];
 
-const betweenRooms = (path: string, source: string): string[] =>
-  Object.entries(ROOMS).flatMap(([folder, rooms]) => {
-    if (!path.startsWith(folder) || isTest(path)) return [];
-    const roomOf = (file: string): string => file.slice(folder.length).split('/')[0] ?? '';
-    const own = rooms.indexOf(roomOf(path));
+const layerViolations = (path: string, source: string): string[] =>
+  Object.entries(LAYERS).flatMap(([directory, layers]) => {
+    if (!path.startsWith(directory) || isTest(path)) return [];
+    const layerName = (file: string): string => file.slice(directory.length).split('/')[0] ?? '';
+    const own = layers.indexOf(layerName(path));
     if (own < 0)
       return [
-        `${path}: add ${roomOf(path)} to ROOMS in scripts/imports.ts, above what it imports and below what imports it`,
+        `${path}: add ${layerName(path)} to LAYERS in scripts/imports.ts, above what it imports and below what imports it`,
       ];
-    return importsOf(path, source)
-      .filter((target) => target.startsWith(folder) && rooms.indexOf(roomOf(target)) < own)
+    return parseImports(path, source)
+      .filter((target) => target.startsWith(directory) && layers.indexOf(layerName(target)) < own)
       .map(
         (target) =>
-          `${path} imports ${target}, which is above it in the list ROOMS: move what both need down to ${roomOf(path)}`,
+          `${path} imports ${target}, which is above it in LAYERS: move the shared code down to ${layerName(path)}`,
       );
   });
 
-/** All wrong imports of the repository, in order of path. */
+/** Returns the invalid imports of the whole repository, sorted by path. */
 export const allWrongImports = async (root: string): Promise<string[]> => {
-  const inFolders = ['api', 'functions', 'kubectl', 'runtime'].map(async (folder) =>
-    (await readdir(join(root, folder), { recursive: true })).map((name) => `${folder}/${name}`),
+  const listings = ['api', 'functions', 'kubectl', 'runtime', 'scripts'].map(async (directory) =>
+    (await readdir(join(root, directory), { recursive: true })).map((name) => `${directory}/${name}`),
   );
-  const paths = (await Promise.all(inFolders)).flat().filter((name) => name.endsWith('.ts'));
+  const paths = (await Promise.all(listings)).flat().filter((name) => name.endsWith('.ts'));
   const found = paths.sort().map(async (path) => wrongImports(path, await readFile(join(root, path), 'utf8')));
   return (await Promise.all(found)).flat();
 };
