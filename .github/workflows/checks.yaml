@@ -13,7 +13,7 @@ jobs:
     timeout-minutes: 120
     steps:
       - uses: actions/checkout@08c6903cd8c0fde910a37f88322edcfb5dd907a8 # v5.0.0
-      # The tests start a cluster of their own, which needs root. A release has to pass their variants too.
+      # Runs npm test and npm run test:integration, whose local cluster needs root. Releases also run the variants.
       - run: sudo env "PATH=$PATH" .ci/run ${{ startsWith(github.ref, 'refs/tags/') && '--variants' || '' }}
   release:
     if: startsWith(github.ref, 'refs/tags/')

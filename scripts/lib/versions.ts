@@ -18,7 +18,7 @@ export const versions = {
   fluxRuntime: '0.117.0',
 } as const;
 
-/** The oldest supported version of Kubernetes. `npm test` runs the schema and chart tests against its API server, too. */
+/** The oldest supported version of Kubernetes. The schema and chart tests also run against its API server. */
 export const oldestKubernetes = '1.30.3';
 
 /** The patch release that tests use for each supported minor version of Kubernetes, oldest first. */

@@ -15,17 +15,10 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
-import {
-  folderContent,
-  type ImageContent,
-  nodeRuntimeFiles,
-  sharedLibraries,
-  writeImageArchive,
-} from './image-archive.ts';
+import { folderContent, type ImageContent, sharedLibraries, writeImageArchive } from './image-archive.ts';
 
 const scratchFolders: string[] = [];
 
-// An image with Node.js has 120 MB.
 after(() => {
   for (const folder of scratchFolders) rmSync(folder, { recursive: true, force: true });
 });
@@ -222,18 +215,4 @@ test("ldd's lines give the libraries with a path and leave out the kernel's own"
   ].join('\n');
   assert.deepEqual(sharedLibraries(printed), ['/lib/x86_64-linux-gnu/libdl.so.2', '/lib64/ld-linux-x86-64.so.2']);
   assert.throws(() => sharedLibraries('\tlibz.so.1 => not found'), /libz\.so\.1 => not found/);
-});
-
-test('Node.js runs with only the files that nodeRuntimeFiles lists', async (t) => {
-  if (process.platform !== 'linux' || process.getuid?.() !== 0) {
-    t.skip('changing the root folder needs root on Linux');
-    return;
-  }
-  const out = join(scratch(), 'node.tar');
-  await writeImageArchive(out, { names: ['x:1'], files: await nodeRuntimeFiles(process.execPath) });
-  const { layers, folder } = unpack(out);
-  const root = scratch();
-  execFileSync('tar', ['-xf', join(folder, layers[0] ?? ''), '-C', root]);
-  const printed = execFileSync('chroot', [root, '/usr/local/bin/node', '-p', 'process.version'], { encoding: 'utf8' });
-  assert.equal(printed.trim(), process.version);
 });

@@ -1,7 +1,6 @@
 /**
- * A variant tests on the real cluster another case of what a neighbouring test shows, such as one more kind of TLS. All variants
- * together would take `npm test` far beyond its budget. So they run only with `npm test -- --variants`, and before each release.
- * A file that has only such tests ends with `.variant.ts` and uses `test`.
+ * A variant is an additional case of a cluster test, such as another TLS combination. Variants take too long for every change, so
+ * they run only with `--variants`, which a release has to pass. A file that contains only variants ends with `.variant.ts` and uses `test`.
  */
 import { test } from 'node:test';
 

@@ -2,16 +2,16 @@
  * Runs test files of this folder one after the other with one API server. Each file still starts its own server if it runs alone.
  * The files use other names for their objects, because nothing is deleted between them.
  */
-import { readdirSync } from 'node:fs';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { after, describe } from 'node:test';
+import { findFiles, schemaTests } from '../runner/suites.ts';
 import { shareApiServer } from './apiserver.ts';
 
 /** These files install admission policies, which would refuse objects of the other files. */
 const WITH_POLICIES = /^(guard|.*policy)\.test\.ts$/;
 
-/** These files check generated code and descriptions, which are the same with every version of Kubernetes. */
-const VERSION_INDEPENDENT = /^(definitions|generated|schema)\.test\.ts$/;
+/** These files check the definitions and their descriptions, which are the same with every version of Kubernetes. */
+const VERSION_INDEPENDENT = /^(definitions|schema)\.test\.ts$/;
 
 /**
  * Runs either the files with admission policies or all others. So the two groups can run at the same time.
@@ -20,8 +20,7 @@ const VERSION_INDEPENDENT = /^(definitions|generated|schema)\.test\.ts$/;
 export const runTogether = async (which: 'with policies' | 'without policies', version?: string): Promise<void> => {
   const server = await shareApiServer(version);
   after(() => server[Symbol.asyncDispose]());
-  const files = readdirSync(import.meta.dirname).filter((name) => name.endsWith('.test.ts'));
-  for (const file of files.toSorted()) {
+  for (const file of findFiles(schemaTests).map((path) => basename(path))) {
     if (WITH_POLICIES.test(file) !== (which === 'with policies')) continue;
     if (version !== undefined && VERSION_INDEPENDENT.test(file)) continue;
     // Without its own suite, the preparations of all files would run before the first test.

@@ -1,0 +1,217 @@
+/** Assigns every test file to a part and a level, or to a long suite that has its own npm script. */
+import { globSync } from 'node:fs';
+import { join } from 'node:path';
+
+export const root = join(import.meta.dirname, '../..');
+
+/** `node` is what `npm test` runs, `integration` what `npm run test:integration` runs. */
+export type Level = 'node' | 'integration';
+
+/** `binaries`: etcd, kube-apiserver, Crossplane and Helm are in the cache. `operator`: the operator runs on a cluster. */
+export type Requirement = 'node' | 'binaries' | 'operator';
+
+/** Glob patterns, relative to the repository root. */
+export type FileSet = { readonly include: readonly string[]; readonly exclude?: readonly string[] };
+
+/** Test files that run together. The groups of a part run one after the other. */
+export type Group = {
+  readonly files: readonly FileSet[];
+  /** Files that import the test files in `loads`, so that these share processes. They start before `files`. */
+  readonly loaders?: { readonly entry: FileSet; readonly loads: FileSet };
+  readonly concurrency: number;
+  /** The tests leave the cluster intact, so it is checked and repaired once instead of before each file. */
+  readonly keepsClusterIntact?: true;
+  readonly nodeOptions?: readonly string[];
+};
+
+/** A part whose tests have different requirements has one entry per level, and selecting it by name runs both. */
+export type Part = {
+  readonly name: string;
+  readonly description: string;
+  readonly requires: Requirement;
+  /** Runs concurrently with `faults`, which mostly waits and leaves the CPUs idle. Such parts run one at a time. */
+  readonly background?: true;
+  /** `check` runs scripts/check.ts instead of test files. */
+  readonly groups: readonly Group[] | 'check';
+};
+
+/** Suites that belong to neither level, by the name of their npm script. */
+export const longSuites: Readonly<Record<string, FileSet>> = {
+  acceptance: { include: ['test/acceptance/*.test.ts'] },
+  gitops: { include: ['test/gitops/*.test.ts'] },
+};
+
+/** Directories whose tests belong to a part other than `unit`, or to a long suite. */
+const notUnit = ['runtime/adapters/etcd/**', 'test/{acceptance,chart,contract,e2e,gitops,golden,release,schema}/**'];
+
+/** These tests bundle or start the project's executables. */
+const bundleTests = [
+  'scripts/release/{bill-of-materials,build,image-archive,plugin-files}.test.ts',
+  'deploy/argocd/health.test.ts',
+  'kubectl/main.test.ts',
+  'scripts/policy.test.ts',
+];
+
+/** Slow unit tests, which get a process each. They start slowest first, so that no CPU is idle at the end. */
+const slowestUnitTests = ['test/controllers/stories-*.test.ts'];
+const slowUnitTests = ['test/controllers/{bad-days,many}.test.ts', 'test/{model,scenarios}/*.test.ts'];
+
+const nodeOnlyContracts = [
+  'runtime/adapters/etcd/{faults,health-probe,hostile-answers,message-fields}.test.ts',
+  'test/contract/{kube-in-process,s3-options}.test.ts',
+];
+
+/** Contract tests that use the cluster's servers, so they must finish before `faults` disrupts those. */
+const contractsOnCluster = ['test/contract/{kube,retention,snapshot-store}.test.ts'];
+
+const nodeOnlySchemaTests = ['test/schema/generated.test.ts'];
+
+/** The schema tests that share API servers; see test/schema/together.ts. */
+export const schemaTests: FileSet = { include: ['test/schema/*.test.ts'], exclude: nodeOnlySchemaTests };
+
+/** These tests stop nodes or the API server, so the cluster is checked and repaired between them. */
+const machineFaults = ['test/e2e/faults/{control-plane,node-loss,restore-kills}.test.ts'];
+
+/** These tests inject faults that do not affect each other, so they run concurrently. */
+const isolatedFaults = ['test/e2e/faults/{cert-manager,drain,snapshot-kills}.test.ts'];
+
+const testsIn = (directory: string): string => `${directory}/**/*.{test,variant}.ts`;
+
+/** All parts in the order in which they run, fastest feedback first. */
+export const parts: readonly Part[] = [
+  { name: 'check', description: 'types, lint, generated files, imports', requires: 'node', groups: 'check' },
+  {
+    name: 'unit',
+    description: 'unit tests, property tests, scenarios',
+    requires: 'node',
+    groups: [
+      {
+        loaders: {
+          entry: { include: ['test/together-*.ts'] },
+          loads: {
+            include: ['**/*.test.ts'],
+            exclude: [...notUnit, ...bundleTests, ...slowestUnitTests, ...slowUnitTests],
+          },
+        },
+        files: [{ include: slowestUnitTests }, { include: slowUnitTests }],
+        concurrency: 2,
+        // These tests allocate many short-lived objects, and a larger young generation means fewer garbage collections.
+        nodeOptions: ['--min-semi-space-size=64'],
+      },
+    ],
+  },
+  {
+    name: 'bundles',
+    description: "the project's executables, bundled and started",
+    requires: 'node',
+    groups: [{ files: [{ include: bundleTests }], concurrency: 2 }],
+  },
+  {
+    name: 'contract',
+    description: 'adapters against in-process servers',
+    requires: 'node',
+    groups: [{ files: [{ include: nodeOnlyContracts }], concurrency: 2 }],
+  },
+  {
+    name: 'schema',
+    description: 'the code generator',
+    requires: 'node',
+    groups: [{ files: [{ include: nodeOnlySchemaTests }], concurrency: 1 }],
+  },
+  {
+    name: 'e2e',
+    description: 'EtcdClusters and repairs on the test cluster, and the contracts of its servers',
+    requires: 'operator',
+    groups: [
+      {
+        files: [{ include: [...contractsOnCluster, testsIn('test/e2e')], exclude: ['test/e2e/faults/**'] }],
+        concurrency: 3,
+        keepsClusterIntact: true,
+      },
+    ],
+  },
+  {
+    name: 'contract',
+    description: 'each port against its fake and against real etcd and S3; kubectl etcd ui in a browser',
+    requires: 'binaries',
+    background: true,
+    groups: [
+      {
+        files: [
+          {
+            include: ['test/contract/**/*.test.ts', 'runtime/adapters/etcd/**/*.test.ts'],
+            exclude: [...contractsOnCluster, ...nodeOnlyContracts],
+          },
+        ],
+        concurrency: 1,
+      },
+    ],
+  },
+  {
+    name: 'schema',
+    description: 'the CRDs and the Helm chart on the oldest and newest API server, and the release artifacts',
+    requires: 'binaries',
+    background: true,
+    groups: [
+      {
+        loaders: { entry: { include: ['test/schema/*{with,without}-policies.ts'] }, loads: schemaTests },
+        files: [{ include: [testsIn('test/{chart,release}')] }],
+        concurrency: 2,
+      },
+    ],
+  },
+  {
+    name: 'golden',
+    description: "compositions rendered by Crossplane's CLI",
+    requires: 'binaries',
+    background: true,
+    groups: [{ files: [{ include: ['test/golden/**/*.test.ts'] }], concurrency: 2 }],
+  },
+  {
+    name: 'faults',
+    description: 'node, network and process failures',
+    requires: 'operator',
+    groups: [
+      { files: [{ include: machineFaults }], concurrency: 1 },
+      {
+        files: [{ include: [testsIn('test/e2e/faults')], exclude: [...machineFaults, ...isolatedFaults] }],
+        concurrency: 1,
+        keepsClusterIntact: true,
+      },
+      // Last, because the background parts have finished by then and the CPUs are free.
+      { files: [{ include: isolatedFaults }], concurrency: 3, keepsClusterIntact: true },
+    ],
+  },
+];
+
+export const partLevel = ({ requires }: Part): Level => (requires === 'node' ? 'node' : 'integration');
+
+/**
+ * Returns the sorted, absolute paths of a file set. Files that contain only variants are left out unless `variants` is set, because
+ * node:test counts a file without tests as one passing test.
+ */
+export function findFiles({ include, exclude = [] }: FileSet, variants = false): string[] {
+  return globSync([...include], { cwd: root, exclude: ['**/node_modules/**', 'build/**', 'dist/**', ...exclude] })
+    .filter((file) => variants || !file.endsWith('.variant.ts'))
+    .map((file) => join(root, file))
+    .sort();
+}
+
+export type Selection = {
+  readonly names: readonly string[];
+  readonly integration: boolean;
+  readonly variants: boolean;
+};
+
+/**
+ * Selects the named parts or, without names, a level. `--variants` alone selects both levels.
+ * @throws if a name is unknown
+ */
+export function selectParts({ names, integration, variants }: Selection): readonly Part[] {
+  const known = [...new Set(parts.map(({ name }) => name))];
+  const unknown = names.filter((name) => !known.includes(name));
+  if (unknown.length > 0) throw new Error(`unknown part ${unknown.join(', ')}; the parts are ${known.join(', ')}`);
+  if (names.length > 0) return parts.filter(({ name }) => names.includes(name));
+  if (variants && !integration) return parts;
+  return parts.filter((part) => partLevel(part) === (integration ? 'integration' : 'node'));
+}
