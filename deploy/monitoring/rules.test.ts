@@ -1,4 +1,4 @@
-/** Compares the alert rules with the metrics of the programs and with docs/alerts.md. */
+/** Checks the alert rules against the operator's metrics and docs/alerts.md. */
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -16,7 +16,7 @@ const { groups } = parse(await readFile(join(root, 'deploy/monitoring/rules.yaml
 };
 const rules = groups.flatMap((group) => group.rules);
 
-test('docs/alerts.md has a section for each alert, and the alert leads there', async () => {
+test('docs/alerts.md has a section for each alert, and runbook_url points to it', async () => {
   const page = await readFile(join(root, 'docs/alerts.md'), 'utf8');
   const sections = [...page.matchAll(/^## (Etcd\w+)$/gm)].map(([, name]) => name);
   assert.deepEqual(
@@ -28,13 +28,19 @@ test('docs/alerts.md has a section for each alert, and the alert leads there', a
   }
 });
 
-test('the alerts ask only for metrics of the operator that exist, with labels that they have', async () => {
+test('each section of docs/alerts.md links to a runbook', async () => {
+  const [, ...sections] = (await readFile(join(root, 'docs/alerts.md'), 'utf8')).split(/^## /m);
+  assert.equal(sections.length, rules.length);
+  for (const section of sections) assert.match(section, /\]\(runbooks\//);
+});
+
+test('the alerts use only operator metrics and labels that exist', async () => {
   const { registry } = createMetrics();
   createBackupMetrics(registry);
   for (const { alert, expr } of rules) {
     for (const [, name = '', filter = ''] of expr.matchAll(/(etcd_operator_\w+)(?:\{([^}]*)\})?/g)) {
       const metric = registry.getSingleMetric(name) as { readonly labelNames?: readonly string[] } | undefined;
-      assert.ok(metric, `${alert} asks for ${name}, which does not exist`);
+      assert.ok(metric, `${alert} uses ${name}, which does not exist`);
       for (const [, label = ''] of filter.matchAll(/(\w+)=/g)) {
         assert.ok(metric.labelNames?.includes(label), `${alert}: ${name} has no label ${label}`);
       }

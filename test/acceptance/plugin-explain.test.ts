@@ -1,6 +1,6 @@
 /**
- * Causes each fault of docs/faults on the local cluster, and checks that an alert would notice it. Prints what `kubectl etcd explain`
- * says about it, for a reader to judge.
+ * Injects each fault that docs/runbooks describes into the local cluster and checks that an alert would detect it. Prints the output
+ * of `kubectl etcd explain` for review.
  */
 
 import assert from 'node:assert/strict';
@@ -23,11 +23,12 @@ import { openTerminal } from './plugin/terminal.ts';
 const together = { ...ofData, ...ofPods, ...ofSpace, ...ofMembers, ...ofRestores };
 const alone = { ...briefOfPods, ...briefOfData, ...briefOfRestores, ...ofNodes };
 
-test('each fault in the pages is caused here', async () => {
+// In a runbook, every third-level heading names a fault.
+test('each fault in the runbooks is injected here', async () => {
   const described: string[] = [];
-  for await (const page of glob(join(import.meta.dirname, '../../docs/faults/*.md'))) {
-    const sections = (await readFile(page, 'utf8')).split(/^## /m).filter((text) => text.includes('\n- **'));
-    described.push(...sections.map((text) => text.slice(0, text.indexOf('\n'))));
+  for await (const page of glob(join(import.meta.dirname, '../../docs/runbooks/*.md'))) {
+    const headings = (await readFile(page, 'utf8')).matchAll(/^### (.*)$/gm);
+    described.push(...[...headings].map(([, fault = '']) => fault));
   }
   assert.deepEqual(Object.keys({ ...together, ...alone }).toSorted(), described.toSorted());
 });
@@ -56,10 +57,10 @@ const play = ([name, fault]: readonly [string, Fault]): void => {
   );
 };
 
-describe('faults that last, and disturb no other cluster', { concurrency: 6 }, () => {
+describe('persistent faults that affect no other cluster', { concurrency: 6 }, () => {
   Object.entries(together).forEach(play);
 });
 
-describe('faults that need the whole cluster, or a quick look', () => {
+describe('faults that are short-lived or need the whole Kubernetes cluster', () => {
   Object.entries(alone).forEach(play);
 });

@@ -1,4 +1,4 @@
-/** Causes the trouble behind an alert where that is possible, and follows its section of docs/alerts.md. Prints what the reader sees. */
+/** Causes the problem behind each alert where possible, runs the commands of its runbook, and prints their output. */
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { bucketIn } from '../e2e/bucket.ts';
@@ -11,7 +11,7 @@ import { readerIn, stepsOf } from '../e2e/reader.ts';
 const { cluster } = await connected();
 const skip = cluster.local ? false : 'needs the local cluster';
 const patience = { deadlineMs: 300_000 };
-const names = { NAME: 'demo', SCHEDULE: 'demo', MEMBER: 'demo-1' };
+const names = { SCHEDULE: 'demo', MEMBER: 'demo-1' };
 
 const onCall = async (place: Place, t: TestContext) => {
   const reader = await readerIn(place);
@@ -24,7 +24,8 @@ const onCall = async (place: Place, t: TestContext) => {
   return {
     reader,
     run,
-    follow: async (alert: string, more = {}) => run((await stepsOf('alerts.md', alert)).join(''), more),
+    follow: async (runbook: string, heading: string, more = {}) =>
+      run((await stepsOf(`runbooks/${runbook}.md`, heading)).join(''), more),
     until: (type: string, wanted: Parameters<typeof condition>[2]) =>
       condition(() => claimIn(place, 'demo'), type, wanted, patience),
   };
@@ -34,86 +35,90 @@ test(
   'a cluster that cannot start, and then cannot store its snapshots',
   { skip },
   inNamespace('unfinished', async (place, t) => {
-    const { run, follow, until } = await onCall(place, t);
+    const { follow, until } = await onCall(place, t);
     await place.apply(claim('demo', { replicas: 1, nodeSelector: { disk: 'none' } }));
     await eventually(
       'the cause is known',
       async () => assert.match(JSON.stringify((await claimIn(place, 'demo')).status), /node affinity/),
       patience,
     );
-    assert.match(await follow('Find the cluster'), new RegExp(`${place.namespace} +demo`));
-    assert.match(await follow('EtcdChangeUnfinished'), /node affinity/);
+    assert.match(await follow('README', 'Find the affected cluster'), new RegExp(`${place.namespace} +demo`));
+    assert.match(await follow('change-stuck', 'Diagnosis'), /node affinity/);
 
     const bucket = await bucketIn(cluster, 'e2e-runbooks');
     const backup = { schedule: '0 0 1 1 *', destination: { s3: bucket.location } };
     await place.apply(bucket.secret('s3', 'wrong'), claim('demo', { replicas: 1, backup }));
     await until('BackupHealthy', { reason: 'BackupFailed' });
-    const [look, take = ''] = await stepsOf('alerts.md', 'EtcdBackupUnhealthy');
-    assert.match(await run(look), /StoreAccessDenied/);
+    assert.match(await follow('backup-unhealthy', 'Diagnosis'), /StoreAccessDenied/);
     await place.apply(bucket.secret('s3'));
-    assert.match(await run(take), /is complete/);
+    assert.match(await follow('backup-unhealthy', 'Remedy'), /is complete/);
   }),
 );
 
 for (const remedy of ['Writes are refused', 'Raise the quota']) {
   test(
-    `a database that is full takes writes again after "${remedy}"`,
+    `a full database accepts writes again after "${remedy}"`,
     inNamespace('filling', async (place, t) => {
-      const { reader, run, follow, until } = await onCall(place, t);
+      const { reader, follow, until } = await onCall(place, t);
       const put = (key: string) =>
         reader.run(`printf %1200000s | kubectl etcd ctl demo --write -- put /some/prefix/${key}`);
       await place.apply(claim('demo', { replicas: 1 }));
       await ready(place, 'demo', patience);
       for (const key of 'abcd') await put(key);
-      assert.match(await follow('EtcdDatabaseFilling'), /"DBSizeInUse" : \d{7}/);
-      // With a quota below the data, the operator cannot make room by a defragmentation.
+      assert.match(await follow('database-full', 'Diagnosis'), /"DBSizeInUse" : \d{7}/);
+      await follow('database-full', 'Defragment');
+      // With a quota below the size of the data, defragmenting cannot free enough space.
       await place.apply(claim('demo', { replicas: 1, options: { quotaBackendBytes: 4 * 2 ** 20 } }));
       await eventually('writes are refused', () => assert.rejects(put('e'), /database space exceeded/), patience);
       await until('Stalled', { reason: 'SpaceExhausted' });
-      assert.match(await follow('EtcdClusterNeedsDecision'), /quotaBackendBytes/);
-      await run((await stepsOf('full-database.md', remedy))[0]);
-      await eventually('writes are taken', () => put('f'), { ...patience, everyMs: 3_000 });
+      assert.match(await follow('README', 'Diagnose a cluster'), /quotaBackendBytes/);
+      await follow('database-full', remedy);
+      await eventually('writes are accepted', () => put('f'), { ...patience, everyMs: 3_000 });
     }),
   );
 }
 
 test(
-  'a member that has to move, and a quorum that is lost',
+  'moving a member, and recovering from quorum loss',
   { skip },
   inNamespace('members', async (place, t) => {
-    const { reader, follow, until } = await onCall(place, t);
+    const { reader, run, follow, until } = await onCall(place, t);
     await place.apply(claim('demo'));
     await ready(place, 'demo', patience);
     await reader.run('kubectl etcd ctl demo --write -- put greeting hello');
-    assert.match(await follow('EtcdLeaderUnstable'), /became leader/);
+    assert.match(await follow('slow-disk', 'Diagnose leader changes'), /became leader/);
     const { metadata, spec } = await podOf(place, 'demo-1');
     const node = spec?.nodeName ?? assert.fail('the Pod has no node');
     t.after(() => cluster.kubectl(['uncordon', node]));
-    await follow('EtcdDiskSlow', { POD: metadata.name, NODE: node });
+    await follow('slow-disk', 'Move a member off a slow disk', { POD: metadata.name, NODE: node });
     assert.notEqual((await podOf(place, 'demo-1')).spec?.nodeName, node);
     await ready(place, 'demo', patience);
-    assert.match(await follow('EtcdClusterDegraded'), /demo-1 was replaced/);
+    await follow('README', 'Diagnose a cluster');
+    assert.match(await follow('README', 'Replace a member'), /demo-1 was replaced/);
     await ready(place, 'demo', patience);
 
     const lost = await Promise.all(['demo-0', 'demo-1'].map((member) => podOf(place, member)));
     await place.kubectl(['delete', 'pods,pvc', '--wait=false', ...lost.map((pod) => pod.metadata.name)]);
     await until('Available', { reason: 'QuorumLost' });
-    assert.match(await follow('EtcdQuorumLost'), /demo has its quorum/);
+    await follow('quorum-loss', 'Diagnosis');
+    // The first block needs etcdctl and a port-forward on the reader's machine.
+    const [, recover = ''] = await stepsOf('runbooks/quorum-loss.md', 'Recover from a survivor or a snapshot');
+    assert.match(await run(recover), /demo has its quorum/);
     assert.match(await reader.run('kubectl etcd ctl demo -- get greeting'), /hello/);
   }),
 );
 
 test(
-  'certificates and the operator itself, while they are well',
+  'the certificate and operator runbooks on a healthy installation',
   { skip },
   inNamespace('well', async (place, t) => {
     const { follow } = await onCall(place, t);
     await place.apply(...issuers('clients'), ...issuers('members'));
     await place.apply(claim('demo', { replicas: 1, tls: issuedBy('clients', 'members') }));
     await ready(place, 'demo', patience);
-    assert.match(await follow('EtcdCertificateExpiring'), /Certificate is up to date/);
-    assert.match(await follow('EtcdOperatorAbsent'), /^\[pod\/etcd-operator-runtime/m);
-    await follow('EtcdOperatorFailing');
-    assert.match(await follow('EtcdOperatorVeto'), /demo-report-.*tar\.gz/);
+    assert.match(await follow('certificate-expiring', 'Diagnosis'), /Certificate is up to date/);
+    assert.match(await follow('operator-down', 'The operator is not running'), /^\[pod\/etcd-operator-runtime/m);
+    await follow('operator-down', 'Reconciles are failing');
+    assert.match(await follow('operator-down', 'A safety check blocked a step'), /demo-report-.*tar\.gz/);
   }),
 );

@@ -1,4 +1,4 @@
-/** Checks that each fault sets the condition on which an alert waits. calm.test.ts checks that planned changes do not. */
+/** Checks that each fault sets the condition that an alert is based on. calm.test.ts checks that planned changes do not. */
 import assert from 'node:assert/strict';
 import type { EtcdQuorum } from '../../../../api/generated/etcdquorum.gen.ts';
 import { conditionOf } from '../../../e2e/claim.ts';
@@ -10,17 +10,17 @@ type Alarm = 'Degraded' | 'Stalled';
 /** The faults that need not set `Degraded`, with the condition that they set instead. */
 const EXCEPTIONS: Readonly<Record<string, Alarm | 'none'>> = {
   // No check compares the data of running members.
-  'A value is damaged while the member runs': 'none',
-  // The runtime ends these within seconds, and all members serve meanwhile.
-  'etcd lists a member of which nothing is left': 'none',
-  'A new member is silent while no client writes': 'none',
-  // The runtime replaces the member at once, and the member serves until then.
+  'A value is corrupted while the member runs': 'none',
+  // The controller resolves these within seconds, and all members keep serving.
+  'etcd lists an orphaned member': 'none',
+  'A new member is unresponsive in an idle cluster': 'none',
+  // The controller replaces the member immediately, and it serves until then.
   'A volume is deleted': 'none',
-  // No member is in trouble, but a person has to decide.
+  // All members are healthy, but the user has to decide.
   'etcd lists an unknown member': 'Stalled',
-  'Pods or volumes of another operator have the label of the cluster': 'Stalled',
-  // A runtime that does not run writes no condition. It has an alert of its own.
-  'The runtime is killed during a restore': 'none',
+  "Another operator's Pods or volumes have the cluster's label": 'Stalled',
+  // A stopped controller writes no conditions; EtcdOperatorAbsent covers this case.
+  'The operator restarts during a restore': 'none',
 };
 
 const reasonsOf = ({ happenings }: History<EtcdQuorum>, type: Alarm): string[] => {

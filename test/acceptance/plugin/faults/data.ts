@@ -107,11 +107,11 @@ export const ofData: Faults = {
     await harm(place, (await withFollower(place)).member, takeAway);
     await explains(/VolumeEmpty.*this should pass by itself/s);
   },
-  'Files of etcd are damaged': async ({ place, explains }) => {
+  'The data files are damaged': async ({ place, explains }) => {
     await harm(place, (await withFollower(place)).member, damage);
     await explains(/DataCorrupt.*this should pass by itself/s);
   },
-  'The files of most members are damaged': async ({ place, explains }) => {
+  'Most members have damaged files': async ({ place, explains }) => {
     await form(place);
     await Promise.all(['demo-1', 'demo-2'].map((member) => harm(place, member, damage)));
     await explains(/The last resort/);
@@ -137,7 +137,7 @@ export const ofData: Faults = {
     for (const member of members)
       assert.equal(await read(place, await addressOf(place, member), member), markOf(member));
   },
-  'A member starts with a damaged value': async ({ place, explains }) => {
+  'A member starts with a corrupt value': async ({ place, explains }) => {
     const { member } = await withFollower(place);
     await writeMark(place, member);
     await falsifyMark(place, member);
@@ -145,14 +145,14 @@ export const ofData: Faults = {
     await reports(place, member, 'DataDiffers');
     await explains(PASSES, AT_ONCE);
   },
-  'A value is damaged while the member runs': async ({ place, explains }) => {
+  'A value is corrupted while the member runs': async ({ place, explains }) => {
     const { member } = await withFollower(place);
     await writeMark(place, member);
     await falsifyMark(place, member);
     await pause(15_000);
     await explains(NOTHING);
   },
-  'A volume has the data of another cluster or member': async ({ place, explains }) => {
+  'A volume belongs to another cluster or member': async ({ place, explains }) => {
     const { member } = await withFollower(place);
     await exchangeData(place, member, VERSION);
     await explains(new RegExp(`kubectl etcd replace ${member}.*kubectl etcd retry ${member}`, 's'));
@@ -184,7 +184,7 @@ export const briefOfData: Faults = {
     await place.kubectl(['delete', 'pvc', pod.name, '--wait=false']);
     await explains(PASSES, AT_ONCE);
   },
-  'The data of one member differs': async ({ place, explains }) => {
+  "One member's data differs": async ({ place, explains }) => {
     const { member } = await withFollower(place);
     await writeMark(place, member);
     await falsifyMark(place, member);

@@ -16,7 +16,7 @@ const addByHand = async (place: Place, host: string): Promise<unknown> => {
 };
 
 export const ofMembers: Faults = {
-  'etcd lists a member of which nothing is left': async ({ place, explains }) => {
+  'etcd lists an orphaned member': async ({ place, explains }) => {
     await form(place);
     await addByHand(place, `demo-7-abcde.demo.${place.namespace}.svc`);
     await oneCluster(place, 'demo', 3, PATIENCE);
@@ -27,7 +27,7 @@ export const ofMembers: Faults = {
     await addByHand(place, 'elsewhere');
     await explains(/ctl demo --write .*-- member remove [0-9a-f]+/);
   },
-  'A new member is silent while no client writes': async ({ place, explains }) => {
+  'A new member is unresponsive in an idle cluster': async ({ place, explains }) => {
     await form(place, { replicas: 1 });
     const pod = await addressOf(place, 'demo-0');
     await fillLog((key) => put(place, pod, key, 'x'));
@@ -35,7 +35,7 @@ export const ofMembers: Faults = {
     await ready(place, 'demo', PATIENCE);
     await explains(NOTHING);
   },
-  'Pods or volumes of another operator have the label of the cluster': async ({ place, explains }) => {
+  "Another operator's Pods or volumes have the cluster's label": async ({ place, explains }) => {
     await place.apply({
       apiVersion: 'v1',
       kind: 'PersistentVolumeClaim',

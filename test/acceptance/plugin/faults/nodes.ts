@@ -1,4 +1,4 @@
-/** The faults of docs/faults/nodes.md. Each needs the cluster for itself. */
+/** The faults of docs/runbooks/node-failure.md. Each needs exclusive use of the Kubernetes cluster. */
 import { edit, ready } from '../../../e2e/claim.ts';
 import { eventually } from '../../../e2e/eventually.ts';
 import { type Outage, prepareOutage } from './outage.ts';
@@ -16,28 +16,30 @@ const withMemberOnNode =
 const memberOf = (pod: string): string => pod.slice(0, pod.lastIndexOf('-'));
 
 export const ofNodes: Faults = {
-  'A node is silent': withMemberOnNode(async ({ explains }, { node, begin }) => {
+  'A node is unreachable': withMemberOnNode(async ({ explains }, { node, begin }) => {
     await begin();
     await explains(new RegExp(`describe node ${node}.*delete node ${node}`, 's'));
   }),
-  'A node returns in time': withMemberOnNode(async ({ place, explains }, { begin, end }, pod) => {
+  'The node returns before the timeout': withMemberOnNode(async ({ place, explains }, { begin, end }, pod) => {
     await begin();
     await reports(place, memberOf(pod), 'NodeLost');
     await end();
     await ready(place, 'demo', PATIENCE);
     await explains(NOTHING);
   }),
-  'The kubelet is dead, and etcd runs': withMemberOnNode(async ({ explains }, { node, begin }) => {
+  'The kubelet is down but etcd is running': withMemberOnNode(async ({ explains }, { node, begin }) => {
     await begin('programs');
     await explains(new RegExp(`still\\s+votes.*describe node ${node}`, 's'));
   }),
-  'A Node is deleted or declared off': withMemberOnNode(async ({ place, explains }, { node, begin }, pod) => {
-    await begin();
-    await reports(place, memberOf(pod), 'NodeLost');
-    await place.cluster.kubectl(['delete', 'node', node]);
-    await explains(/^(?!.*delete node).*this should pass by itself/s, AT_ONCE);
-  }),
-  'The only node with the volume is away': withMemberOnNode(async ({ place, explains }, { node, begin }, pod) => {
+  'The Node is deleted or tainted out-of-service': withMemberOnNode(
+    async ({ place, explains }, { node, begin }, pod) => {
+      await begin();
+      await reports(place, memberOf(pod), 'NodeLost');
+      await place.cluster.kubectl(['delete', 'node', node]);
+      await explains(/^(?!.*delete node).*this should pass by itself/s, AT_ONCE);
+    },
+  ),
+  'No node for the volume is ready': withMemberOnNode(async ({ place, explains }, { node, begin }, pod) => {
     await begin();
     await reports(place, memberOf(pod), 'NodeLost');
     await place.kubectl(['delete', 'pod', pod, '--force', '--grace-period=0']);
@@ -63,7 +65,7 @@ export const ofNodes: Faults = {
     await explains(/The last resort/);
     await explains(RECOVER);
   },
-  'A claim is deleted while a node is away': withMemberOnNode(async ({ place, explains }, { node, begin }, pod) => {
+  'A cluster is deleted while a node is down': withMemberOnNode(async ({ place, explains }, { node, begin }, pod) => {
     await begin();
     await reports(place, memberOf(pod), 'NodeLost');
     await place.kubectl(['delete', 'etcdcluster', 'demo', '--cascade=foreground', '--wait=false']);

@@ -35,7 +35,7 @@ const afterPatch =
   };
 
 export const ofPods: Faults = {
-  'No node has room': afterEdit(
+  'The Pod cannot be scheduled': afterEdit(
     { resources: { requests: { memory: '900Gi' } } },
     /Insufficient\s+memory.*edit etcdcluster/s,
   ),
@@ -75,7 +75,7 @@ export const ofPods: Faults = {
     // The harder case: the rollout replaces these members, so the fault interrupts a change of members.
     { storage: inMemory },
   ),
-  'etcd refuses its configuration': afterEdit(
+  'etcd rejects its configuration': afterEdit(
     { options: { autoCompactionMode: 'periodic', autoCompactionRetention: '9999999999999h' } },
     /OptionsRefused.*edit etcdcluster/s,
   ),
@@ -83,7 +83,7 @@ export const ofPods: Faults = {
     { resources: { limits: { memory: '10Mi' }, requests: { memory: '10Mi' } } },
     /raise resources.limits.memory in the EtcdCluster:/,
   ),
-  'The version is older than the data': async ({ place, explains }) => {
+  'The etcd version is older than the data': async ({ place, explains }) => {
     const { member } = await withFollower(place, { version: OLDER_VERSION });
     await exchangeData(place, member, VERSION);
     await explains(/VersionUnsupported.*edit etcdcluster/s);

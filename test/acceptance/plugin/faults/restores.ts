@@ -39,7 +39,7 @@ const fillingPod = (place: Place): Promise<{ readonly name: string }> =>
   );
 
 export const ofRestores: Faults = {
-  'The store cannot be reached': async ({ place, explains }) => {
+  'The store is unreachable': async ({ place, explains }) => {
     const { s3 } = await snapshotOfAnother(place);
     await restoreIntoNewCluster(place, { s3: { ...s3, endpoint: 'http://127.0.0.1:9' } });
     await explains(/StoreUnreachable.*edit etcdcluster/s);
@@ -48,12 +48,12 @@ export const ofRestores: Faults = {
 
 /** These have to hit a step of a few seconds, and most of them take a node or the runtime away. */
 export const briefOfRestores: Faults = {
-  'The Pod that fills the volume ends': async ({ place, explains }) => {
+  'The seed Pod is terminated': async ({ place, explains }) => {
     await restoreIntoNewCluster(place, await snapshotOfAnother(place));
     await endPod(place, await fillingPod(place));
     await explains(/SeedingFailed.*this should pass by itself/s);
   },
-  'The runtime is killed during a restore': async ({ place, explains }) => {
+  'The operator restarts during a restore': async ({ place, explains }) => {
     await form(place);
     const source = await storeSnapshot(place);
     await withoutRuntime(place.cluster, async () => {
@@ -61,7 +61,7 @@ export const briefOfRestores: Faults = {
       await explains(/"back" will replace all data/);
     });
   },
-  'The node is lost while the volume is filled': async ({ place, explains }) => {
+  'The node fails while the volume is being restored': async ({ place, explains }) => {
     await using outage = await prepareOutage(place);
     const source = await snapshotOfAnother(place);
     await outage.attract(async () => {
@@ -71,7 +71,7 @@ export const briefOfRestores: Faults = {
     });
     await explains(/begins\s+again\s+on\s+another\s+node/);
   },
-  'The node is lost after the volume was filled': async ({ place, explains }) => {
+  'The node fails after the volume is restored': async ({ place, explains }) => {
     await using outage = await prepareOutage(place);
     await outage.repel(() => form(place, { replicas: 1 }));
     const source = await storeSnapshot(place);
@@ -86,7 +86,7 @@ export const briefOfRestores: Faults = {
     });
     await explains(/^demo serves clients.*EtcdRestore "back" has failed/s);
   },
-  'The node of a member is lost during a restore': async ({ place, explains }) => {
+  "A member's node fails during a restore": async ({ place, explains }) => {
     await using outage = await prepareOutage(place);
     await form(place);
     const source = await storeSnapshot(place);

@@ -23,7 +23,7 @@ export type Scene = {
 
 export type Fault = (scene: Scene) => Promise<void>;
 
-/** Faults by their headings in docs/faults. */
+/** Faults, keyed by their headings in docs/runbooks. */
 export type Faults = Readonly<Record<string, Fault>>;
 
 export const NOTHING = /There is nothing that you have to do/;

@@ -1,4 +1,4 @@
-/** The faults of docs/faults/space.md. */
+/** The faults of docs/runbooks/database-full.md. */
 import assert from 'node:assert/strict';
 import { join, relative } from 'node:path';
 import { run } from '../../../../scripts/lib/command.ts';
