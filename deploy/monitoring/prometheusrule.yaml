@@ -14,7 +14,7 @@ spec:
           labels:
             severity: critical
           annotations:
-            summary: "{{ $value }} etcd clusters have lost their quorum and serve no clients"
+            summary: "{{ $value }} etcd clusters have lost quorum and are not serving clients"
             runbook_url: https://github.com/etcd-operator/etcd-operator/blob/main/docs/alerts.md#etcdquorumlost
         - alert: EtcdClusterNeedsDecision
           expr: max by (reason) (etcd_operator_cluster_conditions{type="Stalled",status="True"}) > 0
@@ -22,7 +22,7 @@ spec:
           labels:
             severity: warning
           annotations:
-            summary: "{{ $value }} etcd clusters wait for a person to decide ({{ $labels.reason }})"
+            summary: "{{ $value }} etcd clusters are stalled and need manual intervention ({{ $labels.reason }})"
             runbook_url: https://github.com/etcd-operator/etcd-operator/blob/main/docs/alerts.md#etcdclusterneedsdecision
         - alert: EtcdClusterDegraded
           expr: max by (reason) (etcd_operator_cluster_conditions{type="Degraded",status="True"}) > 0
@@ -30,21 +30,21 @@ spec:
           labels:
             severity: warning
           annotations:
-            summary: "{{ $value }} etcd clusters have a member in trouble ({{ $labels.reason }})"
+            summary: "{{ $value }} etcd clusters are degraded ({{ $labels.reason }})"
             runbook_url: https://github.com/etcd-operator/etcd-operator/blob/main/docs/alerts.md#etcdclusterdegraded
         - alert: EtcdChangeUnfinished
           expr: max(etcd_operator_oldest_change_seconds) > 1800
           labels:
             severity: warning
           annotations:
-            summary: A change of an etcd cluster has not finished for {{ $value | humanizeDuration }}
+            summary: A change to an etcd cluster is still in progress after {{ $value | humanizeDuration }}
             runbook_url: https://github.com/etcd-operator/etcd-operator/blob/main/docs/alerts.md#etcdchangeunfinished
         - alert: EtcdLeaderUnstable
           expr: sum(increase(etcd_operator_leader_changes_total[15m])) > 10
           labels:
             severity: warning
           annotations:
-            summary: The leaders of etcd clusters changed {{ $value | humanize }} times in 15 minutes
+            summary: Leadership in etcd clusters changed {{ $value | humanize }} times in 15 minutes
             runbook_url: https://github.com/etcd-operator/etcd-operator/blob/main/docs/alerts.md#etcdleaderunstable
         - alert: EtcdBackupUnhealthy
           expr: max by (namespace, schedule, reason) (etcd_operator_backup_healthy) == 0
@@ -52,7 +52,7 @@ spec:
           labels:
             severity: warning
           annotations:
-            summary: The backups of {{ $labels.namespace }}/{{ $labels.schedule }} are not good ({{ $labels.reason }})
+            summary: Backups of {{ $labels.namespace }}/{{ $labels.schedule }} are unhealthy ({{ $labels.reason }})
             runbook_url: https://github.com/etcd-operator/etcd-operator/blob/main/docs/alerts.md#etcdbackupunhealthy
         - alert: EtcdCertificateExpiring
           expr: min by (namespace, cluster, secret) (etcd_operator_certificate_expiry_timestamp_seconds) - time() < 7 * 86400
@@ -70,7 +70,7 @@ spec:
           labels:
             severity: warning
           annotations:
-            summary: The database of {{ $labels.namespace }}/{{ $labels.pod }} has {{ $value | humanizePercentage }} of its allowed size
+            summary: The database of {{ $labels.namespace }}/{{ $labels.pod }} is at {{ $value | humanizePercentage }} of its size limit
             runbook_url: https://github.com/etcd-operator/etcd-operator/blob/main/docs/alerts.md#etcddatabasefilling
         - alert: EtcdDiskSlow
           expr: histogram_quantile(0.99, sum by (namespace, etcd_cluster, pod, le) (rate(etcd_disk_wal_fsync_duration_seconds_bucket{etcd_cluster!=""}[5m]))) > 0.1
@@ -78,7 +78,7 @@ spec:
           labels:
             severity: warning
           annotations:
-            summary: The disk of {{ $labels.namespace }}/{{ $labels.pod }} takes {{ $value | humanizeDuration }} for a write
+            summary: The p99 WAL fsync latency of {{ $labels.namespace }}/{{ $labels.pod }} is {{ $value | humanizeDuration }}
             runbook_url: https://github.com/etcd-operator/etcd-operator/blob/main/docs/alerts.md#etcddiskslow
     - name: etcd-operator-itself
       rules:
@@ -88,7 +88,7 @@ spec:
           labels:
             severity: critical
           annotations:
-            summary: The etcd operator does not run, so no etcd cluster is repaired
+            summary: The etcd operator is not running, so failed members are not being repaired
             runbook_url: https://github.com/etcd-operator/etcd-operator/blob/main/docs/alerts.md#etcdoperatorabsent
         - alert: EtcdOperatorFailing
           expr: sum(rate(etcd_operator_passes_total{outcome="failed"}[10m])) > 0
@@ -96,14 +96,14 @@ spec:
           labels:
             severity: warning
           annotations:
-            summary: The etcd operator cannot finish its work on some clusters
+            summary: The etcd operator is failing to reconcile some clusters
             runbook_url: https://github.com/etcd-operator/etcd-operator/blob/main/docs/alerts.md#etcdoperatorfailing
         - alert: EtcdOperatorVeto
           expr: sum(increase(etcd_operator_vetoed_steps_total[1h])) > 0
           labels:
             severity: warning
           annotations:
-            summary: The etcd operator refused a step of its own, because the step could do harm
+            summary: The etcd operator blocked a step that would have violated a safety invariant
             runbook_url: https://github.com/etcd-operator/etcd-operator/blob/main/docs/alerts.md#etcdoperatorveto
         - alert: EtcdOperatorBusy
           expr: max(etcd_operator_queue_oldest_seconds{behind="others"}) > 30
@@ -111,5 +111,5 @@ spec:
           labels:
             severity: warning
           annotations:
-            summary: An etcd cluster has waited {{ $value | humanizeDuration }} for the operator
+            summary: An etcd cluster has been waiting {{ $value | humanizeDuration }} to be reconciled
             runbook_url: https://github.com/etcd-operator/etcd-operator/blob/main/docs/alerts.md#etcdoperatorbusy

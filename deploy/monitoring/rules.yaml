@@ -1,5 +1,5 @@
-# The alerts of the operator, as Prometheus reads them. docs/alerts.md says for each of them what to do.
-# After an edit, `npm run generate` writes them into prometheusrule.yaml as well.
+# Prometheus alerting rules for the operator. docs/alerts.md describes each alert and links to its runbook.
+# After editing this file, run `npm run generate` to update prometheusrule.yaml.
 groups:
   - name: etcd-operator-clusters
     rules:
@@ -8,40 +8,40 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $value }} etcd clusters have lost their quorum and serve no clients"
+          summary: "{{ $value }} etcd clusters have lost quorum and are not serving clients"
           runbook_url: https://github.com/etcd-operator/etcd-operator/blob/main/docs/alerts.md#etcdquorumlost
       - alert: EtcdClusterNeedsDecision
         expr: max by (reason) (etcd_operator_cluster_conditions{type="Stalled",status="True"}) > 0
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $value }} etcd clusters wait for a person to decide ({{ $labels.reason }})"
+          summary: "{{ $value }} etcd clusters are stalled and need manual intervention ({{ $labels.reason }})"
           runbook_url: https://github.com/etcd-operator/etcd-operator/blob/main/docs/alerts.md#etcdclusterneedsdecision
       - alert: EtcdClusterDegraded
         expr: max by (reason) (etcd_operator_cluster_conditions{type="Degraded",status="True"}) > 0
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $value }} etcd clusters have a member in trouble ({{ $labels.reason }})"
+          summary: "{{ $value }} etcd clusters are degraded ({{ $labels.reason }})"
           runbook_url: https://github.com/etcd-operator/etcd-operator/blob/main/docs/alerts.md#etcdclusterdegraded
       - alert: EtcdChangeUnfinished
         expr: max(etcd_operator_oldest_change_seconds) > 1800
         labels: {severity: warning}
         annotations:
-          summary: "A change of an etcd cluster has not finished for {{ $value | humanizeDuration }}"
+          summary: "A change to an etcd cluster is still in progress after {{ $value | humanizeDuration }}"
           runbook_url: https://github.com/etcd-operator/etcd-operator/blob/main/docs/alerts.md#etcdchangeunfinished
       - alert: EtcdLeaderUnstable
         expr: sum(increase(etcd_operator_leader_changes_total[15m])) > 10
         labels: {severity: warning}
         annotations:
-          summary: "The leaders of etcd clusters changed {{ $value | humanize }} times in 15 minutes"
+          summary: "Leadership in etcd clusters changed {{ $value | humanize }} times in 15 minutes"
           runbook_url: https://github.com/etcd-operator/etcd-operator/blob/main/docs/alerts.md#etcdleaderunstable
       - alert: EtcdBackupUnhealthy
         expr: max by (namespace, schedule, reason) (etcd_operator_backup_healthy) == 0
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: "The backups of {{ $labels.namespace }}/{{ $labels.schedule }} are not good ({{ $labels.reason }})"
+          summary: "Backups of {{ $labels.namespace }}/{{ $labels.schedule }} are unhealthy ({{ $labels.reason }})"
           runbook_url: https://github.com/etcd-operator/etcd-operator/blob/main/docs/alerts.md#etcdbackupunhealthy
       - alert: EtcdCertificateExpiring
         expr: min by (namespace, cluster, secret) (etcd_operator_certificate_expiry_timestamp_seconds) - time() < 7 * 86400
@@ -51,12 +51,12 @@ groups:
           summary: "The certificate {{ $labels.secret }} of {{ $labels.namespace }}/{{ $labels.cluster }} expires in {{ $value | humanizeDuration }}"
           runbook_url: https://github.com/etcd-operator/etcd-operator/blob/main/docs/alerts.md#etcdcertificateexpiring
 
-  # These need the metrics of the members, which monitors.yaml collects. Other etcds, such as that of Kubernetes, have
-  # metrics of the same names, but not the label etcd_cluster.
+  # These rules need the member metrics that monitors.yaml scrapes. They select on the etcd_cluster label because other
+  # etcd instances, such as the control plane's, export metrics with the same names.
   - name: etcd-operator-members
     rules:
-      # The limit is the quota, or what the volume holds if that is less: half of what 384 MB of write-ahead log leave, because a
-      # defragmentation writes a second copy. A member's PersistentVolumeClaim has the name of its Pod.
+      # The limit is the lower of the quota and the usable volume size. The latter is half of what remains after 384 MB of
+      # write-ahead log, because defragmentation writes a second copy. A member's PersistentVolumeClaim is named after its Pod.
       - alert: EtcdDatabaseFilling
         expr: >-
           max by (namespace, etcd_cluster, pod) (etcd_mvcc_db_total_size_in_bytes{etcd_cluster!=""})
@@ -66,7 +66,7 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "The database of {{ $labels.namespace }}/{{ $labels.pod }} has {{ $value | humanizePercentage }} of its allowed size"
+          summary: "The database of {{ $labels.namespace }}/{{ $labels.pod }} is at {{ $value | humanizePercentage }} of its size limit"
           runbook_url: https://github.com/etcd-operator/etcd-operator/blob/main/docs/alerts.md#etcddatabasefilling
       - alert: EtcdDiskSlow
         expr: >-
@@ -75,7 +75,7 @@ groups:
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: "The disk of {{ $labels.namespace }}/{{ $labels.pod }} takes {{ $value | humanizeDuration }} for a write"
+          summary: "The p99 WAL fsync latency of {{ $labels.namespace }}/{{ $labels.pod }} is {{ $value | humanizeDuration }}"
           runbook_url: https://github.com/etcd-operator/etcd-operator/blob/main/docs/alerts.md#etcddiskslow
 
   - name: etcd-operator-itself
@@ -85,25 +85,25 @@ groups:
         for: 3m
         labels: {severity: critical}
         annotations:
-          summary: "The etcd operator does not run, so no etcd cluster is repaired"
+          summary: "The etcd operator is not running, so failed members are not being repaired"
           runbook_url: https://github.com/etcd-operator/etcd-operator/blob/main/docs/alerts.md#etcdoperatorabsent
       - alert: EtcdOperatorFailing
         expr: sum(rate(etcd_operator_passes_total{outcome="failed"}[10m])) > 0
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: "The etcd operator cannot finish its work on some clusters"
+          summary: "The etcd operator is failing to reconcile some clusters"
           runbook_url: https://github.com/etcd-operator/etcd-operator/blob/main/docs/alerts.md#etcdoperatorfailing
       - alert: EtcdOperatorVeto
         expr: sum(increase(etcd_operator_vetoed_steps_total[1h])) > 0
         labels: {severity: warning}
         annotations:
-          summary: "The etcd operator refused a step of its own, because the step could do harm"
+          summary: "The etcd operator blocked a step that would have violated a safety invariant"
           runbook_url: https://github.com/etcd-operator/etcd-operator/blob/main/docs/alerts.md#etcdoperatorveto
       - alert: EtcdOperatorBusy
         expr: max(etcd_operator_queue_oldest_seconds{behind="others"}) > 30
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "An etcd cluster has waited {{ $value | humanizeDuration }} for the operator"
+          summary: "An etcd cluster has been waiting {{ $value | humanizeDuration }} to be reconciled"
           runbook_url: https://github.com/etcd-operator/etcd-operator/blob/main/docs/alerts.md#etcdoperatorbusy

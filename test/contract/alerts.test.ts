@@ -1,4 +1,4 @@
-/** Asks Prometheus' own tool when our alert rules fire, and when they stay silent. */
+/** Uses promtool to check when the alert rules fire and when they do not. */
 import assert from 'node:assert/strict';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -32,12 +32,12 @@ type Series = Readonly<Record<string, string>>;
 
 type Case = {
   readonly alert: string;
-  /** The trouble begins in the tenth minute. */
-  readonly trouble: Series;
+  /** Series in which the problem starts at minute 10. */
+  readonly problem: Series;
   readonly firesAfter: number;
-  readonly says: string;
+  readonly summary: string;
   readonly labels?: Readonly<Record<string, string>>;
-  /** What looks similar and is no reason to wake a person. */
+  /** Similar series that must not fire any alert. */
   readonly silent: Series;
 };
 
@@ -47,50 +47,50 @@ const condition = (type: string, reason: string): string =>
 const cases: readonly Case[] = [
   {
     alert: 'EtcdQuorumLost',
-    trouble: { 'etcd_operator_clusters{phase="QuorumLost"}': '_x10 2x20' },
+    problem: { 'etcd_operator_clusters{phase="QuorumLost"}': '_x10 2x20' },
     firesAfter: 1,
-    says: '2 etcd clusters have lost their quorum and serve no clients',
+    summary: '2 etcd clusters have lost quorum and are not serving clients',
     silent: { 'etcd_operator_clusters{phase="Updating"}': '2x30', 'etcd_operator_clusters{phase="Paused"}': '1x30' },
   },
   {
     alert: 'EtcdClusterNeedsDecision',
-    trouble: { [condition('Stalled', 'UpgradeRefused')]: '_x10 1x20' },
+    problem: { [condition('Stalled', 'UpgradeRefused')]: '_x10 1x20' },
     firesAfter: 5,
     labels: { reason: 'UpgradeRefused' },
-    says: '1 etcd clusters wait for a person to decide (UpgradeRefused)',
+    summary: '1 etcd clusters are stalled and need manual intervention (UpgradeRefused)',
     silent: { 'etcd_operator_cluster_conditions{type="Stalled",status="False",reason="Settled"}': '5x30' },
   },
   {
     alert: 'EtcdClusterDegraded',
-    trouble: { [condition('Degraded', 'NodeLost')]: '_x10 1x20' },
+    problem: { [condition('Degraded', 'NodeLost')]: '_x10 1x20' },
     firesAfter: 15,
     labels: { reason: 'NodeLost' },
-    says: '1 etcd clusters have a member in trouble (NodeLost)',
+    summary: '1 etcd clusters are degraded (NodeLost)',
     // A node that restarts is back after some minutes.
     silent: { [condition('Degraded', 'NodeLost')]: '_x10 1x12 stale' },
   },
   {
     alert: 'EtcdChangeUnfinished',
-    trouble: { etcd_operator_oldest_change_seconds: '0x9 1860+60x20' },
+    problem: { etcd_operator_oldest_change_seconds: '0x9 1860+60x20' },
     firesAfter: 0,
-    says: 'A change of an etcd cluster has not finished for 31m 0s',
+    summary: 'A change to an etcd cluster is still in progress after 31m 0s',
     silent: { etcd_operator_oldest_change_seconds: '0x9 60+60x20' },
   },
   {
     alert: 'EtcdLeaderUnstable',
-    trouble: { etcd_operator_leader_changes_total: '0x9 0+1x20' },
+    problem: { etcd_operator_leader_changes_total: '0x9 0+1x20' },
     firesAfter: 11,
-    says: 'The leaders of etcd clusters changed 11 times in 15 minutes',
+    summary: 'Leadership in etcd clusters changed 11 times in 15 minutes',
     silent: { etcd_operator_leader_changes_total: '0x9 3x20' },
   },
   {
     alert: 'EtcdBackupUnhealthy',
-    trouble: {
+    problem: {
       'etcd_operator_backup_healthy{namespace="shop",schedule="orders",reason="BackupFailed"}': '_x10 0x20',
     },
     firesAfter: 15,
     labels: { namespace: 'shop', schedule: 'orders', reason: 'BackupFailed' },
-    says: 'The backups of shop/orders are not good (BackupFailed)',
+    summary: 'Backups of shop/orders are unhealthy (BackupFailed)',
     // The first snapshot of a new schedule takes a moment.
     silent: {
       'etcd_operator_backup_healthy{namespace="shop",schedule="orders",reason="BackupPending"}': '_x10 0x10 stale',
@@ -99,13 +99,13 @@ const cases: readonly Case[] = [
   },
   {
     alert: 'EtcdCertificateExpiring',
-    trouble: {
+    problem: {
       'etcd_operator_certificate_expiry_timestamp_seconds{namespace="shop",cluster="orders",secret="orders-server"}':
         '605399x90',
     },
     firesAfter: 60,
     labels: { namespace: 'shop', cluster: 'orders', secret: 'orders-server' },
-    says: 'The certificate orders-server of shop/orders expires in 6d 22h 59m 59s',
+    summary: 'The certificate orders-server of shop/orders expires in 6d 22h 59m 59s',
     silent: {
       'etcd_operator_certificate_expiry_timestamp_seconds{namespace="shop",cluster="orders",secret="orders-server"}':
         '1000000x90',
@@ -113,13 +113,13 @@ const cases: readonly Case[] = [
   },
   {
     alert: 'EtcdDatabaseFilling',
-    trouble: {
+    problem: {
       'etcd_mvcc_db_total_size_in_bytes{namespace="shop",etcd_cluster="orders",pod="orders-0-x"}': '100x9 900x20',
       'etcd_server_quota_backend_bytes{namespace="shop",etcd_cluster="orders",pod="orders-0-x"}': '1000x30',
     },
     firesAfter: 10,
     labels: { namespace: 'shop', etcd_cluster: 'orders', pod: 'orders-0-x' },
-    says: 'The database of shop/orders-0-x has 90% of its allowed size',
+    summary: 'The database of shop/orders-0-x is at 90% of its size limit',
     silent: {
       'etcd_mvcc_db_total_size_in_bytes{namespace="shop",etcd_cluster="orders",pod="orders-0-x"}': '700x30',
       'etcd_mvcc_db_total_size_in_bytes{namespace="kube-system",pod="etcd"}': '900x30',
@@ -129,14 +129,14 @@ const cases: readonly Case[] = [
   },
   {
     alert: 'EtcdDatabaseFilling',
-    trouble: {
+    problem: {
       'etcd_mvcc_db_total_size_in_bytes{namespace="shop",etcd_cluster="orders",pod="orders-0-x"}': '100x9 270000000x20',
       'etcd_server_quota_backend_bytes{namespace="shop",etcd_cluster="orders",pod="orders-0-x"}': '2147483648x30',
       'kubelet_volume_stats_capacity_bytes{namespace="shop",persistentvolumeclaim="orders-0-x"}': '984000000x30',
     },
     firesAfter: 10,
     labels: { namespace: 'shop', etcd_cluster: 'orders', pod: 'orders-0-x' },
-    says: 'The database of shop/orders-0-x has 90% of its allowed size',
+    summary: 'The database of shop/orders-0-x is at 90% of its size limit',
     silent: {
       'etcd_mvcc_db_total_size_in_bytes{namespace="shop",etcd_cluster="orders",pod="orders-0-x"}': '270000000x30',
       'etcd_server_quota_backend_bytes{namespace="shop",etcd_cluster="orders",pod="orders-0-x"}': '2147483648x30',
@@ -146,7 +146,7 @@ const cases: readonly Case[] = [
   },
   {
     alert: 'EtcdDiskSlow',
-    trouble: {
+    problem: {
       'etcd_disk_wal_fsync_duration_seconds_bucket{namespace="shop",etcd_cluster="orders",pod="orders-0-x",le="0.1"}':
         '0x30',
       'etcd_disk_wal_fsync_duration_seconds_bucket{namespace="shop",etcd_cluster="orders",pod="orders-0-x",le="0.2"}':
@@ -156,7 +156,7 @@ const cases: readonly Case[] = [
     },
     firesAfter: 16,
     labels: { namespace: 'shop', etcd_cluster: 'orders', pod: 'orders-0-x' },
-    says: 'The disk of shop/orders-0-x takes 199ms for a write',
+    summary: 'The p99 WAL fsync latency of shop/orders-0-x is 199ms',
     silent: {
       'etcd_disk_wal_fsync_duration_seconds_bucket{namespace="shop",etcd_cluster="orders",pod="orders-0-x",le="0.1"}':
         '0+60x30',
@@ -168,17 +168,17 @@ const cases: readonly Case[] = [
   },
   {
     alert: 'EtcdOperatorAbsent',
-    trouble: { 'etcd_operator_leads{pod="a"}': '1x9 stale', 'etcd_operator_leads{pod="b"}': '0x30' },
+    problem: { 'etcd_operator_leads{pod="a"}': '1x9 stale', 'etcd_operator_leads{pod="b"}': '0x30' },
     firesAfter: 3,
-    says: 'The etcd operator does not run, so no etcd cluster is repaired',
+    summary: 'The etcd operator is not running, so failed members are not being repaired',
     // One Pod hands over to the other.
     silent: { 'etcd_operator_leads{pod="a"}': '1x9 0x20', 'etcd_operator_leads{pod="b"}': '0x11 1x20' },
   },
   {
     alert: 'EtcdOperatorFailing',
-    trouble: { 'etcd_operator_passes_total{outcome="failed"}': '0x9 0+1x30' },
+    problem: { 'etcd_operator_passes_total{outcome="failed"}': '0x9 0+1x30' },
     firesAfter: 16,
-    says: 'The etcd operator cannot finish its work on some clusters',
+    summary: 'The etcd operator is failing to reconcile some clusters',
     silent: {
       'etcd_operator_passes_total{outcome="failed"}': '0x9 1x30',
       'etcd_operator_passes_total{outcome="done"}': '0+9x30',
@@ -186,36 +186,36 @@ const cases: readonly Case[] = [
   },
   {
     alert: 'EtcdOperatorVeto',
-    trouble: { etcd_operator_vetoed_steps_total: '0x9 1x20' },
+    problem: { etcd_operator_vetoed_steps_total: '0x9 1x20' },
     firesAfter: 0,
-    says: 'The etcd operator refused a step of its own, because the step could do harm',
+    summary: 'The etcd operator blocked a step that would have violated a safety invariant',
     silent: { etcd_operator_vetoed_steps_total: '0x30' },
   },
   {
     alert: 'EtcdOperatorBusy',
-    trouble: { 'etcd_operator_queue_oldest_seconds{queue="clusters",behind="others"}': '0x9 45x20' },
+    problem: { 'etcd_operator_queue_oldest_seconds{queue="clusters",behind="others"}': '0x9 45x20' },
     firesAfter: 10,
-    says: 'An etcd cluster has waited 45s for the operator',
+    summary: 'An etcd cluster has been waiting 45s to be reconciled',
     silent: { 'etcd_operator_queue_oldest_seconds{queue="clusters",behind="own"}': '45x30' },
   },
 ];
 
-/** So that EtcdOperatorAbsent does not fire in the tests of other alerts. */
+/** Keeps EtcdOperatorAbsent from firing in the tests of other alerts. */
 const operatorRuns: Series = { 'etcd_operator_leads{pod="a"}': '1x99' };
 
 const seriesOf = (series: Series) => Object.entries(series).map(([name, values]) => ({ series: name, values }));
 
 const BEGINS = 10;
 
-const firing = ({ alert, trouble, firesAfter, says, labels }: Case) => {
+const firing = ({ alert, problem, firesAfter, summary, labels }: Case) => {
   const rule = rules.get(alert);
   const expected = {
     exp_labels: { ...rule?.labels, ...labels },
-    exp_annotations: { ...rule?.annotations, summary: says },
+    exp_annotations: { ...rule?.annotations, summary },
   };
   return {
     interval: '1m',
-    input_series: seriesOf(trouble),
+    input_series: seriesOf(problem),
     alert_rule_test: [
       { eval_time: `${BEGINS - 1}m`, alertname: alert, exp_alerts: [] },
       ...(firesAfter > 0 ? [{ eval_time: `${BEGINS + firesAfter - 1}m`, alertname: alert, exp_alerts: [] }] : []),
@@ -227,20 +227,20 @@ const firing = ({ alert, trouble, firesAfter, says, labels }: Case) => {
 const silent = ({ alert, silent: series }: Case) => ({
   interval: '1m',
   input_series: seriesOf(alert === 'EtcdOperatorAbsent' ? series : { ...operatorRuns, ...series }),
-  // None of the alerts may fire, at no time.
+  // No alert may fire at any of these times.
   alert_rule_test: [...rules.keys()].flatMap((alertname) =>
     [12, 20, 29].map((minute) => ({ eval_time: `${minute}m`, alertname, exp_alerts: [] })),
   ),
 });
 
 const promtool = async (tests: readonly object[]): Promise<void> => {
-  const folder = await mkdtemp(join(tmpdir(), 'alerts-'));
+  const directory = await mkdtemp(join(tmpdir(), 'alerts-'));
   try {
-    const file = join(folder, 'tests.yaml');
+    const file = join(directory, 'tests.yaml');
     await writeFile(file, stringify({ rule_files: [rulesFile], evaluation_interval: '1m', tests }));
     await run(['promtool', 'test', 'rules', file]);
   } finally {
-    await rm(folder, { recursive: true });
+    await rm(directory, { recursive: true });
   }
 };
 
@@ -251,7 +251,7 @@ describe('the alert rules', () => {
     assert.deepEqual([...new Set(cases.map(({ alert }) => alert))].sort(), [...rules.keys()].sort());
   });
 
-  test('ask only for metrics of members that etcd has', async () => {
+  test('use only member metrics that etcd exports', async () => {
     const wanted = [...rules.values()].flatMap(({ expr }) => expr.match(/\betcd_(?!cluster\b|operator_)\w+/g) ?? []);
     assert.equal(wanted.length, 3);
     await using bench = await EtcdWorkbench.open();
@@ -265,7 +265,7 @@ describe('the alert rules', () => {
   });
 
   for (const each of cases) {
-    test(`${each.alert} fires ${each.firesAfter} min after the trouble began, and not for what looks similar`, () =>
+    test(`${each.alert} fires ${each.firesAfter} min after the problem starts, and not for similar harmless series`, () =>
       promtool([firing(each), silent(each)]));
   }
 });
