@@ -18,10 +18,10 @@ const root = join(import.meta.dirname, '../../..');
 
 /** The first code block in this language after the text `after`. */
 const shown = async (file: string, after: string, language: string): Promise<string> => {
-  const text = await readFile(join(root, 'docs', file), 'utf8');
+  const text = await readFile(join(root, 'docs/guides', file), 'utf8');
   const [, rest = ''] = text.split(after);
   const [, block] = new RegExp(`\`\`\`${language}\n(.*?)\`\`\``, 's').exec(rest) ?? [];
-  assert.ok(block, `docs/${file} shows ${language} after "${after}"`);
+  assert.ok(block, `docs/guides/${file} shows ${language} after "${after}"`);
   return block;
 };
 
@@ -37,7 +37,7 @@ const ended = (place: Place, pod: string): Promise<string> =>
 
 /** The Pod of docs/guides/clients.md. If `anonymous` is true, it has no certificate. */
 const clientOf = async (anonymous: boolean): Promise<string> => {
-  const pod = await shown('clients.md', '# Being a client', 'yaml');
+  const pod = await shown('clients.md', '# Connecting clients', 'yaml');
   if (!anonymous) return pod;
   return pod
     .replace('name: etcdctl', 'name: anonymous')
@@ -124,7 +124,7 @@ describe('examples/ with TLS', () => {
       assert.equal(await again('unknown'), 'Failed');
       assert.match(await place.kubectl(['logs', 'unknown']), /permission denied|user name not found/);
       if (place.cluster.local) {
-        await asRoot(place, 'secured', await shown('clients.md', '## With passwords', 'sh'));
+        await asRoot(place, 'secured', await shown('clients.md', '## Users and passwords', 'sh'));
         const phaseOfKnown = await again('known');
         assert.equal(phaseOfKnown, 'Succeeded', await place.kubectl(['logs', 'known']));
       }
@@ -163,7 +163,7 @@ describe('examples/ with TLS', () => {
       assert.equal(waiting.reason, 'SecretMissing');
       assert.deepEqual(await podsOf(place, 'own'), []);
 
-      const script = (await shown('tls.md', 'With nothing but openssl', 'sh')).replace(
+      const script = (await shown('tls.md', 'To create the Secrets with openssl', 'sh')).replace(
         'namespace=default',
         `namespace=${place.namespace}`,
       );
