@@ -1,5 +1,5 @@
-# Takes a snapshot every night and encrypts it before it leaves the Pod. Only this Secret has the key. Keep a copy of it outside
-# the cluster: without the key, no snapshot can be read. See docs/guides/backup.md.
+# Nightly snapshots, encrypted before they leave the Pod. Keep a copy of the key in backup-keys outside the cluster,
+# because the snapshots are unreadable without it. See docs/guides/backup.md.
 apiVersion: v1
 kind: Secret
 metadata:

@@ -1,6 +1,6 @@
-# Three members with a snapshot every half hour. The first is taken as soon as the cluster serves. The last three snapshots are
-# kept, and one a day for a week. Once a day, beginning with the first, a snapshot is restored into a temporary etcd, to check that
-# this works. See docs/guides/backup.md.
+# Three members with a snapshot every half hour, starting as soon as the cluster is serving. Retention keeps the last
+# three snapshots and one per day for a week. The first snapshot, and one per day after it, gets a restore test. See
+# docs/guides/backup.md.
 apiVersion: v1
 kind: Secret
 metadata:

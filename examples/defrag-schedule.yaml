@@ -1,5 +1,5 @@
-# Looks each Sunday whether members of the cluster "demo" have much free space in their database files, and gives it back to their
-# volumes. See docs/runbooks/database-full.md.
+# Every Sunday, defragments the members of the cluster "demo" that have enough space to reclaim. See
+# docs/runbooks/database-full.md.
 apiVersion: etcd-operator.cozystack.io/v1alpha2
 kind: EtcdDefragPolicy
 metadata:
@@ -9,9 +9,9 @@ spec:
     name: demo
   # In UTC.
   schedule: 0 3 * * 0
-  # If the runtime was unavailable at that time, a run may begin an hour late.
+  # If the operator was unavailable at the scheduled time, the run may start up to an hour late.
   startingDeadlineSeconds: 3600
   rule:
     freeSpaceAbove: 200Mi
-  # The last four EtcdDefrags stay.
+  # Keeps the last four EtcdDefrags.
   historyLimit: 4

@@ -1,4 +1,5 @@
-# Gives free space in the database files of the cluster "demo" back to its volumes, one member at a time. See docs/runbooks/database-full.md.
+# Defragments the members of the cluster "demo" one at a time, which returns unused database space to their volumes. See
+# docs/runbooks/database-full.md.
 apiVersion: etcd-operator.cozystack.io/v1alpha2
 kind: EtcdDefrag
 metadata:
@@ -6,11 +7,11 @@ metadata:
 spec:
   clusterRef:
     name: demo
-  # A member does not answer while it is defragmented, so only those with much free space are.
+  # A member does not respond during defragmentation, so those with little to reclaim are skipped.
   rule:
     freeSpaceAbove: 200Mi
-    # If the file is close to the quota, less free space is enough.
+    # Near the quota, the lower threshold minReclaim applies instead.
     quotaUsageAbove: 80%
     minReclaim: 32Mi
-  # Deletes this EtcdDefrag a day after its end.
+  # Deletes this EtcdDefrag a day after it finishes.
   ttlSecondsAfterFinished: 86400

@@ -1,5 +1,6 @@
-# A manifest for the Go operator from which this API comes, with all that its charts write. It works here without a change. That
-# operator accepted some changes that had no effect on running members. Here they have an effect. See docs/getting-started/installation.md.
+# A manifest for cozystack/etcd-operator, where this API comes from, with every field that its charts set. It works here
+# unchanged, but some edits that had no effect on running members there do take effect here. See
+# docs/guides/migration.md.
 apiVersion: etcd-operator.cozystack.io/v1alpha2
 kind: EtcdCluster
 metadata:

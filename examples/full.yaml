@@ -1,4 +1,4 @@
-# The claim below names this class. Without it the API server refuses the Pods.
+# The EtcdCluster below uses this PriorityClass. Without it, the API server rejects the Pods.
 apiVersion: scheduling.k8s.io/v1
 kind: PriorityClass
 metadata:
@@ -6,27 +6,27 @@ metadata:
 value: 1000000
 description: For etcd members, which others wait for.
 ---
-# Many fields in one claim. `kubectl explain etcdcluster.spec` shows what each field means, and what happens without it.
+# An EtcdCluster with many optional fields. `kubectl explain etcdcluster.spec` describes each field and its default.
 apiVersion: etcd-operator.cozystack.io/v1alpha2
 kind: EtcdCluster
 metadata:
   name: full
 spec:
-  # 3 members survive the loss of one, 5 the loss of two. 0 pauses the cluster and keeps its volumes.
+  # 3 members tolerate one failure, 5 tolerate two. 0 pauses the cluster and keeps its volumes.
   replicas: 3
   version: 3.6.16
 
-  # A mirror of your own. When absent, the image comes from quay.io/coreos/etcd.
+  # Set this to use a mirror. Defaults to quay.io/coreos/etcd.
   image:
     repository: quay.io/coreos/etcd
   imagePullSecrets:
     - name: mirror-credentials
 
   storage:
-    # You can raise this, but not lower it.
+    # Can be increased, but not decreased.
     size: 5Gi
     storageClassName: local-path
-    # Delete deletes the volumes with the cluster, Retain keeps them. When absent, they stay for three days.
+    # Delete removes the volumes with the cluster, and Retain keeps them. By default they are kept for three days.
     retention: Delete
 
   resources:
@@ -37,13 +37,13 @@ spec:
       memory: 1Gi
 
   options:
-    quotaBackendBytes: 1610612736 # 1.5 GiB: leave room on the volume for the log and for defragmentation
+    quotaBackendBytes: 1610612736 # 1.5 GiB: leaves space on the volume for the WAL and for defragmentation
     autoCompactionMode: periodic
     autoCompactionRetention: 1h30m
     snapshotCount: 10000
-    maxRequestBytes: 2097152 # 2 MiB, the most that clients in Go send by default
+    maxRequestBytes: 2097152 # 2 MiB, the Go client's default send limit
 
-  # Never two members on one node. Prefers nodes with a label for fast disks.
+  # Requires a separate node for each member, and prefers nodes labelled as having fast disks.
   affinity:
     podAntiAffinity:
       requiredDuringSchedulingIgnoredDuringExecution:
@@ -68,7 +68,7 @@ spec:
     kubernetes.io/os: linux
   tolerations:
     - {key: example.com/dedicated, operator: Equal, value: etcd, effect: NoSchedule}
-    # Kubernetes evicts members from a lost node after this time, and not after the usual five minutes.
+    # Evicts members from an unreachable node after one minute instead of the default five.
     - {key: node.kubernetes.io/unreachable, operator: Exists, effect: NoExecute, tolerationSeconds: 60}
   priorityClassName: etcd
 
@@ -78,5 +78,5 @@ spec:
     annotations:
       example.com/runbook: https://example.com/runbooks/etcd
 
-  # If a change takes longer than this many seconds, the condition Progressing reports it.
+  # The Progressing condition reports a change that takes longer than this.
   progressDeadlineSeconds: 600

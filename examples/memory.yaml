@@ -1,5 +1,5 @@
-# Keeps the data in memory. This is fast, but all data is lost if a majority of the Pods is lost at once. Use it for caches, leases
-# and tests.
+# An in-memory cluster for caches, leases and tests. It is fast, but loses all data if a majority of its Pods is lost at
+# once.
 apiVersion: etcd-operator.cozystack.io/v1alpha2
 kind: EtcdCluster
 metadata:
@@ -9,7 +9,7 @@ spec:
   version: 3.6.16
   storage:
     medium: Memory
-    # Each member has a tmpfs of this size, which uses the memory of its node.
+    # The size of each member's tmpfs, which uses the node's memory.
     size: 256Mi
   resources:
     requests:

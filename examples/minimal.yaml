@@ -1,4 +1,4 @@
-# The smallest claim: three members, one volume of 1Gi each from the default StorageClass.
+# The smallest EtcdCluster: three members, each with a 1Gi volume from the default StorageClass.
 apiVersion: etcd-operator.cozystack.io/v1alpha2
 kind: EtcdCluster
 metadata:

@@ -1,5 +1,5 @@
-# A cluster that only some Pods can reach. The operator makes the NetworkPolicy guarded-members from spec.networkPolicy. Members, the
-# operator and the Pods that take snapshots can always connect. Needs a network plug-in that enforces NetworkPolicies.
+# Restricts which Pods can reach the cluster. The operator creates the NetworkPolicy guarded-members, which always
+# admits the members, the operator and snapshot Pods. Requires a network plugin that enforces NetworkPolicies.
 apiVersion: etcd-operator.cozystack.io/v1alpha2
 kind: EtcdCluster
 metadata:
@@ -7,7 +7,7 @@ metadata:
 spec:
   version: 3.6.16
   networkPolicy:
-    # Applications. Without this list, all Pods of this namespace can connect.
+    # Applications. Defaults to all Pods in this namespace.
     clients:
       - podSelector:
           matchLabels: {example.com/uses-etcd: guarded}
@@ -15,7 +15,7 @@ spec:
           matchLabels: {kubernetes.io/metadata.name: shop}
         podSelector:
           matchLabels: {app: checkout}
-    # Who reads the metrics of the members. Without this list, only the operator.
+    # Who can scrape the members' metrics. By default, only the operator can.
     metrics:
       - namespaceSelector:
           matchLabels: {kubernetes.io/metadata.name: monitoring}

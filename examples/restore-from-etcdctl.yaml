@@ -1,5 +1,5 @@
-# Copies the data of another operator's etcd, here the cluster `prod`, into a new EtcdCluster. Stop its writers first: the new
-# cluster does not get what they write after the snapshot.
+# Copies the data of an existing etcd cluster, here `prod`, into a new EtcdCluster. Stop its writers first, because
+# writes after the snapshot are not copied.
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:
@@ -8,7 +8,7 @@ spec:
   accessModes: [ReadWriteOnce]
   resources:
     requests:
-      storage: 1Gi # more than its database takes
+      storage: 1Gi # larger than the source database
 ---
 apiVersion: v1
 kind: Pod
@@ -34,13 +34,13 @@ spec:
     - name: saved
       persistentVolumeClaim: {claimName: saved}
 ---
-# This cluster waits until the snapshot exists. Then let clients use the Service orders-client.
+# This cluster waits until the snapshot exists. Once it is ready, point clients at the Service orders-client.
 apiVersion: etcd-operator.cozystack.io/v1alpha2
 kind: EtcdCluster
 metadata:
   name: orders
 spec:
-  version: 3.6.16 # not below the version that made the snapshot
+  version: 3.6.16 # at least the version that created the snapshot
   bootstrap:
     restore:
       source:

@@ -1,5 +1,5 @@
-# Replaces the data of the running cluster "demo" by that of an EtcdSnapshot in its namespace. Everything that was written after the
-# snapshot is lost. The operator verifies the snapshot before it touches the cluster. See docs/guides/restore.md.
+# Restores the running cluster "demo" from an EtcdSnapshot in its namespace, discarding everything written after the
+# snapshot. The operator verifies the snapshot before it touches the cluster. See docs/guides/restore.md.
 apiVersion: etcd-operator.cozystack.io/v1alpha2
 kind: EtcdRestore
 metadata:

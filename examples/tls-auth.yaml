@@ -1,6 +1,6 @@
-# Turns on etcd's own users and passwords. This needs TLS, since passwords would otherwise be sent unencrypted. The Secret has
-# root's password; edit the Secret to change it. Make other users with etcdctl, see docs/guides/clients.md. Members need TLS as well: without
-# it, any process that reaches port 2380 of a member could write data and turn the passwords off.
+# Enables etcd's password authentication, which requires client TLS so that passwords are not sent in plaintext. Edit
+# the Secret to change the root password, and create other users with etcdctl (see docs/guides/clients.md). Without peer
+# TLS, anything that reaches port 2380 could write data and disable authentication.
 apiVersion: v1
 kind: Secret
 metadata:
@@ -36,7 +36,7 @@ metadata:
 spec:
   ca: {secretName: guests-ca}
 ---
-# A CA for members only: any process with a certificate of this CA for the cluster can join it.
+# A separate CA for peers, because a certificate from it for this cluster lets a process join.
 apiVersion: cert-manager.io/v1
 kind: Certificate
 metadata:

@@ -1,5 +1,5 @@
-# Mutual TLS for clients and between members. cert-manager issues and renews the certificates, also that of the CA. All members
-# share a certificate, so a new member needs no new one.
+# Mutual TLS for clients and peers. cert-manager issues and renews all certificates, including the CAs. All members
+# share one certificate, so scaling needs no new one.
 apiVersion: cert-manager.io/v1
 kind: Issuer
 metadata:
@@ -7,7 +7,7 @@ metadata:
 spec:
   selfSigned: {}
 ---
-# A CA for members only: any process with a certificate of this CA can join the cluster.
+# A separate CA for peers, because a certificate from it lets a process join the cluster.
 apiVersion: cert-manager.io/v1
 kind: Certificate
 metadata:
@@ -27,7 +27,7 @@ metadata:
 spec:
   ca: {secretName: etcd-peer-ca}
 ---
-# A CA for servers and clients. You can also use one issuer for each.
+# The CA for server and client certificates. You can also use a separate issuer for each.
 apiVersion: cert-manager.io/v1
 kind: Certificate
 metadata:
@@ -57,13 +57,13 @@ spec:
     client:
       certManager:
         serverIssuerRef: {name: etcd-ca}
-        # Turns on mutual TLS: members refuse clients without a certificate of this issuer.
+        # Enables mutual TLS: members reject clients without a certificate from this issuer.
         operatorClientIssuerRef: {name: etcd-ca}
         duration: 2160h
         renewBefore: 720h
-        # More names. The certificate always has those of the Services.
+        # Additional names. The Service names are always included.
         dnsNames: [etcd.example.org]
-        # A client certificate for applications. status.connection.secretName names its Secret.
+        # A client certificate for applications, in the Secret named by status.connection.secretName.
         consumer: {commonName: app}
     peer:
       certManager:

@@ -1,5 +1,6 @@
-# Uses your own certificates. docs/guides/tls.md shows which names they need, and how to make these Secrets with openssl. You can make the
-# Secrets later: members start once all of them are valid. The condition CertificatesValid shows what is missing or wrong.
+# TLS with your own certificates. docs/guides/tls.md lists the required names and shows how to create the Secrets with
+# openssl. Members start once all Secrets are valid; until then, the CertificatesValid condition shows what is missing
+# or wrong.
 apiVersion: etcd-operator.cozystack.io/v1alpha2
 kind: EtcdCluster
 metadata:
@@ -9,7 +10,7 @@ spec:
   tls:
     client:
       serverSecretRef: {name: own-server}
-      # Turns on mutual TLS: members refuse clients whose certificate was not signed by the ca.crt of own-server.
+      # Enables mutual TLS: members reject client certificates that are not signed by the ca.crt of own-server.
       operatorClientSecretRef: {name: own-operator}
     peer:
       secretRef: {name: own-peer}

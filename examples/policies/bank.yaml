@@ -1,7 +1,7 @@
-# A bank: every cluster has TLS and proven, encrypted backups, also if its claim says nothing about them.
+# A bank: every cluster gets TLS and encrypted, restore-tested backups, even if its spec does not mention them.
 #
-# Each namespace needs the Issuers etcd-ca and etcd-peer-ca (see ../tls-cert-manager.yaml) and the Secrets s3 and backup-keys (see
-# ../backup-encrypted.yaml). Make them together with the namespace.
+# Create the Issuers etcd-ca and etcd-peer-ca (see ../tls-cert-manager.yaml) and the Secrets s3 and backup-keys (see
+# ../backup-encrypted.yaml) with each namespace.
 apiVersion: etcd-operator.cozystack.io/v1alpha2
 kind: EtcdPolicy
 metadata:
@@ -35,5 +35,5 @@ spec:
     replicas: [3, 5]
     imageRepositories: [registry.bank.example/etcd]
     storeEndpoints: [https://s3.bank.example]
-    # A user who writes an own backup.destination has to write its encryption, too.
+    # Users who set their own backup.destination must also set its encryption.
     required: [tls.client, tls.peer, backup.destination.encryption]

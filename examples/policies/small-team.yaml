@@ -1,6 +1,6 @@
-# A small team: no limits, only what every claim would repeat otherwise. A claim can still say something else.
+# A small team: no limits, only shared defaults that any EtcdCluster can override.
 #
-# Each namespace needs the Secret s3 for the backups (see ../backup.yaml).
+# Each namespace needs the Secret s3 for backups (see ../backup.yaml).
 apiVersion: etcd-operator.cozystack.io/v1alpha2
 kind: EtcdPolicy
 metadata:

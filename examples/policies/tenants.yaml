@@ -1,5 +1,5 @@
-# A service with 500 tenants: one policy for each plan, not for each tenant. The label plan of a namespace chooses the policy. Turn
-# the policy baseline to Enforce as well: it has the limits for users who are not trusted.
+# A service with 500 tenants and one policy per plan, selected by the namespace label "plan". Also set the baseline
+# policy to Enforce, because it has the limits for untrusted users.
 apiVersion: etcd-operator.cozystack.io/v1alpha2
 kind: EtcdPolicy
 metadata:
@@ -15,7 +15,7 @@ spec:
       requests: {cpu: 50m, memory: 128Mi}
       limits: {memory: 256Mi}
   limits:
-    # A claim without replicas asks for 3. So users of this plan have to write replicas: 1. 0 pauses a cluster.
+    # replicas defaults to 3, so users on this plan must set replicas: 1. 0 pauses a cluster.
     replicas: [0, 1]
     storageSize: 2Gi
     memory: 256Mi
@@ -39,16 +39,16 @@ spec:
     storageSize: 100Gi
     memory: 4Gi
 ---
-# More memory for clusters that exist, in waves. This restarts their members, one at a time in each cluster. Begin with the namespaces
-# that have the label wave: "1". When these clusters are well, add "2" to the list. After the last wave, write the new amount into
-# plan-paid and delete this policy: nothing restarts again.
+# Gives existing clusters more memory in waves, which causes a rolling restart of each. Start with the namespaces
+# labelled wave: "1", and add "2" to the list once those clusters are healthy. After the last wave, copy the new amount
+# into plan-paid and delete this policy, which causes no further restart.
 apiVersion: etcd-operator.cozystack.io/v1alpha2
 kind: EtcdPolicy
 metadata:
   name: plan-paid-next
 spec:
   mode: Enforce
-  # Wins over plan-paid, which has order 0.
+  # Takes precedence over plan-paid, which has order 0.
   order: 10
   existing: Change
   match:
