@@ -9,19 +9,19 @@ export const VERSION = 'v1alpha2';
 export const API_VERSION = `${GROUP}/${VERSION}`;
 
 /** Kubernetes makes labels and host names of the names of Pods, Services and Jobs. Neither may be longer. */
-const LONGEST_LABEL = 63;
+const MAX_LABEL_LENGTH = 63;
 
-/** The longest name of an EtcdCluster. With it, the name of a member's Pod has exactly {@link LONGEST_LABEL} characters. */
-export const LONGEST_CLUSTER_NAME = 55;
+/** The longest name of an EtcdCluster. With it, the name of a member's Pod has exactly {@link MAX_LABEL_LENGTH} characters. */
+export const MAX_CLUSTER_NAME_LENGTH = 55;
 
 /** The longest name of an EtcdSnapshot: its Jobs add five characters. */
-export const LONGEST_SNAPSHOT_NAME = 58;
+export const MAX_SNAPSHOT_NAME_LENGTH = 58;
 
 /**
  * The name with this ending. If both together are too long, the name is cut and gets a fingerprint, so that two long names do not
  * become one. Names that fit never change: the objects of running clusters have them.
  */
-export const nameEnding = (name: string, ending: string, longest: number = LONGEST_LABEL): string => {
+export const nameEnding = (name: string, ending: string, longest: number = MAX_LABEL_LENGTH): string => {
   if (name.length + ending.length <= longest) return `${name}${ending}`;
   const mark = `-${fingerprint(name)}`;
   return `${name.slice(0, longest - mark.length - ending.length)}${mark}${ending}`;

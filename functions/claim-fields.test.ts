@@ -64,8 +64,8 @@ const rendered = (spec: Values): string => {
 };
 
 test('every field of the claim changes what is rendered', async () => {
-  const claim = (await kinds(join(import.meta.dirname, '..'))).find(({ kind }) => kind === 'EtcdCluster');
-  const schema = claim?.schema.properties?.spec ?? {};
+  const cluster = (await kinds(join(import.meta.dirname, '..'))).find(({ kind }) => kind === 'EtcdCluster');
+  const schema = cluster?.schema.properties?.spec ?? {};
   const paths = fieldsOf(schema)
     .filter(({ path, schema: { properties } }) => path !== 'version' && !properties && !/\[\]|\{\}/.test(path))
     .map(({ path }) => path);

@@ -3,7 +3,7 @@
  * `FunctionComposer.Compose` and `FetchingFunctionRunner.RunFunction`.
  */
 import { equalJson } from '../api/equal-json.ts';
-import { record } from './composing/claim.ts';
+import { record } from './composing/cluster.ts';
 import type {
   Compose,
   Condition,

@@ -8,7 +8,7 @@ import type { EtcdMember } from '../api/generated/etcdmember.gen.ts';
 import { ANNOTATIONS, API_VERSION, memberName } from '../api/names.ts';
 import { present } from '../api/present.ts';
 import { fc } from '../test/property.ts';
-import { EFFECTIVE_CLAIM, record } from './composing/claim.ts';
+import { EFFECTIVE_CLUSTER, record } from './composing/cluster.ts';
 import type { Resource, RunFunctionRequest, RunFunctionResponse } from './composing/exchange.ts';
 import { INPUT_API_VERSION } from './composing/step-input.ts';
 import { encodeResponse } from './server/run-function.ts';
@@ -17,7 +17,7 @@ import { compose, type StepName, stepNames } from './steps.ts';
 const UID = '7d2f1c52-0001-4000-8000-000000000001';
 const root = join(import.meta.dirname, '..');
 
-type World = {
+type Environment = {
   spec?: object;
   status?: object;
   metadata?: object;
@@ -28,25 +28,27 @@ type World = {
   input?: object;
 };
 
-const request = (step: StepName, world: World = {}): RunFunctionRequest => ({
+const request = (step: StepName, environment: Environment = {}): RunFunctionRequest => ({
   tag: 'opaque',
-  input: { apiVersion: INPUT_API_VERSION, kind: step, ...world.input },
+  input: { apiVersion: INPUT_API_VERSION, kind: step, ...environment.input },
   observed: {
     composite: {
       resource: {
         apiVersion: API_VERSION,
         kind: 'EtcdCluster',
-        metadata: { name: 'demo', namespace: 'team-a', uid: UID, generation: 4, ...world.metadata },
-        spec: { version: '3.6.16', ...world.spec },
-        ...present({ status: world.status }),
+        metadata: { name: 'demo', namespace: 'team-a', uid: UID, generation: 4, ...environment.metadata },
+        spec: { version: '3.6.16', ...environment.spec },
+        ...present({ status: environment.status }),
       },
     },
-    resources: Object.fromEntries(Object.entries(world.observed ?? {}).map(([key, resource]) => [key, { resource }])),
+    resources: Object.fromEntries(
+      Object.entries(environment.observed ?? {}).map(([key, resource]) => [key, { resource }]),
+    ),
   },
-  ...(world.required === undefined
+  ...(environment.required === undefined
     ? {}
-    : { requiredResources: { members: world.required.map((resource) => ({ resource })) } }),
-  ...present({ context: world.context, desired: world.desired }),
+    : { requiredResources: { members: environment.required.map((resource) => ({ resource })) } }),
+  ...present({ context: environment.context, desired: environment.desired }),
 });
 
 const existing = (ordinal: number, phase?: string, more: { metadata?: object; status?: object } = {}): object => ({
@@ -79,7 +81,7 @@ const quorumWith = (
 });
 const SETTLED = { Ready: 'True', Available: 'True', Progressing: 'False', Degraded: 'False', Stalled: 'False' };
 
-const settled: World = {
+const settled: Environment = {
   observed: {
     quorum: quorumWith(SETTLED),
     'member-0': existing(0, 'Voter'),
@@ -139,7 +141,7 @@ describe('every step', () => {
     });
 
     test(`${step} refuses a spec of the wrong shape, which only a policy step can cause`, () => {
-      const context = { [EFFECTIVE_CLAIM]: { spec: { version: '3.6.16', topologySpreadConstraints: {} } } };
+      const context = { [EFFECTIVE_CLUSTER]: { spec: { version: '3.6.16', topologySpreadConstraints: {} } } };
       assert.match(
         fatal(compose(request(step, { context }))) ?? '',
         /spec\.topologySpreadConstraints of the effective claim is \{\}; it has to be a list of objects/,
@@ -157,7 +159,7 @@ describe('every step', () => {
     test(`${step} asks Crossplane to call again after seconds during a change, and after a minute otherwise`, () => {
       assert.equal(compose(request(step)).ttlSeconds, 5);
       assert.equal(compose(request(step, settled)).ttlSeconds, 60);
-      const unsettled: [why: string, change: World][] = [
+      const unsettled: [why: string, change: Environment][] = [
         [
           'the runtime is at work',
           { observed: { ...settled.observed, quorum: quorumWith({ ...SETTLED, Progressing: 'True' }) } },
@@ -193,8 +195,9 @@ describe('every step', () => {
       const lastTransitionTime = '2030-01-01T00:00:00Z';
       const conditions = Object.entries(SETTLED).map(([type, status]) => ({ type, status, lastTransitionTime }));
       const old = { ...settled, observed: { ...settled.observed, quorum: quorumWith({}, { status: { conditions } }) } };
-      const after = (minutes: number, world: World): number | undefined =>
-        compose({ ...request(step, world), calledAt: Date.parse(lastTransitionTime) + minutes * 60_000 }).ttlSeconds;
+      const after = (minutes: number, environment: Environment): number | undefined =>
+        compose({ ...request(step, environment), calledAt: Date.parse(lastTransitionTime) + minutes * 60_000 })
+          .ttlSeconds;
       assert.equal(after(5, old), 60);
       assert.equal(after(6, old), 3600);
       const responsive = { type: 'Responsive', status: 'True', lastTransitionTime: '2030-01-01T00:02:00Z' };
@@ -205,7 +208,7 @@ describe('every step', () => {
   }
 
   test('later steps render from the effective claim of a policy step, but keep the name and UID of the real claim', () => {
-    const context = { [EFFECTIVE_CLAIM]: { spec: { version: '3.6.17', replicas: 1 } } };
+    const context = { [EFFECTIVE_CLUSTER]: { spec: { version: '3.6.17', replicas: 1 } } };
     const response = compose(request('Members', { spec: { replicas: 5 }, context }));
     assert.deepEqual(memberKeys(response), ['member-0']);
     assert.equal(pod(response).containers[0]?.image, 'quay.io/coreos/etcd:v3.6.17');
@@ -280,9 +283,9 @@ describe('members', () => {
   });
 
   test('a member is ready only if it serves as a voter, is not being removed, and its cluster has formed', () => {
-    const readyOf = (world: World): string | undefined =>
-      compose(request('Members', world)).desired?.resources?.['member-1']?.ready;
-    const with1 = (member: object): World => ({ observed: { ...settled.observed, 'member-1': member } });
+    const readyOf = (environment: Environment): string | undefined =>
+      compose(request('Members', environment)).desired?.resources?.['member-1']?.ready;
+    const with1 = (member: object): Environment => ({ observed: { ...settled.observed, 'member-1': member } });
     assert.equal(readyOf(settled), 'True');
     assert.equal(readyOf(with1(existing(1, 'Learner', { status: { conditions: [ready(true)] } }))), 'False');
     assert.equal(readyOf(with1(existing(1, 'Voter', { status: { conditions: [ready(false)] } }))), 'False');
@@ -295,15 +298,16 @@ describe('members', () => {
   });
 
   test('the EtcdQuorum is ready if its condition Ready is True', () => {
-    const readyOf = (world: World): string | undefined =>
-      compose(request('Members', world)).desired?.resources?.quorum?.ready;
+    const readyOf = (environment: Environment): string | undefined =>
+      compose(request('Members', environment)).desired?.resources?.quorum?.ready;
     assert.equal(readyOf(settled), 'True');
     assert.equal(readyOf({ observed: { quorum: quorumWith({ ...SETTLED, Ready: 'Unknown' }) } }), 'False');
     assert.equal(readyOf({}), 'False');
   });
 
   test('the image comes from the claim, else from the Composition, else from the etcd project', () => {
-    const image = (world: World): string | undefined => pod(compose(request('Members', world))).containers[0]?.image;
+    const image = (environment: Environment): string | undefined =>
+      pod(compose(request('Members', environment))).containers[0]?.image;
     const input = { imageRepository: 'mirror.example/etcd' };
     assert.equal(image({}), 'quay.io/coreos/etcd:v3.6.16');
     assert.equal(image({ input }), 'mirror.example/etcd:v3.6.16');
@@ -407,8 +411,8 @@ describe('status', () => {
   const CONDITIONS = ['Available', 'Progressing', 'Degraded', 'Stalled'];
 
   test('each call returns every condition of this operator, since Crossplane does not change a missing one', () => {
-    for (const world of [{}, settled, { observed: { quorum: quorumWith({}) } }, { observed: { quorum: {} } }]) {
-      const response = compose(request('Status', world));
+    for (const environment of [{}, settled, { observed: { quorum: quorumWith({}) } }, { observed: { quorum: {} } }]) {
+      const response = compose(request('Status', environment));
       assert.deepEqual(
         response.conditions?.map(({ type }) => type),
         ['Accepted', ...CONDITIONS],
@@ -446,11 +450,11 @@ describe('status', () => {
 
   test('a condition explains why a consent has no effect, and a consent that was carried out may stay in Git', () => {
     const acceptedWith = (clusterID: string, status: object): string => {
-      const world = {
+      const environment = {
         observed: { ...settled.observed, quorum: quorumWith(SETTLED, { status }) },
         spec: { recovery: { survivor: 'demo-2', clusterID, acceptDataLoss: true } },
       };
-      const { status: value, message } = conditionOf(compose(request('Status', world)), 'Accepted') ?? {};
+      const { status: value, message } = conditionOf(compose(request('Status', environment)), 'Accepted') ?? {};
       return `${value} ${message ?? ''}`;
     };
     const running = { phase: 'Running', clusterID: 'c2' };
@@ -482,16 +486,16 @@ describe('status', () => {
       { lostClusterID: 'c1', clusterID: 'c2', lost: { message: 'the last' } },
     ];
     const status = { phase: 'Running', clusterID: 'c2', recovered };
-    const world = { observed: { ...settled.observed, quorum: quorumWith(SETTLED, { status }) } };
-    assert.equal(statusOf(compose(request('Status', world))).lastRecovery, 'the last');
+    const environment = { observed: { ...settled.observed, quorum: quorumWith(SETTLED, { status }) } };
+    assert.equal(statusOf(compose(request('Status', environment))).lastRecovery, 'the last');
   });
 
   test('a version that cannot follow the running one is refused: members keep the accepted one, and the claim says what to set', () => {
-    const world = { ...settled, spec: { version: '3.8.0' } };
-    const members = compose(request('Members', world)).desired?.resources ?? {};
+    const environment = { ...settled, spec: { version: '3.8.0' } };
+    const members = compose(request('Members', environment)).desired?.resources ?? {};
     const versions = Object.entries(members).map(([, { resource }]) => record(record(resource).spec).version);
     assert.deepEqual([...new Set(versions)], ['3.6.16']);
-    const response = compose(request('Status', world));
+    const response = compose(request('Status', environment));
     assert.equal(conditionOf(response, 'Accepted')?.status, 'False');
     assert.equal(conditionOf(response, 'Accepted')?.reason, 'UpgradeRefused');
     assert.match(conditionOf(response, 'Accepted')?.message ?? '', /one at a time; set version to 3\.7\.x first/);
@@ -500,11 +504,11 @@ describe('status', () => {
 
   test('members get a lower minor version only after etcd has rewritten their data for it', () => {
     const rendered = (status: object): string => {
-      const world = {
+      const environment = {
         observed: { ...settled.observed, quorum: quorumWith(SETTLED, { status }) },
         spec: { version: '3.5.35' },
       };
-      const resources = compose(request('Members', world)).desired?.resources ?? {};
+      const resources = compose(request('Members', environment)).desired?.resources ?? {};
       return Object.entries(resources)
         .map(([key, { resource }]) => `${key} ${String(record(record(resource).spec).version)}`)
         .filter((line) => line.startsWith('quorum') || line.startsWith('member-0'))
@@ -529,8 +533,8 @@ describe('status', () => {
 
   test('is only for the version of the claim that Crossplane has read, since it would write old conditions back', () => {
     const asked = request('Status', settled);
-    const claim = asked.observed?.composite?.resource as { metadata: object };
-    const composite = { resource: { ...claim, metadata: { ...claim.metadata, resourceVersion: '17' } } };
+    const cluster = asked.observed?.composite?.resource as { metadata: object };
+    const composite = { resource: { ...cluster, metadata: { ...cluster.metadata, resourceVersion: '17' } } };
     const { desired } = compose({ ...asked, observed: { ...asked.observed, composite } });
     assert.partialDeepStrictEqual(desired?.composite?.resource, { metadata: { resourceVersion: '17' } });
   });
@@ -539,7 +543,7 @@ describe('status', () => {
     const spec = { options: { 'snapshot-count': '5000' } };
     const of = (options: object): EtcdMember =>
       resource<EtcdMember>(compose(request('Members', { ...settled, spec: options })), 'member-0');
-    const seen = (member: EtcdMember, generation: number): World => {
+    const observation = (member: EtcdMember, generation: number): Environment => {
       const { metadata, status } = existing(0, 'Voter', { status: { observedGeneration: 1 } }) as EtcdMember;
       const annotations = present({ annotations: member.metadata.annotations });
       const observed = { ...member, metadata: { ...metadata, ...annotations, generation }, status };
@@ -551,13 +555,13 @@ describe('status', () => {
         status: { observedGeneration: 3 },
       };
     };
-    const told = (world: World): unknown[] => {
-      const response = compose(request('Status', world));
+    const told = (environment: Environment): unknown[] => {
+      const response = compose(request('Status', environment));
       return [response.desired?.composite?.ready, statusOf(response).observedGeneration];
     };
-    assert.deepEqual(told(seen(of({}), 1)), ['False', 3], 'Crossplane has not applied the change yet');
-    assert.deepEqual(told(seen(of(spec), 2)), ['False', 3], 'the runtime has not seen the change yet');
-    assert.deepEqual(told(seen(of(spec), 1)), ['True', 4]);
+    assert.deepEqual(told(observation(of({}), 1)), ['False', 3], 'Crossplane has not applied the change yet');
+    assert.deepEqual(told(observation(of(spec), 2)), ['False', 3], 'the runtime has not seen the change yet');
+    assert.deepEqual(told(observation(of(spec), 1)), ['True', 4]);
   });
 
   test('a cluster is not ready in the call that changes it', () => {
@@ -567,7 +571,7 @@ describe('status', () => {
   });
 
   test('if a person requests a reconcile by annotation, the status confirms it', () => {
-    const asking = (token: string): World => ({
+    const asking = (token: string): Environment => ({
       metadata: { annotations: { 'crossplane.io/reconcile-requested-at': token } },
     });
     assert.equal(statusOf(compose(request('Status', asking('a')))).lastHandledReconcileAt, 'a');
@@ -615,7 +619,7 @@ describe('for any input', () => {
     observed: fc.boolean(),
     deleting: fc.boolean(),
   });
-  const world = fc.record({
+  const environment = fc.record({
     replicas: fc.nat(9),
     slots: fc.uniqueArray(slot, { selector: ({ ordinal }) => ordinal, maxLength: 9 }),
     settled: fc.boolean(),
@@ -623,13 +627,13 @@ describe('for any input', () => {
 
   test('no member key disappears unless that member is Removed, and there are never fewer than replicas', () => {
     fc.assert(
-      fc.property(world, ({ replicas, slots, settled: isSettled }) => {
+      fc.property(environment, ({ replicas, slots, settled: isSettled }) => {
         const objects = slots.map(({ ordinal, phase, deleting }) =>
           existing(ordinal, phase, deleting ? { metadata: { deletionTimestamp: 'now' } } : {}),
         );
         const observed: Record<string, object> = isSettled ? { quorum: quorumWith(SETTLED) } : {};
-        for (const [index, { ordinal, observed: seen }] of slots.entries()) {
-          if (seen) observed[`member-${ordinal}`] = objects[index] ?? {};
+        for (const [index, { ordinal, observed: observation }] of slots.entries()) {
+          if (observation) observed[`member-${ordinal}`] = objects[index] ?? {};
         }
         const response = compose(request('Members', { spec: { replicas }, observed, required: objects }));
         const wanted = memberKeys(response);
@@ -662,7 +666,7 @@ describe('for any input', () => {
 
   test('the same request gives the same response, in whatever order its maps and lists of objects arrive', () => {
     const required = [existing(3, 'Voter'), existing(1, 'Voter'), existing(4, 'Removed')];
-    const full: World = {
+    const full: Environment = {
       ...settled,
       required,
       spec: { additionalMetadata: { labels: { b: '1', a: '2' } }, nodeSelector: { z: '1', y: '2' }, replicas: 4 },
@@ -708,9 +712,9 @@ describe('for any input', () => {
         spec,
         fc.dictionary(fc.string(), junk),
         junk,
-        (step, claim, labels, other) => {
+        (step, cluster, labels, other) => {
           const hostile = request(step, {
-            spec: { ...claim, ...(typeof other === 'string' ? { additionalMetadata: { labels } } : {}) },
+            spec: { ...cluster, ...(typeof other === 'string' ? { additionalMetadata: { labels } } : {}) },
             metadata: { name: typeof other === 'string' ? other : 'demo' },
             status: { conditions: other },
             observed: { quorum: { status: other, metadata: other }, 'member-0': { status: other, spec: other } },
@@ -770,8 +774,13 @@ describe('the contract with the API', async () => {
     const earlier = Object.fromEntries(
       Object.keys(xrd.properties?.status?.properties ?? {}).map((field) => [field, field]),
     );
-    for (const world of [{}, settled, { observed: { quorum: full } }, { status: { ...earlier, clusterID: 'x' } }]) {
-      const status = statusOf(compose(request('Status', world)));
+    for (const environment of [
+      {},
+      settled,
+      { observed: { quorum: full } },
+      { status: { ...earlier, clusterID: 'x' } },
+    ]) {
+      const status = statusOf(compose(request('Status', environment)));
       assert.deepEqual(undeclared(status, xrd.properties?.status, 'status'), []);
     }
   });
@@ -818,10 +827,10 @@ describe('the contract with the API', async () => {
 const PURE = ['@marcbachmann/cel-js', 'fast-json-patch'];
 
 test('steps import only pure code: no module of Node, no package that reads or writes, and nothing of the server', async () => {
-  const seen = new Set<string>();
+  const observed = new Set<string>();
   const visit = async (file: string): Promise<void> => {
-    if (seen.has(file)) return;
-    seen.add(file);
+    if (observed.has(file)) return;
+    observed.add(file);
     const where = relative(root, file);
     assert.match(where, /^(api|functions\/(?!server\/))/, `${where} is not for steps`);
     const text = await readFile(file, 'utf8');
@@ -834,5 +843,5 @@ test('steps import only pure code: no module of Node, no package that reads or w
     }
   };
   await visit(join(root, 'functions/steps.ts'));
-  assert.ok(seen.size > 10, `only ${seen.size} files were read`);
+  assert.ok(observed.size > 10, `only ${observed.size} files were read`);
 });

@@ -1,5 +1,5 @@
 import { composeBackup } from './backup/compose.ts';
-import { quoted } from './composing/claim.ts';
+import { quoted } from './composing/cluster.ts';
 import type { Compose, RunFunctionRequest } from './composing/exchange.ts';
 import { respond } from './composing/response.ts';
 import { INPUT_API_VERSION, inputOf } from './composing/step-input.ts';

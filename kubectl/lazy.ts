@@ -7,4 +7,4 @@ export { downloadPod, SENDING } from '../runtime/core/snapshots/download-pod.ts'
 export { heldMessage, type Successors } from '../runtime/core/successors.ts';
 export { packed } from './cli/pack.ts';
 export { effectiveSpec } from './simulate/effective-spec.ts';
-export { foresee, foreseeNew, Misfit } from './simulate/simulate.ts';
+export { Misfit, simulate, simulateNew } from './simulate/simulate.ts';

@@ -159,8 +159,13 @@ describe('kubectl-etcd', () => {
   it('reads the rules of the operator from the file beside it, and only to foretell an edit', async () => {
     const kubectl = join(folder, 'kubectl');
     await writeFile(kubectl, '#!/bin/sh\ncat\n', { mode: 0o755 });
-    const claim = { apiVersion: 'v1', kind: 'EtcdCluster', metadata: { name: 'new' }, spec: { version: '3.6.16' } };
-    await writeFile(join(folder, 'claim.json'), JSON.stringify(claim));
+    const etcdCluster = {
+      apiVersion: 'v1',
+      kind: 'EtcdCluster',
+      metadata: { name: 'new' },
+      spec: { version: '3.6.16' },
+    };
+    await writeFile(join(folder, 'claim.json'), JSON.stringify(etcdCluster));
     const { code, out, err } = await run('plan -f claim.json', { PATH: `${folder}${delimiter}${process.env.PATH}` });
     await rm(kubectl);
     assert.equal(err, '');

@@ -8,12 +8,12 @@ import { plainText } from '../api/plain-text.ts';
 import release from '../package.json' with { type: 'json' };
 import { createKube } from '../runtime/adapters/kube/kube-client.ts';
 import { askPod } from '../runtime/adapters/kube/request.ts';
-import { isFault } from '../runtime/ports/kube.ts';
+import { isKubeError } from '../runtime/ports/kube.ts';
 import { connect } from './access/access.ts';
 import type { AccessFlags } from './access/kubeconfig.ts';
 import { askKubectl, kubectlArguments, readKubectl, runKubectl, streamKubectl } from './access/run-kubectl.ts';
 import type { Kubectl } from './advice/actions.ts';
-import type { Connection, Surroundings } from './cli/command.ts';
+import type { CommandContext, Connection } from './cli/command.ts';
 import { complete } from './cli/complete.ts';
 import { save } from './cli/save.ts';
 import { type Flags, grammar, runProgram } from './program.ts';
@@ -88,7 +88,7 @@ const ask = async (question: string): Promise<string | undefined> => {
   }
 };
 
-const surroundings = (flags: Flags): Surroundings => {
+const surroundings = (flags: Flags): CommandContext => {
   const canAsk = stdin.isTTY === true && stderr.isTTY === true;
   let connection: Promise<Connection> | undefined;
   return {
@@ -117,9 +117,9 @@ const surroundings = (flags: Flags): Surroundings => {
 };
 
 const hint = (error: unknown): string => {
-  if (isFault(error, 'Unauthorized'))
+  if (isKubeError(error, 'Unauthorized'))
     return '\nThe API server does not accept your login. Log in again, as for kubectl.';
-  return isFault(error, 'Unavailable', 'Timeout')
+  return isKubeError(error, 'Unavailable', 'Timeout')
     ? '\nThe API server cannot be reached. Check your network, and the context: kubectl config current-context'
     : '';
 };

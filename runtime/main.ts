@@ -23,9 +23,9 @@ import { tracingFromEnv } from './adapters/otel/tracing-from-env.ts';
 import { peers } from './adapters/peers.ts';
 import { systemClock } from './adapters/system-clock.ts';
 import { readTlsSecret } from './adapters/tls-secret.ts';
-import { createDialler } from './controllers/certificates/dialler.ts';
-import { createTurns } from './controllers/defragmentation/turns.ts';
-import { clusterBehind, type Queue, wakeOnChanges } from './controllers/event-handlers.ts';
+import { createEtcdClientFactory } from './controllers/certificates/client-factory.ts';
+import { createTurns } from './controllers/defragmentation/concurrency-limit.ts';
+import { clusterBehind, enqueueOnChanges, type Queue } from './controllers/event-handlers.ts';
 import { serveHealth, serveMetrics } from './controllers/manager/endpoints.ts';
 import { readFlags } from './controllers/manager/flags.ts';
 import { countClusters, countRetained, countWaiting, createMetrics } from './controllers/manager/metrics.ts';
@@ -33,7 +33,7 @@ import { ownImage } from './controllers/manager/own-image.ts';
 import { createDataHashes } from './controllers/observe/data-hashes.ts';
 import { createFreePages } from './controllers/observe/free-pages.ts';
 import { keepCounting } from './controllers/policies/counting.ts';
-import { createQueues, type PassWorld } from './controllers/queues.ts';
+import { createQueues, type ReconcileContext } from './controllers/queues.ts';
 import { countEndings, createBackupMetrics, tellBackups } from './controllers/snapshots/backup-metrics.ts';
 import { startWatches } from './controllers/watches.ts';
 import { type KubeObject, resources } from './ports/kube.ts';
@@ -119,7 +119,7 @@ const secrets = createNamedSecrets({
   kube,
   onIncident: ({ what }) => metrics.watchIncidents.inc({ resource: 'secrets', what }),
 });
-const world: PassWorld = {
+const ctx: ReconcileContext = {
   kube,
   caches,
   etcd,
@@ -129,7 +129,7 @@ const world: PassWorld = {
   agentImage,
   installation: { etcdRepository: options.etcdRepository, nodeIdentity: options.nodeIdentity },
   secrets,
-  dialler: createDialler({ secrets, etcd, read: readTlsSecret }),
+  clientFactory: createEtcdClientFactory({ secrets, etcd, read: readTlsSecret }),
   clock,
   log,
   announce: ({ kind, name, namespace, uid }, { type, reason, message, action, essential, details }) =>
@@ -155,7 +155,7 @@ const world: PassWorld = {
   onRestoreEnd: (outcome, reason) => metrics.restores.inc({ outcome, reason }),
 };
 
-const queues = createQueues(world, metrics, options.workers);
+const queues = createQueues(ctx, metrics, options.workers);
 
 let leading = false;
 let stopping = false;
@@ -185,7 +185,7 @@ const endpoints = {
     countRetained(metrics, caches.retainedVolumes.list());
     tellBackups(backupMetrics, caches.schedules.list());
     metrics.certificateExpiry.reset();
-    for (const { cluster, secret, notAfter } of world.dialler.expiries()) {
+    for (const { cluster, secret, notAfter } of ctx.clientFactory.expiries()) {
       metrics.certificateExpiry.set({ namespace: cluster.namespace, cluster: cluster.name, secret }, notAfter / 1_000);
     }
     countWaiting(metrics, queues);
@@ -228,11 +228,11 @@ await lease.acquired;
 lease.signal.addEventListener('abort', () => void stop('lease lost'));
 leading = true;
 
-const wake = (queue: Queue, key: string): void => {
+const enqueue = (queue: Queue, key: string): void => {
   const cluster = clusterBehind(queue, key, caches);
   if (cluster === undefined || matchesGlob(cluster, options.clusters)) queues[queue].enqueue(key);
 };
 caches.snapshots.onChange((_, before, after) => countEndings(backupMetrics, before, after));
-secrets.onChange((cluster) => wake('clusters', cluster));
-wakeOnChanges(caches, wake);
+secrets.onChange((cluster) => enqueue('clusters', cluster));
+enqueueOnChanges(caches, enqueue);
 void keepCounting({ kube, clock, log, metrics }, lease.signal);

@@ -23,11 +23,11 @@ const POLICY = 'runtime/crds/etcdpolicy.yaml';
 export const generated = async (root: string): Promise<Map<string, string>> => {
   const files = await definitions(root);
   for (const [path, text] of files) files.set(path, withFlagRules(path, withOptions(path, withStores(text))));
-  const claim = kindsOf(files).find(({ kind }) => kind === 'EtcdCluster');
+  const etcdCluster = kindsOf(files).find(({ kind }) => kind === 'EtcdCluster');
   const policy = files.get(POLICY);
-  if (claim?.schema.properties?.spec === undefined || policy === undefined)
+  if (etcdCluster?.schema.properties?.spec === undefined || policy === undefined)
     throw new Error('EtcdCluster or EtcdPolicy has no definition');
-  files.set(POLICY, withDefaults(policy, claim.schema.properties.spec));
+  files.set(POLICY, withDefaults(policy, etcdCluster.schema.properties.spec));
   const all = kindsOf(files);
   for (const kind of all) files.set(`api/generated/${kind.kind.toLowerCase()}.gen.ts`, await typesOf(kind));
   files.set('deploy/policy/admission.gen.yaml', admissionManifests());

@@ -3,18 +3,18 @@ import { describe, test } from 'node:test';
 import type { EtcdClusterSpec } from '../api/generated/etcdcluster.gen.ts';
 import type { EtcdPolicy, EtcdPolicyPatchOperation } from '../api/generated/etcdpolicy.gen.ts';
 import { INPUT_API_VERSION } from '../functions/composing/step-input.ts';
-import { claimSpec, policy } from '../functions/policy/policy.fixture.ts';
+import { clusterSpec, policy } from '../functions/policy/policy.fixture.ts';
 import { previewCluster, previewObject, previewRollout } from './policy-preview.ts';
 
 const steps = ['Policy', 'Members', 'Network', 'Tls', 'Backup', 'Status', 'Overrides'].map((kind) => ({
   apiVersion: INPUT_API_VERSION,
   kind,
 }));
-const claimWith = (spec: Partial<EtcdClusterSpec> = {}) => ({
+const clusterWith = (spec: Partial<EtcdClusterSpec> = {}) => ({
   name: 'demo',
   namespace: 'shop',
   namespaceLabels: { plan: 'free' },
-  spec: claimSpec(spec),
+  spec: clusterSpec(spec),
 });
 
 const memory = (amount: string, more: Partial<EtcdPolicy['spec']> = {}) =>
@@ -26,7 +26,7 @@ const impossible = { op: 'remove', path: '/spec/template/spec/nothing' } as cons
 describe('a new cluster', () => {
   test('shows what it gets and what is refused, even if it would not be made', () => {
     const free = policy('free', { limits: { replicas: [0, 1] } });
-    assert.deepEqual(previewCluster(steps, claimWith(), [memory('1Gi'), free]), {
+    assert.deepEqual(previewCluster(steps, clusterWith(), [memory('1Gi'), free]), {
       given: { 'resources.limits.memory': 'gold' },
       refused: { free: 'spec.replicas 3 (allowed: 0, 1)' },
       audited: { refused: {}, given: {} },
@@ -36,7 +36,7 @@ describe('a new cluster', () => {
 
   test('shows separately what policies in mode Audit would do', () => {
     const audit = memory('1Gi', { mode: 'Audit', limits: { replicas: [1] } });
-    const { given, refused, audited } = previewCluster(steps, claimWith(), [audit]);
+    const { given, refused, audited } = previewCluster(steps, clusterWith(), [audit]);
     assert.deepEqual([given, refused], [{}, {}]);
     assert.deepEqual(audited, {
       refused: { gold: 'spec.replicas 3 (allowed: 1)' },
@@ -47,7 +47,7 @@ describe('a new cluster', () => {
   for (const mode of ['Enforce', 'Audit'] as const) {
     test(`shows broken patches of policies in mode ${mode}, even if a limit refuses the claim`, () => {
       const broken = patching(impossible, { mode, limits: { replicas: [1] } });
-      const [problem, ...others] = previewCluster(steps, claimWith(), [broken]).broken;
+      const [problem, ...others] = previewCluster(steps, clusterWith(), [broken]).broken;
       assert.match(problem ?? '', /EtcdPolicy house, patch of EtcdMember: .* the path does not exist/);
       assert.deepEqual(others, []);
     });
@@ -55,7 +55,7 @@ describe('a new cluster', () => {
       const patches = [
         { target: 'EtcdCluster' as const, operations: [{ op: 'remove' as const, path: '/spec/nothing' }] },
       ];
-      const { broken, audited } = previewCluster(steps, claimWith(), [policy('house', { mode, patches })]);
+      const { broken, audited } = previewCluster(steps, clusterWith(), [policy('house', { mode, patches })]);
       assert.equal(broken.length, 1);
       assert.match(broken[0] ?? '', /EtcdPolicy house: the operation remove \/spec\/nothing does not apply/);
       assert.deepEqual(audited.given, {});
@@ -71,14 +71,14 @@ test('snapshots are judged by the limits of the policies for their namespace', (
     policy('paid', { ...stores, match: { namespaces: { matchLabels: { plan: 'paid' } } } }),
   ];
   const spec = { clusterRef: { name: 'demo' }, destination: { s3: { endpoint: 'https://s3.example', bucket: 'b' } } };
-  const { refused, audited } = previewObject('EtcdSnapshot', { ...claimWith(), spec }, policies);
+  const { refused, audited } = previewObject('EtcdSnapshot', { ...clusterWith(), spec }, policies);
   const said = 'the identity at the S3 store Node (allowed: Secret)';
   assert.deepEqual([refused, audited.refused], [{ free: said }, { try: said }]);
 });
 
 describe('a running cluster', () => {
   const rollout = (was: EtcdPolicy[], policies: EtcdPolicy[], spec: Partial<EtcdClusterSpec> = {}) =>
-    previewRollout(steps, claimWith(spec), was, policies);
+    previewRollout(steps, clusterWith(spec), was, policies);
   const change = { fields: ['resources.limits.memory'], restarts: 3 };
 
   test('gets another default with its next edit', () => {

@@ -39,20 +39,20 @@ const only = (said: ByPolicy, names: readonly string[]): ByPolicy =>
 /** What policies would give to a new cluster, and what they would refuse in its claim. */
 export const previewCluster = (
   steps: readonly Struct[],
-  claim: ClaimInNamespace,
+  etcdCluster: ClaimInNamespace,
   policies: readonly EtcdPolicy[],
 ): Preview => {
   const { status } = decide({
-    claim: claim.spec,
-    namespace: claim.namespace,
-    namespaceLabels: claim.namespaceLabels,
+    claim: etcdCluster.spec,
+    namespace: etcdCluster.namespace,
+    namespaceLabels: etcdCluster.namespaceLabels,
     policies,
     accepted: undefined,
     // For a new cluster that is refused, the verdict would not say what it gets.
     exists: true,
   });
   const { given = {}, violations = {}, audited = {} } = status;
-  const broken = brokenPatches(steps, claim, policies);
+  const broken = brokenPatches(steps, etcdCluster, policies);
   return {
     given,
     refused: only(violations, namesOf(policies, 'Enforce')),
@@ -70,17 +70,17 @@ const withoutLimits = ({ spec: { limits: _, ...spec }, ...policy }: EtcdPolicy):
 
 const brokenPatches = (
   steps: readonly Struct[],
-  claim: ClaimInNamespace,
+  etcdCluster: ClaimInNamespace,
   policies: readonly EtcdPolicy[],
 ): readonly string[] => {
-  const { problems } = render(steps, claim, policies.map(withoutLimits));
+  const { problems } = render(steps, etcdCluster, policies.map(withoutLimits));
   const isAudited = ({ spec }: EtcdPolicy): boolean => spec.mode === 'Audit' && spec.patches !== undefined;
   if (!policies.some(isAudited)) return problems;
   const enforced = policies.map(withoutLimits).map((policy) => ({
     ...policy,
     spec: { ...policy.spec, mode: 'Enforce' as const },
   }));
-  return [...new Set([...problems, ...render(steps, claim, enforced).problems])];
+  return [...new Set([...problems, ...render(steps, etcdCluster, enforced).problems])];
 };
 
 /** What would be refused of a new object of the other kinds. Policies give them nothing. */
@@ -119,14 +119,19 @@ export type Rollout = {
 /** What new policies change in a cluster that runs with everything that the policies `was` give it. */
 export const previewRollout = (
   steps: readonly Struct[],
-  claim: ClaimInNamespace,
+  etcdCluster: ClaimInNamespace,
   was: readonly EtcdPolicy[],
   policies: readonly EtcdPolicy[],
 ): Rollout => {
-  const runs = render(steps, claim, was.map(withoutLimits));
+  const runs = render(steps, etcdCluster, was.map(withoutLimits));
   const next = policies.map(withoutLimits);
-  const now = render(steps, claim, next, running(runs, claim));
-  const edited = render(steps, claim, next, running(now, { ...claim, spec: { ...claim.spec, ...EDITED } }));
+  const now = render(steps, etcdCluster, next, running(runs, etcdCluster));
+  const edited = render(
+    steps,
+    etcdCluster,
+    next,
+    running(now, { ...etcdCluster, spec: { ...etcdCluster.spec, ...EDITED } }),
+  );
   return { atOnce: changeOf(runs, now), nextEdit: changeOf(now, edited) };
 };
 

@@ -201,13 +201,13 @@ test('a mistake in a claim is kept with the claim, so that the others are still 
 });
 
 test('claims get the defaults of the API server, and keep what their users wrote', () => {
-  const claim = (spec: object) => ({
+  const etcdCluster = (spec: object) => ({
     apiVersion: 'etcd-operator.cozystack.io/v1alpha2',
     metadata: { name: 'demo' },
     spec: { version: '3.6.16', ...spec },
   });
-  const bare = claim({});
-  const sized = claim({ replicas: 1, storage: { size: '8Gi' }, crossplane: { compositionRef: { name: 'x' } } });
+  const bare = etcdCluster({});
+  const sized = etcdCluster({ replicas: 1, storage: { size: '8Gi' }, crossplane: { compositionRef: { name: 'x' } } });
   assert.deepEqual([check('EtcdCluster', bare), check('EtcdCluster', sized)], [[], []]);
   assert.deepEqual(bare.spec, { version: '3.6.16', replicas: 3, storage: { medium: '' } });
   assert.deepEqual(sized.spec, { version: '3.6.16', replicas: 1, storage: { size: '8Gi', medium: '' } });

@@ -71,11 +71,11 @@ const previewed = ({ labels, policies, was, steps }: Input, judged: Judged): Lin
   // The API server gives this label to every namespace.
   const namespaceLabels = { ...labels.get(namespace), 'kubernetes.io/metadata.name': namespace };
   if (kind !== 'EtcdCluster') return { ...line, ...previewObject(kind, { ...judged, namespaceLabels }, policies) };
-  const claim = { name, namespace, namespaceLabels, spec: judged.spec as EtcdClusterSpec };
+  const etcdCluster = { name, namespace, namespaceLabels, spec: judged.spec as EtcdClusterSpec };
   return {
     ...line,
-    ...previewCluster(steps, claim, policies),
-    ...(was === undefined ? {} : previewRollout(steps, claim, was, policies)),
+    ...previewCluster(steps, etcdCluster, policies),
+    ...(was === undefined ? {} : previewRollout(steps, etcdCluster, was, policies)),
   };
 };
 

@@ -4,8 +4,8 @@
  */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { API_VERSION, incarnationName, LONGEST_CLUSTER_NAME, memberName } from '../api/names.ts';
-import { record } from '../functions/composing/claim.ts';
+import { API_VERSION, incarnationName, MAX_CLUSTER_NAME_LENGTH, memberName } from '../api/names.ts';
+import { record } from '../functions/composing/cluster.ts';
 import { INPUT_API_VERSION } from '../functions/composing/step-input.ts';
 import { compose } from '../functions/steps.ts';
 import { seedPodName } from '../runtime/core/restore/seeding.ts';
@@ -22,7 +22,7 @@ const nameOf = (longest: number, shortest = 1): fc.Arbitrary<string> =>
   fc
     .tuple(fc.stringMatching(/^[a-z][-a-z0-9]{54}$/), fc.integer({ min: shortest, max: longest }))
     .map(([text, length]) => text.slice(0, length).replace(/-$/, 'x'));
-const longest = nameOf(LONGEST_CLUSTER_NAME, LONGEST_CLUSTER_NAME);
+const longest = nameOf(MAX_CLUSTER_NAME_LENGTH, MAX_CLUSTER_NAME_LENGTH);
 const ordinal = fc.nat({ max: 9 });
 const token = fc.stringMatching(/^[a-z0-9]{5}$/);
 const due = fc.integer({ min: 1_700_000_000, max: 9_999_999_999 }).map((seconds) => seconds * 1_000);

@@ -3,7 +3,7 @@ import { describe, test } from 'node:test';
 import type { EtcdClusterSpec } from '../../api/generated/etcdcluster.gen.ts';
 import { API_VERSION } from '../../api/names.ts';
 import type { RunFunctionResponse } from '../composing/exchange.ts';
-import { observedClaim } from '../composing/observed-claim.fixture.ts';
+import { observedCluster } from '../composing/observed-cluster.fixture.ts';
 import { INPUT_API_VERSION } from '../composing/step-input.ts';
 import { composeBackup, SCHEDULE_KEY } from './compose.ts';
 
@@ -17,7 +17,7 @@ const composed = (spec: Partial<EtcdClusterSpec>, observed?: object): RunFunctio
   composeBackup({
     input: { apiVersion: INPUT_API_VERSION, kind: 'Backup' },
     observed: {
-      composite: observedClaim(spec),
+      composite: observedCluster(spec),
       resources: observed === undefined ? {} : { [SCHEDULE_KEY]: { resource: observed } },
     },
   });
@@ -48,7 +48,7 @@ describe('the step Backup', () => {
   });
 
   test('does not leave BackupHealthy True after spec.backup was removed', () => {
-    const { resource } = observedClaim({});
+    const { resource } = observedCluster({});
     const status = { conditions: [{ type: 'BackupHealthy', status: 'True', reason: 'BackupFresh' }] };
     const { conditions = [] } = composeBackup({
       input: { apiVersion: INPUT_API_VERSION, kind: 'Backup' },

@@ -3,7 +3,7 @@ import type { EtcdSnapshotScheduleStatus } from '../../api/generated/etcdsnapsho
 import { API_VERSION, clusterLabels } from '../../api/names.ts';
 import type { Reason } from '../../api/reasons.ts';
 import { metadataWith } from '../composing/additional-metadata.ts';
-import { type Claim, claimOf, record } from '../composing/claim.ts';
+import { type Cluster, parseCluster, record } from '../composing/cluster.ts';
 import { conditionOf } from '../composing/conditions.ts';
 import type { Compose, Condition, Resource, RunFunctionRequest } from '../composing/exchange.ts';
 import { renderable, respond } from '../composing/response.ts';
@@ -15,20 +15,20 @@ export const SCHEDULE_KEY = 'backup';
 
 export const composeBackup: Compose = renderable((request) => {
   renderVersionOf(request);
-  const claim = claimOf(request);
-  if (claim.spec.backup === undefined) {
+  const cluster = parseCluster(request);
+  if (cluster.spec.backup === undefined) {
     // Crossplane keeps a condition that no step returns any more, so the last verdict would stay for ever.
     const hadBackups = conditionOf(request.observed?.composite?.resource, BACKUP_HEALTHY) !== undefined;
     return respond(request, {
       ...(hadBackups ? { conditions: [NOT_CONFIGURED] } : {}),
-      ttlSeconds: ttlSeconds(request, claim),
+      ttlSeconds: ttlSeconds(request, cluster),
     });
   }
   return respond(request, {
     composite: withBackups(request),
-    resources: { [SCHEDULE_KEY]: schedule(request, claim, claim.spec.backup) },
+    resources: { [SCHEDULE_KEY]: schedule(request, cluster, cluster.spec.backup) },
     conditions: [backupHealthy(request)],
-    ttlSeconds: ttlSeconds(request, claim),
+    ttlSeconds: ttlSeconds(request, cluster),
   });
 });
 
@@ -37,16 +37,20 @@ const observedSchedule = (request: RunFunctionRequest): object | undefined =>
 
 const schedule = (
   request: RunFunctionRequest,
-  claim: Claim,
-  backup: NonNullable<Claim['spec']['backup']>,
+  cluster: Cluster,
+  backup: NonNullable<Cluster['spec']['backup']>,
 ): Resource => {
   const observed = observedSchedule(request);
   return {
     resource: {
       apiVersion: API_VERSION,
       kind: 'EtcdSnapshotSchedule',
-      metadata: { name: claim.name, namespace: claim.namespace, ...metadataWith(claim, clusterLabels(claim.name)) },
-      spec: { clusterRef: { name: claim.name }, ...backup },
+      metadata: {
+        name: cluster.name,
+        namespace: cluster.namespace,
+        ...metadataWith(cluster, clusterLabels(cluster.name)),
+      },
+      spec: { clusterRef: { name: cluster.name }, ...backup },
     },
     // Ready as soon as it exists: a store that is down must not make the cluster unready. BackupHealthy reports that.
     ready: observed !== undefined && !isDeleting(observed) ? 'True' : 'False',

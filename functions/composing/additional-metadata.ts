@@ -1,5 +1,5 @@
 import { GROUP } from '../../api/names.ts';
-import { type Claim, record } from './claim.ts';
+import { type Cluster, record } from './cluster.ts';
 
 type Metadata = { labels: Record<string, string>; annotations?: Record<string, string> };
 
@@ -20,18 +20,18 @@ const allowed = (map: unknown): Record<string, string> =>
  * Labels and annotations of a rendered object: the claim's `additionalMetadata`, and `labels`, which replace equal keys. The
  * claim's own metadata is not copied: a GitOps tool that finds its tracking label on our objects deletes them.
  */
-export const metadataWith = (claim: Claim, labels: Record<string, string>): Metadata => {
-  const annotations = allowed(claim.spec.additionalMetadata?.annotations);
+export const metadataWith = (cluster: Cluster, labels: Record<string, string>): Metadata => {
+  const annotations = allowed(cluster.spec.additionalMetadata?.annotations);
   return {
-    labels: { ...allowed(claim.spec.additionalMetadata?.labels), ...labels },
+    labels: { ...allowed(cluster.spec.additionalMetadata?.labels), ...labels },
     ...(Object.keys(annotations).length > 0 ? { annotations } : {}),
   };
 };
 
 /** The claim's `additionalMetadata` without reserved keys. Undefined if no other keys are left. */
-export const additionalMetadataOf = (claim: Claim): Partial<Metadata> | undefined => {
-  const labels = allowed(claim.spec.additionalMetadata?.labels);
-  const annotations = allowed(claim.spec.additionalMetadata?.annotations);
+export const additionalMetadataOf = (cluster: Cluster): Partial<Metadata> | undefined => {
+  const labels = allowed(cluster.spec.additionalMetadata?.labels);
+  const annotations = allowed(cluster.spec.additionalMetadata?.annotations);
   const some = {
     ...(Object.keys(labels).length > 0 ? { labels } : {}),
     ...(Object.keys(annotations).length > 0 ? { annotations } : {}),

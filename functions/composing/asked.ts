@@ -3,7 +3,7 @@
  * the EtcdMembers one after the other, and the runtime reports later still.
  */
 import { ANNOTATIONS } from '../../api/names.ts';
-import { record } from './claim.ts';
+import { record } from './cluster.ts';
 import { isTrue } from './conditions.ts';
 import type { RunFunctionRequest } from './exchange.ts';
 

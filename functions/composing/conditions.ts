@@ -1,5 +1,5 @@
 import type { ConditionType } from '../../api/conditions.ts';
-import { record } from './claim.ts';
+import { record } from './cluster.ts';
 import type { ConditionStatus } from './exchange.ts';
 
 /** Our own conditions, and those that we read from Crossplane, CRDs and cert-manager. */

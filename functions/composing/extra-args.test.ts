@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { ETCD_OPTIONS, type EtcdOption, FIXED_FLAGS } from '../../api/etcd-options.ts';
 import type { EtcdClusterSpec } from '../../api/generated/etcdcluster.gen.ts';
-import { record } from './claim.ts';
+import { record } from './cluster.ts';
 import { withoutExtraArgs } from './extra-args.ts';
 
 const version = '3.6.16';

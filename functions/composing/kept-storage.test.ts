@@ -4,9 +4,9 @@ import type { EtcdClusterStorage } from '../../api/generated/etcdcluster.gen.ts'
 import { present } from '../../api/present.ts';
 import { composeMembers } from '../members/compose.ts';
 import { composeStatus } from '../status/compose.ts';
-import { EFFECTIVE_CLAIM, record } from './claim.ts';
+import { EFFECTIVE_CLUSTER, record } from './cluster.ts';
 import type { Condition, RunFunctionRequest } from './exchange.ts';
-import { observedClaim } from './observed-claim.fixture.ts';
+import { observedCluster } from './observed-cluster.fixture.ts';
 import { INPUT_API_VERSION } from './step-input.ts';
 
 const ID = 'ef37ad9dc622a7c4';
@@ -20,12 +20,12 @@ type More = {
 const asked = (step: string, storage: EtcdClusterStorage, { observed = {}, given }: More): RunFunctionRequest => ({
   input: { apiVersion: INPUT_API_VERSION, kind: step },
   observed: {
-    composite: observedClaim({ replicas: 1, storage }),
+    composite: observedCluster({ replicas: 1, storage }),
     resources: Object.fromEntries(Object.entries(observed).map(([key, resource]) => [key, { resource }])),
   },
   ...(given === undefined
     ? {}
-    : { context: { [EFFECTIVE_CLAIM]: { spec: { version: '3.6.16', replicas: 1, storage: given } } } }),
+    : { context: { [EFFECTIVE_CLUSTER]: { spec: { version: '3.6.16', replicas: 1, storage: given } } } }),
 });
 
 const rendered = (storage: EtcdClusterStorage, more: More = {}): Observed =>

@@ -6,19 +6,19 @@ import type { EtcdClusterStorage } from '../../api/generated/etcdcluster.gen.ts'
 import { DATA_VOLUME } from '../../api/names.ts';
 import { present } from '../../api/present.ts';
 import { compare } from '../../api/quantity.ts';
-import { type Claim, claimAsWritten, DEFAULT_VOLUME_SIZE, record } from './claim.ts';
+import { type Cluster, clusterAsWritten, DEFAULT_VOLUME_SIZE, record } from './cluster.ts';
 import type { RunFunctionRequest } from './exchange.ts';
-import { hasFormed, isText, quorumOf } from './settling.ts';
+import { hasBootstrapped, isText, quorumOf } from './settling.ts';
 import { standingMembers } from './slots.ts';
 
 export type KeptStorage = { readonly storage: EtcdClusterStorage; readonly refusal: string | undefined };
 
 /** Undefined if the claim asks for the storage that the cluster has, or if the cluster has not formed and can still change. */
-export const keptStorage = (request: RunFunctionRequest, claim: Claim): KeptStorage | undefined => {
-  const formed = hasFormed(request, claim);
-  if (formed === 'no' && isForming(request)) return undefined;
-  const asked = claim.spec.storage ?? {};
-  const had = { ...recordedMedium(request, claim), ...recordedVolume(request, claim) };
+export const keptStorage = (request: RunFunctionRequest, cluster: Cluster): KeptStorage | undefined => {
+  const bootstrapped = hasBootstrapped(request, cluster);
+  if (bootstrapped === 'no' && isBootstrapping(request)) return undefined;
+  const asked = cluster.spec.storage ?? {};
+  const had = { ...recordedMedium(request, cluster), ...recordedVolume(request, cluster) };
   // A size that was asked for another medium says nothing about this one: 100Gi fit on a volume, but not into memory.
   const isOtherMedium = 'medium' in had && !isKept('medium', asked, had);
   const changed = (['medium', 'storageClassName', 'size'] as const).filter(
@@ -28,12 +28,12 @@ export const keptStorage = (request: RunFunctionRequest, claim: Claim): KeptStor
   if (changed.length === 0) return undefined;
   const { medium, storageClassName, size, ...rest } = asked;
   const kept = Object.fromEntries(changed.map((field) => [field, had[field]]));
-  const written = claimAsWritten(request).spec.storage ?? {};
+  const written = clusterAsWritten(request).spec.storage ?? {};
   // Report only fields that the user wrote. The user cannot take back a field that a policy gave.
   const refused = changed.filter((field) => written[field] !== undefined && written[field] === asked[field]);
   return {
     storage: { ...rest, ...present({ medium, storageClassName, size, ...kept }) },
-    refusal: formed === 'yes' && refused.length > 0 ? refusalOf(refused, asked, had) : undefined,
+    refusal: bootstrapped === 'yes' && refused.length > 0 ? refusalOf(refused, asked, had) : undefined,
   };
 };
 
@@ -66,21 +66,21 @@ const isEqualSize = (asked: Storage, had: Storage): boolean =>
  * Whether the runtime has a record of its attempt to form the cluster. Without one, the Pods may be those of a cluster whose records
  * are all lost.
  */
-const isForming = (request: RunFunctionRequest): boolean => {
+const isBootstrapping = (request: RunFunctionRequest): boolean => {
   const status = quorumOf(request)?.status;
   return status?.bootstrap !== undefined || status?.operation?.kind === 'Restore';
 };
 
 /** If the EtcdQuorum is lost, or the claim takes over an orphaned cluster, only the EtcdMembers show the medium. */
-const recordedMedium = (request: RunFunctionRequest, claim: Claim): Storage => {
-  const members = standingMembers(request, claim).map((member) => record(record(member.spec).storage).medium);
+const recordedMedium = (request: RunFunctionRequest, cluster: Cluster): Storage => {
+  const members = standingMembers(request, cluster).map((member) => record(record(member.spec).storage).medium);
   const medium = [record(quorumOf(request)?.spec).medium, ...members].find((one) => typeof one === 'string');
   return medium === undefined ? {} : { medium };
 };
 
 /** The class and size with which volumes are made now, or the size of a tmpfs. An absent class is the default one, and stays absent. */
-const recordedVolume = (request: RunFunctionRequest, claim: Claim): Storage => {
-  for (const { spec } of standingMembers(request, claim)) {
+const recordedVolume = (request: RunFunctionRequest, cluster: Cluster): Storage => {
+  for (const { spec } of standingMembers(request, cluster)) {
     const volume = record(record(record(spec).volumeClaimTemplate).spec);
     const size = record(record(volume.resources).requests).storage;
     const { storageClassName } = volume;

@@ -5,9 +5,9 @@ import { present } from '../../api/present.ts';
 import { composeMembers } from '../members/compose.ts';
 import { composeStatus } from '../status/compose.ts';
 import { composeTls } from '../tls/compose.ts';
-import { EFFECTIVE_CLAIM, record } from './claim.ts';
+import { EFFECTIVE_CLUSTER, record } from './cluster.ts';
 import type { Compose, Condition, RunFunctionRequest } from './exchange.ts';
-import { observedClaim } from './observed-claim.fixture.ts';
+import { observedCluster } from './observed-cluster.fixture.ts';
 import { INPUT_API_VERSION } from './step-input.ts';
 
 type Tls = NonNullable<EtcdClusterSpec['tls']>;
@@ -45,12 +45,12 @@ const asked = (
 ): RunFunctionRequest => ({
   input: { apiVersion: INPUT_API_VERSION, kind: step },
   observed: {
-    composite: observedClaim(spec, present({ clusterID: more.clusterID })),
+    composite: observedCluster(spec, present({ clusterID: more.clusterID })),
     resources: Object.fromEntries(Object.entries(more.observed ?? {}).map(([key, resource]) => [key, { resource }])),
   },
   ...(more.effective === undefined
     ? {}
-    : { context: { [EFFECTIVE_CLAIM]: { spec: { version: '3.6.16', ...more.effective } } } }),
+    : { context: { [EFFECTIVE_CLUSTER]: { spec: { version: '3.6.16', ...more.effective } } } }),
 });
 
 /** Every object of the two steps that render TLS. The ConfigMap is without the data that comes from the runtime. */

@@ -13,7 +13,7 @@ import type {
 import type { EtcdQuorumTlsClient, EtcdQuorumTlsPeer } from '../../api/generated/etcdquorum.gen.ts';
 import { type CertificatePurpose, certificateName } from '../../api/names.ts';
 import { present } from '../../api/present.ts';
-import { type Claim, record, Unrenderable } from './claim.ts';
+import { type Cluster, record, Unrenderable } from './cluster.ts';
 import type { RunFunctionRequest } from './exchange.ts';
 import { CERTIFICATES_KEY, isText, quorumOf } from './settling.ts';
 import { standingMembers } from './slots.ts';
@@ -25,20 +25,20 @@ export type KeptTls = { readonly tls: EtcdClusterTls; readonly refusal: string }
  * Undefined if the claim asks for all the TLS that the cluster has. Throws {@link Unrenderable} if the cluster has more and the
  * EtcdQuorum is lost, or not yet taken over from an orphaned cluster. Only the EtcdQuorum names all Secrets, so the TLS cannot be kept.
  */
-export const keptTls = (request: RunFunctionRequest, claim: Claim): KeptTls | undefined => {
+export const keptTls = (request: RunFunctionRequest, cluster: Cluster): KeptTls | undefined => {
   const quorum = quorumOf(request);
   const had = record(record(quorum?.spec).tls);
-  const asked = claim.spec.tls ?? {};
-  const lost = quorum === undefined ? unrecorded(request, claim) : [];
+  const asked = cluster.spec.tls ?? {};
+  const lost = quorum === undefined ? unrecorded(request, cluster) : [];
   if (lost.length > 0) {
     throw new Unrenderable(
       `the members of this cluster use TLS, but the claim has no ${lost.join(' and no ')}: members without TLS could not reach the ` +
         'others. Put the field back as it was, in the claim or in the policy that added it',
     );
   }
-  const forgetsMutual = losesMutualTls(record(had.client), tlsOf(claim)?.client);
-  const client = asked.client === undefined || forgetsMutual ? recordedClient(request, claim, had.client) : undefined;
-  const peer = asked.peer === undefined ? recordedPeer(request, claim, had.peer) : undefined;
+  const forgetsMutual = losesMutualTls(record(had.client), tlsOf(cluster)?.client);
+  const client = asked.client === undefined || forgetsMutual ? recordedClient(request, cluster, had.client) : undefined;
+  const peer = asked.peer === undefined ? recordedPeer(request, cluster, had.peer) : undefined;
   if (client === undefined && peer === undefined) return undefined;
   if (forgetsMutual) return { tls: { ...asked, ...present({ client, peer }) }, refusal: MUTUAL_TLS_FORGOTTEN };
   const removed = [client === undefined ? [] : ['spec.tls.client'], peer === undefined ? [] : ['spec.tls.peer']].flat();
@@ -64,10 +64,10 @@ const losesMutualTls = (had: Partial<EtcdQuorumTlsClient>, asked: EtcdQuorumTlsC
   asked !== undefined && had.mutual === true && !asked.mutual && had.source !== asked.source;
 
 /** The fields that the claim lacks although an EtcdMember has them. */
-const unrecorded = (request: RunFunctionRequest, claim: Claim): string[] =>
+const unrecorded = (request: RunFunctionRequest, cluster: Cluster): string[] =>
   (['client', 'peer'] as const).flatMap((field) =>
-    claim.spec.tls?.[field] === undefined &&
-    standingMembers(request, claim).some(({ spec }) => isText(record(record(record(spec).tls)[field]).secretName))
+    cluster.spec.tls?.[field] === undefined &&
+    standingMembers(request, cluster).some(({ spec }) => isText(record(record(record(spec).tls)[field]).secretName))
       ? [`spec.tls.${field}`]
       : [],
   );
@@ -75,20 +75,20 @@ const unrecorded = (request: RunFunctionRequest, claim: Claim): string[] =>
 /** The fields with which a claim would render the TLS that the cluster has now. */
 const recordedClient = (
   request: RunFunctionRequest,
-  claim: Claim,
+  cluster: Cluster,
   recorded: unknown,
 ): EtcdClusterTlsClient | undefined => {
   const { source, serverSecretName, operatorClientSecretName } = record(recorded) as Partial<EtcdQuorumTlsClient>;
   if (!isText(serverSecretName)) return undefined;
-  const server = source === 'CertManager' ? issued(request, claim, 'server') : undefined;
+  const server = source === 'CertManager' ? issued(request, cluster, 'server') : undefined;
   if (server === undefined) {
     return {
       serverSecretRef: { name: serverSecretName },
       ...(isText(operatorClientSecretName) ? { operatorClientSecretRef: { name: operatorClientSecretName } } : {}),
     };
   }
-  const operator = issued(request, claim, 'operator-client');
-  const consumer = issued(request, claim, 'consumer');
+  const operator = issued(request, cluster, 'operator-client');
+  const consumer = issued(request, cluster, 'consumer');
   const commonName = consumer?.spec.commonName;
   return {
     certManager: {
@@ -103,10 +103,14 @@ const recordedClient = (
   };
 };
 
-const recordedPeer = (request: RunFunctionRequest, claim: Claim, recorded: unknown): EtcdClusterTlsPeer | undefined => {
+const recordedPeer = (
+  request: RunFunctionRequest,
+  cluster: Cluster,
+  recorded: unknown,
+): EtcdClusterTlsPeer | undefined => {
   const { source, secretName } = record(recorded) as Partial<EtcdQuorumTlsPeer>;
   if (!isText(secretName)) return undefined;
-  const peer = source === 'CertManager' ? issued(request, claim, 'peer') : undefined;
+  const peer = source === 'CertManager' ? issued(request, cluster, 'peer') : undefined;
   return peer === undefined
     ? { secretRef: { name: secretName } }
     : { certManager: { issuerRef: issuerOf(peer), ...lifeOf(peer) } };
@@ -114,10 +118,10 @@ const recordedPeer = (request: RunFunctionRequest, claim: Claim, recorded: unkno
 
 type Issued = { readonly name: string; readonly spec: { readonly [key: string]: unknown } };
 
-const issued = (request: RunFunctionRequest, claim: Claim, purpose: CertificatePurpose): Issued | undefined => {
+const issued = (request: RunFunctionRequest, cluster: Cluster, purpose: CertificatePurpose): Issued | undefined => {
   const set = record(request.observed?.resources?.[CERTIFICATES_KEY]?.resource);
   const certificates = record(set.spec).certificates;
-  const name = certificateName(claim.name, purpose);
+  const name = certificateName(cluster.name, purpose);
   const found: unknown = Array.isArray(certificates)
     ? certificates.find((each) => record(each).name === name)
     : undefined;

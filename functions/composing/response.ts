@@ -1,5 +1,5 @@
 import { present } from '../../api/present.ts';
-import { NotBegun, Unrenderable } from './claim.ts';
+import { NotBegun, Unrenderable } from './cluster.ts';
 import type { Compose, Resource, RunFunctionRequest, RunFunctionResponse } from './exchange.ts';
 
 /** What a step adds to the response. */

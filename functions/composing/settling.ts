@@ -1,6 +1,6 @@
 import type { EtcdQuorum } from '../../api/generated/etcdquorum.gen.ts';
 import { ordinalOf } from '../../api/names.ts';
-import { type Claim, record } from './claim.ts';
+import { type Cluster, record } from './cluster.ts';
 import { conditionOf, isTrue, transitionsOf } from './conditions.ts';
 import type { RunFunctionRequest } from './exchange.ts';
 import { isDeleting, slotsOf, standingMembers } from './slots.ts';
@@ -15,9 +15,9 @@ export const quorumOf = (request: RunFunctionRequest): EtcdQuorum | undefined =>
  * The ordinals of the members with which a deleted cluster comes back. Their EtcdMembers were deleted with it, so only the EtcdQuorum
  * names them.
  */
-export const returningOrdinals = (request: RunFunctionRequest, claim: Claim): readonly number[] => {
+export const returningOrdinals = (request: RunFunctionRequest, cluster: Cluster): readonly number[] => {
   const { members } = record(record(record(quorumOf(request)).status).returning);
-  return (Array.isArray(members) ? members : []).flatMap((name) => ordinalOf(claim.name, String(name)) ?? []);
+  return (Array.isArray(members) ? members : []).flatMap((name) => ordinalOf(cluster.name, String(name)) ?? []);
 };
 
 /**
@@ -31,22 +31,22 @@ export const isAnswered = (quorum: EtcdQuorum | undefined): boolean => {
 };
 
 /** Whether this claim has ever had a cluster. The first members start together, and they count only once all of them serve. */
-export const hasExisted = (quorum: EtcdQuorum | undefined, claim: Claim): boolean => {
+export const hasExisted = (quorum: EtcdQuorum | undefined, cluster: Cluster): boolean => {
   const status = record(record(quorum).status);
   const phase = status.phase;
   if (phase === 'Pending' || phase === 'Bootstrapping') return false;
-  return isText(status.clusterID) || isText(claim.status.clusterID);
+  return isText(status.clusterID) || isText(cluster.status.clusterID);
 };
 
 /**
  * Whether the cluster has formed. From then on it has data, and some fields cannot change any more. Unknown until the runtime has
  * reported on the cluster: the record of its ID may be lost. A caller then keeps what is there.
  */
-export const hasFormed = (request: RunFunctionRequest, claim: Claim): 'yes' | 'no' | 'unknown' => {
+export const hasBootstrapped = (request: RunFunctionRequest, cluster: Cluster): 'yes' | 'no' | 'unknown' => {
   const quorum = quorumOf(request);
   const { clusterID, phase } = record(record(quorum).status);
-  const members = standingMembers(request, claim).map((member) => record(member.status).clusterID);
-  const records = [clusterID, claim.status.clusterID, ...members];
+  const members = standingMembers(request, cluster).map((member) => record(member.status).clusterID);
+  const records = [clusterID, cluster.status.clusterID, ...members];
   if (records.some(isText)) return 'yes';
   return isText(phase) && !isDeleting(quorum) ? 'no' : 'unknown';
 };
@@ -81,23 +81,23 @@ export const secondsToNextCall = (
 };
 
 /** When Crossplane calls a step for this claim again, see `secondsToNextCall`. */
-export const ttlSeconds = (request: RunFunctionRequest, claim: Claim): number =>
-  secondsToNextCall(request, isSettled(request, claim), [quorumOf(request)]);
+export const ttlSeconds = (request: RunFunctionRequest, cluster: Cluster): number =>
+  secondsToNextCall(request, isSettled(request, cluster), [quorumOf(request)]);
 
 /** Whether the runtime reports that the cluster matches its EtcdQuorum, and no change is under way. */
-export const isSettled = (request: RunFunctionRequest, claim: Claim): boolean => {
+export const isSettled = (request: RunFunctionRequest, cluster: Cluster): boolean => {
   const quorum = quorumOf(request);
   if (quorum === undefined || isDeleting(quorum) || !isAnswered(quorum)) return false;
-  const slots = slotsOf(request, claim);
+  const slots = slotsOf(request, cluster);
   if (slots.some(({ observed, required }) => observed === undefined || isDeleting(observed) || isDeleting(required))) {
     return false;
   }
   // A cluster with `replicas: 0` keeps its EtcdMembers and is never Ready. It is settled once it is paused.
-  if (claim.replicas === 0) return record(quorum.status).phase === 'Paused';
+  if (cluster.replicas === 0) return record(quorum.status).phase === 'Paused';
   return (
-    slots.length === claim.replicas &&
-    record(quorum.spec).replicas === claim.replicas &&
-    record(quorum.spec).version === claim.version &&
+    slots.length === cluster.replicas &&
+    record(quorum.spec).replicas === cluster.replicas &&
+    record(quorum.spec).version === cluster.version &&
     isTrue(quorum, 'Ready') &&
     conditionOf(quorum, 'Progressing')?.status === 'False'
   );

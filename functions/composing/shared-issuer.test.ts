@@ -3,8 +3,8 @@ import { describe, test } from 'node:test';
 import { fc } from '../../test/property.ts';
 import { peerNames, serverNames } from '../tls/certificate-names.ts';
 import { accepted } from './accepted.ts';
-import { claimOf } from './claim.ts';
-import { observedClaim } from './observed-claim.fixture.ts';
+import { parseCluster } from './cluster.ts';
+import { observedCluster } from './observed-cluster.fixture.ts';
 import { isForeignAddress, isForeignName } from './shared-issuer.ts';
 
 const foreign: readonly string[] = [
@@ -81,10 +81,10 @@ test('if a claim asks a ClusterIssuer for such names, a condition lists them, an
       consumer: { commonName: 'root' },
     };
     const request = {
-      observed: { composite: observedClaim({ replicas: 5, tls: { client: { certManager } } } as object) },
+      observed: { composite: observedCluster({ replicas: 5, tls: { client: { certManager } } } as object) },
     };
-    const { claim, refusal } = accepted(request, claimOf(request));
-    assert.equal(claim.replicas, 5);
+    const { etcdCluster: cluster, refusal } = accepted(request, parseCluster(request));
+    assert.equal(cluster.replicas, 5);
     return refusal === undefined ? '' : `${refusal.reason}: ${refusal.message}`;
   };
   assert.equal(said('Issuer'), '');

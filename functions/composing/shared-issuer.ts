@@ -3,7 +3,7 @@
  * trust it. So a certificate with the name of another namespace's Service could stand for that Service.
  */
 import type { EtcdClusterTlsClientCertManager } from '../../api/generated/etcdcluster.gen.ts';
-import type { Claim } from './claim.ts';
+import type { Cluster } from './cluster.ts';
 
 /** An Issuer is in one namespace. Every other kind is taken to sign for all of them. */
 export const isShared = (issuer: { readonly kind?: string } | undefined): boolean =>
@@ -62,14 +62,14 @@ const harmless = (asked: EtcdClusterTlsClientCertManager, namespace: string): As
 };
 
 /** The claim without the names that a ClusterIssuer must not sign. `refusal` says which it had, and what to do. */
-export const withoutForeignNames = (claim: Claim): { readonly claim: Claim; readonly refusal?: string } => {
-  const { tls } = claim.spec;
+export const withoutForeignNames = (cluster: Cluster): { readonly etcdCluster: Cluster; readonly refusal?: string } => {
+  const { tls } = cluster.spec;
   const asked = tls?.client?.certManager;
-  if (asked === undefined) return { claim };
-  const { certManager, refused } = harmless(asked, claim.namespace);
-  if (refused.length === 0) return { claim };
+  if (asked === undefined) return { etcdCluster: cluster };
+  const { certManager, refused } = harmless(asked, cluster.namespace);
+  if (refused.length === 0) return { etcdCluster: cluster };
   return {
-    claim: { ...claim, spec: { ...claim.spec, tls: { ...tls, client: { ...tls?.client, certManager } } } },
+    etcdCluster: { ...cluster, spec: { ...cluster.spec, tls: { ...tls, client: { ...tls?.client, certManager } } } },
     refusal:
       `spec.tls.client.certManager asks a ClusterIssuer for ${refused.join('; ')}. Other namespaces trust its CA, and with these ` +
       'names the certificate could stand for their Services or users. It is issued without them; remove them, or use an ' +

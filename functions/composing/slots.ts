@@ -1,6 +1,6 @@
 import type { EtcdMember } from '../../api/generated/etcdmember.gen.ts';
 import { API_VERSION, LABELS, memberName, ordinalOf } from '../../api/names.ts';
-import { type Claim, record } from './claim.ts';
+import { type Cluster, record } from './cluster.ts';
 import type { ResourceSelector, RunFunctionRequest } from './exchange.ts';
 
 /** Name of the requirement by which Crossplane gives the function every EtcdMember with the cluster's label. */
@@ -10,11 +10,11 @@ export const MEMBERS_REQUIRED = 'members';
  * The observed state has only objects that this claim has composed. It is empty after a claim was deleted with
  * `--cascade=orphan` and applied again, and the function would miss the existing slots. So it finds them by their label.
  */
-export const membersRequirement = (claim: Claim): ResourceSelector => ({
+export const membersRequirement = (cluster: Cluster): ResourceSelector => ({
   apiVersion: API_VERSION,
   kind: 'EtcdMember',
-  ...(claim.namespace === '' ? {} : { namespace: claim.namespace }),
-  matchLabels: { [LABELS.cluster]: claim.name },
+  ...(cluster.namespace === '' ? {} : { namespace: cluster.namespace }),
+  matchLabels: { [LABELS.cluster]: cluster.name },
 });
 
 export const memberKey = (ordinal: number): string => `member-${ordinal}`;
@@ -34,7 +34,7 @@ export type Slot = {
 };
 
 /** The slots in ascending order of their ordinals. */
-export const slotsOf = (request: RunFunctionRequest, claim: Claim): Slot[] => {
+export const slotsOf = (request: RunFunctionRequest, cluster: Cluster): Slot[] => {
   const observed = new Map<number, EtcdMember>();
   for (const [key, { resource }] of Object.entries(request.observed?.resources ?? {})) {
     const ordinal = ordinalOfKey(key);
@@ -43,10 +43,10 @@ export const slotsOf = (request: RunFunctionRequest, claim: Claim): Slot[] => {
   const required = new Map<number, EtcdMember>();
   for (const { resource } of request.requiredResources?.[MEMBERS_REQUIRED] ?? []) {
     const name = record(record(resource).metadata).name;
-    const ordinal = typeof name === 'string' ? ordinalOf(claim.name, name) : undefined;
+    const ordinal = typeof name === 'string' ? ordinalOf(cluster.name, name) : undefined;
     // Crossplane selects by label, so in a cluster they are equal. With `crossplane composition render`, a person may
     // pass other members.
-    if (record(record(resource).spec).clusterName !== claim.name) continue;
+    if (record(record(resource).spec).clusterName !== cluster.name) continue;
     if (ordinal !== undefined && ordinal < 1e9) required.set(ordinal, resource as EtcdMember);
   }
   const ordinals = [...new Set([...observed.keys(), ...required.keys()])].sort((a, b) => a - b);
@@ -58,8 +58,8 @@ export const slotsOf = (request: RunFunctionRequest, claim: Claim): Slot[] => {
 };
 
 /** Whether this EtcdCluster has composed any EtcdMember. */
-export const hasMembers = (request: RunFunctionRequest, claim: Claim): boolean =>
-  slotsOf(request, claim).some(({ observed }) => observed !== undefined);
+export const hasMembers = (request: RunFunctionRequest, cluster: Cluster): boolean =>
+  slotsOf(request, cluster).some(({ observed }) => observed !== undefined);
 
 const copies = ({ observed, required }: Slot): EtcdMember[] =>
   [observed, required].filter((member) => member !== undefined);
@@ -72,8 +72,8 @@ export const isDeleting = (object: object | undefined): boolean =>
   record(record(object).metadata).deletionTimestamp !== undefined;
 
 /** The EtcdMembers that are not being deleted. Others may be those of an earlier cluster of this name. */
-export const standingMembers = (request: RunFunctionRequest, claim: Claim): EtcdMember[] =>
-  slotsOf(request, claim)
+export const standingMembers = (request: RunFunctionRequest, cluster: Cluster): EtcdMember[] =>
+  slotsOf(request, cluster)
     .flatMap(copies)
     .filter((member) => !isDeleting(member));
 
@@ -81,10 +81,10 @@ export const standingMembers = (request: RunFunctionRequest, claim: Claim): Etcd
  * Whether the slot is from an earlier claim of the same name and is being deleted: the runtime deletes all that was made for
  * another UID. If such slots counted as members, the new cluster would be too small, or its ordinals would have gaps.
  */
-const isLeftover = (slot: Slot, claim: Claim): boolean => {
-  if (slot.observed !== undefined || claim.uid === '') return false;
+const isLeftover = (slot: Slot, cluster: Cluster): boolean => {
+  if (slot.observed !== undefined || cluster.uid === '') return false;
   const clusterUID = record(record(slot.required).status).clusterUID;
-  return isDeleting(slot.required) && typeof clusterUID === 'string' && clusterUID !== claim.uid;
+  return isDeleting(slot.required) && typeof clusterUID === 'string' && clusterUID !== cluster.uid;
 };
 
 /**
@@ -103,23 +103,27 @@ const isLeftover = (slot: Slot, claim: Claim): boolean => {
  * The ordinals are not simply 0 to `replicas - 1`. The runtime may have removed slot 1 of 5 because it was broken. To ask for
  * slot 1 again would make the cluster grow and shrink once more.
  */
-export const wantedOrdinals = (slots: readonly Slot[], claim: Claim, returning: readonly number[] = []): number[] => {
-  const existing = slots.filter((slot) => !isLeftover(slot, claim));
+export const wantedOrdinals = (
+  slots: readonly Slot[],
+  cluster: Cluster,
+  returning: readonly number[] = [],
+): number[] => {
+  const existing = slots.filter((slot) => !isLeftover(slot, cluster));
   const staying = existing.filter((slot) => !isRemoved(slot)).map(({ ordinal }) => ordinal);
   const needed = [...new Set([...returning, ...staying])];
   const removed = existing.filter((slot) => isRemoved(slot) && !needed.includes(slot.ordinal));
   // At `replicas: 0` all members stay, so none has to leave.
-  const isShrinking = claim.replicas > 0 && staying.length > claim.replicas;
+  const isShrinking = cluster.replicas > 0 && staying.length > cluster.replicas;
   const kept = isShrinking
     ? // Crossplane would make a slot again that a person has deleted.
       removed.filter((slot) => !copies(slot).some(isDeleting))
-    : removed.slice(0, Math.max(0, claim.replicas - needed.length));
+    : removed.slice(0, Math.max(0, cluster.replicas - needed.length));
   const wanted = [...needed, ...kept.map(({ ordinal }) => ordinal)];
   const taken = new Set(wanted);
-  for (let ordinal = 0; wanted.length < claim.replicas; ordinal++) {
+  for (let ordinal = 0; wanted.length < cluster.replicas; ordinal++) {
     if (!taken.has(ordinal)) wanted.push(ordinal);
   }
   return wanted.sort((a, b) => a - b);
 };
 
-export const slotName = (claim: Claim, ordinal: number): string => memberName(claim.name, ordinal);
+export const slotName = (cluster: Cluster, ordinal: number): string => memberName(cluster.name, ordinal);

@@ -1,4 +1,4 @@
-import { quoted, record, Unrenderable } from './claim.ts';
+import { quoted, record, Unrenderable } from './cluster.ts';
 import type { RunFunctionRequest, Struct } from './exchange.ts';
 
 export const INPUT_API_VERSION = 'functions.etcd-operator.cozystack.io/v1alpha1';

@@ -8,29 +8,29 @@ import type {
 } from '../../api/generated/etcdquorum.gen.ts';
 import { certificateSecretName } from '../../api/names.ts';
 import { present } from '../../api/present.ts';
-import type { Claim } from './claim.ts';
+import type { Cluster } from './cluster.ts';
 
 /** Undefined if the claim has no TLS. */
-export const tlsOf = (claim: Claim): EtcdQuorumTls | undefined => {
-  const client = clientTls(claim);
-  const peer = peerTls(claim);
+export const tlsOf = (cluster: Cluster): EtcdQuorumTls | undefined => {
+  const client = clientTls(cluster);
+  const peer = peerTls(cluster);
   if (client === undefined && peer === undefined) return undefined;
   return present({ client, peer });
 };
 
-const clientTls = (claim: Claim): EtcdQuorumTlsClient | undefined => {
-  const { certManager, serverSecretRef, operatorClientSecretRef } = claim.spec.tls?.client ?? {};
+const clientTls = (cluster: Cluster): EtcdQuorumTlsClient | undefined => {
+  const { certManager, serverSecretRef, operatorClientSecretRef } = cluster.spec.tls?.client ?? {};
   if (certManager !== undefined) {
     const mutual = certManager.operatorClientIssuerRef !== undefined;
-    const operatorClient = certificateSecretName(claim.name, 'operator-client');
+    const operatorClient = certificateSecretName(cluster.name, 'operator-client');
     return {
       source: 'CertManager',
-      serverSecretName: certificateSecretName(claim.name, 'server'),
+      serverSecretName: certificateSecretName(cluster.name, 'server'),
       mutual,
       // The issuer for clients may have another CA than the one for the server, and members verify clients with that CA.
       ...(mutual ? { clientCASecretName: operatorClient, operatorClientSecretName: operatorClient } : {}),
       ...(mutual && certManager.consumer !== undefined
-        ? { consumerSecretName: certificateSecretName(claim.name, 'consumer') }
+        ? { consumerSecretName: certificateSecretName(cluster.name, 'consumer') }
         : {}),
     };
   }
@@ -45,16 +45,16 @@ const clientTls = (claim: Claim): EtcdQuorumTlsClient | undefined => {
   };
 };
 
-const peerTls = (claim: Claim): EtcdQuorumTlsPeer | undefined => {
-  const { certManager, secretRef } = claim.spec.tls?.peer ?? {};
+const peerTls = (cluster: Cluster): EtcdQuorumTlsPeer | undefined => {
+  const { certManager, secretRef } = cluster.spec.tls?.peer ?? {};
   if (certManager !== undefined)
-    return { source: 'CertManager', secretName: certificateSecretName(claim.name, 'peer') };
+    return { source: 'CertManager', secretName: certificateSecretName(cluster.name, 'peer') };
   return secretRef === undefined ? undefined : { source: 'Secret', secretName: secretRef.name };
 };
 
 /** Undefined if the claim has no `auth`. */
-export const authOf = (claim: Claim): EtcdQuorumAuth | undefined => {
-  const { enabled, rootCredentialsSecretRef } = claim.spec.auth ?? {};
+export const authOf = (cluster: Cluster): EtcdQuorumAuth | undefined => {
+  const { enabled, rootCredentialsSecretRef } = cluster.spec.auth ?? {};
   if (enabled === undefined && rootCredentialsSecretRef === undefined) return undefined;
   return {
     enabled: enabled === true,

@@ -9,7 +9,7 @@ import { present } from '../../api/present.ts';
 import { accepted } from '../composing/accepted.ts';
 import { additionalMetadataOf, metadataWith } from '../composing/additional-metadata.ts';
 import { areMembersAsked } from '../composing/asked.ts';
-import { type Claim, claimOf, policyVerdict, record } from '../composing/claim.ts';
+import { type Cluster, parseCluster, policyVerdict, record } from '../composing/cluster.ts';
 import { isTrue } from '../composing/conditions.ts';
 import type { Compose, Ready, Resource, RunFunctionRequest } from '../composing/exchange.ts';
 import { renderable, respond } from '../composing/response.ts';
@@ -38,38 +38,38 @@ import {
 
 export const composeMembers: Compose = renderable((request) => {
   renderVersionOf(request);
-  const { claim, memberVersion } = accepted(request, claimOf(request));
-  const rendered = { ...withRecordedMedium(request, claim), version: memberVersion };
+  const { etcdCluster: cluster, memberVersion } = accepted(request, parseCluster(request));
+  const rendered = { ...withRecordedMedium(request, cluster), version: memberVersion };
   const { imageRepository } = inputOf(request);
   const specOf = (ordinal: number, rendering: Rendering): EtcdMemberSpec =>
     memberSpec(rendered, ordinal, typeof imageRepository === 'string' ? imageRepository : undefined, rendering);
   const chosen = chooseRendering(request, rendered, (rendering) => specOf(0, rendering));
   const { current } = chosen;
   const effective = effectiveRendering(request, current);
-  const slots = slotsOf(request, claim);
+  const slots = slotsOf(request, cluster);
   const members: Record<string, Resource> = {};
-  const ordinals = wantedOrdinals(slots, claim, returningOrdinals(request, claim));
+  const ordinals = wantedOrdinals(slots, cluster, returningOrdinals(request, cluster));
   for (const ordinal of ordinals) {
     // Only on the first member, because each write costs tokens of Crossplane's circuit breaker.
-    const startedEmpty = ordinal === ordinals[0] && hasStartedEmpty(request, claim);
+    const startedEmpty = ordinal === ordinals[0] && hasStartedEmpty(request, cluster);
     members[memberKey(ordinal)] = {
       resource: member(rendered, ordinal, specOf(ordinal, effective), renderingAnnotation({ current }, startedEmpty)),
       ready: memberReady(
         request,
-        claim,
+        cluster,
         slots.find((slot) => slot.ordinal === ordinal),
       ),
     };
   }
-  const isRolledOut = isSettled(request, claim) && areMembersAsked({ ...request, desired: { resources: members } });
+  const isRolledOut = isSettled(request, cluster) && areMembersAsked({ ...request, desired: { resources: members } });
   const annotations = renderingAnnotation(isRolledOut ? { current } : chosen);
-  const resources = { [QUORUM_KEY]: quorum(request, claim, annotations), ...members };
-  const defrag = defragmentation(request, claim);
+  const resources = { [QUORUM_KEY]: quorum(request, cluster, annotations), ...members };
+  const defrag = defragmentation(request, cluster);
   return respond(request, {
     ...defrag,
     resources: { ...resources, ...defrag.resources },
-    requirements: { resources: { [MEMBERS_REQUIRED]: membersRequirement(claim) } },
-    ttlSeconds: ttlSeconds(request, claim),
+    requirements: { resources: { [MEMBERS_REQUIRED]: membersRequirement(cluster) } },
+    ttlSeconds: ttlSeconds(request, cluster),
   });
 });
 
@@ -77,50 +77,50 @@ export const composeMembers: Compose = renderable((request) => {
  * Members follow the medium that the EtcdQuorum has, so a change takes two calls. The first one changes the EtcdQuorum, and the API
  * server refuses that if the cluster has formed meanwhile. Otherwise a formed member could start again without its data.
  */
-const withRecordedMedium = (request: RunFunctionRequest, claim: Claim): Claim => {
+const withRecordedMedium = (request: RunFunctionRequest, cluster: Cluster): Cluster => {
   const medium = quorumOf(request)?.spec?.medium;
-  return medium === undefined || medium === (claim.spec.storage?.medium ?? '')
-    ? claim
-    : { ...claim, spec: { ...claim.spec, storage: { ...claim.spec.storage, medium } } };
+  return medium === undefined || medium === (cluster.spec.storage?.medium ?? '')
+    ? cluster
+    : { ...cluster, spec: { ...cluster.spec, storage: { ...cluster.spec.storage, medium } } };
 };
 
-const quorum = (request: RunFunctionRequest, claim: Claim, annotations: Record<string, string>): Resource => {
-  const metadata = metadataWith(claim, clusterLabels(claim.name));
-  const additionalMetadata = additionalMetadataOf(claim);
+const quorum = (request: RunFunctionRequest, cluster: Cluster, annotations: Record<string, string>): Resource => {
+  const metadata = metadataWith(cluster, clusterLabels(cluster.name));
+  const additionalMetadata = additionalMetadataOf(cluster);
   const observed = quorumOf(request);
   return {
     resource: {
       apiVersion: API_VERSION,
       kind: 'EtcdQuorum',
       metadata: {
-        name: claim.name,
-        namespace: claim.namespace,
+        name: cluster.name,
+        namespace: cluster.namespace,
         ...metadata,
         annotations: { ...metadata.annotations, ...annotations },
       },
       spec: {
-        replicas: claim.replicas,
-        version: claim.version,
-        medium: isMemory(claim) ? 'Memory' : '',
-        ...present({ progressDeadlineSeconds: claim.spec.progressDeadlineSeconds }),
-        ...tlsAndAuth(claim),
+        replicas: cluster.replicas,
+        version: cluster.version,
+        medium: isMemory(cluster) ? 'Memory' : '',
+        ...present({ progressDeadlineSeconds: cluster.spec.progressDeadlineSeconds }),
+        ...tlsAndAuth(cluster),
         ...present({ additionalMetadata, policy: policyVerdict(request).accepted ?? observed?.spec.policy }),
-        ...(claim.spec.bootstrap?.restore === undefined ? {} : { restore: claim.spec.bootstrap.restore }),
-        ...present({ recovery: claim.spec.recovery, takeover: takeoverOf(claim) }),
+        ...(cluster.spec.bootstrap?.restore === undefined ? {} : { restore: cluster.spec.bootstrap.restore }),
+        ...present({ recovery: cluster.spec.recovery, takeover: takeoverOf(cluster) }),
       },
     } satisfies EtcdQuorum,
     ready: isTrue(observed, 'Ready') && !isDeleting(observed) ? 'True' : 'False',
   };
 };
 
-const tlsAndAuth = (claim: Claim): Pick<EtcdQuorumSpec, 'tls' | 'auth'> => {
-  const tls = tlsOf(claim);
-  const auth = authOf(claim);
+const tlsAndAuth = (cluster: Cluster): Pick<EtcdQuorumSpec, 'tls' | 'auth'> => {
+  const tls = tlsOf(cluster);
+  const auth = authOf(cluster);
   return present({ tls, auth });
 };
 
-const memberTls = (claim: Claim): Pick<EtcdMemberSpec, 'tls'> => {
-  const { client, peer } = tlsOf(claim) ?? {};
+const memberTls = (cluster: Cluster): Pick<EtcdMemberSpec, 'tls'> => {
+  const { client, peer } = tlsOf(cluster) ?? {};
   if (client === undefined && peer === undefined) return {};
   return {
     tls: {
@@ -141,32 +141,32 @@ const memberTls = (claim: Claim): Pick<EtcdMemberSpec, 'tls'> => {
 /** How long volumes stay after a deletion that the claim does not mention. A mistake on a Friday is still undone on a Monday. */
 const DEFAULT_RETAIN_FOR = '3d';
 
-const retentionOf = (claim: Claim): Pick<EtcdMemberSpec['storage'], 'retention' | 'retainFor'> => {
-  const { storage = {} } = claim.spec;
+const retentionOf = (cluster: Cluster): Pick<EtcdMemberSpec['storage'], 'retention' | 'retainFor'> => {
+  const { storage = {} } = cluster.spec;
   const { retention, retainFor = retention === undefined ? DEFAULT_RETAIN_FOR : undefined } = storage;
-  return { retention: retention ?? 'Delete', ...(isMemory(claim) ? {} : present({ retainFor })) };
+  return { retention: retention ?? 'Delete', ...(isMemory(cluster) ? {} : present({ retainFor })) };
 };
 
 const memberSpec = (
-  claim: Claim,
+  cluster: Cluster,
   ordinal: number,
   imageRepository: string | undefined,
   rendering: Rendering,
 ): EtcdMemberSpec => {
-  const name = slotName(claim, ordinal);
+  const name = slotName(cluster, ordinal);
   return {
-    clusterName: claim.name,
-    version: claim.version,
-    storage: { medium: isMemory(claim) ? 'Memory' : '', ...retentionOf(claim) },
-    ...optionsOf(claim, rendering),
-    ...memberTls(claim),
-    template: memberTemplate(claim, name, imageRepository, rendering),
-    ...present({ volumeClaimTemplate: volumeClaimTemplate(claim, name) }),
+    clusterName: cluster.name,
+    version: cluster.version,
+    storage: { medium: isMemory(cluster) ? 'Memory' : '', ...retentionOf(cluster) },
+    ...optionsOf(cluster, rendering),
+    ...memberTls(cluster),
+    template: memberTemplate(cluster, name, imageRepository, rendering),
+    ...present({ volumeClaimTemplate: volumeClaimTemplate(cluster, name) }),
   };
 };
 
 const optionsOf = (
-  { spec: { options } }: Claim,
+  { spec: { options } }: Cluster,
   { quota = ETCD_DEFAULT_QUOTA }: Rendering,
 ): Pick<EtcdMemberSpec, 'options' | 'derivedQuota'> =>
   options?.quotaBackendBytes !== undefined || quota === ETCD_DEFAULT_QUOTA
@@ -174,19 +174,19 @@ const optionsOf = (
     : { options: { ...options, quotaBackendBytes: quota }, derivedQuota: true };
 
 const member = (
-  claim: Claim,
+  cluster: Cluster,
   ordinal: number,
   spec: EtcdMemberSpec,
   annotations: Record<string, string>,
 ): EtcdMember => {
-  const name = slotName(claim, ordinal);
-  const metadata = metadataWith(claim, { ...clusterLabels(claim.name), [LABELS.member]: name });
+  const name = slotName(cluster, ordinal);
+  const metadata = metadataWith(cluster, { ...clusterLabels(cluster.name), [LABELS.member]: name });
   return {
     apiVersion: API_VERSION,
     kind: 'EtcdMember',
     metadata: {
       name,
-      namespace: claim.namespace,
+      namespace: cluster.namespace,
       ...metadata,
       annotations: { ...metadata.annotations, ...annotations, [ANNOTATIONS.asked]: fingerprint(spec) },
     },
@@ -198,11 +198,11 @@ const member = (
  * While a cluster forms, no member counts as ready. Otherwise each new member would change the message of the claim's Ready
  * condition. Each such change costs the claim tokens of Crossplane's circuit breaker, which it needs at that time.
  */
-const memberReady = (request: RunFunctionRequest, claim: Claim, slot: Slot | undefined): Ready => {
+const memberReady = (request: RunFunctionRequest, cluster: Cluster, slot: Slot | undefined): Ready => {
   const observed = slot?.observed;
   const serves =
     observed !== undefined &&
-    hasExisted(quorumOf(request), claim) &&
+    hasExisted(quorumOf(request), cluster) &&
     isTrue(observed, 'Ready') &&
     record(observed.status).phase === 'Voter' &&
     !isDeleting(observed) &&
@@ -211,5 +211,5 @@ const memberReady = (request: RunFunctionRequest, claim: Claim, slot: Slot | und
 };
 
 /** Crossplane may make the EtcdSnapshotSchedule after the EtcdQuorum. So the runtime could not tell from it that there is a store. */
-const takeoverOf = ({ spec: { takeover, backup } }: Claim): EtcdQuorum['spec']['takeover'] =>
+const takeoverOf = ({ spec: { takeover, backup } }: Cluster): EtcdQuorum['spec']['takeover'] =>
   takeover === undefined || backup === undefined ? takeover : { ...takeover, snapshotFirst: true };

@@ -2,19 +2,19 @@
 
 import { fitsQuota, quotaForVolume } from '../../api/default-quota.ts';
 import { amountOf } from '../../api/quantity.ts';
-import { type Claim, DEFAULT_VOLUME_SIZE } from '../composing/claim.ts';
+import { type Cluster, DEFAULT_VOLUME_SIZE } from '../composing/cluster.ts';
 import type { RunFunctionRequest } from '../composing/exchange.ts';
 import { isText, quorumOf } from '../composing/settling.ts';
 
 /** The quota that fits the cluster's volumes. Undefined if the spec sets a quota, or its size is not a quantity. */
-export const derivedQuota = ({ spec }: Claim): number | undefined => {
+export const derivedQuota = ({ spec }: Cluster): number | undefined => {
   const bytes = amountOf(spec.storage?.size ?? DEFAULT_VOLUME_SIZE);
   return spec.options?.quotaBackendBytes !== undefined || bytes === undefined ? undefined : quotaForVolume(bytes);
 };
 
 /** Whether the cluster has, or starts with, data that was written without this quota and may exceed it. */
-export const mayExceed = (request: RunFunctionRequest, claim: Claim, quota: number): boolean => {
-  const { bootstrap, takeover } = claim.spec;
+export const mayExceed = (request: RunFunctionRequest, cluster: Cluster, quota: number): boolean => {
+  const { bootstrap, takeover } = cluster.spec;
   const { returning, pastRestores, recovered } = quorumOf(request)?.status ?? {};
   return (
     bootstrap?.restore !== undefined ||
@@ -46,7 +46,9 @@ export const wasBootstrapped = (request: RunFunctionRequest): boolean => {
 };
 
 /** Whether the runtime has just found data for this EtcdCluster that it did not bootstrap, such as volumes from a backup tool. */
-export const hasFoundData = (request: RunFunctionRequest, claim: Claim): boolean => {
+export const hasFoundData = (request: RunFunctionRequest, cluster: Cluster): boolean => {
   const { clusterID, clusterUID } = quorumOf(request)?.status ?? {};
-  return clusterUID === claim.uid && isText(clusterID) && !isText(claim.status.clusterID) && !wasBootstrapped(request);
+  return (
+    clusterUID === cluster.uid && isText(clusterID) && !isText(cluster.status.clusterID) && !wasBootstrapped(request)
+  );
 };

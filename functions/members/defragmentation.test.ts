@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { EtcdClusterSpec } from '../../api/generated/etcdcluster.gen.ts';
 import type { EtcdDefragPolicy } from '../../api/generated/etcddefragpolicy.gen.ts';
-import { observedClaim } from '../composing/observed-claim.fixture.ts';
+import { observedCluster } from '../composing/observed-cluster.fixture.ts';
 import { INPUT_API_VERSION } from '../composing/step-input.ts';
 import { composeMembers } from './compose.ts';
 import { DEFRAG_KEY } from './defragmentation.ts';
@@ -10,7 +10,7 @@ import { DEFRAG_KEY } from './defragmentation.ts';
 const composed = (spec: Partial<EtcdClusterSpec>, observed: object = {}) => {
   const { desired, results = [] } = composeMembers({
     input: { apiVersion: INPUT_API_VERSION, kind: 'Members' },
-    observed: { composite: observedClaim(spec), resources: { [DEFRAG_KEY]: { resource: observed } } },
+    observed: { composite: observedCluster(spec), resources: { [DEFRAG_KEY]: { resource: observed } } },
   });
   const { [DEFRAG_KEY]: policy, ...others } = desired?.resources ?? {};
   return { policy: (policy?.resource as EtcdDefragPolicy | undefined)?.spec, others, results };

@@ -3,7 +3,7 @@ import type { EtcdDefragPolicy } from '../../api/generated/etcddefragpolicy.gen.
 import { API_VERSION, clusterLabels } from '../../api/names.ts';
 import type { Reason } from '../../api/reasons.ts';
 import { metadataWith } from '../composing/additional-metadata.ts';
-import type { Claim } from '../composing/claim.ts';
+import type { Cluster } from '../composing/cluster.ts';
 import { conditionOf } from '../composing/conditions.ts';
 import type { RunFunctionRequest } from '../composing/exchange.ts';
 import type { Contribution } from '../composing/response.ts';
@@ -13,22 +13,22 @@ export const DEFRAG_KEY = 'defragmentation';
 const HOURLY = '0 * * * *';
 const INVALID: Reason = 'ScheduleInvalid';
 
-type Asked = NonNullable<Claim['spec']['defragmentation']>;
+type Asked = NonNullable<Cluster['spec']['defragmentation']>;
 
-const policyOf = (claim: Claim, { freeSpaceAbove, schedule = HOURLY, suspend }: Asked): EtcdDefragPolicy => ({
+const policyOf = (cluster: Cluster, { freeSpaceAbove, schedule = HOURLY, suspend }: Asked): EtcdDefragPolicy => ({
   apiVersion: API_VERSION,
   kind: 'EtcdDefragPolicy',
   // A person's own EtcdDefragPolicy often has the name of the cluster, and Crossplane would overwrite it.
   metadata: {
-    name: `${claim.name}-of-claim`,
-    namespace: claim.namespace,
-    ...metadataWith(claim, clusterLabels(claim.name)),
+    name: `${cluster.name}-of-claim`,
+    namespace: cluster.namespace,
+    ...metadataWith(cluster, clusterLabels(cluster.name)),
   },
   spec: {
-    clusterRef: { name: claim.name },
+    clusterRef: { name: cluster.name },
     schedule,
     // A run would wait for the end of the pause, and then begin at a time that is not in the schedule.
-    suspend: suspend === true || claim.replicas === 0,
+    suspend: suspend === true || cluster.replicas === 0,
     ...(freeSpaceAbove === undefined ? {} : { rule: { freeSpaceAbove } }),
     startingDeadlineSeconds: 3_600,
     historyLimit: 3,
@@ -37,11 +37,13 @@ const policyOf = (claim: Claim, { freeSpaceAbove, schedule = HOURLY, suspend }: 
 
 export const defragmentation = (
   request: RunFunctionRequest,
-  claim: Claim,
+  cluster: Cluster,
 ): Pick<Contribution, 'resources' | 'results'> => {
-  if (claim.spec.defragmentation === undefined) return {};
+  if (cluster.spec.defragmentation === undefined) return {};
   // Clients do not need it, so it never makes the claim unready.
-  const resources = { [DEFRAG_KEY]: { resource: policyOf(claim, claim.spec.defragmentation), ready: 'True' } } as const;
+  const resources = {
+    [DEFRAG_KEY]: { resource: policyOf(cluster, cluster.spec.defragmentation), ready: 'True' },
+  } as const;
   const active = conditionOf(request.observed?.resources?.[DEFRAG_KEY]?.resource, 'Active');
   if (active?.reason !== INVALID) return { resources };
   const message = `no member is defragmented until you correct spec.defragmentation.schedule: ${active.message}`;

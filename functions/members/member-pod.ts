@@ -29,7 +29,7 @@ import {
 import { present } from '../../api/present.ts';
 import { isEqual, sum } from '../../api/quantity.ts';
 import { metadataWith } from '../composing/additional-metadata.ts';
-import { type Claim, DEFAULT_VOLUME_SIZE } from '../composing/claim.ts';
+import { type Cluster, DEFAULT_VOLUME_SIZE } from '../composing/cluster.ts';
 import { tlsOf } from '../composing/transport-security.ts';
 
 const DEFAULT_RESOURCES: ResourceRequirements = { requests: { cpu: '100m', memory: '128Mi' } };
@@ -60,30 +60,30 @@ export const unrecordedTemplateVersion = ({ spec }: EtcdMemberTemplate): number 
   return path !== undefined && path === startupProbe?.httpGet?.path ? 1 : 2;
 };
 
-export const isMemory = (claim: Claim): boolean => claim.spec.storage?.medium === 'Memory';
+export const isMemory = (cluster: Cluster): boolean => cluster.spec.storage?.medium === 'Memory';
 
 /** A quantity may be a number or a string. Always a string here, so that both give the same template and no member restarts. */
-const storageSize = (claim: Claim): string => String(claim.spec.storage?.size ?? DEFAULT_VOLUME_SIZE);
+const storageSize = (cluster: Cluster): string => String(cluster.spec.storage?.size ?? DEFAULT_VOLUME_SIZE);
 
 /**
  * The member's Pod without what differs between incarnations. Equal claims must give equal templates: the runtime compares
  * their hashes, and restarts members when these differ.
  */
 export const memberTemplate = (
-  claim: Claim,
+  cluster: Cluster,
   member: string,
   imageRepository: string | undefined,
   options: TemplateOptions,
 ): EtcdMemberTemplate => ({
-  metadata: metadataWith(claim, { ...clusterLabels(claim.name), [LABELS.member]: member }),
-  spec: podSpec(claim, imageRepository, options),
+  metadata: metadataWith(cluster, { ...clusterLabels(cluster.name), [LABELS.member]: member }),
+  spec: podSpec(cluster, imageRepository, options),
 });
 
-const podSpec = (claim: Claim, imageRepository: string | undefined, options: TemplateOptions): PodSpec => {
-  const { spec } = claim;
+const podSpec = (cluster: Cluster, imageRepository: string | undefined, options: TemplateOptions): PodSpec => {
+  const { spec } = cluster;
   return {
     // Members reach each other by `<hostname>.<subdomain>`. Each incarnation has its own hostname.
-    subdomain: peerServiceName(claim.name),
+    subdomain: peerServiceName(cluster.name),
     automountServiceAccountToken: false,
     enableServiceLinks: false,
     terminationGracePeriodSeconds: 30,
@@ -103,7 +103,7 @@ const podSpec = (claim: Claim, imageRepository: string | undefined, options: Tem
             weight: 100,
             podAffinityTerm: {
               topologyKey: 'kubernetes.io/hostname',
-              labelSelector: { matchLabels: memberSelector(claim.name) },
+              labelSelector: { matchLabels: memberSelector(cluster.name) },
             },
           },
         ],
@@ -111,7 +111,9 @@ const podSpec = (claim: Claim, imageRepository: string | undefined, options: Tem
     },
     topologySpreadConstraints: spec.topologySpreadConstraints?.map((constraint) => ({
       // Without a selector the constraint would have no effect, and the API server accepts it without a warning.
-      ...(constraint.labelSelector === undefined ? { labelSelector: { matchLabels: memberSelector(claim.name) } } : {}),
+      ...(constraint.labelSelector === undefined
+        ? { labelSelector: { matchLabels: memberSelector(cluster.name) } }
+        : {}),
       ...constraint,
     })) ?? [
       {
@@ -119,7 +121,7 @@ const podSpec = (claim: Claim, imageRepository: string | undefined, options: Tem
         topologyKey: 'topology.kubernetes.io/zone',
         // With DoNotSchedule a member could wait for a zone for ever. Two members in one zone are better than that.
         whenUnsatisfiable: 'ScheduleAnyway',
-        labelSelector: { matchLabels: memberSelector(claim.name) },
+        labelSelector: { matchLabels: memberSelector(cluster.name) },
       },
     ],
     ...present({
@@ -128,7 +130,7 @@ const podSpec = (claim: Claim, imageRepository: string | undefined, options: Tem
       priorityClassName: spec.priorityClassName,
       imagePullSecrets: namedSecrets(spec.imagePullSecrets),
     }),
-    containers: [etcdContainer(claim, imageRepository, options)],
+    containers: [etcdContainer(cluster, imageRepository, options)],
     volumes: [
       {
         name: CONFIG_VOLUME,
@@ -141,28 +143,28 @@ const podSpec = (claim: Claim, imageRepository: string | undefined, options: Tem
           ],
         },
       },
-      ...(isMemory(claim)
-        ? [{ name: DATA_VOLUME, emptyDir: { medium: 'Memory', sizeLimit: storageSize(claim) } }]
+      ...(isMemory(cluster)
+        ? [{ name: DATA_VOLUME, emptyDir: { medium: 'Memory', sizeLimit: storageSize(cluster) } }]
         : []),
-      ...certificateVolumes(claim),
+      ...certificateVolumes(cluster),
     ],
   };
 };
 
 /** Without entries that have no name. Helm charts often write `[{}]`, and that has to give the same Pod as no field. */
-const namedSecrets = (secrets: Claim['spec']['imagePullSecrets']): PodSpec['imagePullSecrets'] => {
+const namedSecrets = (secrets: Cluster['spec']['imagePullSecrets']): PodSpec['imagePullSecrets'] => {
   const named = secrets?.filter(({ name }) => name !== undefined);
   // An empty list in the claim stays an empty list. Otherwise members that were made with it would restart.
   return named?.length === 0 && secrets?.length !== 0 ? undefined : named;
 };
 
 const etcdContainer = (
-  claim: Claim,
+  cluster: Cluster,
   imageRepository: string | undefined,
   { template, restart }: TemplateOptions,
 ): Container => ({
   name: CONTAINER,
-  image: `${claim.spec.image?.repository ?? imageRepository ?? DEFAULT_IMAGE_REPOSITORY}:v${claim.version}`,
+  image: `${cluster.spec.image?.repository ?? imageRepository ?? DEFAULT_IMAGE_REPOSITORY}:v${cluster.version}`,
   imagePullPolicy: 'IfNotPresent',
   // With a configuration file, etcd ignores other arguments and environment variables without a warning.
   command: ['/usr/local/bin/etcd', `--config-file=${CONFIG_MOUNT}/${CONFIG_FILE}`],
@@ -173,8 +175,8 @@ const etcdContainer = (
     { name: 'peer', containerPort: PORTS.peer, protocol: 'TCP' },
     { name: 'metrics', containerPort: PORTS.metrics, protocol: 'TCP' },
   ],
-  resources: resources(claim),
-  ...probes(claim.version, template),
+  resources: resources(cluster),
+  ...probes(cluster.version, template),
   securityContext: {
     allowPrivilegeEscalation: false,
     capabilities: { drop: ['ALL'] },
@@ -186,10 +188,10 @@ const etcdContainer = (
   volumeMounts: [
     { name: CONFIG_VOLUME, mountPath: CONFIG_MOUNT, readOnly: true },
     { name: DATA_VOLUME, mountPath: DATA_MOUNT },
-    ...(claim.spec.tls?.client === undefined
+    ...(cluster.spec.tls?.client === undefined
       ? []
       : [{ name: CLIENT_TLS_VOLUME, mountPath: CLIENT_TLS_MOUNT, readOnly: true }]),
-    ...(claim.spec.tls?.peer === undefined
+    ...(cluster.spec.tls?.peer === undefined
       ? []
       : [{ name: PEER_TLS_VOLUME, mountPath: PEER_TLS_MOUNT, readOnly: true }]),
   ],
@@ -199,8 +201,8 @@ const etcdContainer = (
  * Mounts whole directories, not single files: the kubelet updates only directories when a Secret is renewed. The trusted CAs
  * are not read from here. etcd reads them only when it starts, so the runtime puts them into the Pod.
  */
-const certificateVolumes = (claim: Claim): Volume[] => {
-  const { client, peer } = tlsOf(claim) ?? {};
+const certificateVolumes = (cluster: Cluster): Volume[] => {
+  const { client, peer } = tlsOf(cluster) ?? {};
   // Only root and etcd's group may read the files.
   const volume = (name: string, secretName: string): Volume => ({ name, secret: { secretName, defaultMode: 0o440 } });
   return [
@@ -214,11 +216,11 @@ const certificateVolumes = (claim: Claim): Volume[] => {
  * otherwise etcd would be killed while its database is smaller than `storage.size`. If the request equals the limit, it is
  * raised as well: the user wants the Guaranteed class, and the Pod would lose it if they differed.
  */
-const resources = (claim: Claim): ResourceRequirements => {
-  const asked = claim.spec.resources ?? DEFAULT_RESOURCES;
+const resources = (cluster: Cluster): ResourceRequirements => {
+  const asked = cluster.spec.resources ?? DEFAULT_RESOURCES;
   const limit = asked.limits?.memory;
-  if (!isMemory(claim) || limit === undefined) return asked;
-  const raised = sum(limit, storageSize(claim));
+  if (!isMemory(cluster) || limit === undefined) return asked;
+  const raised = sum(limit, storageSize(cluster));
   // One of the two is no quantity. The API server reports that when the Pod is made.
   if (raised === undefined) return asked;
   const request = asked.requests?.memory;
@@ -268,14 +270,14 @@ const hasLivez = (version: string): boolean => {
 };
 
 /** The member's PersistentVolumeClaim without its name, which the runtime chooses. Undefined if the data is in memory. */
-export const volumeClaimTemplate = (claim: Claim, member: string): EtcdMemberVolumeClaimTemplate | undefined => {
-  if (isMemory(claim)) return undefined;
-  const storageClassName = claim.spec.storage?.storageClassName;
+export const volumeClaimTemplate = (cluster: Cluster, member: string): EtcdMemberVolumeClaimTemplate | undefined => {
+  if (isMemory(cluster)) return undefined;
+  const storageClassName = cluster.spec.storage?.storageClassName;
   return {
-    metadata: metadataWith(claim, { ...clusterLabels(claim.name), [LABELS.member]: member }),
+    metadata: metadataWith(cluster, { ...clusterLabels(cluster.name), [LABELS.member]: member }),
     spec: {
       accessModes: ['ReadWriteOnce'],
-      resources: { requests: { storage: storageSize(claim) } },
+      resources: { requests: { storage: storageSize(cluster) } },
       // An empty name differs from an absent one: it turns dynamic provisioning off.
       ...present({ storageClassName }),
     },

@@ -3,7 +3,7 @@ import { describe, test } from 'node:test';
 import type { EtcdClusterSpec } from '../../api/generated/etcdcluster.gen.ts';
 import type { EtcdMember } from '../../api/generated/etcdmember.gen.ts';
 import type { EtcdQuorum } from '../../api/generated/etcdquorum.gen.ts';
-import { observedClaim } from '../composing/observed-claim.fixture.ts';
+import { observedCluster } from '../composing/observed-cluster.fixture.ts';
 import { INPUT_API_VERSION } from '../composing/step-input.ts';
 import { composeMembers } from './compose.ts';
 
@@ -13,7 +13,7 @@ const rendered = (security: Security): { member: EtcdMember['spec']; quorum: Etc
   const { desired } = composeMembers({
     input: { apiVersion: INPUT_API_VERSION, kind: 'Members' },
     observed: {
-      composite: observedClaim(security),
+      composite: observedCluster(security),
     },
   });
   const resource = (key: string): unknown => desired?.resources?.[key]?.resource;

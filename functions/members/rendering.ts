@@ -12,9 +12,9 @@ import type { EtcdMember, EtcdMemberSpec } from '../../api/generated/etcdmember.
 import { ANNOTATIONS } from '../../api/names.ts';
 import { present } from '../../api/present.ts';
 import { restartPart } from '../../api/restart-part.ts';
-import { type Claim, record } from '../composing/claim.ts';
+import { type Cluster, record } from '../composing/cluster.ts';
 import type { RunFunctionRequest } from '../composing/exchange.ts';
-import { hasFormed, isSettled, isText, quorumOf } from '../composing/settling.ts';
+import { hasBootstrapped, isSettled, isText, quorumOf } from '../composing/settling.ts';
 import { isDeleting, slotsOf } from '../composing/slots.ts';
 import { derivedQuota, hasFoundData, mayExceed, maySoonExceed, wasBootstrapped } from './default-quota.ts';
 import { NEWEST_TEMPLATE, type TemplateOptions, unrecordedTemplateVersion } from './member-pod.ts';
@@ -42,26 +42,26 @@ export type ChosenRendering = {
 
 export const chooseRendering = (
   request: RunFunctionRequest,
-  claim: Claim,
+  cluster: Cluster,
   render: (rendering: Rendering) => EtcdMemberSpec,
 ): ChosenRendering => {
   const recordOf = (rendering: Rendering): RenderingRecord => ({
     ...settingsOf(rendering),
     pod: fingerprint(restartPart(render(rendering))),
   });
-  const members = existingMembers(request, claim);
-  const existing = existingRendering(request, claim, members, recordOf);
-  const startedEmpty = hasStartedEmpty(request, claim);
-  const isForeign = !startedEmpty && hasFoundData(request, claim);
+  const members = existingMembers(request, cluster);
+  const existing = existingRendering(request, cluster, members, recordOf);
+  const startedEmpty = hasStartedEmpty(request, cluster);
+  const isForeign = !startedEmpty && hasFoundData(request, cluster);
   const isUsable = ({ quota }: Pick<Rendering, 'quota'>): boolean =>
-    quota === undefined || !(isForeign || mayExceed(request, claim, quota));
+    quota === undefined || !(isForeign || mayExceed(request, cluster, quota));
   const isUnchanged = (rendering: RenderingRecord): boolean => recordOf(rendering).pod === rendering.pod;
   // A cluster without a derived quota may have more data than one would allow, so it never gets one later.
-  const derived = present({ quota: derivedQuota(claim) });
+  const derived = present({ quota: derivedQuota(cluster) });
   const hasQuota = existing === undefined || (existing.current.quota !== undefined && isUsable(existing.current));
   const quota: Pick<Rendering, 'quota'> = hasQuota && isUsable(derived) ? derived : {};
   // Removing the annotation withdraws a restart that has not finished, and is no request otherwise.
-  const unfinished = isSettled(request, claim) ? undefined : existing?.previous;
+  const unfinished = isSettled(request, cluster) ? undefined : existing?.previous;
   const restart = restartRequest(request) ?? (unfinished ?? existing?.current)?.restart;
   const newest = recordOf({ template: NEWEST_TEMPLATE, ...present({ restart }), ...quota });
   if (existing === undefined) return { current: newest };
@@ -69,8 +69,8 @@ export const chooseRendering = (
   const { current, previous } = existing;
   if (!isUsable(current)) return { current: newest };
   // Until the cluster has formed, its volumes can also shrink.
-  const isUnformed = !startedEmpty && hasFormed(request, claim) !== 'yes';
-  if (hasQuota && isUnformed && quota.quota !== current.quota) return { current: newest };
+  const isUnbootstrapped = !startedEmpty && hasBootstrapped(request, cluster) !== 'yes';
+  if (hasQuota && isUnbootstrapped && quota.quota !== current.quota) return { current: newest };
   // The second test keeps the rendering when a release computes the fingerprint differently.
   if (restart === current.restart && (isUnchanged(current) || members.some(runsAs(render(current))))) {
     return { ...existing, current: recordOf(current) };
@@ -103,9 +103,9 @@ export const renderingAnnotation = (
  * Whether all data of the cluster was written under its own quota. One EtcdMember remembers that, so that a cluster whose status is
  * lost does not look like one that found data on its volumes.
  */
-export const hasStartedEmpty = (request: RunFunctionRequest, claim: Claim): boolean =>
+export const hasStartedEmpty = (request: RunFunctionRequest, cluster: Cluster): boolean =>
   wasBootstrapped(request) ||
-  existingMembers(request, claim).some((member) => parsedAnnotation(member).startedEmpty === true);
+  existingMembers(request, cluster).some((member) => parsedAnnotation(member).startedEmpty === true);
 
 const settingsOf = ({ template, restart, quota }: Rendering): Rendering => ({
   template,
@@ -126,15 +126,15 @@ const restartRequest = (request: RunFunctionRequest): string | undefined => {
 };
 
 /** Without those of an earlier cluster of this name, and those of the Go operator, which have no template. */
-const existingMembers = (request: RunFunctionRequest, claim: Claim): EtcdMember[] =>
-  slotsOf(request, claim)
+const existingMembers = (request: RunFunctionRequest, cluster: Cluster): EtcdMember[] =>
+  slotsOf(request, cluster)
     .flatMap(({ observed, required }) => observed ?? (isDeleting(required) ? undefined : required) ?? [])
     .filter(({ spec }) => Array.isArray(record(record(record(spec).template).spec).containers));
 
 /** Undefined for a new cluster. The EtcdQuorum and each EtcdMember carry the record, so any of them can be deleted. */
 const existingRendering = (
   request: RunFunctionRequest,
-  claim: Claim,
+  cluster: Cluster,
   members: readonly EtcdMember[],
   recordOf: (rendering: Rendering) => RenderingRecord,
 ): ChosenRendering | undefined => {
@@ -146,7 +146,7 @@ const existingRendering = (
     const { quota: _, ...lifted } = first.current;
     return records.some(({ current }) => current.quota === undefined) ? { ...first, current: lifted } : first;
   }
-  if (quorum === undefined && members.length === 0 && !isText(claim.status.clusterID)) return undefined;
+  if (quorum === undefined && members.length === 0 && !isText(cluster.status.clusterID)) return undefined;
   const [member] = members;
   const template = member === undefined ? NEWEST_TEMPLATE : unrecordedTemplateVersion(member.spec.template);
   return { current: recordOf({ template }) };

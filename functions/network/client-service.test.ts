@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import type { Service } from 'kubernetes-types/core/v1.js';
-import { observedClaim } from '../composing/observed-claim.fixture.ts';
+import { observedCluster } from '../composing/observed-cluster.fixture.ts';
 import { INPUT_API_VERSION } from '../composing/step-input.ts';
 import { composeNetwork } from './compose.ts';
 
 /** The Service for clients, before and after it exists. */
 const rendered = (wanted?: string): readonly Service[] => {
-  const composite = observedClaim(wanted === undefined ? {} : { clientService: { trafficDistribution: wanted } });
+  const composite = observedCluster(wanted === undefined ? {} : { clientService: { trafficDistribution: wanted } });
   return [{}, { 'client-service': { resource: { kind: 'Service' } } }].map((resources) => {
     const input = { apiVersion: INPUT_API_VERSION, kind: 'Network' };
     const { desired } = composeNetwork({ input, observed: { composite, resources } });

@@ -11,7 +11,7 @@ import {
 } from '../../api/names.ts';
 import { present } from '../../api/present.ts';
 import { metadataWith } from '../composing/additional-metadata.ts';
-import { type Claim, claimOf, quoted, Unrenderable } from '../composing/claim.ts';
+import { type Cluster, parseCluster, quoted, Unrenderable } from '../composing/cluster.ts';
 import type { Compose, Resource, RunFunctionRequest } from '../composing/exchange.ts';
 import { renderable, respond } from '../composing/response.ts';
 import { isText, ttlSeconds } from '../composing/settling.ts';
@@ -25,17 +25,21 @@ const POLICY_KEY = 'network-policy';
 
 export const composeNetwork: Compose = renderable((request) => {
   renderVersionOf(request);
-  const claim = claimOf(request);
-  const asked = claim.spec.networkPolicy;
+  const cluster = parseCluster(request);
+  const asked = cluster.spec.networkPolicy;
   return respond(request, {
     resources: {
-      [PEER_KEY]: existing(request, PEER_KEY, peerService(claim)),
-      [CLIENT_KEY]: existing(request, CLIENT_KEY, clientService(claim, observedOf(request, CLIENT_KEY) !== undefined)),
+      [PEER_KEY]: existing(request, PEER_KEY, peerService(cluster)),
+      [CLIENT_KEY]: existing(
+        request,
+        CLIENT_KEY,
+        clientService(cluster, observedOf(request, CLIENT_KEY) !== undefined),
+      ),
       ...(asked === undefined
         ? {}
-        : { [POLICY_KEY]: existing(request, POLICY_KEY, networkPolicy(claim, asked, runtimeNamespace(request))) }),
+        : { [POLICY_KEY]: existing(request, POLICY_KEY, networkPolicy(cluster, asked, runtimeNamespace(request))) }),
     },
-    ttlSeconds: ttlSeconds(request, claim),
+    ttlSeconds: ttlSeconds(request, cluster),
   });
 });
 
@@ -60,20 +64,20 @@ const runtimeNamespace = (request: RunFunctionRequest): string => {
   );
 };
 
-const peerService = (claim: Claim): Service => ({
+const peerService = (cluster: Cluster): Service => ({
   apiVersion: 'v1',
   kind: 'Service',
   metadata: {
-    name: peerServiceName(claim.name),
-    namespace: claim.namespace,
-    ...metadataWith(claim, clusterLabels(claim.name)),
+    name: peerServiceName(cluster.name),
+    namespace: cluster.namespace,
+    ...metadataWith(cluster, clusterLabels(cluster.name)),
   },
   spec: {
     type: 'ClusterIP',
     clusterIP: 'None',
     // Members need each other's DNS names before they can become ready.
     publishNotReadyAddresses: true,
-    selector: memberSelector(claim.name),
+    selector: memberSelector(cluster.name),
     ports: [
       { name: 'client', port: PORTS.client, targetPort: PORTS.client, protocol: 'TCP' },
       { name: 'peer', port: PORTS.peer, targetPort: PORTS.peer, protocol: 'TCP' },
@@ -85,7 +89,7 @@ const peerService = (claim: Claim): Service => ({
  * API servers before 1.34 know only the older name of the preference for the same zone. All later ones know it, too, and it means
  * the same.
  */
-const trafficDistribution = ({ spec }: Claim): string | undefined => {
+const trafficDistribution = ({ spec }: Cluster): string | undefined => {
   const wanted = spec.clientService?.trafficDistribution;
   return wanted === 'PreferSameZone' ? 'PreferClose' : wanted;
 };
@@ -94,18 +98,18 @@ const trafficDistribution = ({ spec }: Claim): string | undefined => {
  * An API server before 1.34 refuses a Service with PreferSameNode. So the Service gets the preference only when it exists: clients need
  * the Service in any case.
  */
-const clientService = (claim: Claim, exists: boolean): Service => ({
+const clientService = (cluster: Cluster, exists: boolean): Service => ({
   apiVersion: 'v1',
   kind: 'Service',
   metadata: {
-    name: clientServiceName(claim.name),
-    namespace: claim.namespace,
-    ...metadataWith(claim, clusterLabels(claim.name)),
+    name: clientServiceName(cluster.name),
+    namespace: cluster.namespace,
+    ...metadataWith(cluster, clusterLabels(cluster.name)),
   },
   spec: {
     type: 'ClusterIP',
-    selector: voterSelector(claim.name),
+    selector: voterSelector(cluster.name),
     ports: [{ name: 'client', port: PORTS.client, targetPort: PORTS.client, protocol: 'TCP' }],
-    ...present({ trafficDistribution: exists ? trafficDistribution(claim) : undefined }),
+    ...present({ trafficDistribution: exists ? trafficDistribution(cluster) : undefined }),
   },
 });

@@ -23,11 +23,11 @@ const root = join(import.meta.dirname, '../..');
 const documents = async (path: string): Promise<object[]> =>
   parseAllDocuments(await readFile(join(root, path), 'utf8')).map((document) => document.toJS());
 
-type Claim = {
+type Cluster = {
   readonly metadata: { readonly name: string };
   readonly spec: { networkPolicy: EtcdClusterNetworkPolicy };
 };
-const [claim] = (await documents('examples/networkpolicy.yaml')) as unknown as [Claim];
+const [cluster] = (await documents('examples/networkpolicy.yaml')) as unknown as [Cluster];
 const runtime = (await documents('deploy/runtime/deployment.yaml'))[0] as Deployment;
 const [namespace] = (await documents('deploy/runtime/namespace.yaml')) as unknown as [{ metadata: { name: string } }];
 
@@ -47,19 +47,19 @@ const rendered = (
     observed: {
       composite: {
         resource: {
-          ...claim,
-          metadata: { ...claim.metadata, namespace: HERE },
-          spec: { ...claim.spec, networkPolicy, ...more },
+          ...cluster,
+          metadata: { ...cluster.metadata, namespace: HERE },
+          spec: { ...cluster.spec, networkPolicy, ...more },
         },
       },
     },
   });
 const policyOf = ({ desired }: RunFunctionResponse): NetworkPolicy | undefined =>
   desired?.resources?.['network-policy']?.resource as NetworkPolicy | undefined;
-const policy = policyOf(rendered(claim.spec.networkPolicy));
+const policy = policyOf(rendered(cluster.spec.networkPolicy));
 
 const member = (name: string): EtcdMember['spec']['template'] => {
-  const resource = { ...claim, metadata: { name, namespace: HERE } };
+  const resource = { ...cluster, metadata: { name, namespace: HERE } };
   const { desired } = composeMembers({
     input: { apiVersion: INPUT_API_VERSION, kind: 'Members' },
     observed: { composite: { resource } },

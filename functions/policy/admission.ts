@@ -16,7 +16,7 @@ const RESOURCES: { readonly [Kind in LimitedKind]: string } = {
 };
 
 /** The API server answers with "failed expression" in place of a message above 5 KiB. */
-const LONGEST_MESSAGE = 4000;
+const MAX_MESSAGE_LENGTH = 4000;
 
 /** They write what follows from claims that the API server has accepted. If it refused that, a claim would never be carried out. */
 export const OPERATOR_ACCOUNTS = [
@@ -73,7 +73,7 @@ const policy = (kind: LimitedKind, mode: 'Enforce' | 'Audit'): object => ({
         expression: `!(${matching('variables.selector', 'variables.labels')}) || variables.problems.size() == 0`,
         reason: 'Forbidden',
         message: 'an EtcdPolicy does not allow this; ask the platform team which limits there are',
-        messageExpression: `[${message(mode)}].map(text, text.size() > ${LONGEST_MESSAGE} ? text.substring(0, ${LONGEST_MESSAGE}) + '…' : text)[0]`,
+        messageExpression: `[${message(mode)}].map(text, text.size() > ${MAX_MESSAGE_LENGTH} ? text.substring(0, ${MAX_MESSAGE_LENGTH}) + '…' : text)[0]`,
       },
     ],
   },

@@ -5,12 +5,12 @@ import type { EtcdClusterSpec } from '../../api/generated/etcdcluster.gen.ts';
 import type { EtcdMember } from '../../api/generated/etcdmember.gen.ts';
 import type { EtcdPolicy, EtcdPolicyPatchTarget } from '../../api/generated/etcdpolicy.gen.ts';
 import type { EtcdQuorum } from '../../api/generated/etcdquorum.gen.ts';
-import { EFFECTIVE_CLAIM } from '../composing/claim.ts';
+import { EFFECTIVE_CLUSTER } from '../composing/cluster.ts';
 import type { Compose, Resource } from '../composing/exchange.ts';
 import type { PipelineResult } from '../run-pipeline.ts';
 import { compose, stepOf } from '../steps.ts';
 import { POLICY_CRD } from './pipeline.ts';
-import { claimSpec, namespaceWith, policy, reconcile } from './policy.fixture.ts';
+import { clusterSpec, namespaceWith, policy, reconcile } from './policy.fixture.ts';
 
 type Resources = Record<string, Resource>;
 
@@ -28,8 +28,8 @@ const without = (resources: Resources, pattern: RegExp): Resources =>
 const RUNNING = { phase: 'Running', clusterID: 'c1' };
 
 /** The objects of a cluster that was created under these policies. */
-const created = (claim: EtcdClusterSpec, policies: EtcdPolicy[], status: object = RUNNING): Resources => {
-  const { resources } = reconcile({ claim, policies }).desired;
+const created = (cluster: EtcdClusterSpec, policies: EtcdPolicy[], status: object = RUNNING): Resources => {
+  const { resources } = reconcile({ claim: cluster, policies }).desired;
   return { ...resources, quorum: { resource: { ...quorumIn(resources), status } } };
 };
 
@@ -42,7 +42,7 @@ const brokenPatch = (target: EtcdPolicyPatchTarget, more: Partial<EtcdPolicy['sp
   policy('house', { patches: [{ target, operations: [{ op: 'remove', path: '/spec/nothing' }] }], ...more });
 
 /** Uses every step that creates objects. */
-const full = claimSpec({
+const full = clusterSpec({
   backup,
   networkPolicy: {},
   defragmentation: { schedule: '0 3 * * *' },
@@ -64,9 +64,9 @@ describe('a new cluster', () => {
   ] as EtcdClusterSpec[];
   for (const [why, refusing, reason] of refusals) {
     test(`gets no object because of ${why}, also for a restore or takeover`, () => {
-      for (const claim of claims) {
-        const first = reconcile({ claim, policies: [refusing] });
-        for (const result of [first, reconcile({ claim, policies: [refusing], after: first })]) {
+      for (const cluster of claims) {
+        const first = reconcile({ claim: cluster, policies: [refusing] });
+        for (const result of [first, reconcile({ claim: cluster, policies: [refusing], after: first })]) {
           assert.deepEqual(keys(result), []);
           assert.deepEqual([condition(result), condition(result, 'Stalled')], [`False ${reason}`, `True ${reason}`]);
         }
@@ -75,11 +75,11 @@ describe('a new cluster', () => {
   }
 
   test('is evaluated again after a minute while it is refused, and starts when the spec or the policy is corrected', () => {
-    const after = reconcile({ claim: claimSpec(), policies: [needsTls] });
+    const after = reconcile({ claim: clusterSpec(), policies: [needsTls] });
     assert.equal(after.ttlSeconds, 60);
     for (const result of [
-      reconcile({ claim: claimSpec({ tls }), policies: [needsTls], after }),
-      reconcile({ claim: claimSpec(), policies: [policy('bank', { ...needsTls.spec, defaults: { tls } })], after }),
+      reconcile({ claim: clusterSpec({ tls }), policies: [needsTls], after }),
+      reconcile({ claim: clusterSpec(), policies: [policy('bank', { ...needsTls.spec, defaults: { tls } })], after }),
     ]) {
       assert.equal(condition(result), 'True Accepted');
       assert.equal(memberSpec(result.desired.resources)?.tls?.client?.secretName, 'server');
@@ -87,14 +87,14 @@ describe('a new cluster', () => {
   });
 
   test('has the defaults in its first EtcdMember, and records them in its first EtcdQuorum', () => {
-    const { resources } = reconcile({ claim: claimSpec(), policies: [policy('gold', memory)] }).desired;
+    const { resources } = reconcile({ claim: clusterSpec(), policies: [policy('gold', memory)] }).desired;
     assert.equal(memberSpec(resources)?.template.spec.containers[0]?.resources?.limits?.memory, '777Mi');
     assert.equal(quorumIn(resources).spec.policy?.given?.[0]?.name, 'gold');
   });
 
   test('starts if the installation has no policy, or no EtcdPolicy CRD', () => {
     for (const others of [[POLICY_CRD, namespaceWith()], []]) {
-      const result = reconcile({ claim: claimSpec(), policies: [], others });
+      const result = reconcile({ claim: clusterSpec(), policies: [], others });
       assert.ok(keys(result).includes('member-0'));
       assert.equal(condition(result, 'PolicyCompliant'), 'Unknown PolicyMissing');
     }
@@ -106,22 +106,22 @@ describe('a new cluster', () => {
         stepOf(request) === 'Members'
           ? {
               ...request,
-              context: { ...request.context, [EFFECTIVE_CLAIM]: { spec: claimSpec() } },
+              context: { ...request.context, [EFFECTIVE_CLUSTER]: { spec: clusterSpec() } },
               desired: { ...request.desired, resources: { custom: { resource: { kind: 'ConfigMap' } } } },
             }
           : request,
       );
-    const result = reconcile({ claim: claimSpec(), policies: [needsTls] }, custom);
+    const result = reconcile({ claim: clusterSpec(), policies: [needsTls] }, custom);
     assert.deepEqual([keys(result), condition(result)], [[], 'False PolicyRefused']);
   });
 
   test('is not accepted by an EtcdQuorum that has neither spec.policy nor members', () => {
-    const observed = without(created(claimSpec(), [], { phase: 'Pending' }), /^member/);
-    const result = reconcile({ claim: claimSpec(), policies: [needsTls], observed });
+    const observed = without(created(clusterSpec(), [], { phase: 'Pending' }), /^member/);
+    const result = reconcile({ claim: clusterSpec(), policies: [needsTls], observed });
     assert.deepEqual([keys(result), condition(result)], [[], 'False PolicyRefused']);
   });
 
-  const old = quorumIn(created(claimSpec(), [policy('any')]));
+  const old = quorumIn(created(clusterSpec(), [policy('any')]));
   const leftovers = {
     'is being deleted': { deletionTimestamp: '2030-01-01T00:00:00Z' },
     'awaits garbage collection': { ownerReferences: [{ uid: 'deleted', controller: true }] },
@@ -129,16 +129,16 @@ describe('a new cluster', () => {
   for (const [state, metadata] of Object.entries(leftovers)) {
     test(`is not accepted by the EtcdQuorum of a deleted cluster that ${state}`, () => {
       const others = [POLICY_CRD, namespaceWith(), { ...old, metadata: { ...old.metadata, ...metadata } }];
-      const result = reconcile({ claim: claimSpec(), policies: [needsTls], others });
+      const result = reconcile({ claim: clusterSpec(), policies: [needsTls], others });
       assert.deepEqual([keys(result), condition(result)], [[], 'False PolicyRefused']);
     });
   }
 
   test('gets no EtcdMember when it returns on retained volumes while a patch is broken', () => {
     const returning = { clusterID: 'c1', phase: 'Resuming', returning: { members: ['demo-0'] } };
-    const observed = without(created(claimSpec(), [policy('any')], returning), /^member/);
+    const observed = without(created(clusterSpec(), [policy('any')], returning), /^member/);
     const policies = [brokenPatch('EtcdMember', { existing: 'Change' })];
-    assert.deepEqual(keys(reconcile({ claim: claimSpec(), policies, observed })), Object.keys(observed).sort());
+    assert.deepEqual(keys(reconcile({ claim: clusterSpec(), policies, observed })), Object.keys(observed).sort());
   });
 });
 
@@ -149,22 +149,22 @@ describe('nothing is created or deleted', () => {
         const { [name]: _, ...requiredResources } = request.requiredResources ?? {};
         return compose({ ...request, requiredResources });
       };
-      const { fatal } = reconcile({ claim: claimSpec(), policies: [policy('any')] }, withholding);
+      const { fatal } = reconcile({ claim: clusterSpec(), policies: [policy('any')] }, withholding);
       assert.match(fatal ?? '', /has not been evaluated against the EtcdPolicies/);
     });
   }
 
   test('while the Namespace is not found and a policy selects namespaces by label', () => {
     const match = { namespaces: { matchLabels: { plan: 'bank' } } };
-    const run = { claim: claimSpec(), others: [POLICY_CRD] };
+    const run = { claim: clusterSpec(), others: [POLICY_CRD] };
     const { fatal } = reconcile({ ...run, policies: [policy('bank', { ...needsTls.spec, match })] });
     assert.match(fatal ?? '', /Namespace "shop" was not found/);
     assert.equal(condition(reconcile({ ...run, policies: [policy('any')] })), 'True Accepted');
   });
 
   test('if a refused cluster has members but no EtcdQuorum and no known cluster ID', () => {
-    const observed = without(created(claimSpec(), []), /^quorum/);
-    const result = reconcile({ claim: claimSpec(), policies: [needsTls], observed });
+    const observed = without(created(clusterSpec(), []), /^quorum/);
+    const result = reconcile({ claim: clusterSpec(), policies: [needsTls], observed });
     assert.match(result.fatal ?? '', /spec\.tls\.client missing/);
     assert.equal(condition(result), 'False PolicyRefused');
   });
@@ -172,13 +172,13 @@ describe('nothing is created or deleted', () => {
 
 describe('a running cluster that a policy would refuse keeps its objects', () => {
   const policies = [needsTls, policy('gold', memory)];
-  const unrecorded = created(claimSpec(), []);
-  const recorded = created(claimSpec(), [policy('any')]);
+  const unrecorded = created(clusterSpec(), []);
+  const recorded = created(clusterSpec(), [policy('any')]);
   const member = unrecorded['member-0']?.resource;
   const cases: Record<string, Partial<Parameters<typeof reconcile>[0]>> = {
     'if its EtcdQuorum has no spec.policy': { observed: unrecorded },
     'if its EtcdQuorum records the violating spec': { observed: recorded },
-    'if its EtcdQuorum has lost its status': { observed: created(claimSpec(), [], {}) },
+    'if its EtcdQuorum has lost its status': { observed: created(clusterSpec(), [], {}) },
     'if it was orphaned and is applied again': { others: [POLICY_CRD, namespaceWith(), quorumIn(unrecorded)] },
     'if its EtcdQuorum is lost': { observed: without(recorded, /^quorum/), status: RUNNING, policies: [needsTls] },
     'if only a member knows the cluster ID': {
@@ -188,7 +188,7 @@ describe('a running cluster that a policy would refuse keeps its objects', () =>
   };
   for (const [when, run] of Object.entries(cases)) {
     test(when, () => {
-      const result = reconcile({ claim: claimSpec(), policies, ...run });
+      const result = reconcile({ claim: clusterSpec(), policies, ...run });
       assert.deepEqual(keys(result), Object.keys(unrecorded).sort());
       assert.deepEqual(memberSpec(result.desired.resources), memberSpec(unrecorded));
       assert.equal(condition(result, 'PolicyCompliant'), 'False PolicyViolated');
@@ -197,34 +197,34 @@ describe('a running cluster that a policy would refuse keeps its objects', () =>
 });
 
 test('a running cluster keeps a required default that a policy with existing: Change no longer provides', () => {
-  const observed = created(claimSpec(), [needsTls, policy('gold', { defaults: { backup, tls } })]);
+  const observed = created(clusterSpec(), [needsTls, policy('gold', { defaults: { backup, tls } })]);
   const policies = [policy('bank', { limits: { required: ['backup'] } }), policy('gold', { existing: 'Change' })];
-  const result = reconcile({ claim: claimSpec(), policies, observed });
+  const result = reconcile({ claim: clusterSpec(), policies, observed });
   assert.deepEqual([keys(result), condition(result)], [Object.keys(observed).sort(), 'False PolicyRefused']);
 });
 
 describe('while a patch is broken, a running cluster', () => {
   const sandbox = { op: 'add', path: '/spec/template/spec/runtimeClassName', value: 'gvisor' } as const;
   const working = policy('sandbox', { patches: [{ target: 'EtcdMember', operations: [sandbox] }] });
-  const observed = created(claimSpec(), [working]);
+  const observed = created(clusterSpec(), [working]);
 
   test('gets replaced and added members with the spec of its other members', () => {
     const policies = [working, brokenPatch('EtcdMember', { existing: 'Change' })];
-    const claim = claimSpec({ replicas: 5 });
-    const { resources } = reconcile({ claim, policies, observed: without(observed, /member-0/) }).desired;
-    const expected = created(claim, [working]);
+    const cluster = clusterSpec({ replicas: 5 });
+    const { resources } = reconcile({ claim: cluster, policies, observed: without(observed, /member-0/) }).desired;
+    const expected = created(cluster, [working]);
     for (const ordinal of [0, 1, 4]) assert.deepEqual(memberSpec(resources, ordinal), memberSpec(expected, ordinal));
   });
 
   test('gets no unpatched backup schedule', () => {
     const policies = [working, brokenPatch('EtcdSnapshotSchedule')];
-    const result = reconcile({ claim: claimSpec({ backup }), policies, observed });
+    const result = reconcile({ claim: clusterSpec({ backup }), policies, observed });
     assert.deepEqual([keys(result), condition(result)], [Object.keys(observed).sort(), 'False PolicyBroken']);
   });
 
   test('gets a deleted Service back, because it cannot serve without it', () => {
     const policies = [working, brokenPatch('Service', { existing: 'Change' })];
-    const result = reconcile({ claim: claimSpec(), policies, observed: without(observed, /peer-service/) });
+    const result = reconcile({ claim: clusterSpec(), policies, observed: without(observed, /peer-service/) });
     assert.deepEqual(keys(result), Object.keys(observed).sort());
   });
 });

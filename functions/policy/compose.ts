@@ -5,19 +5,19 @@ import type { EtcdQuorum } from '../../api/generated/etcdquorum.gen.ts';
 import { API_VERSION, GROUP } from '../../api/names.ts';
 import { present } from '../../api/present.ts';
 import {
-  type Claim,
-  claimAsWritten,
-  EFFECTIVE_CLAIM,
+  type Cluster,
+  clusterAsWritten,
+  EFFECTIVE_CLUSTER,
   POLICY_VERDICT,
   type PolicyVerdict,
   quoted,
   record,
   Unrenderable,
-} from '../composing/claim.ts';
+} from '../composing/cluster.ts';
 import { conditionOf } from '../composing/conditions.ts';
 import type { Compose, ResourceSelector, RunFunctionRequest, Struct } from '../composing/exchange.ts';
 import { refuse, renderable, respond } from '../composing/response.ts';
-import { hasFormed, isText, quorumOf } from '../composing/settling.ts';
+import { hasBootstrapped, isText, quorumOf } from '../composing/settling.ts';
 import { hasMembers, isDeleting } from '../composing/slots.ts';
 import { renderVersionOf } from '../composing/step-input.ts';
 import { type Accepted, decide } from './decide.ts';
@@ -33,25 +33,25 @@ export const REQUIRED = {
 
 export const composePolicy: Compose = renderable((request) => {
   renderVersionOf(request);
-  const claim = claimAsWritten(request);
-  const resources = requirements(request, claim);
+  const cluster = clusterAsWritten(request);
+  const resources = requirements(request, cluster);
   // Crossplane calls this step again with what it requires. Until then, an absent list is not an empty one.
   if (Object.keys(resources).some((name) => request.requiredResources?.[name] === undefined)) {
     return { ...respond(request, { requirements: { resources } }), context: contextWith(request, { pending: true }) };
   }
-  const formed = hasFormed(request, claim);
+  const bootstrapped = hasBootstrapped(request, cluster);
   const policies = isServed(request) ? (found(request, REQUIRED.policies) as EtcdPolicy[]) : [];
   const { spec, ...verdict } = decide({
-    claim: withoutCrossplane(claim.spec),
-    namespace: claim.namespace,
-    namespaceLabels: namespaceLabels(request, claim, policies),
+    claim: withoutCrossplane(cluster.spec),
+    namespace: cluster.namespace,
+    namespaceLabels: namespaceLabels(request, cluster, policies),
     policies,
-    accepted: acceptedBefore(request, claim),
-    exists: formed === 'yes',
-    unformed: formed === 'no',
+    accepted: acceptedBefore(request, cluster),
+    exists: bootstrapped === 'yes',
+    unformed: bootstrapped === 'no',
   });
   // Crossplane would delete members that are not rendered, and they may have data although no cluster ID is known.
-  if (spec === undefined && verdict.refusal !== undefined && hasMembers(request, claim)) {
+  if (spec === undefined && verdict.refusal !== undefined && hasMembers(request, cluster)) {
     const { reason, message } = verdict.refusal;
     return {
       ...refuse(request, reason, message),
@@ -59,7 +59,7 @@ export const composePolicy: Compose = renderable((request) => {
     };
   }
   // Without policies there is nothing to remember. A new field would be a needless write of every EtcdQuorum.
-  const isRemembered = policies.length > 0 || recordOf(request, claim)?.spec.policy !== undefined;
+  const isRemembered = policies.length > 0 || recordOf(request, cluster)?.spec.policy !== undefined;
   const { type, status, reason, message } = { type: 'PolicyCompliant' as const, ...verdict.compliance };
   const before = record(request.desired?.composite?.resource);
   return {
@@ -91,8 +91,8 @@ export const composePolicy: Compose = renderable((request) => {
 
 /** Replaces both entries of this step, because Crossplane passes the context of one call on to the next call of the same step. */
 const contextWith = (request: RunFunctionRequest, verdict: PolicyVerdict, spec?: EtcdClusterSpec): Struct => {
-  const { [EFFECTIVE_CLAIM]: _, ...others } = request.context ?? {};
-  return { ...others, ...(spec === undefined ? {} : { [EFFECTIVE_CLAIM]: { spec } }), [POLICY_VERDICT]: verdict };
+  const { [EFFECTIVE_CLUSTER]: _, ...others } = request.context ?? {};
+  return { ...others, ...(spec === undefined ? {} : { [EFFECTIVE_CLUSTER]: { spec } }), [POLICY_VERDICT]: verdict };
 };
 
 /** Crossplane writes into `spec.crossplane`, so a change of it is no edit by a user. */
@@ -109,14 +109,14 @@ const found = (request: RunFunctionRequest, name: string): object[] =>
  */
 const namespaceLabels = (
   request: RunFunctionRequest,
-  claim: Claim,
+  cluster: Cluster,
   policies: readonly EtcdPolicy[],
 ): Record<string, string> => {
   const [namespace] = found(request, REQUIRED.namespace);
   const selecting = policies.find(({ spec }) => !isEmpty(spec.match?.namespaces ?? {}));
   if (namespace === undefined && selecting !== undefined) {
     throw new Unrenderable(
-      `Namespace ${quoted(claim.namespace)} was not found, so it is unknown whether EtcdPolicy ${selecting.metadata.name} applies. Crossplane retries; for crossplane composition render, add the Namespace to --required-resources`,
+      `Namespace ${quoted(cluster.namespace)} was not found, so it is unknown whether EtcdPolicy ${selecting.metadata.name} applies. Crossplane retries; for crossplane composition render, add the Namespace to --required-resources`,
     );
   }
   return record(record(record(namespace).metadata).labels) as Record<string, string>;
@@ -131,13 +131,13 @@ const isServed = (request: RunFunctionRequest): boolean => {
   return !isDeleting(definition) && conditionOf(definition, 'Established')?.status === 'True';
 };
 
-const requirements = (request: RunFunctionRequest, claim: Claim): Record<string, ResourceSelector> => ({
+const requirements = (request: RunFunctionRequest, cluster: Cluster): Record<string, ResourceSelector> => ({
   [REQUIRED.definition]: {
     apiVersion: 'apiextensions.k8s.io/v1',
     kind: 'CustomResourceDefinition',
     matchName: `etcdpolicies.${GROUP}`,
   },
-  [REQUIRED.namespace]: { apiVersion: 'v1', kind: 'Namespace', matchName: claim.namespace },
+  [REQUIRED.namespace]: { apiVersion: 'v1', kind: 'Namespace', matchName: cluster.namespace },
   // After a deletion with --cascade=orphan, the observed state lacks the EtcdQuorum. It is asked for only then: Crossplane watches what
   // a step requires, and each change of the EtcdQuorum would cost the claim more tokens of its circuit breaker.
   ...(quorumOf(request) === undefined
@@ -145,23 +145,23 @@ const requirements = (request: RunFunctionRequest, claim: Claim): Record<string,
         [REQUIRED.quorum]: {
           apiVersion: API_VERSION,
           kind: 'EtcdQuorum',
-          matchName: claim.name,
-          namespace: claim.namespace,
+          matchName: cluster.name,
+          namespace: cluster.namespace,
         },
       }
     : {}),
   ...(isServed(request) ? { [REQUIRED.policies]: { apiVersion: API_VERSION, kind: 'EtcdPolicy' } } : {}),
 });
 
-const recordOf = (request: RunFunctionRequest, claim: Claim): EtcdQuorum | undefined => {
+const recordOf = (request: RunFunctionRequest, cluster: Cluster): EtcdQuorum | undefined => {
   const quorum = quorumOf(request) ?? (found(request, REQUIRED.quorum)[0] as EtcdQuorum | undefined);
   // The record of an earlier cluster of this name says nothing about the new one.
-  const isOthers = isDeleting(quorum) || isControlledByAnother(quorum, claim);
-  return isOthers || record(quorum?.metadata).name !== claim.name ? undefined : quorum;
+  const isOthers = isDeleting(quorum) || isControlledByAnother(quorum, cluster);
+  return isOthers || record(quorum?.metadata).name !== cluster.name ? undefined : quorum;
 };
 
 /** True for the EtcdQuorum of a deleted EtcdCluster until the garbage collector gets to it. An orphaned one has no controller. */
-const isControlledByAnother = (quorum: EtcdQuorum | undefined, { uid }: Claim): boolean => {
+const isControlledByAnother = (quorum: EtcdQuorum | undefined, { uid }: Cluster): boolean => {
   const owners = record(quorum?.metadata).ownerReferences;
   return (
     uid !== '' && Array.isArray(owners) && owners.map(record).some((one) => one.controller === true && one.uid !== uid)
@@ -169,11 +169,12 @@ const isControlledByAnother = (quorum: EtcdQuorum | undefined, { uid }: Claim): 
 };
 
 /** What was last accepted. A cluster that started before there were policies has what its spec says. */
-const acceptedBefore = (request: RunFunctionRequest, claim: Claim): Accepted | undefined => {
-  const quorum = recordOf(request, claim);
+const acceptedBefore = (request: RunFunctionRequest, cluster: Cluster): Accepted | undefined => {
+  const quorum = recordOf(request, cluster);
   if (quorum === undefined) return undefined;
   const { policy } = quorum.spec;
   if (policy !== undefined) return { claim: policy.claim as EtcdClusterSpec, given: (policy.given ?? []) as Gift[] };
-  const hasStarted = hasMembers(request, claim) || isText(quorum.status?.clusterID) || isText(claim.status.clusterID);
-  return hasStarted ? { claim: withoutCrossplane(claim.spec), given: [] } : undefined;
+  const hasStarted =
+    hasMembers(request, cluster) || isText(quorum.status?.clusterID) || isText(cluster.status.clusterID);
+  return hasStarted ? { claim: withoutCrossplane(cluster.spec), given: [] } : undefined;
 };

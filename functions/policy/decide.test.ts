@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import type { EtcdPolicy } from '../../api/generated/etcdpolicy.gen.ts';
-import { type Accepted, decide, type Situation } from './decide.ts';
-import { claimSpec, policy } from './policy.fixture.ts';
+import { type Accepted, decide, type PolicyInput } from './decide.ts';
+import { clusterSpec, policy } from './policy.fixture.ts';
 
-const situation = (of: Partial<Situation>): Situation => ({
-  claim: claimSpec(),
+const input = (of: Partial<PolicyInput>): PolicyInput => ({
+  claim: clusterSpec(),
   namespace: 'shop',
   namespaceLabels: { plan: 'free' },
   policies: [],
@@ -15,8 +15,8 @@ const situation = (of: Partial<Situation>): Situation => ({
 });
 
 /** A cluster that was accepted under these policies. */
-const running = (claim = claimSpec(), ...policies: EtcdPolicy[]): Accepted => {
-  const { accepted } = decide(situation({ claim, policies: [policy('any'), ...policies] }));
+const running = (cluster = clusterSpec(), ...policies: EtcdPolicy[]): Accepted => {
+  const { accepted } = decide(input({ claim: cluster, policies: [policy('any'), ...policies] }));
   assert.ok(accepted);
   return accepted;
 };
@@ -28,14 +28,14 @@ describe('a new cluster', () => {
   test('gets the defaults of the policies that match its namespace', () => {
     const others = { match: { namespaces: { matchLabels: { plan: 'paid' } } } };
     const { spec, status } = decide(
-      situation({ policies: [memory('1Gi'), policy('paid', { ...others, defaults: { priorityClassName: 'data' } })] }),
+      input({ policies: [memory('1Gi'), policy('paid', { ...others, defaults: { priorityClassName: 'data' } })] }),
     );
-    assert.deepEqual(spec, { ...claimSpec(), resources: { limits: { memory: '1Gi' } } });
+    assert.deepEqual(spec, { ...clusterSpec(), resources: { limits: { memory: '1Gi' } } });
     assert.deepEqual(status, { matched: ['gold'], given: { 'resources.limits.memory': 'gold' } });
   });
 
   test('is not made if a limit does not allow it, and the message has field, value, policy and what is allowed', () => {
-    const { spec, refusal } = decide(situation({ policies: [policy('free', { limits: { replicas: [0, 1] } })] }));
+    const { spec, refusal } = decide(input({ policies: [policy('free', { limits: { replicas: [0, 1] } })] }));
     assert.equal(spec, undefined);
     assert.deepEqual(refusal, {
       reason: 'PolicyRefused',
@@ -45,7 +45,7 @@ describe('a new cluster', () => {
 
   test('is not refused because of a default from a policy, since limits are for users', () => {
     const { spec } = decide(
-      situation({
+      input({
         policies: [
           policy('mirror', { defaults: { image: { repository: 'registry.example/etcd' } } }),
           policy('strict', { limits: { imageRepositories: ['quay.io/coreos/etcd'] } }),
@@ -57,53 +57,54 @@ describe('a new cluster', () => {
 
   test('needs a required field, from its user or from any policy', () => {
     const bank = policy('bank', { limits: { required: ['tls.peer'] } });
-    assert.match(decide(situation({ policies: [bank] })).refusal?.message ?? '', /spec\.tls\.peer missing/);
+    assert.match(decide(input({ policies: [bank] })).refusal?.message ?? '', /spec\.tls\.peer missing/);
     const peer = policy('peer', { defaults: { tls: { peer: { secretRef: { name: 'peer' } } } } });
-    assert.equal(decide(situation({ policies: [bank, peer] })).refusal, undefined);
+    assert.equal(decide(input({ policies: [bank, peer] })).refusal, undefined);
   });
 });
 
 describe('an existing cluster', () => {
   test('keeps its shape when a default changes, and its status has what it will get with the next edit', () => {
-    const accepted = running(claimSpec(), memory('1Gi'));
-    const { spec, status } = decide(situation({ accepted, policies: [memory('2Gi')] }));
+    const accepted = running(clusterSpec(), memory('1Gi'));
+    const { spec, status } = decide(input({ accepted, policies: [memory('2Gi')] }));
     assert.equal(spec?.resources?.limits?.memory, '1Gi');
     assert.deepEqual(status.waiting, { gold: 'resources.limits.memory' });
   });
 
   test('gets the new default when its user edits it, but not when it is scaled', () => {
-    const accepted = running(claimSpec(), memory('1Gi'));
-    const after = (claim: Situation['claim']) => decide(situation({ accepted, policies: [memory('2Gi')], claim }));
-    assert.equal(after(claimSpec({ replicas: 5 })).spec?.resources?.limits?.memory, '1Gi');
-    assert.equal(after(claimSpec({ replicas: 5 })).spec?.replicas, 5);
-    assert.equal(after(claimSpec({ options: {} })).spec?.resources?.limits?.memory, '2Gi');
+    const accepted = running(clusterSpec(), memory('1Gi'));
+    const after = (cluster: PolicyInput['claim']) =>
+      decide(input({ accepted, policies: [memory('2Gi')], claim: cluster }));
+    assert.equal(after(clusterSpec({ replicas: 5 })).spec?.resources?.limits?.memory, '1Gi');
+    assert.equal(after(clusterSpec({ replicas: 5 })).spec?.replicas, 5);
+    assert.equal(after(clusterSpec({ options: {} })).spec?.resources?.limits?.memory, '2Gi');
   });
 
   test('gets the new default at once with existing: Change', () => {
-    const accepted = running(claimSpec(), memory('1Gi'));
-    const { spec, status } = decide(situation({ accepted, policies: [memory('2Gi', { existing: 'Change' })] }));
+    const accepted = running(clusterSpec(), memory('1Gi'));
+    const { spec, status } = decide(input({ accepted, policies: [memory('2Gi', { existing: 'Change' })] }));
     assert.equal(spec?.resources?.limits?.memory, '2Gi');
     assert.equal(status.waiting, undefined);
   });
 
   test('keeps what was accepted when an edit is refused, and can be scaled only within the limits', () => {
     const free = policy('free', { limits: { replicas: [0, 1], priorityClasses: [] } });
-    const accepted = running(claimSpec({ replicas: 1 }), free);
+    const accepted = running(clusterSpec({ replicas: 1 }), free);
     const {
       spec,
       refusal,
       accepted: next,
-    } = decide(situation({ accepted, policies: [free], claim: claimSpec({ replicas: 5 }) }));
+    } = decide(input({ accepted, policies: [free], claim: clusterSpec({ replicas: 5 }) }));
     assert.equal(spec?.replicas, 1);
     assert.match(refusal?.message ?? '', /spec\.replicas 5 \(allowed: 0, 1\)\. The cluster keeps/);
     assert.deepEqual(next, accepted);
   });
 
   test('may have what it had before a limit, and its other fields can be edited', () => {
-    const accepted = running(claimSpec({ priorityClassName: 'high' }));
+    const accepted = running(clusterSpec({ priorityClassName: 'high' }));
     const strict = policy('strict', { limits: { priorityClasses: [] } });
-    const claim = claimSpec({ priorityClassName: 'high', options: {} });
-    const { refusal, compliance } = decide(situation({ accepted, policies: [strict], claim }));
+    const cluster = clusterSpec({ priorityClassName: 'high', options: {} });
+    const { refusal, compliance } = decide(input({ accepted, policies: [strict], claim: cluster }));
     assert.equal(refusal, undefined);
     assert.deepEqual(compliance, {
       status: 'False',
@@ -113,25 +114,25 @@ describe('an existing cluster', () => {
   });
 
   test('keeps its shape when every policy is deleted, also when its user edits it', () => {
-    const accepted = running(claimSpec(), memory('1Gi'));
-    const claim = claimSpec({ options: {} });
-    const { spec, compliance, accepted: next } = decide(situation({ accepted, policies: [], claim }));
+    const accepted = running(clusterSpec(), memory('1Gi'));
+    const cluster = clusterSpec({ options: {} });
+    const { spec, compliance, accepted: next } = decide(input({ accepted, policies: [], claim: cluster }));
     assert.equal(spec?.resources?.limits?.memory, '1Gi');
     assert.equal(compliance.status, 'Unknown');
     assert.match(compliance.message ?? '', /keeps what it got from these policies: gold/);
-    assert.deepEqual(next, { claim, given: accepted.given });
+    assert.deepEqual(next, { claim: cluster, given: accepted.given });
   });
 
   test('keeps its shape when a patch is broken', () => {
-    const accepted = running(claimSpec(), memory('1Gi'));
+    const accepted = running(clusterSpec(), memory('1Gi'));
     const patches = [
       { target: 'EtcdCluster' as const, operations: [{ op: 'remove' as const, path: '/spec/nothing' }] },
     ];
     const { spec, refusal } = decide(
-      situation({
+      input({
         accepted,
         policies: [memory('2Gi', { existing: 'Change', patches })],
-        claim: claimSpec({ options: {} }),
+        claim: clusterSpec({ options: {} }),
       }),
     );
     assert.equal(spec?.resources?.limits?.memory, '1Gi');
@@ -141,29 +142,29 @@ describe('an existing cluster', () => {
   test('keeps the class of its volumes, and never gets smaller ones', () => {
     const storage = (storageClassName: string, size: string) =>
       policy('disk', { defaults: { storage: { storageClassName, size } } });
-    const accepted = running(claimSpec(), storage('slow', '10Gi'));
+    const accepted = running(clusterSpec(), storage('slow', '10Gi'));
     const { spec } = decide(
-      situation({ accepted, policies: [storage('fast', '5Gi')], claim: claimSpec({ options: {} }) }),
+      input({ accepted, policies: [storage('fast', '5Gi')], claim: clusterSpec({ options: {} }) }),
     );
     assert.deepEqual(spec?.storage, { medium: '', storageClassName: 'slow', size: '10Gi' });
   });
 
   test('gets the corrected default of a policy, also for its volumes, as long as it has not formed', () => {
     const storage = (storageClassName: string) => policy('disk', { defaults: { storage: { storageClassName } } });
-    const accepted = running(claimSpec(), storage('fsat'));
+    const accepted = running(clusterSpec(), storage('fsat'));
     const classIf = (unformed: boolean) =>
-      decide(situation({ accepted, unformed, policies: [storage('fast')] })).spec?.storage?.storageClassName;
+      decide(input({ accepted, unformed, policies: [storage('fast')] })).spec?.storage?.storageClassName;
     assert.deepEqual([classIf(true), classIf(false)], ['fast', 'fsat']);
   });
 
   test('keeps its volumes of 1Gi when a policy would give smaller ones', () => {
     const small = policy('disk', { defaults: { storage: { size: '500Mi' } }, existing: 'Change' });
-    assert.equal(decide(situation({ accepted: running(), policies: [small] })).spec?.storage?.size, '1Gi');
+    assert.equal(decide(input({ accepted: running(), policies: [small] })).spec?.storage?.size, '1Gi');
   });
 
   test('is still rendered if its record is lost, even if a limit does not allow it', () => {
     const free = policy('free', { limits: { replicas: [0, 1] } });
-    const { spec, refusal } = decide(situation({ exists: true, policies: [free] }));
+    const { spec, refusal } = decide(input({ exists: true, policies: [free] }));
     assert.equal(spec?.replicas, 3);
     assert.equal(refusal?.reason, 'PolicyRefused');
   });
@@ -171,8 +172,8 @@ describe('an existing cluster', () => {
 
 test('mode Audit refuses nothing and gives nothing, but says what it would do', () => {
   const audit = memory('1Gi', { mode: 'Audit', limits: { replicas: [1] } });
-  const { spec, refusal, compliance, status } = decide(situation({ policies: [audit] }));
-  assert.deepEqual([spec, refusal, compliance.status], [claimSpec(), undefined, 'False']);
+  const { spec, refusal, compliance, status } = decide(input({ policies: [audit] }));
+  assert.deepEqual([spec, refusal, compliance.status], [clusterSpec(), undefined, 'False']);
   assert.deepEqual(status, {
     matched: ['gold'],
     violations: { gold: 'spec.replicas 3 (allowed: 1)' },

@@ -5,7 +5,7 @@ import type { EtcdPolicy } from '../../api/generated/etcdpolicy.gen.ts';
 import { present } from '../../api/present.ts';
 import { compare } from '../../api/quantity.ts';
 import type { Reason } from '../../api/reasons.ts';
-import { DEFAULT_VOLUME_SIZE, record } from '../composing/claim.ts';
+import { DEFAULT_VOLUME_SIZE, record } from '../composing/cluster.ts';
 import { type Effective, effectiveSpec, type Gift, WHOLE } from './effective.ts';
 import { judge } from './judge.ts';
 import { isFor } from './match.ts';
@@ -18,7 +18,7 @@ export type Accepted = {
   readonly given: readonly Gift[];
 };
 
-export type Situation = {
+export type PolicyInput = {
   readonly claim: EtcdClusterSpec;
   readonly namespace: string;
   readonly namespaceLabels: { readonly [key: string]: string };
@@ -45,18 +45,18 @@ export type Verdict = {
   readonly status: EtcdClusterPolicy;
 };
 
-export const decide = (situation: Situation): Verdict => {
-  const { policies, accepted } = situation;
+export const decide = (input: PolicyInput): Verdict => {
+  const { policies, accepted } = input;
   // The operator comes with a policy. So if there is none at all, they were deleted by mistake, or cannot be read.
-  if (policies.length === 0) return withoutPolicies(situation);
-  const matched = policies.filter((policy) => isFor(policy, situation.namespaceLabels));
+  if (policies.length === 0) return withoutPolicies(input);
+  const matched = policies.filter((policy) => isFor(policy, input.namespaceLabels));
   const enforced = matched.filter(({ spec }) => spec.mode === 'Enforce');
-  const wanted = shape(situation, enforced);
-  const refusal = refusalOf(situation, enforced, wanted);
-  if (refusal === undefined) return verdict(situation, matched, wanted, undefined);
-  if (accepted !== undefined) return verdict(situation, matched, lastShape(situation, accepted, enforced), refusal);
+  const wanted = shape(input, enforced);
+  const refusal = refusalOf(input, enforced, wanted);
+  if (refusal === undefined) return verdict(input, matched, wanted, undefined);
+  if (accepted !== undefined) return verdict(input, matched, lastShape(input, accepted, enforced), refusal);
   // Its EtcdQuorum is lost, so what was last accepted is unknown. A refusal would stop the cluster from being looked after.
-  return verdict(situation, matched, situation.exists ? wanted : undefined, refusal);
+  return verdict(input, matched, input.exists ? wanted : undefined, refusal);
 };
 
 type Shape = { readonly accepted: Accepted; readonly effective: Effective };
@@ -72,8 +72,8 @@ const shapeOf = (accepted: Accepted): Shape => ({
  */
 const NOT_AN_EDIT = { replicas: undefined, recovery: undefined, takeover: undefined };
 
-const isEdited = (accepted: Accepted, claim: EtcdClusterSpec): boolean =>
-  !equalJson({ ...accepted.claim, ...NOT_AN_EDIT }, { ...claim, ...NOT_AN_EDIT });
+const isEdited = (accepted: Accepted, cluster: EtcdClusterSpec): boolean =>
+  !equalJson({ ...accepted.claim, ...NOT_AN_EDIT }, { ...cluster, ...NOT_AN_EDIT });
 
 const giftOf = ({ metadata, spec: { order = 0, defaults, patches } }: EtcdPolicy): Gift => ({
   name: metadata.name ?? '',
@@ -84,15 +84,15 @@ const giftOf = ({ metadata, spec: { order = 0, defaults, patches } }: EtcdPolicy
 const givesSomething = ({ defaults, patches }: Gift): boolean => defaults !== undefined || patches !== undefined;
 
 /** The shape that the claim asks for, with what its cluster gets from policies now. */
-const shape = ({ claim, accepted, unformed }: Situation, enforced: readonly EtcdPolicy[]): Shape => {
+const shape = ({ claim: cluster, accepted, unformed }: PolicyInput, enforced: readonly EtcdPolicy[]): Shape => {
   const gifts = enforced.map(giftOf).filter(givesSomething);
   // A wrong default may be what keeps the cluster from forming, so it gets the corrected one.
-  if (accepted === undefined || unformed === true) return shapeOf({ claim, given: gifts });
-  if (isEdited(accepted, claim)) return keepingVolumes(accepted, { claim, given: gifts });
+  if (accepted === undefined || unformed === true) return shapeOf({ claim: cluster, given: gifts });
+  if (isEdited(accepted, cluster)) return keepingVolumes(accepted, { claim: cluster, given: gifts });
   const changing = enforced.filter(({ spec }) => spec.existing === 'Change').map(({ metadata }) => metadata.name);
   const kept = accepted.given.filter(({ name }) => !changing.includes(name));
   const given = [...kept, ...gifts.filter(({ name }) => changing.includes(name))];
-  return keepingVolumes(accepted, { claim, given });
+  return keepingVolumes(accepted, { claim: cluster, given });
 };
 
 /** Kubernetes can neither shrink a volume nor change its class. So these fields stay, whatever policies say now. */
@@ -109,25 +109,25 @@ const keepingVolumes = (before: Accepted, after: Accepted): Shape => {
 };
 
 /** The shape of a cluster whose present claim is refused. */
-const lastShape = (situation: Situation, accepted: Accepted, enforced: readonly EtcdPolicy[]): Shape => {
-  const unedited = { ...situation, claim: accepted.claim };
+const lastShape = (input: PolicyInput, accepted: Accepted, enforced: readonly EtcdPolicy[]): Shape => {
+  const unedited = { ...input, claim: accepted.claim };
   const changed = shape(unedited, enforced);
   // The change of a policy can itself be what is refused, for example if it withdraws the default for a required field.
   return refusalOf(unedited, enforced, changed) === undefined ? changed : shapeOf(accepted);
 };
 
 const refusalOf = (
-  { claim, accepted, namespace }: Situation,
+  { claim: cluster, accepted, namespace }: PolicyInput,
   enforced: readonly EtcdPolicy[],
   wanted: Shape,
 ): Verdict['refusal'] => {
   if (wanted.effective.problem !== undefined) return { reason: 'PolicyBroken', message: wanted.effective.problem };
   const before = accepted === undefined ? undefined : shapeOf(accepted).effective.spec;
   // Without a change there is nothing to refuse, and judging takes most of the time of a reconcile.
-  const isChanged = !equalJson(accepted?.claim, claim);
+  const isChanged = !equalJson(accepted?.claim, cluster);
   const problems = enforced.flatMap(({ metadata, spec: { limits = {} } }) => {
     const refused = isChanged
-      ? judge(limits, 'EtcdCluster', { now: claim, was: accepted?.claim ?? {}, namespace })
+      ? judge(limits, 'EtcdCluster', { now: cluster, was: accepted?.claim ?? {}, namespace })
       : [];
     const missing = missingFields(limits.required, wanted.effective.spec).filter(
       (field) => before === undefined || !missingFields([field], before).includes(field),
@@ -146,10 +146,10 @@ const missingFields = (required: readonly string[] = [], spec: EtcdClusterSpec):
   required.filter((field) => field.split('.').reduce((value: unknown, key) => record(value)[key], spec) === undefined);
 
 /** The verdict while there is no policy. Nothing is refused, and the cluster keeps what it has from policies. */
-const withoutPolicies = ({ claim, accepted, unformed }: Situation): Verdict => {
+const withoutPolicies = ({ claim: cluster, accepted, unformed }: PolicyInput): Verdict => {
   const given = accepted?.given ?? [];
   const isFree = accepted === undefined || unformed === true;
-  const wanted = isFree ? shapeOf({ claim, given }) : keepingVolumes(accepted, { claim, given });
+  const wanted = isFree ? shapeOf({ claim: cluster, given }) : keepingVolumes(accepted, { claim: cluster, given });
   const shown = wanted.effective.problem === undefined || accepted === undefined ? wanted : shapeOf(accepted);
   const names = given.map(({ name }) => name).join(', ');
   const kept = names === '' ? '' : ` This cluster keeps what it got from these policies: ${names}.`;
@@ -163,7 +163,7 @@ const withoutPolicies = ({ claim, accepted, unformed }: Situation): Verdict => {
 };
 
 const verdict = (
-  { namespace }: Situation,
+  { namespace }: PolicyInput,
   matched: readonly EtcdPolicy[],
   shown: Shape | undefined,
   refusal: Verdict['refusal'],

@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { effectiveSpec, type Gift } from './effective.ts';
-import { claimSpec } from './policy.fixture.ts';
+import { clusterSpec } from './policy.fixture.ts';
 
 const gift = (name: string, of: Omit<Gift, 'name' | 'order'>, order = 0): Gift => ({ name, order, ...of });
 
 describe('defaults', () => {
   test('fill maps key by key, and say which policy gave which field', () => {
-    const claim = claimSpec({ resources: { requests: { cpu: '1' } } });
-    const { spec, origins } = effectiveSpec(claim, [
+    const cluster = clusterSpec({ resources: { requests: { cpu: '1' } } });
+    const { spec, origins } = effectiveSpec(cluster, [
       gift('gold', { defaults: { resources: { requests: { cpu: '2', memory: '1Gi' } }, priorityClassName: 'data' } }),
     ]);
     assert.deepEqual(spec.resources, { requests: { cpu: '1', memory: '1Gi' } });
@@ -18,7 +18,7 @@ describe('defaults', () => {
 
   test('never add the certificates of a policy to those of a user', () => {
     const tls = { client: { serverSecretRef: { name: 'mine' } } };
-    const { spec } = effectiveSpec(claimSpec({ tls }), [
+    const { spec } = effectiveSpec(clusterSpec({ tls }), [
       gift('bank', {
         defaults: {
           tls: {
@@ -33,14 +33,14 @@ describe('defaults', () => {
 
   test('of the policy with the higher order win, and at the same order those with the later name', () => {
     const repository = (name: string) => ({ defaults: { image: { repository: name } } });
-    const of = (...gifts: Gift[]) => effectiveSpec(claimSpec(), gifts).spec.image?.repository;
+    const of = (...gifts: Gift[]) => effectiveSpec(clusterSpec(), gifts).spec.image?.repository;
     assert.equal(of(gift('a', repository('high'), 1), gift('b', repository('low'))), 'high');
     assert.equal(of(gift('b', repository('later')), gift('a', repository('earlier'))), 'later');
   });
 
   test('never request more than the limit of the user, nor limit below what the user requests', () => {
-    const resources = (claim: object) =>
-      effectiveSpec(claimSpec({ resources: claim }), [
+    const resources = (cluster: object) =>
+      effectiveSpec(clusterSpec({ resources: cluster }), [
         gift('gold', { defaults: { resources: { requests: { memory: '1Gi' }, limits: { memory: '2Gi' } } } }),
       ]).spec.resources;
     assert.deepEqual(resources({ limits: { memory: '512Mi' } }), {
@@ -54,9 +54,9 @@ describe('defaults', () => {
   });
 
   test('leave the claim itself unchanged', () => {
-    const claim = claimSpec();
-    effectiveSpec(claim, [gift('a', { defaults: { nodeSelector: { disk: 'ssd' } } })]);
-    assert.deepEqual(claim, claimSpec());
+    const cluster = clusterSpec();
+    effectiveSpec(cluster, [gift('a', { defaults: { nodeSelector: { disk: 'ssd' } } })]);
+    assert.deepEqual(cluster, clusterSpec());
   });
 });
 
@@ -67,7 +67,7 @@ describe('patches of the claim', () => {
   const add = { op: 'add' as const, path: '/spec/nodeSelector/disk', value: 'nvme' };
 
   test('come after the defaults, so that a default can make the parent', () => {
-    const { spec, origins } = effectiveSpec(claimSpec(), [
+    const { spec, origins } = effectiveSpec(clusterSpec(), [
       gift('a', { defaults: { nodeSelector: {} }, ...patch(add) }),
     ]);
     assert.deepEqual(spec.nodeSelector, { disk: 'nvme' });
@@ -75,7 +75,7 @@ describe('patches of the claim', () => {
   });
 
   test('apply all operations or none, and say which one does not apply', () => {
-    const { spec, problem } = effectiveSpec(claimSpec(), [
+    const { spec, problem } = effectiveSpec(clusterSpec(), [
       gift('a', patch({ op: 'replace', path: '/spec/version', value: '3.6.17' }, add)),
     ]);
     assert.equal(spec.version, '3.6.16');
@@ -87,7 +87,7 @@ describe('patches of the claim', () => {
 
   test('with a test that fails are meant for other clusters', () => {
     const test = { op: 'test' as const, path: '/spec/replicas', value: 5 };
-    const { spec, problem } = effectiveSpec(claimSpec({ nodeSelector: {} }), [gift('a', patch(test, add))]);
+    const { spec, problem } = effectiveSpec(clusterSpec({ nodeSelector: {} }), [gift('a', patch(test, add))]);
     assert.deepEqual([spec.nodeSelector, problem], [{}, undefined]);
   });
 
@@ -100,7 +100,7 @@ describe('patches of the claim', () => {
     ['/spec', {}],
   ] as const) {
     test(`may not change ${path}, which its user decides`, () => {
-      const { problem } = effectiveSpec(claimSpec(), [gift('a', patch({ op: 'add', path, value }))]);
+      const { problem } = effectiveSpec(clusterSpec(), [gift('a', patch({ op: 'add', path, value }))]);
       assert.match(problem ?? '', /a patch may not change spec\.[a-z.]+; correct the policy/);
     });
   }

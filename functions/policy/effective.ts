@@ -2,7 +2,7 @@
 import type { EtcdClusterSpec } from '../../api/generated/etcdcluster.gen.ts';
 import type { EtcdPolicy } from '../../api/generated/etcdpolicy.gen.ts';
 import { compare } from '../../api/quantity.ts';
-import { record } from '../composing/claim.ts';
+import { record } from '../composing/cluster.ts';
 import { type Protected, patched } from './patches.ts';
 
 /** What a policy gives to a cluster. The EtcdQuorum keeps a copy, so that the cluster keeps it when the policy changes. */
@@ -83,10 +83,10 @@ const withoutContradictions = (spec: EtcdClusterSpec, taken: readonly string[]):
 /** Lowest first: a later patch can change what an earlier one did. */
 const byOrder = (a: Gift, b: Gift): number => a.order - b.order || (a.name < b.name ? -1 : 1);
 
-export const effectiveSpec = (claim: EtcdClusterSpec, gifts: readonly Gift[]): Effective => {
+export const effectiveSpec = (cluster: EtcdClusterSpec, gifts: readonly Gift[]): Effective => {
   const sorted = gifts.toSorted(byOrder);
   const origins: Record<string, string> = {};
-  let spec = claim;
+  let spec = cluster;
   // The highest first: once a field has a value, the others cannot change it.
   for (const { name, defaults } of sorted.toReversed()) {
     const taken: string[] = [];
@@ -98,7 +98,7 @@ export const effectiveSpec = (claim: EtcdClusterSpec, gifts: readonly Gift[]): E
     for (const patch of patches.filter(({ target }) => target === 'EtcdCluster')) {
       const result = patched(object, patch, DECIDED_BY_USERS);
       if (result.problem !== undefined) {
-        return { spec: claim, origins: {}, problem: `EtcdPolicy ${name}: ${result.problem}; correct the policy` };
+        return { spec: cluster, origins: {}, problem: `EtcdPolicy ${name}: ${result.problem}; correct the policy` };
       }
       if (result.object === object) continue;
       object = result.object;

@@ -3,16 +3,16 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { EtcdClusterSpec } from '../../api/generated/etcdcluster.gen.ts';
 import type { EtcdPolicy } from '../../api/generated/etcdpolicy.gen.ts';
-import { record } from '../composing/claim.ts';
+import { record } from '../composing/cluster.ts';
 import { decide } from './decide.ts';
 import { judge } from './judge.ts';
 import { LIMITS } from './limits.ts';
 import { examplesInPage, limitsInPage, page, policiesOf } from './page.fixture.ts';
-import { claimSpec, reconcile } from './policy.fixture.ts';
+import { clusterSpec, reconcile } from './policy.fixture.ts';
 
 /** What the operator makes of a claim, by kind. */
-const made = (policies: readonly EtcdPolicy[], claim: Partial<EtcdClusterSpec>, namespaceLabels = {}) => {
-  const { desired, conditions } = reconcile({ claim, policies, namespaceLabels });
+const made = (policies: readonly EtcdPolicy[], cluster: Partial<EtcdClusterSpec>, namespaceLabels = {}) => {
+  const { desired, conditions } = reconcile({ claim: cluster, policies, namespaceLabels });
   const objects = Object.values(desired?.resources ?? {}).map(({ resource }) => record(resource));
   return {
     conditions,
@@ -42,9 +42,9 @@ test('at the bank, the smallest claim gets TLS, the own image, and backups that 
 
 test('at the bank, a user cannot store backups without encryption', async () => {
   const destination = { s3: { endpoint: 'https://s3.bank.example', bucket: 'mine' } };
-  const claim = { ...smallest, backup: { schedule: '0 0 * * *', destination } };
+  const cluster = { ...smallest, backup: { schedule: '0 0 * * *', destination } };
   const { refusal } = decide({
-    claim,
+    claim: cluster,
     namespace: 'shop',
     namespaceLabels: {},
     policies: await policiesOf('bank.yaml'),
@@ -53,7 +53,7 @@ test('at the bank, a user cannot store backups without encryption', async () => 
   });
   assert.equal(refusal?.reason, 'PolicyRefused');
   assert.ok(page.includes(`"${refusal.message}"`), refusal.message);
-  assert.deepEqual(made(await policiesOf('bank.yaml'), claim).specs('EtcdMember'), []);
+  assert.deepEqual(made(await policiesOf('bank.yaml'), cluster).specs('EtcdMember'), []);
 });
 
 test('a tenant of the free plan gets a small cluster, and its status is as in the page', async () => {
@@ -66,9 +66,9 @@ test('a tenant of the free plan gets a small cluster, and its status is as in th
 
 test('a paid cluster gets more memory when its wave begins, and does not restart again after the last wave', async () => {
   const [free, paid, next] = (await policiesOf('tenants.yaml')) as [EtcdPolicy, EtcdPolicy, EtcdPolicy];
-  const situation = { claim: claimSpec(), namespace: 'shop', exists: true };
+  const input = { claim: clusterSpec(), namespace: 'shop', exists: true };
   const memory = (verdict: ReturnType<typeof decide>) => verdict.spec?.resources?.limits?.memory;
-  const inWave = (wave: string) => ({ ...situation, namespaceLabels: { plan: 'paid', wave } });
+  const inWave = (wave: string) => ({ ...input, namespaceLabels: { plan: 'paid', wave } });
 
   const before = decide({ ...inWave('1'), policies: [free, paid], accepted: undefined });
   const policies = [free, paid, next];
@@ -79,8 +79,8 @@ test('a paid cluster gets more memory when its wave begins, and does not restart
   const merged = structuredClone(paid);
   Object.assign(merged.spec.defaults?.resources?.requests ?? {}, next.spec.defaults?.resources?.requests);
   Object.assign(merged.spec.defaults?.resources?.limits ?? {}, next.spec.defaults?.resources?.limits);
-  for (const claim of [claimSpec(), claimSpec({ priorityClassName: 'edited' })]) {
-    const after = decide({ ...inWave('1'), claim, policies: [free, merged], accepted: changed.accepted });
+  for (const cluster of [clusterSpec(), clusterSpec({ priorityClassName: 'edited' })]) {
+    const after = decide({ ...inWave('1'), claim: cluster, policies: [free, merged], accepted: changed.accepted });
     assert.deepEqual(after.spec?.resources, changed.spec?.resources);
   }
 });

@@ -3,7 +3,7 @@ import type { EtcdMember } from '../../api/generated/etcdmember.gen.ts';
 import type { EtcdPolicyPatch, EtcdPolicyPatchTarget } from '../../api/generated/etcdpolicy.gen.ts';
 import { CONTAINER, GROUP, LABELS } from '../../api/names.ts';
 import type { Refusal } from '../composing/accepted.ts';
-import { claimAsWritten, isNotBegun, policyVerdict, record } from '../composing/claim.ts';
+import { clusterAsWritten, isNotBegun, policyVerdict, record } from '../composing/cluster.ts';
 import type { Compose, Resource, RunFunctionRequest, RunFunctionResponse } from '../composing/exchange.ts';
 import { renderable, respond } from '../composing/response.ts';
 import { hasExisted, quorumOf } from '../composing/settling.ts';
@@ -24,13 +24,13 @@ export const composeOverrides: Compose = renderable((request) => {
   });
   const problem = results.find((result) => result.problem !== undefined)?.problem;
   if (problem === undefined) return withResources(respond(request, { conditions: [] }), results);
-  const claim = claimAsWritten(request);
+  const cluster = clusterAsWritten(request);
   const refusal: Refusal = { reason: 'PolicyBroken', message: problem };
   const refused = respond(request, { conditions: [{ type: 'Accepted', status: 'False', ...refusal }] });
-  if (hasExisted(quorumOf(request), claim)) return withResources(refused, results);
+  if (hasExisted(quorumOf(request), cluster)) return withResources(refused, results);
   // A new cluster gets no object at all, whichever kind the patch is for, since the patch may be there to confine it.
   const existing = results.filter(({ key }) => request.observed?.resources?.[key] !== undefined);
-  return withResources(hasMembers(request, claim) ? refused : notBegun(request, refusal), existing);
+  return withResources(hasMembers(request, cluster) ? refused : notBegun(request, refusal), existing);
 });
 
 /** Replaces the desired objects of a response. */
@@ -119,7 +119,7 @@ const asItRuns = (request: RunFunctionRequest, key: string, rendered: Resource):
   if (observed !== undefined) return withSpec(rendered, record(observed).spec);
   if (kind === 'Service') return rendered;
   if (kind !== 'EtcdMember') return undefined;
-  const sibling = slotsOf(request, claimAsWritten(request)).find((slot) => slot.observed !== undefined)?.observed;
+  const sibling = slotsOf(request, clusterAsWritten(request)).find((slot) => slot.observed !== undefined)?.observed;
   if (sibling === undefined) return undefined;
   // The specs of members differ only in the label that has the member's name.
   const renamed = (field: string, value: unknown): unknown => (field === LABELS.member ? record(metadata).name : value);

@@ -3,7 +3,7 @@ import type { EtcdClusterSpec } from '../../api/generated/etcdcluster.gen.ts';
 import type { EtcdPolicy } from '../../api/generated/etcdpolicy.gen.ts';
 import { API_VERSION, GROUP } from '../../api/names.ts';
 import type { Reason } from '../../api/reasons.ts';
-import { EFFECTIVE_CLAIM, record } from '../composing/claim.ts';
+import { EFFECTIVE_CLUSTER, record } from '../composing/cluster.ts';
 import type { Resource, Struct } from '../composing/exchange.ts';
 import { type Fetch, runPipeline, select } from '../run-pipeline.ts';
 import { compose } from '../steps.ts';
@@ -51,7 +51,7 @@ export const render = (
   const problem = fatal ?? (refusal?.reason === ('PolicyBroken' satisfies Reason) ? refusal.message : undefined);
   const objects = objectsOf(desired.resources ?? {});
   return {
-    spec: Object.keys(objects).length === 0 ? undefined : (record(context[EFFECTIVE_CLAIM]).spec as EtcdClusterSpec),
+    spec: Object.keys(objects).length === 0 ? undefined : (record(context[EFFECTIVE_CLUSTER]).spec as EtcdClusterSpec),
     objects,
     problems: problem === undefined ? [] : [problem],
     refusal,

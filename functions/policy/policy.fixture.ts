@@ -15,7 +15,7 @@ export const policy = (name: string, spec: Partial<EtcdPolicy['spec']> = {}): Et
 });
 
 /** The spec of a claim, as the API server stores it. */
-export const claimSpec = (spec: Partial<EtcdClusterSpec> = {}): EtcdClusterSpec => ({
+export const clusterSpec = (spec: Partial<EtcdClusterSpec> = {}): EtcdClusterSpec => ({
   version: '3.6.16',
   replicas: 3,
   storage: { medium: '' },
@@ -43,14 +43,14 @@ export const namespaceWith = (labels: object = {}): object => ({
 
 /** Runs the pipeline of the Composition for the EtcdCluster `shop/demo`. `run` can stand in for other functions. */
 export const reconcile = (
-  { claim, policies, namespaceLabels, observed = {}, status = {}, others, after }: Run,
+  { claim: cluster, policies, namespaceLabels, observed = {}, status = {}, others, after }: Run,
   run = compose,
 ): PipelineResult => {
   const objects = [...policies, ...(others ?? [POLICY_CRD, namespaceWith(namespaceLabels)])];
   return runPipeline(run, {
     steps: STEPS.map((kind) => ({ apiVersion: INPUT_API_VERSION, kind })),
     observed: {
-      composite: { resource: { metadata: { name: 'demo', namespace: 'shop', uid: 'u' }, spec: claim, status } },
+      composite: { resource: { metadata: { name: 'demo', namespace: 'shop', uid: 'u' }, spec: cluster, status } },
       resources: observed,
     },
     fetch: (selector) => select(objects, selector),

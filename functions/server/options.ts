@@ -53,15 +53,14 @@ export const optionsOf = (args: readonly string[], environment: NodeJS.ProcessEn
     address: addressOf('--address', values.address),
     healthAddress: addressOf('--health-address', values['health-address']),
     metricsAddress: addressOf('--metrics-address', values['metrics-address']),
-    maxReceiveBytes:
-      whole('--max-recv-message-size', values['max-recv-message-size'], 1, LARGEST_MESSAGE_MB) * 1024 * 1024,
+    maxReceiveBytes: whole('--max-recv-message-size', values['max-recv-message-size'], 1, MAX_MESSAGE_MB) * 1024 * 1024,
     lingerMs: whole('--linger-seconds', values['linger-seconds'], 0, 3600) * 1000,
     drainMs: whole('--drain-seconds', values['drain-seconds'], 1, 3600) * 1000,
     debug: values.debug === true,
   };
 };
 
-const LARGEST_MESSAGE_MB = 1024;
+const MAX_MESSAGE_MB = 1024;
 
 const parse = (args: readonly string[]) => {
   try {

@@ -100,10 +100,10 @@ const writeSelector = ({ matchLabels, ...selector }: ResourceSelector) => ({
 export type Oversized = { readonly requestBytes: number };
 
 /** Decoding needs many times the memory, if the request has many small values. The longest allowed spec makes requests of 3 MiB. */
-export const LARGEST_REQUEST = 4 * 1024 * 1024;
+export const MAX_REQUEST = 4 * 1024 * 1024;
 
 const read = (bytes: Buffer): RunFunctionRequest | Oversized =>
-  bytes.length > LARGEST_REQUEST ? { requestBytes: bytes.length } : decodeRequest(bytes);
+  bytes.length > MAX_REQUEST ? { requestBytes: bytes.length } : decodeRequest(bytes);
 
 /** The gRPC service of one protocol version. Crossplane calls v1beta1, with the same messages, if a server has no v1. */
 export const runFunctionService = (version: 'v1' | 'v1beta1'): ServiceDefinition => ({

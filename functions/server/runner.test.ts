@@ -6,17 +6,17 @@ import { API_VERSION } from '../../api/names.ts';
 import { INPUT_API_VERSION } from '../composing/step-input.ts';
 import { compose } from '../steps.ts';
 import { createMetrics } from './metrics.ts';
-import { LARGEST_REQUEST, runFunctionService } from './run-function.ts';
-import { createRunner, LARGEST_RESPONSE } from './runner.ts';
+import { MAX_REQUEST, runFunctionService } from './run-function.ts';
+import { createRunner, MAX_RESPONSE } from './runner.ts';
 
 const log = pino({ level: 'silent' });
 
 /** Sends the request of the step `Members` in the way in which the listener receives it. */
 const answerTo = (spec: object, step = compose): { readonly bytes: number; readonly refused: string | undefined } => {
-  const claim = { apiVersion: API_VERSION, kind: 'EtcdCluster', metadata: { name: 'demo', namespace: 'a' }, spec };
+  const cluster = { apiVersion: API_VERSION, kind: 'EtcdCluster', metadata: { name: 'demo', namespace: 'a' }, spec };
   const message = RunFunctionRequest.fromJSON({
     input: { apiVersion: INPUT_API_VERSION, kind: 'Members' },
-    observed: { composite: { resource: claim } },
+    observed: { composite: { resource: cluster } },
   });
   const request = runFunctionService('v1').RunFunction?.requestDeserialize(
     Buffer.from(RunFunctionRequest.encode(message).finish()),
@@ -36,7 +36,7 @@ const annotated = (characters: number) => ({
 test('nine members with the longest annotations that the definition allows fit into a response', () => {
   const { bytes, refused } = answerTo(annotated(32_768));
   assert.equal(refused, undefined);
-  assert.ok(bytes < LARGEST_RESPONSE / 2, `${bytes} bytes leave room for the other steps`);
+  assert.ok(bytes < MAX_RESPONSE / 2, `${bytes} bytes leave room for the other steps`);
 });
 
 test('a longer spec is refused before it is copied, with the field to shorten', () => {
@@ -46,13 +46,13 @@ test('a longer spec is refused before it is copied, with the field to shorten', 
 });
 
 test('a request that is too large is refused without decoding it', () => {
-  const { bytes, refused = '' } = answerTo(annotated(LARGEST_REQUEST), () => assert.fail('no step may run'));
+  const { bytes, refused = '' } = answerTo(annotated(MAX_REQUEST), () => assert.fail('no step may run'));
   assert.match(refused, /^TooLarge: The request .*Shorten the spec/);
   assert.ok(bytes < 2_000);
 });
 
 test('a response that Crossplane would not accept is replaced by its reason', () => {
-  const resource = { text: 'x'.repeat(LARGEST_RESPONSE) };
+  const resource = { text: 'x'.repeat(MAX_RESPONSE) };
   const { bytes, refused = '' } = answerTo({}, () => ({ desired: { resources: { one: { resource } } } }));
   assert.match(refused, /^TooLarge: The response .*Shorten the spec/);
   assert.ok(bytes < 2_000);

@@ -1,16 +1,16 @@
 import type { Logger } from 'pino';
-import { record } from '../composing/claim.ts';
+import { record } from '../composing/cluster.ts';
 import type { Compose, RunFunctionRequest, RunFunctionResponse } from '../composing/exchange.ts';
 import { refuse } from '../composing/response.ts';
 import { stepOf } from '../steps.ts';
 import type { Metrics } from './metrics.ts';
-import { encodeResponse, LARGEST_REQUEST, type Oversized } from './run-function.ts';
+import { encodeResponse, MAX_REQUEST, type Oversized } from './run-function.ts';
 
 /** Answers one call. It always returns a response and never throws. */
 export type Run = (request: RunFunctionRequest | Oversized) => Buffer;
 
 /** Crossplane accepts 4 MiB. Its own error would not say what to do. */
-export const LARGEST_RESPONSE = 3 * 1024 * 1024;
+export const MAX_RESPONSE = 3 * 1024 * 1024;
 
 /** Refuses this claim alone. The response has no objects, since Crossplane reads none beside a FATAL result. */
 const tooLarge = (what: 'request' | 'response', bytes: number, most: number): RunFunctionResponse => ({
@@ -30,10 +30,10 @@ type Answer = { readonly response: RunFunctionResponse; readonly bytes: Buffer }
 const encoded = (response: RunFunctionResponse): Answer => ({ response, bytes: encodeResponse(response) });
 
 const answerTo = (received: RunFunctionRequest | Oversized, compose: Compose): Answer => {
-  if ('requestBytes' in received) return encoded(tooLarge('request', received.requestBytes, LARGEST_REQUEST));
+  if ('requestBytes' in received) return encoded(tooLarge('request', received.requestBytes, MAX_REQUEST));
   const answer = encoded(compose({ ...received, calledAt: Date.now() }));
   const { length } = answer.bytes;
-  return length > LARGEST_RESPONSE ? encoded(tooLarge('response', length, LARGEST_RESPONSE)) : answer;
+  return length > MAX_RESPONSE ? encoded(tooLarge('response', length, MAX_RESPONSE)) : answer;
 };
 
 export const createRunner = (compose: Compose, log: Logger, metrics: Metrics): Run => {
@@ -49,7 +49,7 @@ export const createRunner = (compose: Compose, log: Logger, metrics: Metrics): R
       // With a FATAL result Crossplane changes nothing and writes the message into the claim. A gRPC error would say less.
       defect = true;
       const message = error instanceof Error ? `${error.name}: ${error.message}` : String(error);
-      log.error({ err: error, step, ...claimIn(request) }, 'the step failed because of a bug in function-etcd');
+      log.error({ err: error, step, ...clusterIn(request) }, 'the step failed because of a bug in function-etcd');
       answer = encoded(
         refuse(
           request,
@@ -65,14 +65,14 @@ export const createRunner = (compose: Compose, log: Logger, metrics: Metrics): R
     metrics.ran(step, defect ? 'defect' : fatal ? 'fatal' : 'ok', seconds);
     for (const { severity, message, reason } of response.results ?? []) {
       metrics.result(step, severity);
-      if (!defect) log.warn({ step, severity, reason, ...claimIn(request) }, message);
+      if (!defect) log.warn({ step, severity, reason, ...clusterIn(request) }, message);
     }
-    log.debug({ step, tag: request.tag, ms: seconds * 1000, bytes: bytes.length, ...claimIn(request) }, 'answered');
+    log.debug({ step, tag: request.tag, ms: seconds * 1000, bytes: bytes.length, ...clusterIn(request) }, 'answered');
     return bytes;
   };
 };
 
-const claimIn = (request: RunFunctionRequest): { namespace: unknown; name: unknown } => {
+const clusterIn = (request: RunFunctionRequest): { namespace: unknown; name: unknown } => {
   const { namespace, name } = record(record(request.observed?.composite?.resource).metadata);
   return { namespace, name };
 };

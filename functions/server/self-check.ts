@@ -4,7 +4,7 @@ import { INPUT_API_VERSION } from '../composing/step-input.ts';
 import { type StepName, stepNames } from '../steps.ts';
 import { encodeResponse } from './run-function.ts';
 
-const claim = {
+const cluster = {
   kind: 'EtcdCluster',
   spec: { version: '3.6.1', replicas: 7, tls: { peer: { certManager: { issuerRef: { name: 'self-check' } } } } },
 };
@@ -28,7 +28,7 @@ const sample = (step: StepName): RunFunctionRequest => ({
       resource: {
         apiVersion: API_VERSION,
         metadata: { name: 'self-check', namespace: 'default', uid: 'self-check' },
-        ...(step === 'Certificates' ? certificateSet : claim),
+        ...(step === 'Certificates' ? certificateSet : cluster),
       },
     },
   },

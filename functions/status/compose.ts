@@ -8,7 +8,14 @@ import { present } from '../../api/present.ts';
 import type { Reason } from '../../api/reasons.ts';
 import { accepted, type Refusal } from '../composing/accepted.ts';
 import { areMembersAsked } from '../composing/asked.ts';
-import { type Claim, claimAsWritten, claimOf, isNotBegun, policyVerdict, record } from '../composing/claim.ts';
+import {
+  type Cluster,
+  clusterAsWritten,
+  isNotBegun,
+  parseCluster,
+  policyVerdict,
+  record,
+} from '../composing/cluster.ts';
 import { conditionOf, isTrue } from '../composing/conditions.ts';
 import type { Compose, Condition, Ready, RunFunctionRequest, RunFunctionResponse } from '../composing/exchange.ts';
 import { renderable, respond } from '../composing/response.ts';
@@ -22,27 +29,27 @@ type ProjectedStatus = Omit<EtcdClusterStatus, 'conditions'>;
 export const composeStatus: Compose = renderable((request) => {
   renderVersionOf(request);
   if (isNotBegun(request)) return notBegun(request, policyVerdict(request).refusal);
-  const { claim, refusal } = accepted(request, claimOf(request));
+  const { etcdCluster: cluster, refusal } = accepted(request, parseCluster(request));
   const quorum = quorumOf(request);
-  const { observedGeneration, ...projected } = projectedStatus(request, claim);
+  const { observedGeneration, ...projected } = projectedStatus(request, cluster);
   const reported = [
-    acceptance(refusal, consentRefusal(request, claim)),
-    ...conditions(request, claim).map((condition) => stalledBy(condition, refusal)),
+    acceptance(refusal, consentRefusal(request, cluster)),
+    ...conditions(request, cluster).map((condition) => stalledBy(condition, refusal)),
   ];
   // After a change of the claim, the EtcdQuorum is still Ready from before until the runtime has seen the change.
-  const ready = isTrue(quorum, 'Ready') && !isDeleting(quorum) && isAsked(request, claim) ? 'True' : 'False';
+  const ready = isTrue(quorum, 'Ready') && !isDeleting(quorum) && isAsked(request, cluster) ? 'True' : 'False';
   const judged = isJudged(request, reported, ready);
   const status = {
     ...projected,
-    ...present({ observedGeneration: judged ? observedGeneration : claim.status.observedGeneration }),
+    ...present({ observedGeneration: judged ? observedGeneration : cluster.status.observedGeneration }),
   };
   return respond(request, {
     // Without `ready` Crossplane derives it from all objects. It would wait for ever for an object that a platform team's own step
     // adds without a ready flag.
-    composite: { resource: claimWith(request, status), ready },
+    composite: { resource: clusterWith(request, status), ready },
     conditions: reported,
     // The write of the conditions causes the next call, which writes `observedGeneration`. An open circuit breaker may drop that event.
-    ttlSeconds: judged && isAsked(request, claim) ? ttlSeconds(request, claim) : UNSETTLED_SECONDS,
+    ttlSeconds: judged && isAsked(request, cluster) ? ttlSeconds(request, cluster) : UNSETTLED_SECONDS,
   });
 });
 
@@ -51,7 +58,7 @@ export const composeStatus: Compose = renderable((request) => {
  * last write. Old conditions would then come back, such as Ready=True in the middle of a change. With the `resourceVersion` of the
  * cached copy, the API server refuses that write, and Crossplane reads the claim again (see docs/design/architecture.md).
  */
-const claimWith = ({ observed, desired }: RunFunctionRequest, status: ProjectedStatus): object => {
+const clusterWith = ({ observed, desired }: RunFunctionRequest, status: ProjectedStatus): object => {
   const before = record(desired?.composite?.resource);
   const { resourceVersion } = record(record(observed?.composite?.resource).metadata);
   return {
@@ -65,14 +72,14 @@ const claimWith = ({ observed, desired }: RunFunctionRequest, status: ProjectedS
 
 /** The status of a new cluster that a policy refuses. No other step has made anything for it. */
 export const notBegun = (request: RunFunctionRequest, refusal: Refusal | undefined): RunFunctionResponse => {
-  const claim = claimAsWritten(request);
+  const cluster = clusterAsWritten(request);
   const { reason = 'PolicyRefused', message = '' } = refusal ?? {};
   const no = (type: Condition['type']): Condition => ({ type, status: 'False', reason, message });
   return respond(request, {
     composite: {
-      resource: claimWith(request, {
-        ...projectedStatus(request, claim),
-        ...present({ observedGeneration: claim.generation }),
+      resource: clusterWith(request, {
+        ...projectedStatus(request, cluster),
+        ...present({ observedGeneration: cluster.generation }),
       }),
       ready: 'False',
     },
@@ -114,8 +121,8 @@ const isJudged = (request: RunFunctionRequest, conditions: readonly Condition[],
  * Why a consent to a recovery has no effect. Undefined if the recovery was carried out: the consent may stay in Git. While
  * quorum is lost, the runtime judges the consent.
  */
-const consentRefusal = (request: RunFunctionRequest, claim: Claim): string | undefined => {
-  const consent = claim.spec.recovery;
+const consentRefusal = (request: RunFunctionRequest, cluster: Cluster): string | undefined => {
+  const consent = cluster.spec.recovery;
   const status = quorumOf(request)?.status;
   if (consent === undefined || status?.phase === undefined) return undefined;
   if (status.phase === 'QuorumLost' || status.phase === 'Resuming') return undefined;
@@ -141,14 +148,14 @@ const stalledBy = (condition: Condition, refusal: Refusal | undefined): Conditio
     : { type: 'Stalled', status: 'True', ...refusal };
 
 /** Returns all conditions on every call. Crossplane does not change a missing one, and after a FATAL result it is Unknown. */
-const conditions = (request: RunFunctionRequest, claim: Claim): Condition[] => {
+const conditions = (request: RunFunctionRequest, cluster: Cluster): Condition[] => {
   const quorum = quorumOf(request);
-  if (quorum?.status?.conditions === undefined) return unreported(hasExisted(undefined, claim));
+  if (quorum?.status?.conditions === undefined) return unreported(hasExisted(undefined, cluster));
   return PROJECTED_CONDITIONS.map((type) => {
     const condition = conditionOf(quorum, type);
     if (condition === undefined)
       return { type, status: 'Unknown', reason: 'NotReported' satisfies Reason, message: WAITING };
-    if (type === 'Progressing' && condition.status !== 'True' && !isAsked(request, claim)) {
+    if (type === 'Progressing' && condition.status !== 'True' && !isAsked(request, cluster)) {
       return {
         type,
         status: 'True',
@@ -182,27 +189,30 @@ const unreported = (existed: boolean): Condition[] => {
  * Whether the runtime's status is about the present claim: the EtcdQuorum and the EtcdMembers have the claim's values, and the
  * runtime has seen them. It has not in the call that changes the EtcdQuorum. Without this check, a change would look finished at once.
  */
-const isAsked = (request: RunFunctionRequest, claim: Claim): boolean => {
+const isAsked = (request: RunFunctionRequest, cluster: Cluster): boolean => {
   const quorum = quorumOf(request);
   const spec = record(quorum?.spec);
   return (
-    isAnswered(quorum) && spec.replicas === claim.replicas && spec.version === claim.version && areMembersAsked(request)
+    isAnswered(quorum) &&
+    spec.replicas === cluster.replicas &&
+    spec.version === cluster.version &&
+    areMembersAsked(request)
   );
 };
 
-const projectedStatus = (request: RunFunctionRequest, claim: Claim): ProjectedStatus => {
+const projectedStatus = (request: RunFunctionRequest, cluster: Cluster): ProjectedStatus => {
   const status = quorumOf(request)?.status;
-  const observedGeneration = isAsked(request, claim) ? claim.generation : claim.status.observedGeneration;
-  const selector = Object.entries(memberSelector(claim.name))
+  const observedGeneration = isAsked(request, cluster) ? cluster.generation : cluster.status.observedGeneration;
+  const selector = Object.entries(memberSelector(cluster.name))
     .map(([key, value]) => `${key}=${value}`)
     .join(',');
   return {
     ...present({ observedGeneration }),
     selector,
     // Crossplane 2.4 confirms this request for managed resources only. For a claim, this call confirms it.
-    ...present({ lastHandledReconcileAt: claim.reconcileRequest }),
-    ...(status?.phase === undefined ? lastKnown(claim) : fromQuorum(status, claim)),
-    ...present({ oldMembers: oldMembersLeft(status, claim) }),
+    ...present({ lastHandledReconcileAt: cluster.reconcileRequest }),
+    ...(status?.phase === undefined ? lastKnown(cluster) : fromQuorum(status, cluster)),
+    ...present({ oldMembers: oldMembersLeft(status, cluster) }),
   };
 };
 
@@ -210,13 +220,14 @@ const projectedStatus = (request: RunFunctionRequest, claim: Claim): ProjectedSt
  * While the EtcdQuorum has lost its record of the takeover, the last number stays. By it, the API server refuses to delete the members
  * that vote together with the old ones.
  */
-const oldMembersLeft = (status: EtcdQuorumStatus | undefined, claim: Claim): number | undefined =>
-  status?.takingOver?.oldMembers.length ?? (claim.spec.takeover === undefined ? undefined : claim.status.oldMembers);
+const oldMembersLeft = (status: EtcdQuorumStatus | undefined, cluster: Cluster): number | undefined =>
+  status?.takingOver?.oldMembers.length ??
+  (cluster.spec.takeover === undefined ? undefined : cluster.status.oldMembers);
 
-const fromQuorum = (status: EtcdQuorumStatus, claim: Claim): ProjectedStatus => {
+const fromQuorum = (status: EtcdQuorumStatus, cluster: Cluster): ProjectedStatus => {
   // The record may be from an earlier claim of this name. With its cluster ID, the new cluster would never be bootstrapped.
-  const own = claim.uid === '' || status.clusterUID === undefined || status.clusterUID === claim.uid;
-  const clusterID = (own ? status.clusterID : undefined) ?? claim.status.clusterID;
+  const own = cluster.uid === '' || status.clusterUID === undefined || status.clusterUID === cluster.uid;
+  const clusterID = (own ? status.clusterID : undefined) ?? cluster.status.clusterID;
   const lastRecovery = own ? status.recovered?.at(-1)?.lost?.message : undefined;
   return {
     ...present({ phase: status.phase, members: status.members }),
@@ -235,12 +246,12 @@ const fromQuorum = (status: EtcdQuorumStatus, claim: Claim): ProjectedStatus => 
  * that they are old.
  * Zeros would be wrong: an autoscaler reads `readyMembers`.
  */
-const lastKnown = (claim: Claim): ProjectedStatus => {
-  if (!isText(claim.status.clusterID)) {
-    return { phase: 'Pending', members: `0/${claim.replicas}`, readyMembers: 0, voters: 0, learners: 0 };
+const lastKnown = (cluster: Cluster): ProjectedStatus => {
+  if (!isText(cluster.status.clusterID)) {
+    return { phase: 'Pending', members: `0/${cluster.replicas}`, readyMembers: 0, voters: 0, learners: 0 };
   }
-  const { phase, members, readyMembers, clusterID, version, leader, voters, learners } = claim.status;
-  const { certificatesExpireAt, authEnabled, lastRecovery } = claim.status;
+  const { phase, members, readyMembers, clusterID, version, leader, voters, learners } = cluster.status;
+  const { certificatesExpireAt, authEnabled, lastRecovery } = cluster.status;
   const known = { phase, members, readyMembers, clusterID, version, leader, voters, learners };
   return Object.fromEntries(
     Object.entries({ ...known, certificatesExpireAt, authEnabled, lastRecovery }).filter(

@@ -1,6 +1,6 @@
 /** The kind Certificate of cert-manager, and whether cert-manager is installed. */
 
-import { record } from '../composing/claim.ts';
+import { record } from '../composing/cluster.ts';
 import { conditionOf } from '../composing/conditions.ts';
 import type { ResourceSelector, RunFunctionRequest } from '../composing/exchange.ts';
 import { isDeleting } from '../composing/slots.ts';

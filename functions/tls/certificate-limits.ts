@@ -3,7 +3,7 @@
  * may write one as well. Crossplane then makes the Certificate with its own rights, whether that person may or not.
  */
 import type { EtcdCertificateSetCertificateSpec } from '../../api/generated/etcdcertificateset.gen.ts';
-import { quoted, record } from '../composing/claim.ts';
+import { quoted, record } from '../composing/cluster.ts';
 import { isForeignAddress, isForeignName, isShared } from '../composing/shared-issuer.ts';
 
 /** The compiler reports a field of the definition that is missing here. */

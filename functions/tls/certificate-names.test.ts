@@ -4,7 +4,7 @@ import {
   clientServiceName,
   clientURL,
   incarnationName,
-  LONGEST_CLUSTER_NAME,
+  MAX_CLUSTER_NAME_LENGTH,
   memberName,
   peerHost,
   peerServiceName,
@@ -15,7 +15,7 @@ import { type CertificateNames, peerNames, serverNames } from './certificate-nam
 
 const label = (maxLength: number): fc.Arbitrary<string> =>
   fc.stringMatching(/^[a-z][a-z0-9-]{0,20}$/).map((text) => text.slice(0, maxLength).replace(/-+$/, 'x'));
-const cluster = fc.oneof(label(LONGEST_CLUSTER_NAME), fc.constant('e'.repeat(LONGEST_CLUSTER_NAME)));
+const cluster = fc.oneof(label(MAX_CLUSTER_NAME_LENGTH), fc.constant('e'.repeat(MAX_CLUSTER_NAME_LENGTH)));
 const namespace = fc.oneof(label(63), fc.constant('n'.repeat(63)));
 const domain = fc.oneof(
   fc.constant('cluster.local'),

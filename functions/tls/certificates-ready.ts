@@ -1,6 +1,6 @@
 /** The conditions about certificates: CertificatesReady on an EtcdCertificateSet, and CertificatesValid on the claim. */
 import type { Reason } from '../../api/reasons.ts';
-import type { Claim } from '../composing/claim.ts';
+import type { Cluster } from '../composing/cluster.ts';
 import { conditionOf } from '../composing/conditions.ts';
 import type { Condition, RunFunctionRequest } from '../composing/exchange.ts';
 import { CERTIFICATES_KEY, quorumOf } from '../composing/settling.ts';
@@ -24,10 +24,10 @@ export const notInstalled: Condition = {
 /** Undefined if the claim asks for no TLS. */
 export const certificatesValid = (
   request: RunFunctionRequest,
-  claim: Claim,
+  cluster: Cluster,
   { issues }: { readonly issues: boolean },
 ): Condition | undefined => {
-  if (claim.spec.tls?.client === undefined && claim.spec.tls?.peer === undefined) return undefined;
+  if (cluster.spec.tls?.client === undefined && cluster.spec.tls?.peer === undefined) return undefined;
   // Checked here as well: an EtcdCertificateSet gets no conditions any more once cert-manager is removed.
   if (issues && isCertManagerInstalled(request) === false) return { ...notInstalled, type: CERTIFICATES_VALID };
   const found = conditionOf(quorumOf(request), CERTIFICATES_VALID);

@@ -26,34 +26,38 @@ import {
 } from '../../api/names.ts';
 import { present } from '../../api/present.ts';
 import { metadataWith } from '../composing/additional-metadata.ts';
-import type { Claim } from '../composing/claim.ts';
+import type { Cluster } from '../composing/cluster.ts';
 import { userName } from '../composing/shared-issuer.ts';
 import { CERTIFICATE } from './cert-manager.ts';
 import { peerNames, serverNames } from './certificate-names.ts';
 
 /** Undefined if cert-manager has nothing to issue. Equal claims give equal sets, and a renewal changes no set. */
-export const certificateSetOf = (claim: Claim, domain: string): EtcdCertificateSet | undefined => {
-  const certificates = certificatesOf(claim, domain);
+export const certificateSetOf = (cluster: Cluster, domain: string): EtcdCertificateSet | undefined => {
+  const certificates = certificatesOf(cluster, domain);
   if (certificates.length === 0) return undefined;
   return {
     apiVersion: API_VERSION,
     kind: 'EtcdCertificateSet',
-    metadata: { name: claim.name, namespace: claim.namespace, ...metadataWith(claim, clusterLabels(claim.name)) },
+    metadata: {
+      name: cluster.name,
+      namespace: cluster.namespace,
+      ...metadataWith(cluster, clusterLabels(cluster.name)),
+    },
     spec: { certificates },
   };
 };
 
-const certificatesOf = (claim: Claim, domain: string): EtcdCertificateSetCertificate[] => {
+const certificatesOf = (cluster: Cluster, domain: string): EtcdCertificateSetCertificate[] => {
   const certificates: EtcdCertificateSetCertificate[] = [];
   const add = (purpose: CertificatePurpose, spec: Wanted): void => {
     certificates.push({
-      name: certificateName(claim.name, purpose),
-      ...metadataWith(claim, clusterLabels(claim.name)),
-      spec: certificateSpec(claim, purpose, spec),
+      name: certificateName(cluster.name, purpose),
+      ...metadataWith(cluster, clusterLabels(cluster.name)),
+      spec: certificateSpec(cluster, purpose, spec),
     });
   };
-  const place = { cluster: claim.name, namespace: claim.namespace, domain };
-  const client = claim.spec.tls?.client?.certManager;
+  const place = { cluster: cluster.name, namespace: cluster.namespace, domain };
+  const client = cluster.spec.tls?.client?.certManager;
   if (client !== undefined) {
     // No common name: with auth on, etcd takes a client's common name for its user. etcd's own gateway is such a client, and it
     // uses this certificate.
@@ -65,20 +69,20 @@ const certificatesOf = (claim: Claim, domain: string): EtcdCertificateSetCertifi
           life: client,
           issuer,
           usages: CLIENT,
-          commonName: userName(issuer, user, nameEnding(claim.name, `-${purpose}`, LONGEST_COMMON_NAME)),
+          commonName: userName(issuer, user, nameEnding(cluster.name, `-${purpose}`, MAX_COMMON_NAME_LENGTH)),
         });
       // With auth on, this name makes the runtime root. So a wrong password in the Secret cannot lock it out.
       clientOf('operator-client', 'root');
-      if (client.consumer !== undefined) clientOf('consumer', client.consumer.commonName ?? claim.name);
+      if (client.consumer !== undefined) clientOf('consumer', client.consumer.commonName ?? cluster.name);
     }
   }
-  const peer = claim.spec.tls?.peer?.certManager;
+  const peer = cluster.spec.tls?.peer?.certManager;
   if (peer !== undefined) add('peer', { life: peer, issuer: peer.issuerRef, usages: BOTH_SIDES, ...peerNames(place) });
   return certificates;
 };
 
 /** By X.509. cert-manager refuses longer ones. */
-const LONGEST_COMMON_NAME = 64;
+const MAX_COMMON_NAME_LENGTH = 64;
 
 const CLIENT: EtcdCertificateSetCertificateSpecUsage[] = ['digital signature', 'key encipherment', 'client auth'];
 
@@ -105,14 +109,14 @@ type Wanted = {
 };
 
 const certificateSpec = (
-  claim: Claim,
+  cluster: Cluster,
   purpose: CertificatePurpose,
   { life, issuer, ...spec }: Wanted,
 ): EtcdCertificateSetCertificateSpec => {
   const algorithm = life.privateKey?.algorithm ?? 'ECDSA';
   return {
-    secretName: certificateSecretName(claim.name, purpose),
-    secretTemplate: secretTemplate(claim, purpose),
+    secretName: certificateSecretName(cluster.name, purpose),
+    secretTemplate: secretTemplate(cluster, purpose),
     issuerRef: { group: CERTIFICATE.group, kind: issuer.kind ?? 'Issuer', name: issuer.name },
     ...spec,
     privateKey: {
@@ -128,9 +132,12 @@ const certificateSpec = (
 };
 
 /** cert-manager does not delete the Secret with its Certificate. The runtime finds it by these labels. */
-const secretTemplate = (claim: Claim, purpose: CertificatePurpose): EtcdCertificateSetCertificateSpecSecretTemplate => {
-  const { labels, annotations = {} } = metadataWith(claim, {
-    ...clusterLabels(claim.name),
+const secretTemplate = (
+  cluster: Cluster,
+  purpose: CertificatePurpose,
+): EtcdCertificateSetCertificateSpecSecretTemplate => {
+  const { labels, annotations = {} } = metadataWith(cluster, {
+    ...clusterLabels(cluster.name),
     [LABELS.certificate]: purpose,
   });
   // cert-manager refuses a Certificate that has an annotation with cert-manager's own prefix.

@@ -3,7 +3,7 @@
 import type { EtcdCertificateSetCertificate } from '../../api/generated/etcdcertificateset.gen.ts';
 import { present } from '../../api/present.ts';
 import type { Reason } from '../../api/reasons.ts';
-import { record, Unrenderable } from '../composing/claim.ts';
+import { record, Unrenderable } from '../composing/cluster.ts';
 import { conditionOf, isTrue } from '../composing/conditions.ts';
 import type { Compose, Condition, Resource, RunFunctionRequest } from '../composing/exchange.ts';
 import { renderable, respond } from '../composing/response.ts';

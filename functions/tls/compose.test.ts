@@ -6,9 +6,9 @@ import type {
 } from '../../api/generated/etcdcertificateset.gen.ts';
 import type { EtcdClusterSpec } from '../../api/generated/etcdcluster.gen.ts';
 import { present } from '../../api/present.ts';
-import { record } from '../composing/claim.ts';
+import { record } from '../composing/cluster.ts';
 import type { RunFunctionRequest, RunFunctionResponse } from '../composing/exchange.ts';
-import { observedClaim } from '../composing/observed-claim.fixture.ts';
+import { observedCluster } from '../composing/observed-cluster.fixture.ts';
 import { QUORUM_KEY } from '../composing/settling.ts';
 import { INPUT_API_VERSION } from '../composing/step-input.ts';
 import { CERT_MANAGER_REQUIRED } from './cert-manager.ts';
@@ -29,7 +29,7 @@ const definition = (more: { established?: string; served?: boolean; metadata?: o
 });
 const installed = [definition()];
 
-type World = {
+type Environment = {
   tls?: EtcdClusterSpec['tls'];
   status?: object;
   /** Absent: Crossplane has not looked yet. */
@@ -46,11 +46,11 @@ const resources = (observed: Record<string, object> | undefined) =>
   Object.fromEntries(Object.entries(observed ?? {}).map(([key, resource]) => [key, { resource }]));
 
 /** The step of the claim. */
-const composed = ({ tls, status, certManager, observed, input }: World): RunFunctionResponse =>
+const composed = ({ tls, status, certManager, observed, input }: Environment): RunFunctionResponse =>
   composeTls({
     input: { apiVersion: INPUT_API_VERSION, kind: 'Tls', ...input },
     observed: {
-      composite: observedClaim(present({ tls }), status),
+      composite: observedCluster(present({ tls }), status),
       resources: resources(observed),
     },
     ...required(certManager),
@@ -298,7 +298,7 @@ describe('the condition Exposed of a claim', () => {
     const resources = status === undefined ? {} : { [QUORUM_KEY]: { resource: { status } } };
     const response = composeTls({
       input: { apiVersion: INPUT_API_VERSION, kind: 'Tls' },
-      observed: { composite: observedClaim(spec), resources },
+      observed: { composite: observedCluster(spec), resources },
     });
     const found = response.conditions?.find(({ type }) => type === 'Exposed');
     return found === undefined ? 'none' : `${found.status} ${found.reason} ${found.message ?? ''}`.trim();
@@ -365,27 +365,27 @@ describe('the condition CertificatesValid of a claim', () => {
     reason,
     message,
   });
-  const world = { tls: MUTUAL, certManager: installed };
+  const environment = { tls: MUTUAL, certManager: installed };
   const issued = is('True', 'CertificatesIssued', '');
 
   test('says that cert-manager is not installed, even if the set gets no conditions any more', () => {
     const frozen = set(is('Unknown', 'FatalError', 'A fatal error occurred'));
     assert.match(
-      condition(composed({ ...world, certManager: [], observed: frozen })),
+      condition(composed({ ...environment, certManager: [], observed: frozen })),
       /^False CertManagerNotInstalled/,
     );
   });
 
   test('has the reason of the set while a certificate is not issued', () => {
     const observed = { ...set(is('False', 'CertificateNotIssued', 'see x')), ...quorum(issued) };
-    assert.equal(condition(composed({ ...world, observed })), 'False CertificateNotIssued see x');
+    assert.equal(condition(composed({ ...environment, observed })), 'False CertificateNotIssued see x');
   });
 
   test('says why Crossplane could not compose the set', () => {
     const synced = { type: 'Synced', status: 'False', reason: 'ReconcileError', message: 'forbidden' };
     const frozen = set(is('Unknown', 'FatalError', ''), synced);
     assert.equal(
-      condition(composed({ ...world, observed: frozen })),
+      condition(composed({ ...environment, observed: frozen })),
       'False CertificateNotIssued EtcdCertificateSet: forbidden',
     );
   });
@@ -393,16 +393,19 @@ describe('the condition CertificatesValid of a claim', () => {
   test('has the result of the runtime if the set has no conditions, because members keep their certificates', () => {
     const frozen = set(is('Unknown', 'FatalError', ''));
     const valid = quorum(is('True', 'CertificatesValid', ''));
-    assert.equal(condition(composed({ ...world, observed: { ...frozen, ...valid } })), 'True CertificatesValid');
+    assert.equal(condition(composed({ ...environment, observed: { ...frozen, ...valid } })), 'True CertificatesValid');
     const missing = quorum(is('False', 'SecretMissing', 'see Secret demo-server-tls'));
-    assert.match(condition(composed({ ...world, observed: { ...frozen, ...missing } })), /^False CertificateNotIssued/);
+    assert.match(
+      condition(composed({ ...environment, observed: { ...frozen, ...missing } })),
+      /^False CertificateNotIssued/,
+    );
   });
 
   test('has the result of the runtime once all certificates are issued', () => {
     const found = is('False', 'CertificateExpired', 'see Secret mine');
-    assert.match(condition(composed({ ...world, observed: set(issued) })), /^Unknown NotReported/);
+    assert.match(condition(composed({ ...environment, observed: set(issued) })), /^Unknown NotReported/);
     const observed = { ...set(issued), ...quorum(found) };
-    assert.equal(condition(composed({ ...world, observed })), 'False CertificateExpired see Secret mine');
+    assert.equal(condition(composed({ ...environment, observed })), 'False CertificateExpired see Secret mine');
     assert.equal(
       condition(composed({ tls: OWN, observed: quorum(found) })),
       'False CertificateExpired see Secret mine',
@@ -415,8 +418,8 @@ describe('the condition CertificatesValid of a claim', () => {
 });
 
 describe('the ConfigMap with which applications connect', () => {
-  const connection = (world: World): { data: Record<string, string>; ready: string | undefined } => {
-    const { resource, ready: is } = composed(world).desired?.resources?.connection ?? {};
+  const connection = (environment: Environment): { data: Record<string, string>; ready: string | undefined } => {
+    const { resource, ready: is } = composed(environment).desired?.resources?.connection ?? {};
     return { data: (resource as { data: Record<string, string> }).data, ready: is };
   };
   const CA = '-----BEGIN CERTIFICATE-----\nMIIB\n-----END CERTIFICATE-----\n';
@@ -443,8 +446,8 @@ describe('the ConfigMap with which applications connect', () => {
   });
 
   test('keeps the http URL for a running cluster until every member serves TLS', () => {
-    const world = { tls: OWN, status: running };
-    assert.equal(connection({ ...world, observed: { quorum: quorum({}) } }).data.endpoints, HTTP);
-    assert.equal(connection({ ...world, observed: { quorum: quorum({ clientCA: CA }) } }).data.endpoints, HTTPS);
+    const environment = { tls: OWN, status: running };
+    assert.equal(connection({ ...environment, observed: { quorum: quorum({}) } }).data.endpoints, HTTP);
+    assert.equal(connection({ ...environment, observed: { quorum: quorum({ clientCA: CA }) } }).data.endpoints, HTTPS);
   });
 });

@@ -3,7 +3,7 @@
 import type { EtcdCertificateSet } from '../../api/generated/etcdcertificateset.gen.ts';
 import { certificateName, connectionName, inUseName } from '../../api/names.ts';
 import { accepted } from '../composing/accepted.ts';
-import { claimOf, quoted, record, Unrenderable } from '../composing/claim.ts';
+import { parseCluster, quoted, record, Unrenderable } from '../composing/cluster.ts';
 import { isTrue } from '../composing/conditions.ts';
 import type { Compose, Resource, RunFunctionRequest } from '../composing/exchange.ts';
 import { renderable, respond } from '../composing/response.ts';
@@ -18,13 +18,14 @@ import { exposed } from './exposed.ts';
 
 export const composeTls: Compose = renderable((request) => {
   renderVersionOf(request);
-  const { claim } = accepted(request, claimOf(request));
-  const set = certificateSetOf(claim, clusterDomain(request));
-  const consumer = certificateName(claim.name, 'consumer');
+  const { etcdCluster: cluster } = accepted(request, parseCluster(request));
+  const set = certificateSetOf(cluster, clusterDomain(request));
+  const consumer = certificateName(cluster.name, 'consumer');
   const hasConsumer = set?.spec.certificates.some(({ name }) => name === consumer) === true;
-  const conditions = [certificatesValid(request, claim, { issues: set !== undefined }), exposed(request, claim)].filter(
-    (condition) => condition !== undefined,
-  );
+  const conditions = [
+    certificatesValid(request, cluster, { issues: set !== undefined }),
+    exposed(request, cluster),
+  ].filter((condition) => condition !== undefined);
   const before = record(request.desired?.composite?.resource);
   return respond(request, {
     composite: {
@@ -33,19 +34,19 @@ export const composeTls: Compose = renderable((request) => {
         status: {
           ...record(before.status),
           connection: {
-            configMapName: connectionName(claim.name),
-            ...(hasConsumer ? { secretName: inUseName(claim.name, 'consumer') } : {}),
+            configMapName: connectionName(cluster.name),
+            ...(hasConsumer ? { secretName: inUseName(cluster.name, 'consumer') } : {}),
           },
         },
       },
     },
     resources: {
       ...(set === undefined ? {} : { [CERTIFICATES_KEY]: certificateSet(request, set) }),
-      [CONNECTION_KEY]: connection(request, claim),
+      [CONNECTION_KEY]: connection(request, cluster),
     },
     ...(set === undefined ? {} : { requirements: { resources: { [CERT_MANAGER_REQUIRED]: certManagerRequirement } } }),
     ...(conditions.length === 0 ? {} : { conditions }),
-    ttlSeconds: ttlSeconds(request, claim),
+    ttlSeconds: ttlSeconds(request, cluster),
   });
 });
 

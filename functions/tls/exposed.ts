@@ -1,7 +1,7 @@
 /** The condition Exposed: who can get around the TLS and the passwords that the claim asks for. */
 import { checksNames } from '../../api/allowed-names.ts';
 import type { Reason } from '../../api/reasons.ts';
-import type { Claim } from '../composing/claim.ts';
+import type { Cluster } from '../composing/cluster.ts';
 import { conditionOf } from '../composing/conditions.ts';
 import type { Condition, RunFunctionRequest } from '../composing/exchange.ts';
 import { hasExisted, quorumOf } from '../composing/settling.ts';
@@ -10,7 +10,7 @@ import { isShared } from '../composing/shared-issuer.ts';
 type Gap = { readonly reason: Reason; readonly message: string };
 
 /** The gaps, the worst first. Nothing is refused for them, since such claims have always been accepted. */
-const gapsOf = ({ spec, version }: Claim): readonly Gap[] => {
+const gapsOf = ({ spec, version }: Cluster): readonly Gap[] => {
   const { client, peer } = spec.tls ?? {};
   const clients = client?.certManager?.operatorClientIssuerRef;
   const peers = peer?.certManager?.issuerRef;
@@ -49,19 +49,20 @@ const gapsOf = ({ spec, version }: Claim): readonly Gap[] => {
 };
 
 /** Undefined without TLS: such a claim asks for no protection. TLS is never removed again, so the condition cannot get stuck. */
-export const exposed = (request: RunFunctionRequest, claim: Claim): Condition | undefined => {
-  if (claim.spec.tls?.client === undefined && claim.spec.tls?.peer === undefined) return undefined;
+export const exposed = (request: RunFunctionRequest, cluster: Cluster): Condition | undefined => {
+  if (cluster.spec.tls?.client === undefined && cluster.spec.tls?.peer === undefined) return undefined;
   const quorum = quorumOf(request);
   const enforced = conditionOf(quorum, 'SecurityEnforced');
-  const gaps = [...gapsOf(claim), ...(enforced?.status === 'False' ? [enforced] : [])];
+  const gaps = [...gapsOf(cluster), ...(enforced?.status === 'False' ? [enforced] : [])];
   const [worst] = gaps;
   if (worst !== undefined) {
     const message = gaps.map((gap) => gap.message).join('. ');
     return { type: 'Exposed', status: 'True', reason: worst.reason, message };
   }
   // The report of the runtime may be older than the spec. A cluster that has never run has no member without TLS.
-  const isAuthPending = claim.spec.auth?.enabled === true && claim.replicas > 0 && quorum?.status?.authEnabled !== true;
-  return isAuthPending || (enforced === undefined && hasExisted(quorum, claim))
+  const isAuthPending =
+    cluster.spec.auth?.enabled === true && cluster.replicas > 0 && quorum?.status?.authEnabled !== true;
+  return isAuthPending || (enforced === undefined && hasExisted(quorum, cluster))
     ? {
         type: 'Exposed',
         status: 'Unknown',

@@ -55,7 +55,7 @@ const pemText = async (pem: Pem | undefined): Promise<string | undefined> => {
 };
 
 /** A few requests at once are faster than one after the other. Each further connection costs a TLS handshake. */
-const MOST_CONNECTIONS = 3;
+const MAX_CONNECTIONS = 3;
 
 const proxyOf = ({ proxy }: Login, env: NodeJS.ProcessEnv): NodeJS.ProcessEnv | undefined => {
   if (proxy === undefined) return env.HTTPS_PROXY || env.https_proxy ? env : undefined;
@@ -73,7 +73,7 @@ const credentialsFor = async (login: Login, env: NodeJS.ProcessEnv, canAsk: bool
     token !== undefined ? `Bearer ${token}` : login.basic !== undefined ? `Basic ${login.basic}` : undefined;
   const options = {
     keepAlive: true,
-    maxSockets: MOST_CONNECTIONS,
+    maxSockets: MAX_CONNECTIONS,
     ...present({ proxyEnv: proxyOf(login, env) }),
   };
   const tls = present({

@@ -36,14 +36,14 @@ export const runKubectl = async (
 };
 
 /** A Pod may send without end. */
-const MOST_CHARACTERS = 1_000_000;
-const LONGEST_MS = 15_000;
+const MAX_CHARACTERS = 1_000_000;
+const MAX_DURATION_MS = 15_000;
 
 /** What kubectl prints, also if it fails after that. Undefined if it fails before. The person does not see its errors. */
 export const readKubectl = async (args: readonly string[], signal: AbortSignal): Promise<string | undefined> => {
   const child = spawn('kubectl', args, {
     stdio: ['ignore', 'pipe', 'ignore'],
-    signal: AbortSignal.any([signal, AbortSignal.timeout(LONGEST_MS)]),
+    signal: AbortSignal.any([signal, AbortSignal.timeout(MAX_DURATION_MS)]),
   });
   const code = new Promise((resolve) => child.once('close', resolve));
   // Without a listener, a program that cannot be started would end this one.
@@ -52,7 +52,7 @@ export const readKubectl = async (args: readonly string[], signal: AbortSignal):
   try {
     for await (const chunk of child.stdout.setEncoding('utf8')) {
       said += chunk;
-      if (said.length <= MOST_CHARACTERS) continue;
+      if (said.length <= MAX_CHARACTERS) continue;
       child.kill();
       return undefined;
     }
@@ -68,7 +68,7 @@ export const askKubectl = async (
   input: string,
   signal: AbortSignal,
 ): Promise<{ readonly said: string; readonly complaint: string }> => {
-  const child = spawn('kubectl', args, { signal: AbortSignal.any([signal, AbortSignal.timeout(LONGEST_MS)]) });
+  const child = spawn('kubectl', args, { signal: AbortSignal.any([signal, AbortSignal.timeout(MAX_DURATION_MS)]) });
   const failed = new Promise<never>((_, reject) => child.once('error', reject));
   // kubectl may end before it has read everything. What it says then counts.
   child.stdin.on('error', () => {});

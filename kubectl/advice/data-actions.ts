@@ -124,7 +124,7 @@ export const chooseData: Offer = (subject, kubectl) => {
     : watch({ ...subject, member: undefined }, kubectl);
 };
 
-export const unknownMember: Offer = ({ cluster, details }, kubectl) => {
+export const inspectUnknownMember: Offer = ({ cluster, details }, kubectl) => {
   const id = removableMemberID(details);
   return [
     {

@@ -63,11 +63,11 @@ const troublesText = (page: Page, explanation: ClusterExplanation, now: number):
 /** The runtime's own note. What the condition has said already is not repeated. */
 const decisionText = (page: Page, { at, decision, waitsFor }: ClusterExplanation): string[] => {
   if (decision === undefined) return [];
-  const { rule = '?', seen = '?', next = '?' } = decision;
+  const { rule = '?', seen: observed = '?', next = '?' } = decision;
   const who = [rule, ago(Date.parse(at), decision.at)].filter((part) => part !== undefined).join(', ');
   // "Settled" means that there is no next step.
   const isSaid = next === 'Settled' || (waitsFor !== undefined && next.endsWith(waitsFor.message));
-  return labelled(page, 'Rule', [`${who}, which saw: ${seen}`, ...(isSaid ? [] : [`and decided: ${next}`])], 'dim');
+  return labelled(page, 'Rule', [`${who}, which saw: ${observed}`, ...(isSaid ? [] : [`and decided: ${next}`])], 'dim');
 };
 
 const eventsText = (page: Page, { events }: ClusterExplanation, now: number): string[] =>

@@ -4,9 +4,9 @@ import { describe, it } from 'node:test';
 import type { Event } from 'kubernetes-types/core/v1.js';
 import { resources } from '../../runtime/ports/kube.ts';
 import { openStage, type Stage } from '../../test/controllers/stage.ts';
-import { formedWithTls } from '../../test/controllers/tls-secrets.ts';
+import { bootstrappedWithTls } from '../../test/controllers/tls-secrets.ts';
 import { readCluster } from '../cli/read.ts';
-import { known, type SeenCauses } from '../cluster/observed.ts';
+import { known, type ObservedCauses } from '../cluster/observed.ts';
 import type { Kubectl } from './actions.ts';
 import { type ClusterExplanation, explanationOf } from './explain.ts';
 import { explanationText } from './explain-text.ts';
@@ -15,13 +15,13 @@ const kubectl: Kubectl = (rest, namespace = 'team-a') =>
   `kubectl ${rest}${namespace === null ? '' : ` -n ${namespace}`}`;
 const page = { width: 100, colours: false };
 
-const explained = async (stage: Stage, causes: Partial<SeenCauses> = {}): Promise<ClusterExplanation> => {
+const explained = async (stage: Stage, causes: Partial<ObservedCauses> = {}): Promise<ClusterExplanation> => {
   const reader = { kube: stage.server.kube, signal: new AbortController().signal, deadlineMs: undefined };
-  const seen = await readCluster(reader, 'team-a', 'demo', stage.clock.now);
-  return explanationOf(seen, { events: known([]), runtimeSeenAt: known(undefined), ...causes }, kubectl);
+  const observed = await readCluster(reader, 'team-a', 'demo', stage.clock.now);
+  return explanationOf(observed, { events: known([]), runtimeSeenAt: known(undefined), ...causes }, kubectl);
 };
 
-const formed = async (): Promise<Stage> => {
+const bootstrapped = async (): Promise<Stage> => {
   const stage = openStage();
   stage.apply({});
   await stage.settled();
@@ -32,7 +32,7 @@ const commands = ({ actions }: ClusterExplanation): string[] => actions.map(({ c
 
 describe('explain', () => {
   it('says that there is nothing to do', async () => {
-    const stage = await formed();
+    const stage = await bootstrapped();
     const found = await explained(stage);
     assert.equal(found.state, 'Healthy');
     assert.match(explanationText(page, found), /There is nothing that you have to do\./);
@@ -42,7 +42,7 @@ describe('explain', () => {
 
   it('shows the TLS error and leads to the certificates, not to the network, if a handshake fails', async () => {
     const stage = openStage();
-    await formedWithTls(stage);
+    await bootstrappedWithTls(stage);
     for (const { metadata } of stage.pods) {
       const url = stage.kubelet.clientURL(metadata.name);
       stage.etcd.refuseHandshakes(url, 'unable to get issuer certificate');
@@ -58,7 +58,7 @@ describe('explain', () => {
   });
 
   it('names the member on a lost node, and the way to have it replaced at once', async () => {
-    const stage = await formed();
+    const stage = await bootstrapped();
     stage.kubelet.loseNode('node-1');
     await stage.pass(90_000);
     const found = await explained(stage);
@@ -73,7 +73,7 @@ describe('explain', () => {
   });
 
   it('tells how to give data up only if the runtime does, in a part of its own, and never as a command', async () => {
-    const stage = await formed();
+    const stage = await bootstrapped();
     stage.kubelet.loseNode('node-1');
     stage.kubelet.loseNode('node-2');
     await stage.pass(30_000);
@@ -98,7 +98,7 @@ describe('explain', () => {
   });
 
   it('explains the lost quorum after the loss of two volumes, and not a single member', async () => {
-    const stage = await formed();
+    const stage = await bootstrapped();
     for (const ordinal of [0, 1]) {
       const { name } = stage.podOf(ordinal).metadata;
       stage.remove(resources.persistentvolumeclaims, name);
@@ -114,19 +114,19 @@ describe('explain', () => {
   });
 
   it('says what to correct in a claim that is refused, and where it is kept', async () => {
-    const stage = await formed();
+    const stage = await bootstrapped();
     stage.edit({ version: '3.4.1' });
     await stage.pass(20_000);
-    const { claim } = stage;
-    assert.ok(claim !== undefined);
+    const { etcdCluster } = stage;
+    assert.ok(etcdCluster !== undefined);
     const tracked = {
       'argocd.argoproj.io/tracking-id': 'etcd-prod:etcd-operator.cozystack.io/EtcdCluster:team-a/demo',
     };
     const reader = { kube: stage.server.kube, signal: new AbortController().signal, deadlineMs: undefined };
-    const seen = await readCluster(reader, 'team-a', 'demo', stage.clock.now);
-    const kept = known({ ...claim, metadata: { ...claim.metadata, annotations: tracked } });
+    const observed = await readCluster(reader, 'team-a', 'demo', stage.clock.now);
+    const kept = known({ ...etcdCluster, metadata: { ...etcdCluster.metadata, annotations: tracked } });
     const causes = { events: known([]), runtimeSeenAt: known(undefined) };
-    const found = explanationOf({ ...seen, claim: kept }, causes, kubectl);
+    const found = explanationOf({ ...observed, etcdCluster: kept }, causes, kubectl);
     assert.equal(found.state, 'NeedsAction');
     assert.equal(found.serving, true);
     assert.equal(found.waitsFor?.reason, 'UpgradeRefused');
@@ -136,7 +136,7 @@ describe('explain', () => {
   });
 
   it('begins with the runtime if it does not work', async () => {
-    const stage = await formed();
+    const stage = await bootstrapped();
     const seenAt = (ms: number) => ({ runtimeSeenAt: known(new Date(stage.clock.now() - ms).toISOString()) });
     assert.equal((await explained(stage, seenAt(10_000))).runtimeProblem, undefined);
     const found = await explained(stage, seenAt(900_000));
@@ -146,7 +146,7 @@ describe('explain', () => {
   });
 
   it('shows the latest events, and one that the claim repeats only once', async () => {
-    const stage = await formed();
+    const stage = await bootstrapped();
     const event = (minutes: number, kind: string, name: string, message: string, reason = 'NodeLost'): Event => ({
       metadata: {},
       involvedObject: { kind, name },

@@ -6,7 +6,7 @@ import { present } from '../../api/present.ts';
 import { REASONS, type Reason } from '../../api/reasons.ts';
 import { type Consent, recoveryOptions } from '../cluster/details.ts';
 import type { Cause, State } from '../cluster/health.ts';
-import { ifKnown, missingIn, type NotShown, type SeenCauses, type SeenCluster } from '../cluster/observed.ts';
+import { ifKnown, missingIn, type NotShown, type ObservedCauses, type ObservedCluster } from '../cluster/observed.ts';
 import { restoreRemarks } from '../cluster/restore-remarks.ts';
 import { type ClusterStatus, OUTPUT_VERSION, statusOf } from '../cluster/status.ts';
 import { unheardMembers } from '../cluster/unreachable.ts';
@@ -78,7 +78,7 @@ export const keeperOf = ({ labels = {}, annotations = {} }: ObjectMeta): string 
 const timeOf = ({ lastTimestamp, eventTime, firstTimestamp, metadata }: Event): string =>
   lastTimestamp ?? eventTime ?? firstTimestamp ?? metadata?.creationTimestamp ?? '';
 
-const MOST_EVENTS = 8;
+const MAX_EVENTS = 8;
 
 /** What the operator did, and what went wrong elsewhere. The rest is the daily work of Kubernetes and Crossplane. */
 const isTelling = ({ type, reason = '', involvedObject }: Event): boolean =>
@@ -97,7 +97,7 @@ const happened = (events: readonly Event[], said: string): Happened[] => {
   const shown: Happened[] = [];
   for (const event of sorted) {
     const { involvedObject, type = '', reason = '', message = '', count = 1 } = event;
-    if (shown.length === MOST_EVENTS) break;
+    if (shown.length === MAX_EVENTS) break;
     const about = `${involvedObject.kind ?? '?'}/${involvedObject.name ?? '?'}`;
     const isSame = (one: Happened): boolean =>
       reason === PROBE_FAILED ? one.about === about : gist(one.message).endsWith(gist(message));
@@ -112,7 +112,7 @@ const unique = <T>(items: readonly T[], key: (item: T) => string): T[] => [
 ];
 
 /** More would hide the first ones, which matter most. */
-const MOST_ACTIONS = 5;
+const MAX_ACTIONS = 5;
 
 const troublesOf = ({ members = [], state, waitsFor }: ClusterStatus): Trouble[] => {
   const noneIsReplaced =
@@ -140,7 +140,7 @@ const culpritOf = (cause: Cause, troubles: readonly Trouble[]): Trouble | undefi
   troubles.find(({ member, reason }) => reason === cause.reason || cause.details?.members?.includes(member) === true);
 
 const remediesOf = (
-  seen: SeenCluster,
+  observed: ObservedCluster,
   status: ClusterStatus,
   troubles: readonly Trouble[],
   kubectl: Kubectl,
@@ -156,8 +156,8 @@ const remediesOf = (
     formerVersion,
     mostLostData,
     isOnlyMember: members.length === 1,
-    volumeSize: ifKnown(seen.claim)?.spec.storage?.size,
-    isBootstrapRestore: status.clusterID === undefined && ifKnown(seen.quorum)?.spec.restore !== undefined,
+    volumeSize: ifKnown(observed.etcdCluster)?.spec.storage?.size,
+    isBootstrapRestore: status.clusterID === undefined && ifKnown(observed.quorum)?.spec.restore !== undefined,
   };
   const ofMember = (trouble: Trouble): Remedy => remedyFor(trouble.reason, { ...about, ...trouble }, kubectl);
   // The condition often only repeats what a member says. Then the commands are about that member.
@@ -174,18 +174,22 @@ const remediesOf = (
   return [{ ...ofCluster, actions }, ...others.map(ofMember)];
 };
 
-export const explanationOf = (seen: SeenCluster, causes: SeenCauses, kubectl: Kubectl): ClusterExplanation => {
-  const status = statusOf(seen);
+export const explanationOf = (
+  observed: ObservedCluster,
+  causes: ObservedCauses,
+  kubectl: Kubectl,
+): ClusterExplanation => {
+  const status = statusOf(observed);
   const { name, namespace, at, state, sentence, waitsFor } = status;
   const troubles = troublesOf(status);
-  const claim = ifKnown(seen.claim);
-  const decision = ifKnown(seen.quorum)?.status?.decision;
-  const silent = runtimeProblem(seen.now, ifKnown(causes.runtimeSeenAt));
+  const etcdCluster = ifKnown(observed.etcdCluster);
+  const decision = ifKnown(observed.quorum)?.status?.decision;
+  const silent = runtimeProblem(observed.now, ifKnown(causes.runtimeSeenAt));
   const about = { cluster: name, serving: status.serving };
   const remedies: Remedy[] = [
     ...(silent === undefined ? [] : [remedyFor('NotReported', about, kubectl)]),
-    ...restoreRemarks(seen).map(({ purpose, command }) => ({ actions: [{ purpose, command: kubectl(command) }] })),
-    ...remediesOf(seen, status, troubles, kubectl),
+    ...restoreRemarks(observed).map(({ purpose, command }) => ({ actions: [{ purpose, command: kubectl(command) }] })),
+    ...remediesOf(observed, status, troubles, kubectl),
   ];
   const consents = recoveryOptions(waitsFor?.details);
   return {
@@ -207,10 +211,10 @@ export const explanationOf = (seen: SeenCluster, causes: SeenCauses, kubectl: Ku
     actions: unique(
       remedies.flatMap(({ actions }) => actions),
       ({ command }) => command,
-    ).slice(0, MOST_ACTIONS),
+    ).slice(0, MAX_ACTIONS),
     consents,
-    unheard: unheardMembers(seen, troubles, consents),
-    ...present({ keptBy: claim === undefined ? undefined : keeperOf(claim.metadata) }),
+    unheard: unheardMembers(observed, troubles, consents),
+    ...present({ keptBy: etcdCluster === undefined ? undefined : keeperOf(etcdCluster.metadata) }),
     pages: unique(
       remedies.flatMap(({ page }) => (page === undefined ? [] : [page])),
       (page) => page,

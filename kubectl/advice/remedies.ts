@@ -33,6 +33,7 @@ import {
   chooseData,
   foreignObjects,
   growVolume,
+  inspectUnknownMember,
   makeRoom,
   pastRepairs,
   replaceRefused,
@@ -40,7 +41,6 @@ import {
   seeding,
   stillWrites,
   store,
-  unknownMember,
   volume,
 } from './data-actions.ts';
 
@@ -176,7 +176,7 @@ const GROUPS = [
     offer: all(describe, changedPod),
     page: `${PODS}#another-container-of-the-pod-fails`,
   },
-  { reasons: ['MemberListUnknownMember'], offer: unknownMember, page: 'docs/runbooks/unexpected-members.md' },
+  { reasons: ['MemberListUnknownMember'], offer: inspectUnknownMember, page: 'docs/runbooks/unexpected-members.md' },
   { reasons: ['RepairDelayed'], offer: describe, page: DATA },
   { reasons: ['ForeignMembers'], offer: foreignObjects, page: 'docs/guides/migration.md' },
   { reasons: ['TakeoverBlocked', 'TakeoverConsent'], offer: edit('takeover'), page: 'docs/guides/migration.md' },

@@ -10,9 +10,9 @@ import { describe, it } from 'node:test';
 import type { Decision } from '../../runtime/core/plan.ts';
 import { memberStatus } from '../../runtime/core/report/member-report.ts';
 import { quorumStatus } from '../../runtime/core/report/report.ts';
-import { decisionsIn } from '../../test/scenarios/story.ts';
+import { decisionsIn } from '../../test/scenarios/runner.ts';
 import { removableMemberID } from '../cluster/details.ts';
-import { ifKnown, known, type SeenCluster } from '../cluster/observed.ts';
+import { ifKnown, known, type ObservedCluster } from '../cluster/observed.ts';
 import { recoveryOf } from '../commands/recover/model.ts';
 import { retryOf } from '../commands/replace/retry.ts';
 import { explanationOf } from './explain.ts';
@@ -20,19 +20,19 @@ import { explanationOf } from './explain.ts';
 const kubectl = (rest: string): string => `kubectl ${rest}`;
 
 /** The objects that the plugin would read after this decision. */
-const clusterAfter = (decision: Decision): SeenCluster => {
-  const { situation } = decision;
-  const { cluster: name, namespace, now } = situation.seen;
+const clusterAfter = (decision: Decision): ObservedCluster => {
+  const { clusterState } = decision;
+  const { cluster: name, namespace, now } = clusterState.observed;
   const quorum = {
     metadata: { name },
-    spec: situation.quorum?.spec,
-    status: quorumStatus(decision)?.status ?? situation.quorum?.status,
+    spec: clusterState.quorum?.spec,
+    status: quorumStatus(decision)?.status ?? clusterState.quorum?.status,
   };
-  const members = situation.slots.map((slot) => ({
+  const members = clusterState.slots.map((slot) => ({
     metadata: { name: slot.member.name },
-    status: memberStatus(situation, slot) ?? slot.member.status,
+    status: memberStatus(clusterState, slot) ?? slot.member.status,
   }));
-  const pods = situation.slots.flatMap(({ pod }) =>
+  const pods = clusterState.slots.flatMap(({ pod }) =>
     pod === undefined
       ? []
       : {
@@ -41,7 +41,7 @@ const clusterAfter = (decision: Decision): SeenCluster => {
           status: { conditions: [{ type: 'Ready', status: pod.ready ? 'True' : 'False' }] },
         },
   );
-  const none = { claim: known(undefined), snapshots: known([]), restores: known([]) };
+  const none = { etcdCluster: known(undefined), snapshots: known([]), restores: known([]) };
   return {
     name,
     namespace,
@@ -50,7 +50,7 @@ const clusterAfter = (decision: Decision): SeenCluster => {
     members: known(members),
     pods: known(pods),
     ...none,
-  } as unknown as SeenCluster;
+  } as unknown as ObservedCluster;
 };
 
 const directory = join(import.meta.dirname, '../../test/scenarios');
@@ -58,15 +58,15 @@ const states = readdirSync(directory)
   .filter((file) => file.endsWith('.txt'))
   .flatMap((file) =>
     decisionsIn(readFileSync(join(directory, file), 'utf8'))
-      .filter(({ decision }) => decision.situation.quorum !== undefined)
+      .filter(({ decision }) => decision.clusterState.quorum !== undefined)
       .map(({ directive, decision }) => ({ where: `${file}: ${directive}`, cluster: clusterAfter(decision) })),
   );
 
-const explain = (cluster: SeenCluster) =>
+const explain = (cluster: ObservedCluster) =>
   explanationOf(cluster, { events: known([]), runtimeSeenAt: known(undefined) }, kubectl);
 
 /** Everything that `explain`, `recover`, `retry` and `ctl` recommend or allow. */
-const adviceFor = (cluster: SeenCluster) => {
+const adviceFor = (cluster: ObservedCluster) => {
   const explanation = explain(cluster);
   const { state, waitsFor, meaning, actions, pages, consents, unheard } = explanation;
   return {
@@ -77,13 +77,13 @@ const adviceFor = (cluster: SeenCluster) => {
   };
 };
 
-const lostNodeMessages = (cluster: SeenCluster): string[] =>
+const lostNodeMessages = (cluster: ObservedCluster): string[] =>
   explain(cluster).troubles.flatMap(({ reason, message }) => (reason === 'NodeLost' ? message : []));
 
-const transform = (cluster: SeenCluster, replace: (key: string, value: unknown) => unknown): SeenCluster =>
+const transform = (cluster: ObservedCluster, replace: (key: string, value: unknown) => unknown): ObservedCluster =>
   JSON.parse(JSON.stringify(cluster, replace));
 
-const reworded = (cluster: SeenCluster, text: string): SeenCluster =>
+const reworded = (cluster: ObservedCluster, text: string): ObservedCluster =>
   transform(cluster, (key, value) =>
     key === 'message' || key === 'messageWithoutReplacement' || key === 'next'
       ? `${text} (${createHash('sha256').update(String(value)).digest('hex').slice(0, 8)})`

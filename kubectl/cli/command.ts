@@ -13,7 +13,7 @@ import { Problem } from './problem.ts';
 export type Output = 'text' | 'json' | 'yaml';
 
 /** Everything that a command needs from the process, injected so that tests can replace it. */
-export type Surroundings = {
+export type CommandContext = {
   readonly page: Page;
   readonly output: Output;
   /** Whether stdout is a terminal that supports clearing the screen. */
@@ -83,14 +83,14 @@ export type Command = {
   /** Help text printed after the options, such as exit codes and examples. */
   readonly more?: string;
   /** Returns the exit code. */
-  run(around: Surroundings, given: Given): Promise<number>;
+  run(ctx: CommandContext, given: Given): Promise<number>;
 };
 
 type Reporting<R extends object> = {
   /** Collects the report. `-o json` prints it as is, so its shape must stay backward compatible. */
-  report(around: Surroundings, given: Given): Promise<R>;
+  report(ctx: CommandContext, given: Given): Promise<R>;
   /** Renders the report as text. Control characters have already been removed from it. */
-  text(page: Page, report: R, around: Surroundings, given: Given): Promise<string> | string;
+  text(page: Page, report: R, ctx: CommandContext, given: Given): Promise<string> | string;
   /** The exit code is independent of the output format, because scripts rely on both. */
   exitCode(report: R): ExitCode;
 };
@@ -107,13 +107,13 @@ const CLEAR = '\u001b[H\u001b[2J';
  * Waits for the poll interval and polls again. Returns the last result on a transient error, so that an API server
  * restart does not terminate a watch.
  */
-export const lookAgain = async <T>(around: Surroundings, look: () => Promise<T>, last: T): Promise<T> => {
-  await around.pause(LOOK_EVERY_MS);
+export const lookAgain = async <T>(ctx: CommandContext, look: () => Promise<T>, last: T): Promise<T> => {
+  await ctx.pause(LOOK_EVERY_MS);
   try {
-    return around.signal.aborted ? last : await look();
+    return ctx.signal.aborted ? last : await look();
   } catch (error) {
     if (error instanceof Problem) throw error;
-    if (!around.signal.aborted) around.complain(`${error instanceof Error ? error.message : error}; trying again`);
+    if (!ctx.signal.aborted) ctx.complain(`${error instanceof Error ? error.message : error}; trying again`);
     return last;
   }
 };
@@ -123,24 +123,24 @@ const essence = (report: object): string => JSON.stringify(report, (key, value) 
 
 export const reporting =
   <R extends object>({ report, text, exitCode }: Reporting<R>): Command['run'] =>
-  async (around, given) => {
-    const { output, page, signal } = around;
-    const look = async (): Promise<R> => plain(await report(around, given));
+  async (ctx, given) => {
+    const { output, page, signal } = ctx;
+    const look = async (): Promise<R> => plain(await report(ctx, given));
     const show = async (found: R): Promise<string> =>
-      output === 'text' ? await text(page, found, around, given) : await formatted(output, found);
+      output === 'text' ? await text(page, found, ctx, given) : await formatted(output, found);
     let found = await look();
     if (given.options.watch !== true) {
-      around.print(await show(found));
+      ctx.print(await show(found));
       return exitCode(found);
     }
-    const redraws = around.redraws && output === 'text';
+    const redraws = ctx.redraws && output === 'text';
     let printed = '';
     while (!signal.aborted) {
       const news = essence(found);
-      if (redraws) around.print(`${CLEAR}${await show(found)}\n\nPress Ctrl-C to exit.`);
-      else if (news !== printed) around.print(await show(found));
+      if (redraws) ctx.print(`${CLEAR}${await show(found)}\n\nPress Ctrl-C to exit.`);
+      else if (news !== printed) ctx.print(await show(found));
       printed = news;
-      found = await lookAgain(around, look, found);
+      found = await lookAgain(ctx, look, found);
     }
     return exitCode(found);
   };

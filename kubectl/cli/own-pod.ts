@@ -1,7 +1,7 @@
 /** Runs a command in a Pod, which this program makes for that one command. */
 import type { Pod } from 'kubernetes-types/core/v1.js';
-import { isFault, resources } from '../../runtime/ports/kube.ts';
-import type { Connection, Surroundings } from './command.ts';
+import { isKubeError, resources } from '../../runtime/ports/kube.ts';
+import type { CommandContext, Connection } from './command.ts';
 import { Problem } from './problem.ts';
 import { refusal } from './task.ts';
 
@@ -25,15 +25,15 @@ const waitingFor = ({ status }: Pod): string => {
   return [reason, message].filter((part) => part !== undefined).join(': ') || 'Kubernetes has not started it';
 };
 
-const started = async ({ kube, namespace }: Connection, name: string, around: Surroundings): Promise<void> => {
-  const until = around.now() + START_MS;
+const started = async ({ kube, namespace }: Connection, name: string, ctx: CommandContext): Promise<void> => {
+  const until = ctx.now() + START_MS;
   for (;;) {
-    const pod = await kube.get({ resource: resources.pods, namespace, name }, { signal: around.signal });
+    const pod = await kube.get({ resource: resources.pods, namespace, name }, { signal: ctx.signal });
     if (pod?.status?.phase === 'Running') return;
-    if (pod === undefined || pod.status?.phase === 'Failed' || around.now() > until) {
+    if (pod === undefined || pod.status?.phase === 'Failed' || ctx.now() > until) {
       throw new Problem(`Pod ${name}, which this command needs, does not start: ${pod ? waitingFor(pod) : 'deleted'}`);
     }
-    await around.pause(LOOK_EVERY_MS);
+    await ctx.pause(LOOK_EVERY_MS);
   }
 };
 
@@ -41,23 +41,23 @@ const create = async ({ kube }: Connection, pod: Pod, why: string, signal: Abort
   try {
     return (await kube.create(resources.pods, pod, { signal })).metadata.name;
   } catch (error) {
-    if (!isFault(error, 'Forbidden')) throw error;
+    if (!isKubeError(error, 'Forbidden')) throw error;
     throw new Problem(`${why} ${refusal(error.message)}`);
   }
 };
 
 /** Makes a Pod for one command, and deletes it in any case. `why` explains the Pod to a person who may not make it. */
 export const runInOwnPod = async <T>(
-  around: Surroundings,
+  ctx: CommandContext,
   pod: Pod,
   why: string,
   run: (name: string) => Promise<T>,
 ): Promise<T> => {
-  const connection = await around.connect();
+  const connection = await ctx.connect();
   const { kube, namespace } = connection;
-  const name = await create(connection, pod, why, around.signal);
+  const name = await create(connection, pod, why, ctx.signal);
   try {
-    await started(connection, name, around);
+    await started(connection, name, ctx);
     return await run(name);
   } finally {
     // The Pod has to go after Ctrl-C, too. So Ctrl-C must not end this call.

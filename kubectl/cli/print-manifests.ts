@@ -1,8 +1,8 @@
 /** Prints objects that a person applies or puts into Git. */
-import type { Surroundings } from './command.ts';
+import type { CommandContext } from './command.ts';
 
 /** As documents of YAML, or as one list in JSON. `kubectl apply -f -` reads both. */
-export const printManifests = async ({ print, output }: Surroundings, objects: readonly object[]): Promise<void> => {
+export const printManifests = async ({ print, output }: CommandContext, objects: readonly object[]): Promise<void> => {
   if (output === 'json') {
     print(JSON.stringify({ apiVersion: 'v1', kind: 'List', items: objects }, undefined, 2));
     return;

@@ -40,7 +40,7 @@ export const stepsOf = ({ spec }: Composition): Installed['steps'] | undefined =
 export const readInstalled = async (
   { kube, signal, deadlineMs }: Reader,
   namespace: string,
-  claim: EtcdCluster | undefined,
+  etcdCluster: EtcdCluster | undefined,
   image: string | undefined,
 ): Promise<{ readonly installed: Installed; readonly notShown: readonly NotShown[] }> => {
   const options = { signal, deadlineMs };
@@ -58,13 +58,13 @@ export const readInstalled = async (
     ),
     attempt(what, `get namespace ${namespace}`, kube.get({ resource: resources.namespaces, name: namespace }, options)),
   ]);
-  const named = (claim?.spec as { crossplane?: { compositionRef?: { name?: string } } } | undefined)?.crossplane
+  const named = (etcdCluster?.spec as { crossplane?: { compositionRef?: { name?: string } } } | undefined)?.crossplane
     ?.compositionRef?.name;
   const all = (ifKnown(found) ?? []).filter(({ spec }) => spec.compositeTypeRef.kind === 'EtcdCluster');
   const composition = all.find(({ metadata }) => metadata.name === named) ?? all[0];
   const steps = composition === undefined ? undefined : stepsOf(composition);
   const missing = missingIn([policies, place]).slice(0, 1);
-  if (missing[0] !== undefined && claim?.status?.clusterID === undefined) {
+  if (missing[0] !== undefined && etcdCluster?.status?.clusterID === undefined) {
     throw new Problem(
       `It is not known whether the EtcdPolicies accept this new cluster, or which defaults they give it: ${missing[0].why}. Ask an administrator to run this command, or apply the EtcdCluster and check its condition Accepted.`,
     );

@@ -2,9 +2,9 @@
 import type { Event } from 'kubernetes-types/core/v1.js';
 import { LABELS, PLACEHOLDER_ROLE } from '../../api/names.ts';
 import {
-  isFault,
+  isKubeError,
   type Kube,
-  type KubeFaultReason,
+  type KubeErrorReason,
   type KubeObject,
   type Resource,
   resources,
@@ -12,17 +12,17 @@ import {
 } from '../../runtime/ports/kube.ts';
 import { RUNTIME, SYSTEM_NAMESPACE } from '../advice/actions.ts';
 import { type DeletedCluster, deletedClusters, untilWords } from '../cluster/deleted.ts';
-import { ifKnown, known, type Read, type SeenCauses, type SeenCluster } from '../cluster/observed.ts';
-import type { Connection, Surroundings } from './command.ts';
+import { ifKnown, known, type ObservedCauses, type ObservedCluster, type Read } from '../cluster/observed.ts';
+import type { CommandContext, Connection } from './command.ts';
 import { Problem } from './problem.ts';
 
 /** The requests for Pods in trouble are few, and an API server in trouble gets no more than these. */
-const MOST_PODS_ASKED = 3;
+const MAX_PODS_ASKED = 3;
 
 export type Reader = { readonly kube: Kube; readonly signal: AbortSignal; readonly deadlineMs: number | undefined };
 
 /** Reads over this connection until the person ends the command. */
-export const readerOf = ({ kube, deadlineMs }: Connection, { signal }: Surroundings): Reader => ({
+export const readerOf = ({ kube, deadlineMs }: Connection, { signal }: CommandContext): Reader => ({
   kube,
   signal,
   deadlineMs,
@@ -34,13 +34,13 @@ export const attempt = async <T>(what: string, right: string, work: Promise<T>):
     return known(await work);
   } catch (error) {
     // Without a connection or a login every request fails, so one clear message is better than seven gaps.
-    if (!isFault(error) || ENDS_ALL.includes(error.reason)) throw error;
+    if (!isKubeError(error) || ENDS_ALL.includes(error.reason)) throw error;
     const why = error.reason === 'Forbidden' ? `you lack the right to ${right}` : error.message;
     return { known: false, missing: { what, why } };
   }
 };
 
-const ENDS_ALL: readonly KubeFaultReason[] = ['Unavailable', 'Unauthorized', 'Cancelled'];
+const ENDS_ALL: readonly KubeErrorReason[] = ['Unavailable', 'Unauthorized', 'Cancelled'];
 
 const inNamespace = (namespace: string): string => `in namespace ${namespace}`;
 
@@ -53,10 +53,10 @@ export const readAll = async <T extends KubeObject>(
   try {
     return (await kube.list(resource, { namespace, signal, deadlineMs })).items;
   } catch (error) {
-    if (isFault(error, 'NotServed')) {
+    if (isKubeError(error, 'NotServed')) {
       throw new Problem(`This Kubernetes cluster has no ${resource.kind}s: the etcd operator is not installed here.`);
     }
-    if (isFault(error, 'Forbidden')) {
+    if (isKubeError(error, 'Forbidden')) {
       const where = namespace === undefined ? 'in all namespaces' : inNamespace(namespace);
       const hint = namespace === undefined ? ' Name one namespace that you may see, with -n.' : '';
       throw new Problem(`You lack the right to list ${resource.plural} ${where}.${hint}`);
@@ -78,7 +78,7 @@ export const readDeleted = (
   const found = kube.list(resources.persistentvolumeclaims, options).then(
     ({ items }) => deletedClusters(items),
     (error: unknown) => {
-      if (isFault(error, 'Forbidden')) return [];
+      if (isKubeError(error, 'Forbidden')) return [];
       throw error;
     },
   );
@@ -92,7 +92,7 @@ const absent = async (reader: Reader, namespace: string, name: string): Promise<
       `EtcdCluster ${name} in namespace ${namespace} was deleted. Its volumes stay ${untilWords(deleted)}: apply the same EtcdCluster again to get its data back. See docs/guides/deletion.md`,
     );
   }
-  const others = (await readClaims(reader, namespace)).map((claim) => claim.metadata.name);
+  const others = (await readClaims(reader, namespace)).map((etcdCluster) => etcdCluster.metadata.name);
   const known = others.length === 0 ? 'It has none at all.' : `It has: ${others.slice(0, 20).join(', ')}.`;
   return new Problem(
     `Namespace ${namespace} has no EtcdCluster ${name}. ${known} To see all namespaces: kubectl etcd status -A`,
@@ -109,7 +109,7 @@ export const readCluster = async (
   namespace: string,
   name: string,
   now: () => number,
-): Promise<SeenCluster> => {
+): Promise<ObservedCluster> => {
   const { kube, signal, deadlineMs } = reader;
   const options = { signal, deadlineMs };
   const where = inNamespace(namespace);
@@ -122,7 +122,7 @@ export const readCluster = async (
       kube.list(resource, { namespace, labelSelector, ...options }).then(({ items }) => items),
     );
   const labelled = `${LABELS.cluster}=${name}`;
-  const [claim, quorum, members, pods, snapshots, restores] = await Promise.all([
+  const [etcdCluster, quorum, members, pods, snapshots, restores] = await Promise.all([
     get(resources.etcdclusters, 'what the claim asks for'),
     get(resources.etcdquorums, 'what the operator does'),
     list(resources.etcdmembers, 'the members', labelled),
@@ -130,15 +130,15 @@ export const readCluster = async (
     list(resources.etcdsnapshots, 'snapshots'),
     list(resources.etcdrestores, 'whether a restore is under way'),
   ]);
-  if (!claim.known && !quorum.known) {
-    throw new Problem(`Cluster ${name} cannot be read: ${claim.missing.why}, and ${quorum.missing.why}.`);
+  if (!etcdCluster.known && !quorum.known) {
+    throw new Problem(`Cluster ${name} cannot be read: ${etcdCluster.missing.why}, and ${quorum.missing.why}.`);
   }
-  if (ifKnown(claim) === undefined && ifKnown(quorum) === undefined) throw await absent(reader, namespace, name);
+  if (ifKnown(etcdCluster) === undefined && ifKnown(quorum) === undefined) throw await absent(reader, namespace, name);
   return {
     name,
     namespace,
     now: now(),
-    claim,
+    etcdCluster,
     quorum,
     members,
     pods,
@@ -150,12 +150,12 @@ export const readCluster = async (
 /** What `explain` needs in addition. `pods` are those of members in trouble. */
 export const readCauses = async (
   { kube, signal, deadlineMs }: Reader,
-  { namespace, name }: SeenCluster,
+  { namespace, name }: ObservedCluster,
   pods: readonly string[],
-): Promise<SeenCauses> => {
+): Promise<ObservedCauses> => {
   const options = { signal, deadlineMs };
   // A Pod and its volume have the same name, so one request brings the events of both.
-  const about = [name, ...pods.slice(0, MOST_PODS_ASKED)].map(
+  const about = [name, ...pods.slice(0, MAX_PODS_ASKED)].map(
     async (one): Promise<Event[]> =>
       (await kube.list(resources.events, { namespace, fieldSelector: `involvedObject.name=${one}`, ...options })).items,
   );
@@ -178,7 +178,7 @@ export const readCauses = async (
 /** Adds the events of all members that Kubernetes stopped, also of Pods that are gone. One request brings those of a namespace. */
 export const withStops = async (
   { kube, signal, deadlineMs }: Reader,
-  { namespace, name }: SeenCluster,
+  { namespace, name }: ObservedCluster,
   events: Read<readonly Event[]>,
 ): Promise<Read<readonly Event[]>> => {
   if (!events.known) return events;

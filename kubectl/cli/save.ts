@@ -2,10 +2,10 @@
 import { existsSync } from 'node:fs';
 import { open, rename, rm, writeFile } from 'node:fs/promises';
 import { resolve } from 'node:path';
-import type { Surroundings } from './command.ts';
+import type { CommandContext } from './command.ts';
 import { Problem } from './problem.ts';
 
-export const save: Surroundings['save'] = async (name, content) => {
+export const save: CommandContext['save'] = async (name, content) => {
   const path = resolve(name);
   if (existsSync(path)) throw new Problem(`${path} exists already, and stays as it is. Move it away first.`);
   const part = `${path}.${process.pid}.part`;

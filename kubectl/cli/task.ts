@@ -2,12 +2,12 @@
  * Commands that request an operation from the operator and wait for it to finish. {@link task} handles the confirmation
  * prompt, `--yes`, `-o`, exit codes and resuming. The operator does the work, so it continues if the plugin exits.
  */
-import { isFault } from '../../runtime/ports/kube.ts';
+import { isKubeError } from '../../runtime/ports/kube.ts';
 import { STAGE_CODES, type Staged } from '../advice/progress.ts';
 import { stagedText } from '../advice/progress-text.ts';
 import type { ExitCode } from '../cluster/health.ts';
 import { type Page, plain } from '../util/terminal.ts';
-import { type Command, formatted, type Given, lookAgain, type Surroundings } from './command.ts';
+import { type Command, type CommandContext, formatted, type Given, lookAgain } from './command.ts';
 import { Problem } from './problem.ts';
 
 export const TASK_CODES_TEXT = `
@@ -35,7 +35,7 @@ export type Prepared<R extends Staged> = {
 };
 
 type Task<R extends Staged> = {
-  prepare(around: Surroundings, given: Given): Promise<Prepared<R>>;
+  prepare(ctx: CommandContext, given: Given): Promise<Prepared<R>>;
   /**
    * Renders the summary shown before the operation starts, from a report without control characters. If it returns
    * undefined, the report's `says` is printed instead.
@@ -43,10 +43,10 @@ type Task<R extends Staged> = {
   text?(page: Page, report: R): string | undefined;
 };
 
-const agrees = async (around: Surroundings, given: Given, { consent }: Prepared<Staged>): Promise<boolean> => {
+const agrees = async (ctx: CommandContext, given: Given, { consent }: Prepared<Staged>): Promise<boolean> => {
   if (consent === undefined || given.options.yes === true) return true;
-  if (!around.canAsk || around.output !== 'text') return false;
-  const answer = await around.ask(`\n${consent.question} (Enter cancels): `);
+  if (!ctx.canAsk || ctx.output !== 'text') return false;
+  const answer = await ctx.ask(`\n${consent.question} (Enter cancels): `);
   return answer?.trim() === consent.word;
 };
 
@@ -61,7 +61,7 @@ const beginning = async ({ begin }: Prepared<Staged>): Promise<void> => {
   try {
     await begin();
   } catch (error) {
-    throw isFault(error, 'Forbidden', 'Invalid')
+    throw isKubeError(error, 'Forbidden', 'Invalid')
       ? new Problem(`Nothing was changed. ${refusal(error.message)}`)
       : error;
   }
@@ -69,28 +69,28 @@ const beginning = async ({ begin }: Prepared<Staged>): Promise<void> => {
 
 export const task =
   <R extends Staged>({ prepare, text }: Task<R>): Command['run'] =>
-  async (around, given) => {
+  async (ctx, given) => {
     const say = (line: string): void => {
-      if (around.output === 'text') around.print(line);
+      if (ctx.output === 'text') ctx.print(line);
     };
-    const sentence = (report: R): string => stagedText(around.page, report);
+    const sentence = (report: R): string => stagedText(ctx.page, report);
     const ended = async (report: R): Promise<ExitCode> => {
-      if (around.output !== 'text') around.print(await formatted(around.output, report));
+      if (ctx.output !== 'text') ctx.print(await formatted(ctx.output, report));
       return STAGE_CODES[report.stage];
     };
-    let prepared = await prepare(around, given);
+    let prepared = await prepare(ctx, given);
     let found = plain(prepared.report);
-    say(text?.(around.page, found) ?? sentence(found));
+    say(text?.(ctx.page, found) ?? sentence(found));
     let said = sentence(found);
     if (found.stage === 'Ready') {
-      if (!(await agrees(around, given, prepared))) {
-        say(`\nNothing was changed.${around.canAsk ? '' : ' To proceed without a prompt, add --yes.'}`);
+      if (!(await agrees(ctx, given, prepared))) {
+        say(`\nNothing was changed.${ctx.canAsk ? '' : ' To proceed without a prompt, add --yes.'}`);
         return await ended(found);
       }
       // A member may have failed while the prompt was open.
       if (prepared.consent !== undefined && given.options.yes !== true) {
         const { about } = prepared.consent;
-        prepared = await prepare(around, given);
+        prepared = await prepare(ctx, given);
         found = plain(prepared.report);
         if (prepared.consent?.about !== about) {
           say('\nThe cluster state changed during the prompt, so nothing was done. Run the command again.');
@@ -108,7 +108,7 @@ export const task =
     for (;;) {
       if (sentence(found) !== said) say(sentence(found));
       said = sentence(found);
-      if (found.stage !== 'Running' || around.signal.aborted) return await ended(found);
-      found = await lookAgain(around, look, found);
+      if (found.stage !== 'Running' || ctx.signal.aborted) return await ended(found);
+      found = await lookAgain(ctx, look, found);
     }
   };

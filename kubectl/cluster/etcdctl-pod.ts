@@ -78,7 +78,7 @@ export const inOwnPod = (args: readonly string[]): string[] => [ETCDCTL_PATH, '-
 
 const TLS_MOUNT = '/etc/etcdctl';
 /** If this program is killed before it can delete the Pod, the password does not stay in a running one. */
-const LONGEST_SECONDS = 4 * 3_600;
+const MAX_SECONDS = 4 * 3_600;
 
 const certificates = (cluster: string, hasCertificate: boolean): Volume => ({
   name: 'tls',
@@ -171,7 +171,7 @@ export const podFor = (quorum: EtcdQuorum, of: Members, name: string): Pod => {
     },
     spec: {
       restartPolicy: 'Never',
-      activeDeadlineSeconds: LONGEST_SECONDS,
+      activeDeadlineSeconds: MAX_SECONDS,
       terminationGracePeriodSeconds: 0,
       automountServiceAccountToken: false,
       enableServiceLinks: false,

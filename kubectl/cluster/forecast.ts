@@ -12,7 +12,7 @@ export type Installed = {
   readonly namespaceLabels: { readonly [key: string]: string };
 };
 
-export type ForeseenStep = {
+export type SimulatedStep = {
   readonly do:
     | 'RestartMember'
     | 'AddMember'
@@ -36,29 +36,29 @@ export type ForeseenStep = {
 };
 
 /** The steps that stop a member which has to come back. */
-export const INTERRUPTING: readonly ForeseenStep['do'][] = ['RestartMember', 'ReplaceMember'];
+export const INTERRUPTING: readonly SimulatedStep['do'][] = ['RestartMember', 'ReplaceMember'];
 
-export type ForeseenObject = {
+export type SimulatedObject = {
   readonly change: 'Created' | 'Changed' | 'Deleted';
   readonly kind: string;
   readonly name: string;
 };
 
 /** What the operator's rules answer to an edit. */
-export type Foreseen = {
+export type Simulated = {
   /** What of the edit the operator refuses. It carries out the rest. */
   readonly refusal?: Cause;
   /** What the operator waits for before the steps, such as a member that does not serve. */
   readonly waitsFor: readonly Cause[];
   /** In the order in which the operator takes them. */
-  readonly steps: readonly ForeseenStep[];
+  readonly steps: readonly SimulatedStep[];
   /** Why the operator stops after these steps, and waits for a person. */
   readonly stops?: Cause;
   /** Other objects of the cluster, such as Services. No member restarts for them. */
-  readonly objects: readonly ForeseenObject[];
+  readonly objects: readonly SimulatedObject[];
 };
 
-export type ClusterForecast = Foreseen & {
+export type ClusterForecast = Simulated & {
   readonly apiVersion: typeof OUTPUT_VERSION;
   readonly kind: 'ClusterForecast';
   readonly name: string;

@@ -73,8 +73,9 @@ export const causeOf = (condition: Condition): Cause => ({
  * Whether the operator has still to look at the last edit of the claim. Until then the conditions are about the claim as it was,
  * and a cluster would look finished although nothing has begun.
  */
-const isEdited = (claim: EtcdCluster | undefined): boolean =>
-  claim?.status?.observedGeneration !== undefined && claim.status.observedGeneration !== claim.metadata.generation;
+const isEdited = (etcdCluster: EtcdCluster | undefined): boolean =>
+  etcdCluster?.status?.observedGeneration !== undefined &&
+  etcdCluster.status.observedGeneration !== etcdCluster.metadata.generation;
 
 const EDITED = {
   type: 'Progressing',
@@ -87,9 +88,9 @@ const EDITED = {
  * The conditions that describe the cluster now. The EtcdQuorum is newer than the claim, which copies it, and stays newer for
  * minutes while Crossplane pauses. The claim alone has the conditions of the functions, and knows whether its edit was refused.
  */
-export const conditionsOf = (claim: EtcdCluster | undefined, quorum: EtcdQuorum | undefined): Conditions => {
+export const conditionsOf = (etcdCluster: EtcdCluster | undefined, quorum: EtcdQuorum | undefined): Conditions => {
   // Ready of a claim comes from Crossplane, which only counts objects.
-  const copied = (claim?.status?.conditions ?? []).filter(({ type }) => type !== 'Ready');
+  const copied = (etcdCluster?.status?.conditions ?? []).filter(({ type }) => type !== 'Ready');
   const own = (quorum?.status?.conditions ?? [])
     .filter(({ type }) => type !== 'Synced')
     .map((one) => ({ ...one, details: quorum && quorumDetails(quorum, one) }));
@@ -98,7 +99,7 @@ export const conditionsOf = (claim: EtcdCluster | undefined, quorum: EtcdQuorum 
   if (refusal !== undefined && all.get('Stalled')?.status !== 'True') {
     all.set('Stalled', { ...refusal, type: 'Stalled', status: 'True' });
   }
-  if (isEdited(claim) && all.get('Progressing')?.status !== 'True') all.set('Progressing', EDITED);
+  if (isEdited(etcdCluster) && all.get('Progressing')?.status !== 'True') all.set('Progressing', EDITED);
   return all as Conditions;
 };
 
@@ -118,7 +119,7 @@ const NUMBERS = ['none', 'one', 'two', 'three', 'four'] as const;
 
 export type Facts = {
   readonly name: string;
-  readonly claim: EtcdCluster | undefined;
+  readonly etcdCluster: EtcdCluster | undefined;
   readonly quorum: EtcdQuorum | undefined;
   /** Members that serve by the operator's record, although their Pods are not ready. The record is older than the Pods. */
   readonly unreported: readonly Cause[];
@@ -156,8 +157,8 @@ const SILENT: Cause = {
 const isRecovering = (quorum: EtcdQuorum | undefined): boolean => quorum?.status?.operation?.kind === 'RecoverQuorum';
 
 /** Why a cluster serves no clients, in words that need no knowledge of the reasons. */
-const notServing = ({ quorum, claim }: Facts): string => {
-  const { phase } = quorum?.status ?? claim?.status ?? {};
+const notServing = ({ quorum, etcdCluster }: Facts): string => {
+  const { phase } = quorum?.status ?? etcdCluster?.status ?? {};
   if (isRecovering(quorum)) return 'serves no clients: it is being recovered, since it had lost its quorum';
   switch (phase) {
     case 'QuorumLost':
@@ -172,9 +173,9 @@ const notServing = ({ quorum, claim }: Facts): string => {
 };
 
 const serves = (facts: Facts): string => {
-  const { quorum, claim, unreported } = facts;
-  const [serving, wanted] = (quorum?.status?.members ?? claim?.status?.members ?? '').split('/');
-  const isFull = (quorum?.status ?? claim?.status)?.conditions?.some(
+  const { quorum, etcdCluster, unreported } = facts;
+  const [serving, wanted] = (quorum?.status?.members ?? etcdCluster?.status?.members ?? '').split('/');
+  const isFull = (quorum?.status ?? etcdCluster?.status)?.conditions?.some(
     ({ reason }) => reason === ('SpaceExhausted' satisfies Reason),
   );
   const does = isFull === true ? 'refuses writes, and serves reads' : 'serves clients';
@@ -210,8 +211,8 @@ const whileServing = (facts: Facts, conditions: Conditions): Verdict => {
  * While a whole namespace is deleted, the claim is not marked, and its members seem to be lost one after the other. The rule that
  * deletes a cluster tells, and so does Crossplane when the EtcdQuorum is gone.
  */
-const isDeleted = ({ claim, quorum }: Facts, conditions: Conditions): boolean =>
-  claim?.metadata.deletionTimestamp !== undefined ||
+const isDeleted = ({ etcdCluster, quorum }: Facts, conditions: Conditions): boolean =>
+  etcdCluster?.metadata.deletionTimestamp !== undefined ||
   quorum?.status?.decision?.rule === 'deleteCluster' ||
   conditions.get('Available')?.reason === ('Deleting' satisfies Reason) ||
   conditions.get('Synced')?.message?.includes('because it is being terminated') === true;
@@ -220,14 +221,14 @@ const isDeleted = ({ claim, quorum }: Facts, conditions: Conditions): boolean =>
  * While the quorum is lost, `Stalled` may tell of a single member, whose trouble would pass by itself if there were a quorum.
  * `Available` tells of the quorum, and how to go on.
  */
-const whyStalled = ({ claim, quorum }: Facts, conditions: Conditions, stalled: Condition): Cause => {
+const whyStalled = ({ etcdCluster, quorum }: Facts, conditions: Conditions, stalled: Condition): Cause => {
   const available = conditions.get('Available');
-  const isLost = (quorum?.status ?? claim?.status)?.phase === 'QuorumLost' && available?.status === 'False';
+  const isLost = (quorum?.status ?? etcdCluster?.status)?.phase === 'QuorumLost' && available?.status === 'False';
   return causeOf(isLost && available.message !== stalled.message ? available : stalled);
 };
 
 const verdict = (facts: Facts, conditions: Conditions, serving: boolean | undefined): Verdict => {
-  const { claim, quorum } = facts;
+  const { etcdCluster, quorum } = facts;
   const stalled = conditions.get('Stalled');
   const progressing = conditions.get('Progressing');
   const available = conditions.get('Available');
@@ -244,8 +245,8 @@ const verdict = (facts: Facts, conditions: Conditions, serving: boolean | undefi
       cause,
     };
   }
-  if ((quorum?.status ?? claim?.status)?.phase === 'Paused' && progressing?.status !== 'True') {
-    const kept = (quorum?.status ?? claim?.status)?.clusterID === undefined ? '' : '. Its data is kept';
+  if ((quorum?.status ?? etcdCluster?.status)?.phase === 'Paused' && progressing?.status !== 'True') {
+    const kept = (quorum?.status ?? etcdCluster?.status)?.clusterID === undefined ? '' : '. Its data is kept';
     return { state: 'Paused', says: `is paused: replicas is 0, so no member runs${kept}` };
   }
   if (serving === true) return whileServing(facts, conditions);
@@ -277,7 +278,7 @@ const outdated = (facts: Facts): Verdict | undefined => {
 };
 
 export const judge = (facts: Facts): Judgement => {
-  const conditions = conditionsOf(facts.claim, facts.quorum);
+  const conditions = conditionsOf(facts.etcdCluster, facts.quorum);
   const available = conditions.get('Available')?.status;
   const doubt = available === 'True' ? outdated(facts) : undefined;
   const serving =

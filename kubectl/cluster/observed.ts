@@ -21,13 +21,13 @@ export const ifKnown = <T>(read: Read<T>): T | undefined => (read.known ? read.v
 export const missingIn = (reads: readonly Read<unknown>[]): NotShown[] =>
   reads.flatMap((read) => (read.known ? [] : [read.missing]));
 
-export type SeenCluster = {
+export type ObservedCluster = {
   readonly name: string;
   readonly namespace: string;
   /** When it was read, in milliseconds since the epoch. */
   readonly now: number;
   /** Undefined inside a known value means that the object does not exist. */
-  readonly claim: Read<EtcdCluster | undefined>;
+  readonly etcdCluster: Read<EtcdCluster | undefined>;
   readonly quorum: Read<EtcdQuorum | undefined>;
   readonly members: Read<readonly EtcdMember[]>;
   readonly pods: Read<readonly Pod[]>;
@@ -36,7 +36,7 @@ export type SeenCluster = {
 };
 
 /** What `explain` reads in addition. */
-export type SeenCauses = {
+export type ObservedCauses = {
   readonly events: Read<readonly Event[]>;
   /** When the runtime last renewed its lease. Undefined if there is none where the operator is usually installed. */
   readonly runtimeSeenAt: Read<string | undefined>;

@@ -42,13 +42,13 @@ export const overviewOf = (
   ...(ifKnown(deleted)?.length === 0 ? {} : present({ deleted: ifKnown(deleted) })),
   ...(deleted.known ? {} : { notShown: missingIn([deleted]) }),
   items: claims
-    .map((claim) => {
-      const name = claim.metadata.name ?? '';
-      const { serving, ...judgement } = judge({ name, claim, quorum: undefined, unreported: [] });
-      const { members, version, phase } = claim.status ?? {};
+    .map((etcdCluster) => {
+      const name = etcdCluster.metadata.name ?? '';
+      const { serving, ...judgement } = judge({ name, etcdCluster, quorum: undefined, unreported: [] });
+      const { members, version, phase } = etcdCluster.status ?? {};
       const item = {
         name,
-        namespace: claim.metadata.namespace ?? '',
+        namespace: etcdCluster.metadata.namespace ?? '',
         ...judgement,
         ...present({ serving, members, version }),
       };

@@ -3,7 +3,7 @@
 import type { Reason } from '../../api/reasons.ts';
 import { ago } from '../util/terminal.ts';
 import type { Cause } from './health.ts';
-import { ifKnown, type SeenCluster } from './observed.ts';
+import { ifKnown, type ObservedCluster } from './observed.ts';
 
 /** For this long, a person may believe that a restore which has failed took place. */
 const FAILURE_IS_NEWS_MS = 3_600_000;
@@ -15,7 +15,7 @@ export type RestoreRemark = {
   readonly command: string;
 };
 
-export const restoreRemarks = ({ restores, now }: SeenCluster): RestoreRemark[] =>
+export const restoreRemarks = ({ restores, now }: ObservedCluster): RestoreRemark[] =>
   (ifKnown(restores) ?? []).flatMap(
     ({
       metadata: { name, creationTimestamp },

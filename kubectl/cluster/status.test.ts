@@ -10,7 +10,7 @@ import type { EtcdRestore } from '../../api/generated/etcdrestore.gen.ts';
 import type { EtcdSnapshot } from '../../api/generated/etcdsnapshot.gen.ts';
 import { PHASES } from '../../runtime/core/plan.ts';
 import type { EXIT_CODES } from './health.ts';
-import { known, type Read, type SeenCluster } from './observed.ts';
+import { known, type ObservedCluster, type Read } from './observed.ts';
 import { overviewOf } from './overview.ts';
 import { statusOf } from './status.ts';
 import { overviewText, statusText } from './status-text.ts';
@@ -24,16 +24,16 @@ const documents = async (path: string): Promise<Found[]> =>
   parseAllDocuments(await readFile(join(golden, path), 'utf8')).map((one) => one.toJS() as Found);
 
 /** The objects of a case for which the real Crossplane renders the claim. Its claim has the conditions that came out. */
-const seenIn = async (folder: string): Promise<SeenCluster> => {
+const seenIn = async (folder: string): Promise<ObservedCluster> => {
   const observed = await documents(`${folder}/observed.yaml`);
-  const [claim] = await documents(`${folder}/claim.yaml`);
+  const [etcdCluster] = await documents(`${folder}/claim.yaml`);
   const rendered = (await documents(`${folder}/expected.yaml`)).find(({ kind }) => kind === 'EtcdCluster');
   const status = (rendered as EtcdCluster | undefined)?.status;
   return {
     name: 'demo',
     namespace: 'team-a',
     now: NOW,
-    claim: known({ ...(claim as unknown as EtcdCluster), ...(status === undefined ? {} : { status }) }),
+    etcdCluster: known({ ...(etcdCluster as unknown as EtcdCluster), ...(status === undefined ? {} : { status }) }),
     quorum: known(observed.find(({ kind }) => kind === 'EtcdQuorum') as unknown as EtcdQuorum),
     members: known(observed.filter(({ kind }) => kind === 'EtcdMember') as unknown as EtcdMember[]),
     pods: hidden('the nodes of the members'),
@@ -65,45 +65,56 @@ describe('the state of a cluster', () => {
   }
 
   it('is Deleting once the claim is deleted, whatever its conditions still say', async () => {
-    const seen = await seenIn('settled');
-    assert.ok(seen.claim.known && seen.claim.value !== undefined);
-    const { metadata } = seen.claim.value;
-    const claim = { ...seen.claim.value, metadata: { ...metadata, deletionTimestamp: '2026-01-01T00:00:00Z' } };
-    assert.equal(statusOf({ ...seen, claim: known(claim) }).state, 'Deleting');
+    const observed = await seenIn('settled');
+    assert.ok(observed.etcdCluster.known && observed.etcdCluster.value !== undefined);
+    const { metadata } = observed.etcdCluster.value;
+    const etcdCluster = {
+      ...observed.etcdCluster.value,
+      metadata: { ...metadata, deletionTimestamp: '2026-01-01T00:00:00Z' },
+    };
+    assert.equal(statusOf({ ...observed, etcdCluster: known(etcdCluster) }).state, 'Deleting');
   });
 
   it('is Deleting while its namespace is deleted, which does not mark the claim and takes one member after the other', async () => {
     const rules = PHASES.flatMap((phase) => phase.rules.map(([name]) => name));
     const rule = 'deleteCluster';
     assert.ok(rules.includes(rule), 'the runtime still has a rule of this name');
-    const seen = await seenIn('quorum-lost');
-    assert.ok(seen.quorum.known && seen.quorum.value?.status !== undefined);
-    const { status } = seen.quorum.value;
-    const quorum = known({ ...seen.quorum.value, status: { ...status, decision: { rule } } });
-    assert.equal(statusOf({ ...seen, quorum }).state, 'Deleting');
+    const observed = await seenIn('quorum-lost');
+    assert.ok(observed.quorum.known && observed.quorum.value?.status !== undefined);
+    const { status } = observed.quorum.value;
+    const quorum = known({ ...observed.quorum.value, status: { ...status, decision: { rule } } });
+    assert.equal(statusOf({ ...observed, quorum }).state, 'Deleting');
   });
 
   it('is Unknown, with a reason, for a claim without conditions', async () => {
-    const seen = await seenIn('settled');
-    assert.ok(seen.claim.known && seen.claim.value !== undefined);
-    const { status: _, ...claim } = seen.claim.value;
-    const found = statusOf({ ...seen, claim: known(claim), quorum: known(undefined), members: known([]) });
+    const observed = await seenIn('settled');
+    assert.ok(observed.etcdCluster.known && observed.etcdCluster.value !== undefined);
+    const { status: _, ...etcdCluster } = observed.etcdCluster.value;
+    const found = statusOf({
+      ...observed,
+      etcdCluster: known(etcdCluster),
+      quorum: known(undefined),
+      members: known([]),
+    });
     assert.deepEqual([found.state, found.waitsFor?.reason], ['Unknown', 'NotReported']);
   });
 
   it('is that of the EtcdQuorum, while Crossplane has not copied it into the claim', async () => {
-    const { claim } = await seenIn('settled');
+    const { etcdCluster } = await seenIn('settled');
     const lost = await seenIn('quorum-lost');
-    assert.equal(statusOf({ ...lost, claim }).state, 'NotServing');
+    assert.equal(statusOf({ ...lost, etcdCluster }).state, 'NotServing');
   });
 
   it('is Degraded if only the backup fails', async () => {
-    const seen = await seenIn('settled');
-    assert.ok(seen.claim.known && seen.claim.value?.status !== undefined);
+    const observed = await seenIn('settled');
+    assert.ok(observed.etcdCluster.known && observed.etcdCluster.value?.status !== undefined);
     const failed = { type: 'BackupHealthy', status: 'False', reason: 'StoreFull', message: 'the bucket is full' };
-    const { status } = seen.claim.value;
+    const { status } = observed.etcdCluster.value;
     const conditions = [...(status.conditions ?? []), { ...failed, lastTransitionTime: '2026-01-01T00:00:00Z' }];
-    const found = statusOf({ ...seen, claim: known({ ...seen.claim.value, status: { ...status, conditions } }) });
+    const found = statusOf({
+      ...observed,
+      etcdCluster: known({ ...observed.etcdCluster.value, status: { ...status, conditions } }),
+    });
     assert.equal(found.state, 'Degraded');
     assert.equal(found.waitsFor?.reason, 'StoreFull');
     assert.match(statusText(page, found, 'x'), /there is no good snapshot/);
@@ -124,13 +135,13 @@ describe('the last good snapshot', () => {
       },
     }) as EtcdSnapshot;
   it('is not one that a proof found damaged, and shows only its own proof', async () => {
-    const seen = await seenIn('settled');
+    const observed = await seenIn('settled');
     const both = [snapshot('older', 1, 'Passed'), snapshot('damaged', 3, 'Failed')];
-    const status = statusOf({ ...seen, snapshots: known(both) });
+    const status = statusOf({ ...observed, snapshots: known(both) });
     assert.match(statusText(page, status, 'x'), /good snapshot 3 min ago \(older\), restored as a proof 30 s ago/);
-    const newer = statusOf({ ...seen, snapshots: known([...both, snapshot('newest', 2)]) });
+    const newer = statusOf({ ...observed, snapshots: known([...both, snapshot('newest', 2)]) });
     assert.match(statusText(page, newer, 'x'), /good snapshot 2 min ago \(newest\), not proven/);
-    const none = statusOf({ ...seen, snapshots: known([snapshot('damaged', 3, 'Failed')]) });
+    const none = statusOf({ ...observed, snapshots: known([snapshot('damaged', 3, 'Failed')]) });
     assert.match(statusText(page, none, 'x'), /there is no good snapshot/);
   });
 });
@@ -143,8 +154,8 @@ describe('a part that the user may not read', () => {
   });
 
   it('is never shown as empty', async () => {
-    const seen = { ...(await seenIn('settled')), members: hidden('the members'), snapshots: hidden('snapshots') };
-    const status = statusOf(seen);
+    const observed = { ...(await seenIn('settled')), members: hidden('the members'), snapshots: hidden('snapshots') };
+    const status = statusOf(observed);
     assert.equal(status.members, undefined);
     assert.equal(status.backup, undefined);
     assert.doesNotMatch(statusText(page, status, 'x'), /no good snapshot/);
@@ -154,9 +165,9 @@ describe('a part that the user may not read', () => {
 describe('a member', () => {
   /** The record says that all serve. `ready` are the members whose Pods are ready. */
   const withPods = async (ready: readonly string[], node = (name: string): string => `node-of-${name}`) => {
-    const seen = await seenIn('settled');
-    assert.ok(seen.members.known);
-    const members = seen.members.value.map((member) => ({
+    const observed = await seenIn('settled');
+    assert.ok(observed.members.known);
+    const members = observed.members.value.map((member) => ({
       ...member,
       status: { ...member.status, podName: `${member.metadata.name}-aaaaa` },
     }));
@@ -165,7 +176,7 @@ describe('a member', () => {
       spec: { nodeName: node(metadata.name ?? ''), containers: [] },
       status: { conditions: [{ type: 'Ready', status: ready.includes(metadata.name ?? '') ? 'True' : 'False' }] },
     }));
-    return statusOf({ ...seen, members: known(members), pods: known(pods) });
+    return statusOf({ ...observed, members: known(members), pods: known(pods) });
   };
   const all = ['demo-0', 'demo-1', 'demo-2'];
   it('has the node of its Pod', async () => {
@@ -205,9 +216,9 @@ describe('the list', () => {
   it('begins with the worst cluster', async () => {
     const claims: EtcdCluster[] = [];
     for (const folder of ['settled', 'paused', 'quorum-lost', 'changed', 'bootstrapping']) {
-      const { claim } = await seenIn(folder);
-      if (claim.known && claim.value !== undefined) {
-        claims.push({ ...claim.value, metadata: { ...claim.value.metadata, name: folder } });
+      const { etcdCluster } = await seenIn(folder);
+      if (etcdCluster.known && etcdCluster.value !== undefined) {
+        claims.push({ ...etcdCluster.value, metadata: { ...etcdCluster.value.metadata, name: folder } });
       }
     }
     const list = overviewOf(claims, NOW, undefined);
@@ -222,8 +233,12 @@ describe('the list', () => {
   it('does not tell how to give data up', () => {
     const message = 'too few answer; if all is lost, add: recovery: {survivor: demo-0, acceptDataLoss: true}';
     const lost = { type: 'Available', status: 'False', reason: 'QuorumLost', message, lastTransitionTime: '' };
-    const claim = { metadata: { name: 'demo' }, spec: {}, status: { conditions: [lost] } } as unknown as EtcdCluster;
-    assert.match(overviewText(page, overviewOf([claim], NOW, undefined)), /QuorumLost: too few answer$/);
+    const etcdCluster = {
+      metadata: { name: 'demo' },
+      spec: {},
+      status: { conditions: [lost] },
+    } as unknown as EtcdCluster;
+    assert.match(overviewText(page, overviewOf([etcdCluster], NOW, undefined)), /QuorumLost: too few answer$/);
   });
   it('names the namespace that it has searched if there is no cluster', () => {
     assert.match(overviewText(page, overviewOf([], NOW, 'team-a')), /^Namespace team-a has no EtcdCluster\./);

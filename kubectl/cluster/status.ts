@@ -13,7 +13,7 @@ import { present } from '../../api/present.ts';
 import type { Reason } from '../../api/reasons.ts';
 import { memberDetails } from './details.ts';
 import { type Cause, type Conditions, causeOf, conditionsOf, judge, mayFail, type State } from './health.ts';
-import { ifKnown, missingIn, type NotShown, type SeenCluster } from './observed.ts';
+import { ifKnown, missingIn, type NotShown, type ObservedCluster } from './observed.ts';
 import { restoreRemarks } from './restore-remarks.ts';
 
 export const OUTPUT_VERSION = 'kubectl.etcd-operator.cozystack.io/v1';
@@ -139,7 +139,7 @@ const byOrdinal =
     return (first ?? 0) - (second ?? 0) || a.name.localeCompare(b.name);
   };
 
-const changeOf = ({ quorum }: SeenCluster): Change | undefined => {
+const changeOf = ({ quorum }: ObservedCluster): Change | undefined => {
   const { operation, caChange, restoring, bootstrap, clusterID } = ifKnown(quorum)?.status ?? {};
   if (operation !== undefined) {
     const { kind, target, step, since } = operation;
@@ -177,12 +177,12 @@ const newestGood = (snapshots: readonly EtcdSnapshot[]): EtcdSnapshot | undefine
     .sort((a, b) => takenAt(b) - takenAt(a))[0];
 
 const backupOf = (
-  { snapshots }: SeenCluster,
-  claim: EtcdCluster | undefined,
+  { snapshots }: ObservedCluster,
+  etcdCluster: EtcdCluster | undefined,
   conditions: Conditions,
 ): Backup | undefined => {
   const problem = problemIn(conditions, 'BackupHealthy', 'False', 'BackupPending');
-  const { lastSuccessfulTime } = claim?.status?.backups ?? {};
+  const { lastSuccessfulTime } = etcdCluster?.status?.backups ?? {};
   if (!snapshots.known) {
     return lastSuccessfulTime === undefined ? undefined : { lastSuccessfulTime, ...present({ problem }) };
   }
@@ -218,24 +218,24 @@ const sharedNode = (members: readonly MemberStatus[], spare: number | undefined)
   return undefined;
 };
 
-export const statusOf = (seen: SeenCluster): ClusterStatus => {
-  const { name, namespace, now } = seen;
-  const claim = ifKnown(seen.claim);
-  const quorum = ifKnown(seen.quorum);
-  const conditions = conditionsOf(claim, quorum);
-  const { version, leader, clusterID, certificatesExpireAt } = quorum?.status ?? claim?.status ?? {};
-  const members = ifKnown(seen.members)
-    ?.map((member) => memberOf(member, ifKnown(seen.pods), leader))
+export const statusOf = (observed: ObservedCluster): ClusterStatus => {
+  const { name, namespace, now } = observed;
+  const etcdCluster = ifKnown(observed.etcdCluster);
+  const quorum = ifKnown(observed.quorum);
+  const conditions = conditionsOf(etcdCluster, quorum);
+  const { version, leader, clusterID, certificatesExpireAt } = quorum?.status ?? etcdCluster?.status ?? {};
+  const members = ifKnown(observed.members)
+    ?.map((member) => memberOf(member, ifKnown(observed.pods), leader))
     .sort(byOrdinal(name));
   const unreported = (members ?? []).flatMap(({ problem }) => (problem?.reason === UNREPORTED ? [problem] : []));
-  const facts = { name, claim, quorum, unreported };
+  const facts = { name, etcdCluster, quorum, unreported };
   const { state, serving, sentence, waitsFor } = judge(facts);
   const certificateProblem = problemIn(conditions, 'CertificatesValid', 'False', 'CaChanging');
   const policyProblem = problemIn(conditions, 'PolicyCompliant', 'False');
-  const matched = claim?.status?.policy?.matched;
+  const matched = etcdCluster?.status?.policy?.matched;
   const remarks = [
-    ...restoreRemarks(seen).map(({ remark }) => remark),
-    seen.claim.known && claim === undefined ? ORPHANED : undefined,
+    ...restoreRemarks(observed).map(({ remark }) => remark),
+    observed.etcdCluster.known && etcdCluster === undefined ? ORPHANED : undefined,
     sharedNode(members ?? [], mayFail(facts)),
     problemIn(conditions, 'Exposed', 'True'),
   ].filter((one) => one !== undefined);
@@ -251,14 +251,14 @@ export const statusOf = (seen: SeenCluster): ClusterStatus => {
     ...present({
       waitsFor,
       version,
-      wantedVersion: claim?.spec.version ?? quorum?.spec.version,
+      wantedVersion: etcdCluster?.spec.version ?? quorum?.spec.version,
       clusterID,
       mayFail: mayFail(facts),
     }),
     ...present({
       members,
-      change: changeOf(seen),
-      backup: backupOf(seen, claim, conditions),
+      change: changeOf(observed),
+      backup: backupOf(observed, etcdCluster, conditions),
       certificates:
         certificatesExpireAt === undefined && certificateProblem === undefined
           ? undefined
@@ -269,6 +269,13 @@ export const statusOf = (seen: SeenCluster): ClusterStatus => {
           : { matched: matched ?? [], ...present({ problem: policyProblem }) },
     }),
     remarks,
-    notShown: missingIn([seen.claim, seen.quorum, seen.members, seen.pods, seen.snapshots, seen.restores]),
+    notShown: missingIn([
+      observed.etcdCluster,
+      observed.quorum,
+      observed.members,
+      observed.pods,
+      observed.snapshots,
+      observed.restores,
+    ]),
   };
 };

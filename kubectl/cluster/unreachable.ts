@@ -6,14 +6,14 @@ import { LABELS } from '../../api/names.ts';
 import type { Reason } from '../../api/reasons.ts';
 import type { Consent } from './details.ts';
 import { isRunning } from './etcdctl-pod.ts';
-import { ifKnown, type SeenCluster } from './observed.ts';
+import { ifKnown, type ObservedCluster } from './observed.ts';
 
 const NODE_LOST: Reason = 'NodeLost';
 
 type Troubled = { readonly member: string; readonly reason: string };
 
 /** Members whose etcd runs, but from which the operator has no revision. Kubernetes also calls the Pods of a lost node running. */
-export const silentMembers = ({ pods, quorum }: SeenCluster, troubles: readonly Troubled[]): string[] => {
+export const silentMembers = ({ pods, quorum }: ObservedCluster, troubles: readonly Troubled[]): string[] => {
   const away = troubles.filter(({ reason }) => reason === NODE_LOST).map(({ member }) => member);
   const heard = (ifKnown(quorum)?.status?.survivors ?? []).map(({ member }) => member);
   return (ifKnown(pods) ?? [])
@@ -24,7 +24,7 @@ export const silentMembers = ({ pods, quorum }: SeenCluster, troubles: readonly 
 
 /** Members to wait for before a person consents to go back to a snapshot. None if the cluster can continue with a member. */
 export const unheardMembers = (
-  seen: SeenCluster,
+  observed: ObservedCluster,
   troubles: readonly Troubled[],
   [best]: readonly Consent[],
-): readonly string[] => (best !== undefined && best.survivor === undefined ? silentMembers(seen, troubles) : []);
+): readonly string[] => (best !== undefined && best.survivor === undefined ? silentMembers(observed, troubles) : []);

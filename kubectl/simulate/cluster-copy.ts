@@ -10,13 +10,13 @@ import { present } from '../../api/present.ts';
 import { known, unknown } from '../../runtime/core/cluster/fact.ts';
 import type {
   Observed,
-  SeenAuth,
-  SeenMember,
-  SeenPod,
-  SeenQuorum,
-  SeenVolume,
+  ObservedAuth,
+  ObservedMember,
+  ObservedPod,
+  ObservedQuorum,
+  ObservedVolume,
 } from '../../runtime/core/cluster/observed.ts';
-import { majority } from '../../runtime/core/cluster/situation.ts';
+import { majority } from '../../runtime/core/cluster/state.ts';
 import { metadataRecord } from '../../runtime/core/pods/template-metadata.ts';
 import type { EtcdMember as ListedMember } from '../../runtime/ports/etcd.ts';
 
@@ -44,9 +44,14 @@ export type Live = {
 export const idOf = (incarnation: string): string => `new-${incarnation}`;
 
 /** A Pod whose etcd serves on the right data, started from the present template. */
-export const servingPod = (seen: Observed, member: SeenMember, incarnation: string, leaderID: string): SeenPod => {
+export const servingPod = (
+  observed: Observed,
+  member: ObservedMember,
+  incarnation: string,
+  leaderID: string,
+): ObservedPod => {
   const name = incarnationName(member.name, incarnation);
-  const uid = `${name} at ${seen.now}`;
+  const uid = `${name} at ${observed.now}`;
   return {
     name,
     uid,
@@ -57,7 +62,7 @@ export const servingPod = (seen: Observed, member: SeenMember, incarnation: stri
     ip: undefined,
     ready: true,
     unschedulable: undefined,
-    createdAt: seen.now,
+    createdAt: observed.now,
     controllerUID: member.controllerUID,
     voterRole: true,
     config: undefined,
@@ -72,11 +77,11 @@ export const servingPod = (seen: Observed, member: SeenMember, incarnation: stri
       restarts: 0,
       waitingReason: undefined,
       waitingMessage: undefined,
-      startedAt: seen.now,
+      startedAt: observed.now,
       lastExit: undefined,
     },
     etcd: known({
-      clusterId: seen.quorum?.status.clusterID ?? '',
+      clusterId: observed.quorum?.status.clusterID ?? '',
       memberId: member.status.incarnation === incarnation ? (member.status.memberID ?? '') : idOf(incarnation),
       leaderId: leaderID,
       version: member.spec.version,
@@ -95,7 +100,11 @@ export const servingPod = (seen: Observed, member: SeenMember, incarnation: stri
 };
 
 /** The volume that a member gets. Undefined if its data is in memory. */
-export const volumeFor = (seen: Observed, member: SeenMember, incarnation: string): SeenVolume | undefined => {
+export const volumeFor = (
+  observed: Observed,
+  member: ObservedMember,
+  incarnation: string,
+): ObservedVolume | undefined => {
   const { storage, volumeClaimTemplate } = member.spec;
   const name = incarnationName(member.name, incarnation);
   return storage.medium === 'Memory'
@@ -106,12 +115,12 @@ export const volumeFor = (seen: Observed, member: SeenMember, incarnation: strin
         incarnation,
         deleting: false,
         phase: 'Bound',
-        createdAt: seen.now,
+        createdAt: observed.now,
         clusterUID: member.controllerUID,
-        clusterID: seen.quorum?.status.clusterID,
+        clusterID: observed.quorum?.status.clusterID,
         memberID: undefined,
         revisionFloor: undefined,
-        namespace: seen.namespace,
+        namespace: observed.namespace,
         requested: volumeClaimTemplate?.spec.resources?.requests?.storage,
         metadata: metadataRecord(volumeClaimTemplate?.metadata ?? {}),
         trouble: undefined,
@@ -119,15 +128,15 @@ export const volumeFor = (seen: Observed, member: SeenMember, incarnation: strin
 };
 
 /** The line of a member in etcd's list. */
-export const entryFor = (seen: Observed, member: SeenMember, incarnation: string, id: string): ListedMember => {
+export const entryFor = (observed: Observed, member: ObservedMember, incarnation: string, id: string): ListedMember => {
   const name = incarnationName(member.name, incarnation);
   const scheme = member.spec.tls?.peer === undefined ? 'http' : 'https';
-  const url = peerURL(seen.cluster, seen.namespace, name, scheme);
+  const url = peerURL(observed.cluster, observed.namespace, name, scheme);
   return { id, name, peerURLs: [url], clientURLs: [url], isLearner: false };
 };
 
 /** Without passwords in the claim or in etcd, the rules see none. */
-export const authIn = ({ spec, status }: SeenQuorum): SeenAuth | undefined =>
+export const authIn = ({ spec, status }: ObservedQuorum): ObservedAuth | undefined =>
   spec.auth === undefined && status.authEnabled !== true
     ? undefined
     : {
@@ -140,9 +149,9 @@ export const authIn = ({ spec, status }: SeenQuorum): SeenAuth | undefined =>
 /** An EtcdMember that the functions have made, with the Pods and volumes that it has. */
 export const memberFrom = (
   { metadata, spec, status = {} }: EtcdMember,
-  { claimUID, hashes, now }: { readonly claimUID: string; readonly hashes: Hashes; readonly now: number },
-  before?: SeenMember,
-): SeenMember => ({
+  { claimUID: clusterUID, hashes, now }: { readonly claimUID: string; readonly hashes: Hashes; readonly now: number },
+  before?: ObservedMember,
+): ObservedMember => ({
   name: metadata.name ?? '',
   ordinal: ordinalOf(spec.clusterName, metadata.name ?? '') ?? 0,
   uid: before?.uid ?? `EtcdMember ${metadata.name}`,
@@ -150,9 +159,9 @@ export const memberFrom = (
   createdAt: before?.createdAt ?? now,
   deleting: before?.deleting ?? metadata.deletionTimestamp !== undefined,
   composed: true,
-  controllerUID: claimUID,
+  controllerUID: clusterUID,
   finalized: true,
-  firstClaim: claimUID,
+  firstClusterUID: clusterUID,
   retry: false,
   claimedPod: status.incarnation === undefined ? undefined : incarnationName(metadata.name ?? '', status.incarnation),
   spec,
@@ -166,9 +175,15 @@ export const memberFrom = (
 const readyOf = ({ status }: EtcdMember) => status?.conditions?.find(({ type }) => type === 'Ready');
 
 /** The Pod of a member as it is now. */
-const podNow = (seen: Observed, member: SeenMember, object: EtcdMember, live: Live, leaderID: string): SeenPod => {
+const podNow = (
+  observed: Observed,
+  member: ObservedMember,
+  object: EtcdMember,
+  live: Live,
+  leaderID: string,
+): ObservedPod => {
   const { incarnation = '' } = member.status;
-  const serving = servingPod(seen, member, incarnation, leaderID);
+  const serving = servingPod(observed, member, incarnation, leaderID);
   const pod = live.pods?.find(({ metadata }) => metadata?.labels?.[LABELS.incarnation] === incarnation);
   const notes = pod?.metadata?.annotations;
   const node = pod?.spec?.nodeName;
@@ -200,28 +215,30 @@ const podNow = (seen: Observed, member: SeenMember, object: EtcdMember, live: Li
   };
 };
 
-const listOf = (seen: Observed, members: readonly SeenMember[]): readonly ListedMember[] =>
+const listOf = (observed: Observed, members: readonly ObservedMember[]): readonly ListedMember[] =>
   members.flatMap((member) => {
     const { incarnation, memberID } = member.status;
-    return incarnation === undefined || memberID === undefined ? [] : [entryFor(seen, member, incarnation, memberID)];
+    return incarnation === undefined || memberID === undefined
+      ? []
+      : [entryFor(observed, member, incarnation, memberID)];
   });
 
 /** Whether a member does not serve now. */
 export const hasIll = ({ members }: Observed): boolean => members.some(({ pods }) => pods.some(({ ready }) => !ready));
 
 /** The same cluster once every member serves again, each with the template that its Pod has now. */
-export const healed = (seen: Observed): Observed => {
-  const clusterId = seen.quorum?.status.clusterID ?? '';
-  const leader = seen.members.find(({ name }) => name === seen.quorum?.status.leader) ?? seen.members[0];
+export const healed = (observed: Observed): Observed => {
+  const clusterId = observed.quorum?.status.clusterID ?? '';
+  const leader = observed.members.find(({ name }) => name === observed.quorum?.status.leader) ?? observed.members[0];
   const leaderID = leader?.status.memberID ?? '';
   return {
-    ...seen,
-    membership: known({ clusterId, members: listOf(seen, seen.members) }),
-    members: seen.members.map((member) => ({
+    ...observed,
+    membership: known({ clusterId, members: listOf(observed, observed.members) }),
+    members: observed.members.map((member) => ({
       ...member,
       pods: member.pods.map((pod) => {
         const { config, templateHash, restartHash, metadata } = pod;
-        const serving = servingPod(seen, member, pod.incarnation, leaderID);
+        const serving = servingPod(observed, member, pod.incarnation, leaderID);
         return { ...serving, config, templateHash, restartHash, metadata };
       }),
     })),
@@ -229,7 +246,7 @@ export const healed = (seen: Observed): Observed => {
 };
 
 export const copyOf = (live: Live, hashes: Hashes): Observed => {
-  const { name: cluster, namespace, now, claimUID, quorum, members } = live;
+  const { name: cluster, namespace, now, claimUID: clusterUID, quorum, members } = live;
   const { spec, status = {} } = quorum;
   const { clusterID } = status;
   const bare: Observed = {
@@ -237,14 +254,14 @@ export const copyOf = (live: Live, hashes: Hashes): Observed => {
     cluster,
     now,
     namespaceTerminating: known(false),
-    claim: known({ exists: true, uid: claimUID, deleting: false, clusterID }),
+    etcdCluster: known({ exists: true, uid: clusterUID, deleting: false, clusterID }),
     quorum: {
       uid: quorum.metadata.uid ?? '',
       generation: 1,
       deleting: false,
-      controllerUID: claimUID,
+      controllerUID: clusterUID,
       spec,
-      status: { ...status, clusterUID: claimUID, observedGeneration: 1 },
+      status: { ...status, clusterUID, observedGeneration: 1 },
     },
     members: [],
     foreign: [],
@@ -253,7 +270,7 @@ export const copyOf = (live: Live, hashes: Hashes): Observed => {
   };
   const leaderID = members.find(({ metadata }) => metadata.name === status.leader)?.status?.memberID ?? '';
   const copies = members.map((object) => {
-    const member = memberFrom(object, { claimUID, hashes, now });
+    const member = memberFrom(object, { claimUID: clusterUID, hashes, now });
     const { incarnation } = member.status;
     if (incarnation === undefined) return member;
     const volume = volumeFor(bare, member, incarnation);

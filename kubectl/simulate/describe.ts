@@ -5,7 +5,7 @@ import { present } from '../../api/present.ts';
 import type { Rendered } from '../../functions/policy/pipeline.ts';
 import type { Observed } from '../../runtime/core/cluster/observed.ts';
 import type { Step } from '../../runtime/core/cluster/steps.ts';
-import type { ForeseenObject, ForeseenStep } from '../cluster/forecast.ts';
+import type { SimulatedObject, SimulatedStep } from '../cluster/forecast.ts';
 import type { Cause } from '../cluster/health.ts';
 import { splitMessage } from '../cluster/message.ts';
 import { leaderIn } from './apply-step.ts';
@@ -22,8 +22,13 @@ export const otherObjects = (objects: Objects): Objects =>
 const leading = (leader: string | undefined, memberID: string | undefined): { readonly leads?: true } =>
   memberID === leader ? { leads: true } : {};
 
-const withPods = (seen: Observed, uids: readonly string[], what: ForeseenStep['do'], leader?: string): ForeseenStep[] =>
-  seen.members
+const withPods = (
+  observed: Observed,
+  uids: readonly string[],
+  what: SimulatedStep['do'],
+  leader?: string,
+): SimulatedStep[] =>
+  observed.members
     .filter(({ pods, volumes }) => [...pods, ...volumes].some(({ uid }) => uids.includes(uid)))
     .map(({ name, status }) => ({
       do: what,
@@ -35,23 +40,23 @@ const withPods = (seen: Observed, uids: readonly string[], what: ForeseenStep['d
  * A step as `plan` reports it. None if it changes nothing that the user sees. `leader` is given if the step before has
  * transferred leadership away from it, which counts as part of its restart.
  */
-export const toldOf = (seen: Observed, step: Step, leader: string = leaderIn(seen)): ForeseenStep[] => {
+export const toldOf = (observed: Observed, step: Step, leader: string = leaderIn(observed)): SimulatedStep[] => {
   switch (step.do) {
     case 'DeletePods': {
       const uids = step.pods.map(({ uid }) => uid);
-      return withPods(seen, uids, step.reason === 'Paused' ? 'StopMember' : 'RestartMember', leader);
+      return withPods(observed, uids, step.reason === 'Paused' ? 'StopMember' : 'RestartMember', leader);
     }
     case 'BringUp':
       return step.places.map(({ member }) => ({ do: 'StartMember', member: member.name }));
     case 'BeginOperation': {
       const { kind, target } = step;
       if (kind !== 'AddMember' && kind !== 'RemoveMember' && kind !== 'ReplaceMember') return [];
-      const { memberID } = seen.members.find(({ name }) => name === target)?.status ?? {};
+      const { memberID } = observed.members.find(({ name }) => name === target)?.status ?? {};
       return [{ do: kind, member: target, ...(kind === 'AddMember' ? {} : leading(leader, memberID)) }];
     }
     case 'GrowVolumes':
       return withPods(
-        seen,
+        observed,
         step.volumes.map(({ uid }) => uid),
         'GrowVolume',
       );
@@ -68,7 +73,7 @@ export const toldOf = (seen: Observed, step: Step, leader: string = leaderIn(see
 };
 
 /** The runtime replaces a member in two steps. A person sees one. */
-const withoutReturns = (steps: readonly ForeseenStep[]): ForeseenStep[] =>
+const withoutReturns = (steps: readonly SimulatedStep[]): SimulatedStep[] =>
   steps.filter(
     (step, at) =>
       step.do !== 'AddMember' ||
@@ -76,12 +81,12 @@ const withoutReturns = (steps: readonly ForeseenStep[]): ForeseenStep[] =>
   );
 
 /** All steps, once the last one is known. */
-export const inWhole = (steps: readonly ForeseenStep[]): ForeseenStep[] => withElections(withoutReturns(steps));
+export const inWhole = (steps: readonly SimulatedStep[]): SimulatedStep[] => withElections(withoutReturns(steps));
 
-const IN_TURN: readonly ForeseenStep['do'][] = ['RestartMember', 'RemoveMember', 'ReplaceMember'];
+const IN_TURN: readonly SimulatedStep['do'][] = ['RestartMember', 'RemoveMember', 'ReplaceMember'];
 
 /** Marks the steps for which it counts who wins an election. */
-const withElections = (steps: readonly ForeseenStep[]): ForeseenStep[] => {
+const withElections = (steps: readonly SimulatedStep[]): SimulatedStep[] => {
   const election = steps.findIndex((step) => step.leads === true || step.do === 'StartMember');
   return steps.map(({ leads, ...step }, at) =>
     election >= 0 && at > election && IN_TURN.includes(step.do)
@@ -98,8 +103,8 @@ export const causeOf = (step: Step): Cause | undefined =>
       ? { reason: step.reason, message: splitMessage(step.message).facts.join('; ') }
       : { reason: step.do, message: `the operator is busy with ${step.do}, which this program cannot foretell` };
 
-export const differences = (before: Objects, after: Objects): ForeseenObject[] => {
-  const told = (change: ForeseenObject['change'], object: object): ForeseenObject => ({
+export const differences = (before: Objects, after: Objects): SimulatedObject[] => {
+  const told = (change: SimulatedObject['change'], object: object): SimulatedObject => ({
     change,
     kind: kindOf(object),
     name: (object as EtcdMember).metadata.name ?? '',

@@ -18,7 +18,7 @@ import { memberStatus } from '../../runtime/core/report/member-report.ts';
 import { quorumStatus } from '../../runtime/core/report/report.ts';
 import { DEFAULT_INSTALLATION } from '../../runtime/core/store/installation.ts';
 import { type Successors, successorsOf } from '../../runtime/core/successors.ts';
-import type { Foreseen, ForeseenStep, Installed } from '../cluster/forecast.ts';
+import type { Installed, Simulated, SimulatedStep } from '../cluster/forecast.ts';
 import type { Cause } from '../cluster/health.ts';
 import { carriedOut, changed } from './apply-step.ts';
 import { authIn, copyOf, type Hashes, hasIll, healed, type Live, memberFrom } from './cluster-copy.ts';
@@ -46,32 +46,32 @@ const objectsIn = ({ quorum, members, cluster, namespace }: Observed, others: Ob
 };
 
 /** Crossplane applies what the functions have made. */
-const applied = (seen: Observed, objects: Objects, hashes: Hashes): Observed => {
+const applied = (observed: Observed, objects: Objects, hashes: Hashes): Observed => {
   const made = objects[QUORUM_KEY] as EtcdQuorum | undefined;
-  if (made === undefined || seen.quorum === undefined) return seen;
-  const { resourceRefs } = seen.quorum.spec;
-  const quorum = { ...seen.quorum, spec: { ...made.spec, ...present({ resourceRefs }) } };
-  const from = { claimUID: seen.quorum.controllerUID ?? '', hashes, now: seen.now };
+  if (made === undefined || observed.quorum === undefined) return observed;
+  const { resourceRefs } = observed.quorum.spec;
+  const quorum = { ...observed.quorum, spec: { ...made.spec, ...present({ resourceRefs }) } };
+  const from = { claimUID: observed.quorum.controllerUID ?? '', hashes, now: observed.now };
   const members = Object.values(objects)
     .filter(isMember)
     .map((object) => {
-      const before = seen.members.find(({ name }) => name === object.metadata.name);
+      const before = observed.members.find(({ name }) => name === object.metadata.name);
       return memberFrom({ ...object, status: before?.status ?? {} }, from, before);
     });
-  return { ...seen, quorum, members, auth: authIn(quorum) };
+  return { ...observed, quorum, members, auth: authIn(quorum) };
 };
 
 /** The runtime writes what it has seen. The functions read it at their next call. */
-const reported = (seen: Observed, decision: Decision): Observed => {
-  const { slots } = decision.situation;
+const reported = (observed: Observed, decision: Decision): Observed => {
+  const { slots } = decision.clusterState;
   return {
-    ...seen,
-    ...(seen.quorum === undefined
+    ...observed,
+    ...(observed.quorum === undefined
       ? {}
-      : { quorum: { ...seen.quorum, status: quorumStatus(decision)?.status ?? seen.quorum.status } }),
-    members: seen.members.map((member) => {
+      : { quorum: { ...observed.quorum, status: quorumStatus(decision)?.status ?? observed.quorum.status } }),
+    members: observed.members.map((member) => {
       const slot = slots.find((one) => one.member.name === member.name);
-      const status = slot === undefined ? undefined : memberStatus(decision.situation, slot);
+      const status = slot === undefined ? undefined : memberStatus(decision.clusterState, slot);
       return status === undefined ? member : { ...member, status };
     }),
   };
@@ -80,38 +80,38 @@ const reported = (seen: Observed, decision: Decision): Observed => {
 /** More than the rules wait for anything that ends by itself, such as for an EtcdMember that is not needed any more. */
 const TURN_MS = 10_000;
 /** Nine members, each replaced and restarted twice, need less. */
-const MOST_TURNS = 300;
+const MAX_TURNS = 300;
 
 /** What the operator submits in a dry run before it stops each member, in the order of the steps. */
 type Preflights = { readonly successors: readonly Successors[] };
 
-type Course = Pick<Foreseen, 'waitsFor' | 'steps' | 'stops'> & Preflights;
+type Course = Pick<Simulated, 'waitsFor' | 'steps' | 'stops'> & Preflights;
 
 /** Lets functions and runtime take turns until neither changes anything. */
 const played = (from: Observed, others: Objects, renderFrom: (objects: Objects) => Objects, hashes: Hashes): Course => {
-  const steps: ForeseenStep[] = [];
+  const steps: SimulatedStep[] = [];
   const waitsFor: Cause[] = [];
   const successors: Successors[] = [];
-  let seen = from;
+  let observed = from;
   let objects = others;
   let before = '';
   let formerLeader: string | undefined;
-  for (let turn = 0; turn < MOST_TURNS; turn += 1) {
-    objects = renderFrom(objectsIn(seen, otherObjects(objects)));
-    seen = applied({ ...seen, now: seen.now + TURN_MS }, objects, hashes);
-    const decision = plan(seen);
+  for (let turn = 0; turn < MAX_TURNS; turn += 1) {
+    objects = renderFrom(objectsIn(observed, otherObjects(objects)));
+    observed = applied({ ...observed, now: observed.now + TURN_MS }, objects, hashes);
+    const decision = plan(observed);
     const { step } = decision;
-    seen = reported(seen, decision);
-    steps.push(...toldOf(seen, step, formerLeader));
+    observed = reported(observed, decision);
+    steps.push(...toldOf(observed, step, formerLeader));
     formerLeader = step.do === 'MoveLeader' && step.restarts !== undefined ? step.from : undefined;
-    const needed = successorsOf(decision.situation, step, DEFAULT_INSTALLATION);
+    const needed = successorsOf(decision.clusterState, step, DEFAULT_INSTALLATION);
     if (needed !== undefined) successors.push(needed);
-    const next = carriedOut(seen, step);
+    const next = carriedOut(observed, step);
     const cause = causeOf(step);
-    if (next !== undefined) seen = next;
-    else if (cause !== undefined && hasIll(seen)) {
+    if (next !== undefined) observed = next;
+    else if (cause !== undefined && hasIll(observed)) {
       waitsFor.push(cause);
-      seen = healed(seen);
+      observed = healed(observed);
     } else {
       // The functions may answer to what the runtime has just written.
       const now = JSON.stringify([cause?.reason, objects]);
@@ -142,13 +142,13 @@ const checkFit = (live: Live, present: Objects): void => {
 };
 
 /** `was` is the claim as it is, and `asked` the claim after the edit. */
-export const foresee = (
+export const simulate = (
   live: Live,
   installed: Installed,
   was: EtcdClusterSpec,
   asked: EtcdClusterSpec,
   hashes: Hashes,
-): Foreseen & Preflights => {
+): Simulated & Preflights => {
   const { steps, policies, namespaceLabels } = installed;
   const { name, namespace } = live;
   // The function reads the cluster's rendering from an annotation of the EtcdQuorum, and the copy has no annotations.
@@ -184,12 +184,12 @@ export const foresee = (
 };
 
 /** The objects of a new cluster, or why it is not made. */
-export const foreseeNew = (
+export const simulateNew = (
   { steps, policies, namespaceLabels }: Installed,
   name: string,
   namespace: string,
   spec: EtcdClusterSpec,
-): Foreseen & { readonly members: readonly EtcdMember[] } => {
+): Simulated & { readonly members: readonly EtcdMember[] } => {
   const { objects, problems, refusal } = render(steps, { name, namespace, namespaceLabels, spec }, policies);
   const [problem] = problems;
   const why = refusal ?? (problem === undefined ? undefined : { reason: 'Unrenderable', message: problem });

@@ -15,17 +15,17 @@ const CODES: Readonly<Record<Tone, string>> = { good: '32', warn: '33', bad: '31
 export const paint = (page: Page, tone: Tone | undefined, text: string): string =>
   page.colours && tone !== undefined && text !== '' ? `\u001b[${CODES[tone]}m${text}\u001b[0m` : text;
 
-const LONGEST = 4_000;
+const MAX_LENGTH = 4_000;
 
 /**
  * A copy in which each text is one line without control characters. Otherwise a user who may write an object of the cluster could
  * clear the terminal of its readers, or show them false lines.
  */
 export const plain = <T>(value: T): T => {
-  if (typeof value === 'string') return plainText(value, LONGEST) as T;
+  if (typeof value === 'string') return plainText(value, MAX_LENGTH) as T;
   if (Array.isArray(value)) return value.map(plain) as T;
   if (typeof value !== 'object' || value === null) return value;
-  return Object.fromEntries(Object.entries(value).map(([key, one]) => [plainText(key, LONGEST), plain(one)])) as T;
+  return Object.fromEntries(Object.entries(value).map(([key, one]) => [plainText(key, MAX_LENGTH), plain(one)])) as T;
 };
 
 /** Breaks a text between words. A word that is longer than a line stays whole, so that it can be copied. */

@@ -15,18 +15,18 @@ describe('the pieces of a stream', () => {
         fc.integer({ min: 1, max: 16 }),
         fc.integer({ min: 1, max: 3 }),
         async (chunks, size, buffers) => {
-          const seen: { readonly bytes: Buffer; readonly last: boolean }[] = [];
+          const observed: { readonly bytes: Buffer; readonly last: boolean }[] = [];
           for await (const { bytes, last } of inPieces(streamOf(chunks), size, buffers)) {
-            seen.push({ bytes: Buffer.from(bytes), last });
+            observed.push({ bytes: Buffer.from(bytes), last });
           }
-          assert.ok(Buffer.concat(chunks).equals(Buffer.concat(seen.map(({ bytes }) => bytes))));
+          assert.ok(Buffer.concat(chunks).equals(Buffer.concat(observed.map(({ bytes }) => bytes))));
           assert.deepEqual(
-            seen.map(({ last }) => last),
-            seen.map((_, n) => n === seen.length - 1),
+            observed.map(({ last }) => last),
+            observed.map((_, n) => n === observed.length - 1),
           );
-          for (const { bytes, last } of seen) assert.ok(last ? bytes.length <= size : bytes.length === size);
+          for (const { bytes, last } of observed) assert.ok(last ? bytes.length <= size : bytes.length === size);
           assert.ok(
-            seen.length === 1 || (seen.at(-1)?.bytes.length ?? 0) > 0,
+            observed.length === 1 || (observed.at(-1)?.bytes.length ?? 0) > 0,
             'a piece is empty only if the stream is empty',
           );
         },

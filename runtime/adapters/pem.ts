@@ -13,11 +13,11 @@ export class TooLarge extends Error {
 const BLOCK = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g;
 
 /** The largest keys that authorities use. Each check of a signature takes about a millisecond with them. */
-const MOST_RSA_BITS = 8_192;
+const MAX_RSA_BITS = 8_192;
 /** etcd accepts no larger one either. Almost all keys have 65537. With the largest possible, a check takes 30 times as long. */
-const LARGEST_EXPONENT = 2n ** 31n - 1n;
+const MAX_EXPONENT = 2n ** 31n - 1n;
 const CURVES = ['secp224r1', 'prime256v1', 'secp384r1', 'secp521r1'];
-const ALLOWED = `allowed are RSA keys of up to ${MOST_RSA_BITS} bits with a usual exponent such as 65537, ECDSA keys (P-224 to P-521) and Ed25519`;
+const ALLOWED = `allowed are RSA keys of up to ${MAX_RSA_BITS} bits with a usual exponent such as 65537, ECDSA keys (P-224 to P-521) and Ed25519`;
 
 /** Why the key is not allowed, or undefined if it is. */
 const keyProblem = ({ asymmetricKeyType: type, asymmetricKeyDetails: details = {} }: KeyObject): string | undefined => {
@@ -25,8 +25,8 @@ const keyProblem = ({ asymmetricKeyType: type, asymmetricKeyDetails: details = {
   if (type === 'ed25519') return undefined;
   if (type === 'ec') return CURVES.includes(curve) ? undefined : `an ECDSA key on the curve ${curve}`;
   if (type !== 'rsa' && type !== 'rsa-pss') return `a key of type ${type}`;
-  if (bits > MOST_RSA_BITS) return `an RSA key of ${bits} bits`;
-  return exponent > LARGEST_EXPONENT ? `an RSA key with an exponent of ${exponent.toString(2).length} bits` : undefined;
+  if (bits > MAX_RSA_BITS) return `an RSA key of ${bits} bits`;
+  return exponent > MAX_EXPONENT ? `an RSA key with an exponent of ${exponent.toString(2).length} bits` : undefined;
 };
 
 /** Throws {@link TooLarge}, or OpenSSL's error if a certificate cannot be read. */

@@ -25,15 +25,15 @@ const good = { 'tls.crt': leaf.certificate, 'tls.key': leaf.key, 'ca.crt': root.
 
 describe('reading a TLS Secret', () => {
   test('returns names, usages, key, chain and expiry of a good one', () => {
-    const seen = readTlsSecret(secret(good));
-    assert.deepEqual(seen.missing, []);
-    assert.equal(seen.unreadable, undefined);
-    assert.deepEqual(seen.leaf?.names, ['*.demo.ns.svc', 'demo.ns.svc']);
-    assert.deepEqual(seen.leaf?.usages, ['serverAuth']);
-    assert.equal(seen.leaf?.keyMatches, true);
-    assert.equal(seen.leaf?.trustedBy, seen.authorities[0]?.fingerprint);
-    assert.ok(Math.abs((seen.leaf?.notAfter ?? 0) - begun - HOUR) < 60_000);
-    assert.match(seen.leaf?.issuer ?? '', /root/);
+    const observed = readTlsSecret(secret(good));
+    assert.deepEqual(observed.missing, []);
+    assert.equal(observed.unreadable, undefined);
+    assert.deepEqual(observed.leaf?.names, ['*.demo.ns.svc', 'demo.ns.svc']);
+    assert.deepEqual(observed.leaf?.usages, ['serverAuth']);
+    assert.equal(observed.leaf?.keyMatches, true);
+    assert.equal(observed.leaf?.trustedBy, observed.authorities[0]?.fingerprint);
+    assert.ok(Math.abs((observed.leaf?.notAfter ?? 0) - begun - HOUR) < 60_000);
+    assert.match(observed.leaf?.issuer ?? '', /root/);
   });
 
   test('takes the certificates between leaf and authority from tls.crt, and expires with the first of them', () => {
@@ -55,9 +55,9 @@ describe('reading a TLS Secret', () => {
 
   test('finds the right authority among several, as after a change of CA', () => {
     const next = issue({ subject: 'next', authority: true });
-    const seen = readTlsSecret(secret({ ...good, 'ca.crt': next.certificate + root.certificate }));
-    assert.equal(seen.authorities.length, 2);
-    assert.equal(seen.leaf?.trustedBy, seen.authorities[1]?.fingerprint);
+    const observed = readTlsSecret(secret({ ...good, 'ca.crt': next.certificate + root.certificate }));
+    assert.equal(observed.authorities.length, 2);
+    assert.equal(observed.leaf?.trustedBy, observed.authorities[1]?.fingerprint);
   });
 
   test('checks a client certificate with the ca.crt of another Secret, because members do the same', () => {
@@ -66,18 +66,18 @@ describe('reading a TLS Secret', () => {
     const own = secret({ 'tls.crt': client.certificate, 'tls.key': client.key });
     const authorities = secret({ 'ca.crt': clients.certificate });
     assert.deepEqual(readTlsSecret(own).missing, ['ca.crt']);
-    const seen = readTlsSecret(own, authorities);
-    assert.deepEqual(seen.missing, []);
-    assert.equal(seen.leaf?.trustedBy, seen.authorities[0]?.fingerprint);
+    const observed = readTlsSecret(own, authorities);
+    assert.deepEqual(observed.missing, []);
+    assert.equal(observed.leaf?.trustedBy, observed.authorities[0]?.fingerprint);
   });
 
   test('reports a wrong key and an unreadable entry, without quoting either', () => {
     const other = issue({ subject: 'other' });
     assert.equal(readTlsSecret(secret({ ...good, 'tls.key': other.key })).leaf?.keyMatches, false);
     const broken = other.key.replace('BEGIN', 'BEGUN');
-    const seen = readTlsSecret(secret({ ...good, 'tls.key': broken }));
-    assert.match(seen.unreadable ?? '', /^tls\.key: /);
-    assert.ok(!JSON.stringify(seen).includes(broken.slice(60, 90)));
+    const observed = readTlsSecret(secret({ ...good, 'tls.key': broken }));
+    assert.match(observed.unreadable ?? '', /^tls\.key: /);
+    assert.ok(!JSON.stringify(observed).includes(broken.slice(60, 90)));
     assert.match(readTlsSecret(secret({ ...good, 'tls.crt': 'hello' })).unreadable ?? '', /^tls\.crt: /);
     assert.match(
       readTlsSecret(secret({ ...good, 'ca.crt': root.certificate.replace(/M/g, '!') })).unreadable ?? '',
@@ -86,30 +86,30 @@ describe('reading a TLS Secret', () => {
   });
 
   test('returns no private key, since its result is part of logs and decisions', () => {
-    const seen = JSON.stringify(readTlsSecret(secret(good)));
-    assert.ok(!seen.includes('PRIVATE KEY'));
-    assert.ok(!seen.includes(leaf.key.split('\n')[1] ?? '?'));
+    const observed = JSON.stringify(readTlsSecret(secret(good)));
+    assert.ok(!observed.includes('PRIVATE KEY'));
+    assert.ok(!observed.includes(leaf.key.split('\n')[1] ?? '?'));
   });
 
   test('reads a certificate without a subject, which is what cert-manager issues for names alone', () => {
     const nameless = issue({ subject: '', issuer: root, dnsNames: ['demo.ns.svc'] });
-    const seen = readTlsSecret(secret({ ...good, 'tls.crt': nameless.certificate, 'tls.key': nameless.key }));
-    assert.equal(seen.leaf?.subject, '(no subject)');
-    assert.equal(seen.leaf?.trustedBy, seen.authorities[0]?.fingerprint);
+    const observed = readTlsSecret(secret({ ...good, 'tls.crt': nameless.certificate, 'tls.key': nameless.key }));
+    assert.equal(observed.leaf?.subject, '(no subject)');
+    assert.equal(observed.leaf?.trustedBy, observed.authorities[0]?.fingerprint);
   });
 
   test('reports which keys are missing or empty, and the type of the Secret', () => {
-    const seen = readTlsSecret(secret({ 'tls.crt': leaf.certificate, 'tls.key': '' }, 'Opaque'));
-    assert.deepEqual(seen.missing, ['tls.key', 'ca.crt']);
-    assert.equal(seen.type, 'Opaque');
+    const observed = readTlsSecret(secret({ 'tls.crt': leaf.certificate, 'tls.key': '' }, 'Opaque'));
+    assert.deepEqual(observed.missing, ['tls.key', 'ca.crt']);
+    assert.equal(observed.type, 'Opaque');
   });
 });
 
 /** The Secret that was read, and how many signatures were checked for that. Each check can take long. */
 const measured = (t: TestContext, data: Record<string, string>) => {
   const { mock } = t.mock.method(X509Certificate.prototype, 'verify');
-  const seen = readTlsSecret(secret(data));
-  return { seen, checks: mock.callCount() };
+  const observed = readTlsSecret(secret(data));
+  return { observed, checks: mock.callCount() };
 };
 
 const USUAL = Buffer.from([1, 0, 1]);
@@ -123,15 +123,18 @@ describe('a TLS Secret that an enemy makes', () => {
       // A missing entry does not make the others harmless: the runtime would connect with this ca.crt.
       { 'ca.crt': slow.certificate },
     ]) {
-      const { seen, checks } = measured(t, data);
+      const { observed, checks } = measured(t, data);
       assert.match(
-        seen.tooLarge ?? '',
+        observed.tooLarge ?? '',
         /^(ca|tls)\.crt: certificate 1 \(O=slow\) has an RSA key with an exponent of 30\d\d bits; allowed are RSA keys of up to 8192 bits/,
       );
       assert.equal(checks, 0);
     }
     const large = issue({ subject: 'large', authority: true, rsa: { bits: 16_384, exponent: USUAL } });
-    assert.match(measured(t, { ...good, 'ca.crt': large.certificate }).seen.tooLarge ?? '', /an RSA key of 16384 bits/);
+    assert.match(
+      measured(t, { ...good, 'ca.crt': large.certificate }).observed.tooLarge ?? '',
+      /an RSA key of 16384 bits/,
+    );
   });
 
   test('has a largest number of certificates, and of bytes in each entry', (t) => {
@@ -141,8 +144,8 @@ describe('a TLS Secret that an enemy makes', () => {
       [{ ...good, 'ca.crt': 'x'.repeat(600_000) }, /^ca\.crt: it has 586 KiB, and at most 512 KiB are allowed/],
       [{ ...good, 'tls.key': 'x'.repeat(600_000) }, /^tls\.key: it has 586 KiB, and at most 32 KiB are allowed/],
     ] as const) {
-      const { seen, checks } = measured(t, data);
-      assert.match(seen.tooLarge ?? '', words);
+      const { observed, checks } = measured(t, data);
+      assert.match(observed.tooLarge ?? '', words);
       assert.equal(checks, 0);
     }
   });
@@ -150,13 +153,13 @@ describe('a TLS Secret that an enemy makes', () => {
   test('costs few checks of signatures, however many authorities have the name of the issuer', (t) => {
     const namesakes = Array.from({ length: 200 }, () => issue({ subject: 'root', authority: true }).certificate);
     const between = Array.from({ length: 9 }, () => issue({ subject: 'root', authority: true }).certificate);
-    const { seen, checks } = measured(t, {
+    const { observed, checks } = measured(t, {
       ...good,
       'tls.crt': leaf.certificate + between.join(''),
       'ca.crt': namesakes.join(''),
     });
-    assert.equal(seen.tooLarge, undefined);
-    assert.equal(seen.leaf?.trustedBy, undefined);
+    assert.equal(observed.tooLarge, undefined);
+    assert.equal(observed.leaf?.trustedBy, undefined);
     assert.ok(checks > 0 && checks <= 200, `${checks} checks`);
   });
 });
@@ -169,10 +172,10 @@ describe('the bundle of a company', () => {
       (_, i) =>
         words + issue({ subject: `ca ${i}`, authority: true, rsa: { bits: 4_096, exponent: USUAL } }).certificate,
     );
-    const seen = readTlsSecret(secret({ ...good, 'ca.crt': others.join('') + root.certificate }));
-    assert.equal(seen.tooLarge, undefined);
-    assert.equal(seen.authorities.length, 81);
-    assert.equal(seen.leaf?.trustedBy, seen.authorities[80]?.fingerprint);
+    const observed = readTlsSecret(secret({ ...good, 'ca.crt': others.join('') + root.certificate }));
+    assert.equal(observed.tooLarge, undefined);
+    assert.equal(observed.authorities.length, 81);
+    assert.equal(observed.leaf?.trustedBy, observed.authorities[80]?.fingerprint);
   });
 
   test('may double in the copy of the runtime, while members trust the former authorities too', () => {

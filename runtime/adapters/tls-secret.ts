@@ -4,8 +4,8 @@ import type { Secret } from 'kubernetes-types/core/v1.js';
 import { IN_USE_TYPE } from '../../api/names.ts';
 import { plainText } from '../../api/plain-text.ts';
 import { present } from '../../api/present.ts';
-import type { SeenAuthority, SeenLeaf, SeenSecret } from '../core/cluster/trust.ts';
-import { MOST_AUTHORITIES, MOST_TRUSTED } from '../core/cluster/trust-limits.ts';
+import type { ObservedCA, ObservedLeaf, ObservedSecret } from '../core/cluster/trust.ts';
+import { MAX_CAS, MAX_TRUSTED } from '../core/cluster/trust-limits.ts';
 import { secretBytes } from '../ports/secrets.ts';
 import { certificatesIn, normalizeCertificates, normalizePrivateKey, privateKeyIn, TooLarge } from './pem.ts';
 import { chainProblem, parseProblem } from './x509-rules.ts';
@@ -16,11 +16,11 @@ type Key = (typeof KEYS)[number];
 /** Longest chain of certificates in `tls.crt`. Real ones are shorter. */
 const DEEPEST = 10;
 /** How many authorities of one name are tried for a certificate. Each costs the check of a signature. */
-const MOST_NAMESAKES = 10;
+const MAX_NAMESAKES = 10;
 /** For all chains of one certificate together. Go has the same limit. */
 const MAX_SIGNATURE_CHECKS = 100;
 /** Longest subject that is kept. Messages contain it. */
-const LONGEST_SUBJECT = 300;
+const MAX_SUBJECT_LENGTH = 300;
 
 const USAGES: Readonly<Record<string, 'serverAuth' | 'clientAuth'>> = {
   '1.3.6.1.5.5.7.3.1': 'serverAuth',
@@ -35,9 +35,9 @@ const oneLine = (name: string | undefined): string =>
   plainText(
     (name ?? '')
       .trim()
-      .slice(0, 2 * LONGEST_SUBJECT)
+      .slice(0, 2 * MAX_SUBJECT_LENGTH)
       .replaceAll('\n', ', '),
-    LONGEST_SUBJECT,
+    MAX_SUBJECT_LENGTH,
   ) || '(no subject)';
 
 /** Times in certificates contain their time zone, GMT, so `Date.parse` reads them correctly. */
@@ -47,7 +47,7 @@ const dnsNames = ({ subjectAltName }: X509Certificate): string[] =>
   (subjectAltName ?? '').split(', ').flatMap((entry) => (entry.startsWith('DNS:') ? [entry.slice(4)] : []));
 
 /** The usages that every certificate of the chain allows. */
-const usagesOf = (chain: readonly X509Certificate[]): SeenLeaf['usages'] => {
+const usagesOf = (chain: readonly X509Certificate[]): ObservedLeaf['usages'] => {
   // `keyUsage` is Node's name for the extended usages. It is undefined if the certificate has none.
   const lists = chain
     .map(({ keyUsage }) => keyUsage as readonly string[] | undefined)
@@ -74,7 +74,7 @@ const chainsOf = (leaf: X509Certificate, between: Chain, authorities: Chain): re
       ? []
       : among
           .filter((one) => subject.checkIssued(one))
-          .slice(0, MOST_NAMESAKES)
+          .slice(0, MAX_NAMESAKES)
           .filter((one) => checks++ < MAX_SIGNATURE_CHECKS && subject.verify(one.publicKey));
   const extend = (chain: Chain, last: X509Certificate): readonly Chain[] => {
     if (authorities.some((one) => one.fingerprint256 === last.fingerprint256)) return [chain];
@@ -91,13 +91,13 @@ const chainsOf = (leaf: X509Certificate, between: Chain, authorities: Chain): re
 /** Go accepts a certificate if any of its chains is valid, so a valid chain comes first, and of those the one that lasts longest. */
 const bestChain = (chains: readonly Chain[]): { readonly path: Chain; readonly problem: string | undefined } =>
   chains
-    .slice(0, MOST_NAMESAKES)
+    .slice(0, MAX_NAMESAKES)
     .map((path) => ({ path, problem: chainProblem(path) }))
     .toSorted(
       (a, b) => Number(a.problem !== undefined) - Number(b.problem !== undefined) || endOf(b.path) - endOf(a.path),
     )[0] ?? { path: [], problem: undefined };
 
-const seenAuthority = (certificate: X509Certificate): SeenAuthority => ({
+const observedAuthority = (certificate: X509Certificate): ObservedCA => ({
   fingerprint: fingerprint(certificate),
   subject: oneLine(certificate.subject),
   notAfter: instant(certificate.validTo),
@@ -105,7 +105,7 @@ const seenAuthority = (certificate: X509Certificate): SeenAuthority => ({
   ...present({ rejected: parseProblem(certificate) }),
 });
 
-type Problem = Pick<SeenSecret, 'unreadable' | 'tooLarge'>;
+type Problem = Pick<ObservedSecret, 'unreadable' | 'tooLarge'>;
 
 /** An entry of the Secret cannot be used. */
 class Unusable extends Error {
@@ -134,12 +134,12 @@ const parsed = <T>(key: Key, text: string, mostKiB: number, parse: (text: string
   }
 };
 
-const seenLeaf = (
+const observedLeaf = (
   leaf: X509Certificate,
   between: readonly X509Certificate[],
   authorities: readonly X509Certificate[],
   key: KeyObject,
-): SeenLeaf => {
+): ObservedLeaf => {
   const chains = chainsOf(leaf, between, authorities);
   const { path, problem } = bestChain(chains);
   const anchor = path.at(-1);
@@ -161,16 +161,14 @@ const seenLeaf = (
   };
 };
 
-const readParts = (secret: Secret, from: Secret): SeenSecret => {
+const readParts = (secret: Secret, from: Secret): ObservedSecret => {
   const [certificateText, keyText, authorityText] = KEYS.map(
     (key) => secretBytes(key === 'ca.crt' ? from : secret, key)?.toString('latin1') ?? '',
   ) as [string, string, string];
   // The runtime's own copy also has the former authorities while a cluster changes to others.
-  const times = from.type === IN_USE_TYPE ? MOST_TRUSTED / MOST_AUTHORITIES : 1;
+  const times = from.type === IN_USE_TYPE ? MAX_TRUSTED / MAX_CAS : 1;
   const chain = parsed('tls.crt', certificateText, 64, (pem) => certificatesIn(pem, DEEPEST));
-  const authorities = parsed('ca.crt', authorityText, 512 * times, (pem) =>
-    certificatesIn(pem, MOST_AUTHORITIES * times),
-  );
+  const authorities = parsed('ca.crt', authorityText, 512 * times, (pem) => certificatesIn(pem, MAX_CAS * times));
   const key = parsed('tls.key', keyText, 32, (pem) => (pem === '' ? undefined : privateKeyIn(pem)));
   const missing = KEYS.filter((_, at) => [certificateText, keyText, authorityText][at] === '');
   const nothing = { type: secret.type ?? 'Opaque', missing, unreadable: undefined, leaf: undefined, authorities: [] };
@@ -180,13 +178,13 @@ const readParts = (secret: Secret, from: Secret): SeenSecret => {
   if (authorities.length === 0) return { ...nothing, unreadable: 'ca.crt: no certificate in PEM' };
   return {
     ...nothing,
-    leaf: seenLeaf(leaf, between, authorities, key),
-    authorities: authorities.map(seenAuthority),
+    leaf: observedLeaf(leaf, between, authorities, key),
+    authorities: authorities.map(observedAuthority),
     isNormalized: certificateText === normalizeCertificates(chain) && keyText === normalizePrivateKey(key, keyText),
   };
 };
 
-const read = (secret: Secret, from: Secret): SeenSecret => {
+const read = (secret: Secret, from: Secret): ObservedSecret => {
   try {
     return readParts(secret, from);
   } catch (error) {
@@ -196,15 +194,15 @@ const read = (secret: Secret, from: Secret): SeenSecret => {
 };
 
 /** Results by Secret object, because every pass reads the same Secrets. A cached object never changes, the watch replaces it. */
-const readings = new WeakMap<Secret, { readonly from: Secret; readonly seen: SeenSecret }>();
+const readings = new WeakMap<Secret, { readonly from: Secret; readonly observed: ObservedSecret }>();
 
 /** `authorities` is the Secret whose `ca.crt` must have signed the certificate, if that is another one. */
-export const readTlsSecret = (secret: Secret, authorities: Secret = secret): SeenSecret => {
+export const readTlsSecret = (secret: Secret, authorities: Secret = secret): ObservedSecret => {
   const present = readings.get(secret);
-  if (present?.from === authorities) return present.seen;
-  const seen = read(secret, authorities);
-  readings.set(secret, { from: authorities, seen });
-  return seen;
+  if (present?.from === authorities) return present.observed;
+  const observed = read(secret, authorities);
+  readings.set(secret, { from: authorities, observed });
+  return observed;
 };
 
 /** `tls.crt` and `tls.key` as members get them, in base64. Only for a Secret in which {@link readTlsSecret} has found a leaf. */

@@ -29,12 +29,12 @@ export type RetentionOutcome = {
   readonly error?: Error;
 };
 
-const MOST_AT_A_TIME = 40;
+const MAX_CONCURRENT = 40;
 /**
  * Most characters of names in a report. Kubernetes cuts a termination message after 4096 bytes, and the runtime cannot read a
  * report that was cut. The manifest and two long keys need the rest.
  */
-const LONGEST_NAMES = 1_200;
+const MAX_NAMES_LENGTH = 1_200;
 
 type Found = StoredSnapshot & { readonly snapshot: string };
 
@@ -81,10 +81,10 @@ export const applyRetention = async (
   let length = 0;
   const going = remove
     .toReversed()
-    .slice(0, MOST_AT_A_TIME)
+    .slice(0, MAX_CONCURRENT)
     .filter(({ key }) => {
       length += (nameOf.get(key) ?? key).length + 3;
-      return length <= LONGEST_NAMES;
+      return length <= MAX_NAMES_LENGTH;
     });
   const removed: string[] = [];
   let error: Error | undefined;

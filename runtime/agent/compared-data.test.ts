@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { EtcdFault, type EtcdMemberClient } from '../ports/etcd.ts';
+import { EtcdError, type EtcdMemberClient } from '../ports/etcd.ts';
 import { type Comparison, compareData, type Promised } from './compared-data.ts';
 
 const promised: Promised = {
@@ -12,7 +12,7 @@ const promised: Promised = {
 
 const compacted = (): Promise<never> =>
   Promise.reject(
-    new EtcdFault({
+    new EtcdError({
       reason: 'Compacted',
       operation: 'countKeys',
       url: 'http://opened',

@@ -5,7 +5,7 @@
 import { present } from '../../api/present.ts';
 import { minorOf } from '../../api/upgrade-path.ts';
 import type { SnapshotManifest } from '../core/store/manifest.ts';
-import { EtcdFault, type EtcdMemberClient, type EtcdMemberStatus } from '../ports/etcd.ts';
+import { EtcdError, type EtcdMemberClient, type EtcdMemberStatus } from '../ports/etcd.ts';
 
 /** What the manifest says of the data. */
 export type Promised = {
@@ -35,7 +35,7 @@ const SCAN = { deadlineMs: 600_000 };
 
 /** Returns undefined if the manifest's revision was compacted before the snapshot was sent. Then it cannot be compared. */
 const unlessCompacted = (error: unknown): undefined => {
-  if (error instanceof EtcdFault && error.reason === 'Compacted') return undefined;
+  if (error instanceof EtcdError && error.reason === 'Compacted') return undefined;
   throw error;
 };
 

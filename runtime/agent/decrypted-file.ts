@@ -1,7 +1,7 @@
 /** `agent decrypt`: lets a person who has the stored object and the keys decrypt it without the operator. */
 import { createReadStream } from 'node:fs';
+import { unsealed } from './encryption.ts';
 import { type SavedSnapshot, saveDatabase } from './saved-snapshot.ts';
-import { unsealed } from './sealed-database.ts';
 import { keysIn } from './snapshot-keys.ts';
 
 export const decryptFile = async (of: {

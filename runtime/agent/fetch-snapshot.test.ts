@@ -6,8 +6,8 @@ import { join } from 'node:path';
 import { after, describe, test } from 'node:test';
 import { createFileStore } from '../adapters/files/file-store.ts';
 import { manifestKey, manifestText, type SnapshotManifest } from '../core/store/manifest.ts';
+import { sealed } from './encryption.ts';
 import { fetchSnapshot } from './fetch-snapshot.ts';
-import { sealed } from './sealed-database.ts';
 import { type SnapshotKey, type SnapshotKeys, snapshotKey } from './snapshot-keys.ts';
 
 const folder = await mkdtemp(join(tmpdir(), 'fetch-snapshot-'));

@@ -12,11 +12,11 @@ import {
   type SnapshotManifest,
 } from '../core/store/manifest.ts';
 import { storeOf } from '../core/store/stores.ts';
-import { type SnapshotStore, StoreFault } from '../ports/snapshot-store.ts';
+import { type SnapshotStore, StoreError } from '../ports/snapshot-store.ts';
 import { digested } from './digested.ts';
+import { KeyMissing, NotSealed, SealBroken, unsealed } from './encryption.ts';
 import { openStore } from './open-store.ts';
 import { saveDatabase } from './saved-snapshot.ts';
-import { KeyMissing, NotSealed, SealBroken, unsealed } from './sealed-database.ts';
 import { KeyUnusable, keysOf, type SnapshotKeys } from './snapshot-keys.ts';
 import { readManifest } from './take-snapshot.ts';
 import { DatabaseDamaged } from './verified-database.ts';
@@ -85,21 +85,21 @@ const manifestOf = async (store: SnapshotStore, key: string): Promise<SnapshotMa
  * Finds out whether the object or the whole bucket is missing. The store's answer to `find` has no body that could tell, so this
  * tries to read the object.
  */
-const absence = async (store: SnapshotStore, key: string): Promise<StoreFault> => {
+const absence = async (store: SnapshotStore, key: string): Promise<StoreError> => {
   try {
     for await (const _ of store.read(key)) break;
   } catch (error) {
-    if (!(error instanceof StoreFault)) throw error;
+    if (!(error instanceof StoreError)) throw error;
     if (error.reason !== 'NotFound') return error;
   }
-  return new StoreFault(
+  return new StoreError(
     'NotFound',
     `restore ${store.uri(key)}`,
     'there is no such object; the source must name its exact key or path, which is in status.artifact.uri of its EtcdSnapshot after the bucket or volume',
   );
 };
 
-/** Throws {@link Unrestorable} or a {@link StoreFault}. The file is named `snapshot.db` only after all of it was checked. */
+/** Throws {@link Unrestorable} or a {@link StoreError}. The file is named `snapshot.db` only after all of it was checked. */
 export const fetchSnapshot = async (
   order: FetchOrder,
   store: SnapshotStore,

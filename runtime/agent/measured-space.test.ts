@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { EtcdFault } from '../ports/etcd.ts';
+import { EtcdError } from '../ports/etcd.ts';
 import { measureSpace } from './measured-space.ts';
 
-const tooLarge = new EtcdFault({
+const tooLarge = new EtcdError({
   ...{ reason: 'Unknown', operation: 'keySizes', url: '', detail: 'too large', mayHaveHappened: false },
 });
 const keys = Array.from({ length: 200 }, (_, i) => ({

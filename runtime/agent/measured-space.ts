@@ -1,11 +1,11 @@
 /** Measures which keys take the space, on the private etcd of a proof. No member of the cluster is asked. */
 import { createKeyPrefixes, type KeyPrefixes } from '../core/snapshots/key-prefixes.ts';
-import { EtcdFault, type EtcdMemberClient } from '../ports/etcd.ts';
+import { EtcdError, type EtcdMemberClient } from '../ports/etcd.ts';
 
 /** etcd has all values of a page in memory at once, and a value usually has at most 1.5 MiB. So the first page is small. */
 const FIRST_KEYS = 64;
 /** For each page, etcd walks over all keys that follow. With small pages, a million keys would take hours. */
-const MOST_KEYS = 512;
+const MAX_KEYS = 512;
 /** After so many bytes, the next page gets no more keys than this one. */
 const LARGE_PAGE = 1024 * 1024;
 /** A proof must not take much longer for this. */
@@ -26,9 +26,9 @@ export const measureSpace = async (
       if (page.length < limit) return prefixes.largest();
       last = page.at(-1)?.key ?? last;
       const sizeBytes = page.reduce((sum, key) => sum + key.sizeBytes, 0);
-      if (sizeBytes < LARGE_PAGE) limit = Math.min(2 * limit, MOST_KEYS);
+      if (sizeBytes < LARGE_PAGE) limit = Math.min(2 * limit, MAX_KEYS);
     } catch (error) {
-      if (!(error instanceof EtcdFault)) throw error;
+      if (!(error instanceof EtcdError)) throw error;
       // The values of this page may be too large for one answer.
       if (limit === 1) return undefined;
       limit = Math.ceil(limit / 4);

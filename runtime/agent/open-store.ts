@@ -5,7 +5,7 @@ import { createFileStore } from '../adapters/files/file-store.ts';
 import type { LocationOf, StoreLocation } from '../core/store/location.ts';
 import { STORE_MOUNT } from '../core/store/pvc.ts';
 import { STORE_CA } from '../core/store/s3.ts';
-import { type SnapshotStore, StoreFault } from '../ports/snapshot-store.ts';
+import { type SnapshotStore, StoreError } from '../ports/snapshot-store.ts';
 
 const openBucket = async (location: LocationOf<'s3'>): Promise<SnapshotStore> => {
   const { endpoint, bucket, region, forcePathStyle, checksums, caBundleSecretRef, serverSideEncryption } = location;
@@ -13,7 +13,7 @@ const openBucket = async (location: LocationOf<'s3'>): Promise<SnapshotStore> =>
     // Node.js reads this file when it starts, but reports no error if it is missing.
     await access(STORE_CA).catch(() => {
       const words = `Secret ${caBundleSecretRef.name} does not exist or has no key ca.crt`;
-      throw new StoreFault('Unreachable', `trust ${endpoint}`, words);
+      throw new StoreError('Unreachable', `trust ${endpoint}`, words);
     });
   }
   // Imported only here, because the S3 client is most of the code that the agent loads. A store on a volume does not need it.

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { EtcdFault, type EtcdFaultReason, type EtcdMemberClient } from '../ports/etcd.ts';
+import { EtcdError, type EtcdErrorReason, type EtcdMemberClient } from '../ports/etcd.ts';
 import type { Fetched } from './fetch-snapshot.ts';
 import { checkOpened } from './opened-data.ts';
 
@@ -14,9 +14,9 @@ const promised: Fetched = {
   hashKv: { hash: 7, compactRevision: '3' },
 };
 
-const refuse = (reason: EtcdFaultReason): Promise<never> =>
+const refuse = (reason: EtcdErrorReason): Promise<never> =>
   Promise.reject(
-    new EtcdFault({ reason, operation: 'get', url: 'http://opened', detail: reason, mayHaveHappened: false }),
+    new EtcdError({ reason, operation: 'get', url: 'http://opened', detail: reason, mayHaveHappened: false }),
   );
 
 type Finds = {
@@ -24,7 +24,7 @@ type Finds = {
   version?: string;
   hash?: number;
   compactRevision?: bigint;
-  refuses?: EtcdFaultReason;
+  refuses?: EtcdErrorReason;
 };
 
 const etcd = ({ revision = 41n, version = '3.6.16', hash = 7, compactRevision = 3n, refuses }: Finds = {}) =>

@@ -2,7 +2,7 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
-import { EtcdFault, type EtcdMemberClient } from '../ports/etcd.ts';
+import { EtcdError, type EtcdMemberClient } from '../ports/etcd.ts';
 import { type Comparison, compareData } from './compared-data.ts';
 import { type Fetched, Unrestorable } from './fetch-snapshot.ts';
 
@@ -39,7 +39,7 @@ const asRoot = async ({ roots }: CheckWith): Promise<EtcdMemberClient> => {
       return root;
     } catch (error) {
       const refused =
-        error instanceof EtcdFault && (error.reason === 'InvalidAuth' || error.reason === 'PermissionDenied');
+        error instanceof EtcdError && (error.reason === 'InvalidAuth' || error.reason === 'PermissionDenied');
       if (!refused) throw error;
     }
   }
@@ -57,7 +57,7 @@ const clientLetIn = async (by: CheckWith): Promise<EtcdMemberClient> => {
       await by.client.get('/');
       return by.client;
     } catch (error) {
-      if (!(error instanceof EtcdFault)) throw error;
+      if (!(error instanceof EtcdError)) throw error;
       if (error.reason === 'AuthRequired') return asRoot(by);
       if (performance.now() > end) {
         throw new Unrestorable(

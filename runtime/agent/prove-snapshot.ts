@@ -14,7 +14,7 @@ import type { ProofReport } from '../core/snapshots/proof-plan.ts';
 import { ManifestUnreadable, manifestKey, parseManifest, type SnapshotManifest } from '../core/store/manifest.ts';
 import { storeOf } from '../core/store/stores.ts';
 import type { EtcdMemberClient, EtcdMemberStatus } from '../ports/etcd.ts';
-import { type SnapshotStore, StoreFault } from '../ports/snapshot-store.ts';
+import { type SnapshotStore, StoreError } from '../ports/snapshot-store.ts';
 import { compareData } from './compared-data.ts';
 import { fetchSnapshot, Unrestorable } from './fetch-snapshot.ts';
 import { measureSpace } from './measured-space.ts';
@@ -35,10 +35,10 @@ class Final extends Error {
 /** Whether another try would fail in the same way. */
 const isFinal = (error: unknown): boolean =>
   error instanceof Final ||
-  (error instanceof StoreFault && ['NotFound', 'AccessDenied', 'BucketMissing', 'ClockSkew'].includes(error.reason));
+  (error instanceof StoreError && ['NotFound', 'AccessDenied', 'BucketMissing', 'ClockSkew'].includes(error.reason));
 
 const reasonOf = (error: unknown): string =>
-  error instanceof StoreFault ? error.reason : error instanceof Error ? error.name : 'Unknown';
+  error instanceof StoreError ? error.reason : error instanceof Error ? error.name : 'Unknown';
 
 /** Runs one step of a proof, and writes its report or its error into the termination message, where the runtime reads it. */
 export const reported = async (step: () => Promise<ProofReport | undefined>): Promise<number> => {
@@ -62,7 +62,7 @@ export const reported = async (step: () => Promise<ProofReport | undefined>): Pr
 /** Reads the manifest, and checks that it is the one that was written when the snapshot was taken. */
 const manifestOf = async (order: ProofOrder, store: SnapshotStore, key: string): Promise<SnapshotManifest> => {
   const manifest = await readManifest(store, key).catch((error: unknown) => {
-    if (error instanceof StoreFault && error.reason === 'NotFound') {
+    if (error instanceof StoreError && error.reason === 'NotFound') {
       throw new Final(
         'NotFound',
         `the manifest of ${store.uri(key)} is gone, and a snapshot without a manifest cannot be used`,

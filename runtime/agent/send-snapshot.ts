@@ -5,8 +5,8 @@ import { fileNameOf } from '../core/store/manifest.ts';
 import { storeOf } from '../core/store/stores.ts';
 import type { SnapshotStore } from '../ports/snapshot-store.ts';
 import { digested } from './digested.ts';
+import { unsealed } from './encryption.ts';
 import { openStore } from './open-store.ts';
-import { unsealed } from './sealed-database.ts';
 import { keysOf } from './snapshot-keys.ts';
 
 /** Sends the last bytes only after the check. So the receiver never has a whole database that is the wrong one. */

@@ -17,7 +17,7 @@ import {
 import type { AgentReport } from '../core/snapshots/snapshot-plan.ts';
 import { storeOf } from '../core/store/stores.ts';
 import type { EtcdEndpoint } from '../ports/etcd.ts';
-import { type SnapshotStore, StoreFault, type StoreFaultReason } from '../ports/snapshot-store.ts';
+import { type SnapshotStore, StoreError, type StoreErrorReason } from '../ports/snapshot-store.ts';
 import { applyRetention, type RetentionOrder } from './apply-retention.ts';
 import { openStore } from './open-store.ts';
 import { keysOf } from './snapshot-keys.ts';
@@ -26,7 +26,7 @@ import { type Progress, takeSnapshot } from './take-snapshot.ts';
 const TERMINATION_LOG = '/dev/termination-log';
 
 /** Reasons with which another try of this Job would fail in the same way. */
-const hopeless: ReadonlySet<StoreFaultReason> = new Set(['AccessDenied', 'BucketMissing', 'TakenByOther', 'ClockSkew']);
+const hopeless: ReadonlySet<StoreErrorReason> = new Set(['AccessDenied', 'BucketMissing', 'TakenByOther', 'ClockSkew']);
 
 const report = async (value: AgentReport, file: string): Promise<void> => {
   const text = JSON.stringify(value);
@@ -147,11 +147,11 @@ export const snapshotCommand = async ({
       store.close();
     }
   } catch (error) {
-    const name = error instanceof StoreFault ? error.reason : error instanceof Error ? error.name : 'Unknown';
+    const name = error instanceof StoreError ? error.reason : error instanceof Error ? error.name : 'Unknown';
     const words = error instanceof Error ? error.message : String(error);
     const message = ending.signal.aborted ? 'its Pod was stopped before the snapshot was complete' : words;
     await report({ done: false, reason: name, message: message.slice(0, 1_500) }, termination);
-    return error instanceof StoreFault && hopeless.has(error.reason) ? HOPELESS : 1;
+    return error instanceof StoreError && hopeless.has(error.reason) ? HOPELESS : 1;
   } finally {
     server.close();
     etcd.close();

@@ -13,11 +13,11 @@ import {
   parseManifest,
   type SnapshotManifest,
 } from '../core/store/manifest.ts';
-import { type EtcdClients, type EtcdEndpoint, EtcdFault, LARGEST_HASHED_BYTES } from '../ports/etcd.ts';
-import { type SnapshotStore, type StoreCall, StoreFault } from '../ports/snapshot-store.ts';
+import { type EtcdClients, type EtcdEndpoint, EtcdError, MAX_HASHED_BYTES } from '../ports/etcd.ts';
+import { type SnapshotStore, type StoreCall, StoreError } from '../ports/snapshot-store.ts';
 import { digested } from './digested.ts';
+import { sealed } from './encryption.ts';
 import { blobs } from './saved-snapshot.ts';
-import { sealed } from './sealed-database.ts';
 import type { SnapshotKey } from './snapshot-keys.ts';
 import { verifiedDatabase } from './verified-database.ts';
 
@@ -90,14 +90,14 @@ export const takeSnapshot = async (
   const { status } = source;
 
   const unlessRefused = (error: unknown): undefined => {
-    if (error instanceof EtcdFault && error.reason !== 'Cancelled') return undefined;
+    if (error instanceof EtcdError && error.reason !== 'Cancelled') return undefined;
     throw error;
   };
   // Both calls read the whole database, so they run while the snapshot is sent. They ask for the revision before the snapshot
   // began, which the snapshot certainly contains.
   const scan = { ...call, deadlineMs: SCAN_DEADLINE_MS };
   const scanned = Promise.all([
-    status.dbSizeInUse > LARGEST_HASHED_BYTES ? undefined : client.hashKv(status.revision, scan).catch(unlessRefused),
+    status.dbSizeInUse > MAX_HASHED_BYTES ? undefined : client.hashKv(status.revision, scan).catch(unlessRefused),
     client.countKeys(status.revision, scan).catch(unlessRefused),
   ]);
   // If the snapshot fails first, nothing awaits `scanned`. Without this, its failure would end the process.
@@ -115,7 +115,7 @@ export const takeSnapshot = async (
   const { sizeBytes, sha256 } = object.summary();
   const stored = await store.find(key, call);
   if (stored?.sizeBytes !== sizeBytes || stored.owner !== snapshot.uid) {
-    throw new StoreFault(
+    throw new StoreError(
       'Refused',
       `store ${key}`,
       `the agent sent ${sizeBytes} bytes, but the store has ${stored === undefined ? 'no such object' : `${stored.sizeBytes} bytes, stored for ${stored.owner ?? 'an unknown owner'}`}`,
@@ -170,9 +170,9 @@ const finishedBefore = async (
   return stored !== undefined && String(stored.sizeBytes) === manifest.sizeBytes ? manifest : undefined;
 };
 
-const LONGEST_MANIFEST = 64 * 1024;
+const MAX_MANIFEST_LENGTH = 64 * 1024;
 
-/** Throws a {@link StoreFault} or ManifestUnreadable. */
+/** Throws a {@link StoreError} or ManifestUnreadable. */
 export const readManifest = async (
   store: SnapshotStore,
   key: string,
@@ -183,7 +183,7 @@ export const readManifest = async (
   for await (const part of store.read(manifestKey(key), call)) {
     parts.push(part);
     size += part.length;
-    if (size > LONGEST_MANIFEST) break;
+    if (size > MAX_MANIFEST_LENGTH) break;
   }
   return parseManifest(Buffer.concat(parts).toString('utf8'));
 };

@@ -11,8 +11,8 @@ import type { EtcdSnapshot } from '../../api/generated/etcdsnapshot.gen.ts';
 import type { EtcdSnapshotSchedule } from '../../api/generated/etcdsnapshotschedule.gen.ts';
 import { LABELS } from '../../api/names.ts';
 import type { Reason } from '../../api/reasons.ts';
-import type { Observed, Patience, SeenAuth, SeenPod, WrittenEntries } from '../core/cluster/observed.ts';
-import type { SeenCertificate } from '../core/cluster/trust.ts';
+import type { Observed, ObservedAuth, ObservedPod, Patience, WrittenEntries } from '../core/cluster/observed.ts';
+import type { ObservedCertificate } from '../core/cluster/trust.ts';
 import type { Installation } from '../core/store/installation.ts';
 import type { Clock } from '../ports/clock.ts';
 import type { EtcdCall, EtcdClients, EtcdHealthProbe, EtcdMemberClient } from '../ports/etcd.ts';
@@ -111,9 +111,9 @@ export type TlsCheck = {
   readonly error: unknown;
 };
 
-export type Dialler = {
+export type EtcdClientFactory = {
   /** Reads the cluster's Secrets. Must be called at the beginning of each pass. */
-  prepare(cluster: ClusterName, quorum: Prepared | undefined): Promise<readonly SeenCertificate[]>;
+  prepare(cluster: ClusterName, quorum: Prepared | undefined): Promise<readonly ObservedCertificate[]>;
   /**
    * Must be called when a member has refused the login with this number. The next clients use the next login. Returns false if
    * none is left.
@@ -122,7 +122,7 @@ export type Dialler = {
   /** The number of the login that clients use now. */
   loginNumber(cluster: ClusterName): number;
   /** By which password or certificate the members let the runtime in. */
-  login(cluster: ClusterName): Pick<SeenAuth, 'password' | 'kept' | 'accepted'>;
+  login(cluster: ClusterName): Pick<ObservedAuth, 'password' | 'kept' | 'accepted'>;
   /** Root's password from the claim's Secret. */
   password(cluster: ClusterName): string | undefined;
   /**
@@ -152,12 +152,12 @@ export type Dialler = {
  */
 export type DeeperLook = (
   cluster: string,
-  pods: readonly SeenPod[],
-  clientOf: (pod: SeenPod) => EtcdMemberClient | undefined,
+  pods: readonly ObservedPod[],
+  clientOf: (pod: ObservedPod) => EtcdMemberClient | undefined,
   signal: AbortSignal,
-) => Promise<readonly SeenPod[]>;
+) => Promise<readonly ObservedPod[]>;
 
-export type World = {
+export type ControllerContext = {
   readonly kube: Kube;
   readonly caches: Caches;
   readonly etcd: EtcdClients;
@@ -170,7 +170,7 @@ export type World = {
   /** The Secrets that the dialler watches. A step only names the Secret that it copies, and the content is read here. */
   readonly secrets: Pick<NamedSecrets, 'get' | 'keep'>;
   /** Makes clients for members, with the certificates and passwords from the cluster's Secrets. */
-  readonly dialler: Dialler;
+  readonly clientFactory: EtcdClientFactory;
   readonly clock: Clock;
   readonly announce: Announce;
   readonly log: Log;

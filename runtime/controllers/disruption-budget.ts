@@ -7,23 +7,25 @@ import { controlledBy } from '../core/pods/member-pod.ts';
 import { metadataRecord } from '../core/pods/template-metadata.ts';
 import { resources } from '../ports/kube.ts';
 import { FIELD_MANAGER, kinds } from './context.ts';
-import { DONE, deleteObject, keep, type Outcome, type Scene } from './writes.ts';
+import { DONE, deleteObject, keep, type Outcome, type StepContext } from './writes.ts';
 
 /** Adds the budget to the quorum's references, because `crossplane resource trace` shows what they name. */
-const referToBudget = async (scene: Scene, present: boolean): Promise<void> => {
-  const { world, seen, signal, decision } = scene;
-  const { quorum } = decision.situation;
+const referToBudget = async (stepCtx: StepContext, present: boolean): Promise<void> => {
+  const { ctx, observed, signal, decision } = stepCtx;
+  const { quorum } = decision.clusterState;
   if (quorum === undefined || (quorum.spec.resourceRefs ?? []).length > 0 === present) return;
   keep(
-    world.caches.quorums,
-    await world.kube.apply<EtcdQuorum>(
+    ctx.caches.quorums,
+    await ctx.kube.apply<EtcdQuorum>(
       kinds.quorums,
       {
         apiVersion: API_VERSION,
         kind: 'EtcdQuorum',
-        metadata: { name: seen.cluster, namespace: seen.namespace, uid: quorum.uid },
+        metadata: { name: observed.cluster, namespace: observed.namespace, uid: quorum.uid },
         spec: {
-          resourceRefs: present ? [{ apiVersion: 'policy/v1', kind: 'PodDisruptionBudget', name: seen.cluster }] : [],
+          resourceRefs: present
+            ? [{ apiVersion: 'policy/v1', kind: 'PodDisruptionBudget', name: observed.cluster }]
+            : [],
         },
       } as unknown as EtcdQuorum,
       { fieldManager: FIELD_MANAGER, force: true, signal },
@@ -35,29 +37,29 @@ const referToBudget = async (scene: Scene, present: boolean): Promise<void> => {
  * Writes the reference first and the budget last. The plan looks only at the budget, so after a crash between the two writes it
  * repeats the step.
  */
-export const setBudget = async (scene: Scene, step: StepOf<'SetBudget'>): Promise<Outcome> => {
-  const { world, seen, signal, decision } = scene;
-  const { quorum } = decision.situation;
-  const name = seen.cluster;
-  await referToBudget(scene, step.minAvailable !== undefined);
+export const setBudget = async (stepCtx: StepContext, step: StepOf<'SetBudget'>): Promise<Outcome> => {
+  const { ctx, observed, signal, decision } = stepCtx;
+  const { quorum } = decision.clusterState;
+  const name = observed.cluster;
+  await referToBudget(stepCtx, step.minAvailable !== undefined);
   if (step.minAvailable === undefined) {
-    if (seen.budget !== undefined)
-      await deleteObject(scene, resources.poddisruptionbudgets, { name, uid: seen.budget.uid });
+    if (observed.budget !== undefined)
+      await deleteObject(stepCtx, resources.poddisruptionbudgets, { name, uid: observed.budget.uid });
     return DONE;
   }
   const extra = quorum?.spec.additionalMetadata;
   const applied = extra === undefined ? {} : { [ANNOTATIONS.metadata]: metadataRecord(extra) };
   const own = ([key]: [string, string]): boolean => !key.startsWith(`${GROUP}/`);
   keep(
-    world.caches.budgets,
-    await world.kube.apply<PodDisruptionBudget>(
+    ctx.caches.budgets,
+    await ctx.kube.apply<PodDisruptionBudget>(
       resources.poddisruptionbudgets,
       {
         apiVersion: 'policy/v1',
         kind: 'PodDisruptionBudget',
         metadata: {
           name,
-          namespace: seen.namespace,
+          namespace: observed.namespace,
           labels: { ...Object.fromEntries(Object.entries(extra?.labels ?? {}).filter(own)), ...clusterLabels(name) },
           annotations: { ...Object.fromEntries(Object.entries(extra?.annotations ?? {}).filter(own)), ...applied },
           ...(quorum?.controllerUID === undefined

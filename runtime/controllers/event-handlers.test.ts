@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { GROUP, LABELS, SEED_ROLE } from '../../api/names.ts';
-import { clusterBehind, type Known, wakesOf } from './event-handlers.ts';
+import { clusterBehind, type Known, requestsFor } from './event-handlers.ts';
 
 type Made = { readonly labels?: Record<string, string>; readonly [field: string]: unknown };
 
@@ -39,7 +39,7 @@ const known: Known = {
 
 describe('a change wakes', () => {
   it('for an EtcdQuorum: its cluster, and all that may wait for it', () => {
-    assert.deepEqual(wakesOf('quorums', undefined, made('demo'), known), {
+    assert.deepEqual(requestsFor('quorums', undefined, made('demo'), known), {
       claims: ['ns/demo'],
       clusters: ['ns/demo'],
       restores: ['ns/back'],
@@ -51,72 +51,72 @@ describe('a change wakes', () => {
 
   it('for an EtcdMember that was deleted: the cluster that it names', () => {
     const member = made('demo-0', { spec: { clusterName: 'demo' } });
-    assert.deepEqual(wakesOf('members', member, undefined, known), {
+    assert.deepEqual(requestsFor('members', member, undefined, known), {
       claims: ['ns/demo'],
       clusters: ['ns/demo'],
     });
   });
 
   it('for a Pod: its cluster, and the restores only if it fills a volume', () => {
-    assert.deepEqual(wakesOf('pods', undefined, made('p', inCluster('demo')), known), { clusters: ['ns/demo'] });
+    assert.deepEqual(requestsFor('pods', undefined, made('p', inCluster('demo')), known), { clusters: ['ns/demo'] });
     const seed = made('p', { labels: { [LABELS.cluster]: 'demo', [LABELS.role]: SEED_ROLE } });
-    assert.deepEqual(wakesOf('pods', undefined, seed, known), { clusters: ['ns/demo'], restores: ['ns/back'] });
+    assert.deepEqual(requestsFor('pods', undefined, seed, known), { clusters: ['ns/demo'], restores: ['ns/back'] });
   });
 
   it('for an object that got the label of another cluster: both clusters', () => {
     const [before, after] = [made('v', inCluster('demo')), made('v', inCluster('other'))];
-    assert.deepEqual(wakesOf('foreignVolumes', before, after, known), { clusters: ['ns/demo', 'ns/other'] });
-    assert.deepEqual(wakesOf('volumes', before, after, known), {
+    assert.deepEqual(requestsFor('foreignVolumes', before, after, known), { clusters: ['ns/demo', 'ns/other'] });
+    assert.deepEqual(requestsFor('volumes', before, after, known), {
       clusters: ['ns/demo', 'ns/other'],
       restores: ['ns/back'],
     });
   });
 
   it('for a disruption budget: the cluster with the same name, if it exists', () => {
-    assert.deepEqual(wakesOf('budgets', undefined, made('demo'), known), { clusters: ['ns/demo'] });
-    assert.deepEqual(wakesOf('budgets', undefined, made('web'), known), {});
+    assert.deepEqual(requestsFor('budgets', undefined, made('demo'), known), { clusters: ['ns/demo'] });
+    assert.deepEqual(requestsFor('budgets', undefined, made('web'), known), {});
   });
 
   it('for a Node: the clusters and restores with Pods on it, and only if its state or cordon has changed', () => {
     const node = (status: string, unschedulable = false) =>
       made('n1', { spec: { unschedulable }, status: { conditions: [{ type: 'Ready', status }] } });
     const woken = { clusters: ['ns/demo'], restores: ['ns/back'] };
-    assert.deepEqual(wakesOf('nodes', node('True'), node('True'), known), {});
-    assert.deepEqual(wakesOf('nodes', node('True'), node('False'), known), woken);
-    assert.deepEqual(wakesOf('nodes', node('True'), node('True', true), known), woken);
-    assert.deepEqual(wakesOf('nodes', node('True'), undefined, known), woken);
+    assert.deepEqual(requestsFor('nodes', node('True'), node('True'), known), {});
+    assert.deepEqual(requestsFor('nodes', node('True'), node('False'), known), woken);
+    assert.deepEqual(requestsFor('nodes', node('True'), node('True', true), known), woken);
+    assert.deepEqual(requestsFor('nodes', node('True'), undefined, known), woken);
   });
 
   it('for an EtcdRestore: itself and its cluster', () => {
-    assert.deepEqual(wakesOf('restores', undefined, made('r', of('demo')), known), {
+    assert.deepEqual(requestsFor('restores', undefined, made('r', of('demo')), known), {
       clusters: ['ns/demo'],
       restores: ['ns/r'],
     });
   });
 
   it('for an EtcdDefrag: itself, its cluster, and the EtcdDefrags that wait for its end', () => {
-    assert.deepEqual(wakesOf('defrags', undefined, made('d', of('demo')), known), {
+    assert.deepEqual(requestsFor('defrags', undefined, made('d', of('demo')), known), {
       clusters: ['ns/demo'],
       defrags: ['ns/d', 'ns/now'],
     });
     const ownerReferences = [{ kind: 'EtcdDefragPolicy', name: 'weekly', controller: true }];
     const owned = { metadata: { namespace: 'ns', name: 'd', ownerReferences }, ...of('demo') } as never;
-    assert.deepEqual(wakesOf('defrags', undefined, owned, known).defragPolicies, ['ns/weekly']);
+    assert.deepEqual(requestsFor('defrags', undefined, owned, known).defragPolicies, ['ns/weekly']);
   });
 
   it('for an EtcdSnapshot: itself, its schedule, a cluster that waits for it, and an EtcdCluster whose last one it may be', () => {
     const labels = { [`${GROUP}/snapshot-schedule`]: 'nightly' };
-    assert.deepEqual(wakesOf('snapshots', undefined, made('s', { labels, ...of('other') }), known), {
+    assert.deepEqual(requestsFor('snapshots', undefined, made('s', { labels, ...of('other') }), known), {
       claims: ['ns/other'],
       snapshots: ['ns/s'],
       schedules: ['ns/nightly'],
     });
-    assert.deepEqual(wakesOf('snapshots', undefined, made('s', of('lost')), known), {
+    assert.deepEqual(requestsFor('snapshots', undefined, made('s', of('lost')), known), {
       claims: ['ns/lost'],
       clusters: ['ns/lost'],
       snapshots: ['ns/s'],
     });
-    assert.deepEqual(wakesOf('snapshots', undefined, made('s', of('demo')), known), {
+    assert.deepEqual(requestsFor('snapshots', undefined, made('s', of('demo')), known), {
       claims: ['ns/demo'],
       clusters: ['ns/demo'],
       restores: ['ns/back'],
@@ -127,8 +127,8 @@ describe('a change wakes', () => {
 
   it('for a Job or a schedule: the snapshot that the Job takes, and the schedule', () => {
     const job = made('j', { labels: { [`${GROUP}/snapshot`]: 's' } });
-    assert.deepEqual(wakesOf('jobs', undefined, job, known), { snapshots: ['ns/s'] });
-    assert.deepEqual(wakesOf('schedules', undefined, made('nightly', of('demo')), known), {
+    assert.deepEqual(requestsFor('jobs', undefined, job, known), { snapshots: ['ns/s'] });
+    assert.deepEqual(requestsFor('schedules', undefined, made('nightly', of('demo')), known), {
       claims: ['ns/demo'],
       schedules: ['ns/nightly'],
     });

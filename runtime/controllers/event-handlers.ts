@@ -13,7 +13,7 @@ import { SCHEDULE_LABEL } from '../core/snapshots/snapshot-job.ts';
 import type { KubeObject, Stored } from '../ports/kube.ts';
 import { clusterKey, clusterOf } from './context.ts';
 import { policyOf } from './defragmentation/policies.ts';
-import { seenNode } from './observe/nodes.ts';
+import { observedNode } from './observe/nodes.ts';
 import { clusterOfMember, labelled, labelledCluster, ownKey, referredCluster, type Watches } from './watches.ts';
 
 export type Queue = 'claims' | 'clusters' | 'restores' | 'defrags' | 'defragPolicies' | 'snapshots' | 'schedules';
@@ -100,7 +100,7 @@ const clustersOnNode: Keys<Node> = ({ metadata }, { pods }) =>
 /** A kubelet changes its Node every few minutes. Only a change of the Node's state or of its cordon matters. */
 const nodeChanged = (before: Stored<Node> | undefined, after: Stored<Node> | undefined): boolean => {
   const state = (node: Stored<Node> | undefined): string | undefined =>
-    node === undefined ? undefined : `${seenNode(node)?.is ?? 'silent'} ${node.spec?.unschedulable === true}`;
+    node === undefined ? undefined : `${observedNode(node)?.is ?? 'silent'} ${node.spec?.unschedulable === true}`;
   return state(before) !== state(after);
 };
 
@@ -157,7 +157,7 @@ const AT_START: readonly Kind[] = [
 ];
 
 /** The keys that a change wakes. An object that has moved from one cluster to another wakes both. */
-export const wakesOf = <K extends Kind>(
+export const requestsFor = <K extends Kind>(
   kind: K,
   before: Stored<ObjectOf<K>> | undefined,
   after: Stored<ObjectOf<K>> | undefined,
@@ -186,12 +186,12 @@ export const clusterBehind = (
 };
 
 /** Calls `wake` after each change from now on, and at once for all objects of the operator's own kinds. */
-export const wakeOnChanges = (watches: Watches, wake: (queue: Queue, key: string) => void): void => {
+export const enqueueOnChanges = (watches: Watches, wake: (queue: Queue, key: string) => void): void => {
   const follow = <K extends Kind>(kind: K): void => {
     // The cast is safe: the cache of a kind has the objects of that kind.
     const cache = watches[kind] as unknown as WatchCache<ObjectOf<K>>;
     const onChange = (before: Stored<ObjectOf<K>> | undefined, after: Stored<ObjectOf<K>> | undefined): void => {
-      for (const [queue, keys] of Object.entries(wakesOf(kind, before, after, watches))) {
+      for (const [queue, keys] of Object.entries(requestsFor(kind, before, after, watches))) {
         for (const key of keys) wake(queue as Queue, key);
       }
     };

@@ -3,12 +3,12 @@ import type { Step, StepOf } from '../core/cluster/steps.ts';
 import type { Decision } from '../core/plan.ts';
 import { fetchCertificates, useCertificate } from './certificates/ca-change.ts';
 import { changePassword, disableAuth, enableAuth, keepPassword, recordAuth } from './certificates/passwords.ts';
-import type { World } from './context.ts';
+import type { ControllerContext } from './context.ts';
 import { defragmentAsked, recordDefrag } from './defragmentation/member.ts';
 import { setBudget } from './disruption-budget.ts';
+import { abandonAttempt, clearAttempt, recordAttempt, recordClusterID } from './members/bootstrap.ts';
 import { letGo, teardown } from './members/deletion.ts';
 import { deleteEarly, makeVolumeEarly } from './members/early-volume.ts';
-import { abandonAttempt, clearAttempt, recordAttempt, recordClusterID } from './members/forming.ts';
 import {
   adopt,
   closeToClients,
@@ -56,12 +56,12 @@ import { seed } from './restore/seed.ts';
 import { snapshotOldMembers } from './snapshots/first-snapshot.ts';
 import { beginTakeover } from './takeover/begin.ts';
 import { downgrade, growVolumes, updatePeer, writeMetadata } from './updates/without-restart.ts';
-import { DONE, type Outcome, type Scene } from './writes.ts';
+import { DONE, type Outcome, type StepContext } from './writes.ts';
 
 const nothing = async (): Promise<Outcome> => DONE;
 
 /** The function for each step. The compiler names a step that is missing. */
-const ACTIONS: { readonly [Do in Step['do']]: (scene: Scene, step: StepOf<Do>) => Promise<Outcome> } = {
+const ACTIONS: { readonly [Do in Step['do']]: (stepCtx: StepContext, step: StepOf<Do>) => Promise<Outcome> } = {
   Wait: nothing,
   AskHuman: nothing,
   Settled: nothing,
@@ -146,9 +146,9 @@ const ACTIONS: { readonly [Do in Step['do']]: (scene: Scene, step: StepOf<Do>) =
   Teardown: teardown,
 };
 
-export const act = async (world: World, decision: Decision, signal: AbortSignal): Promise<Outcome> => {
+export const act = async (ctx: ControllerContext, decision: Decision, signal: AbortSignal): Promise<Outcome> => {
   const { step } = decision;
   // The cast is safe: the table has this function under the name of this step.
-  const carryOut = ACTIONS[step.do] as (scene: Scene, step: Step) => Promise<Outcome>;
-  return carryOut({ world, decision, seen: decision.situation.seen, signal }, step);
+  const carryOut = ACTIONS[step.do] as (stepCtx: StepContext, step: Step) => Promise<Outcome>;
+  return carryOut({ ctx, decision, observed: decision.clusterState.observed, signal }, step);
 };

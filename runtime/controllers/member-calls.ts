@@ -1,20 +1,22 @@
 /** The calls that steps make to etcd: which member gets them, and what a refusal means for the step. */
 import { healthyOldMember, oldMembersIn } from '../core/cluster/old-members.ts';
-import { EtcdFault, type EtcdMemberClient } from '../ports/etcd.ts';
-import { KubeFault } from '../ports/kube.ts';
+import { EtcdError, type EtcdMemberClient } from '../ports/etcd.ts';
+import { KubeError } from '../ports/kube.ts';
 import type { Dialled } from './context.ts';
-import { DONE, type Outcome, type Scene } from './writes.ts';
+import { DONE, type Outcome, type StepContext } from './writes.ts';
 
 const LEARNER_AGAIN_MS = 200;
 const UNHEALTHY_AGAIN_MS = 1_000;
 
 export const clientsOf = (
-  { world, seen }: Scene,
+  { ctx, observed }: StepContext,
   member: (Omit<Dialled, 'ip'> & { readonly ip: string | undefined }) | undefined,
 ): readonly EtcdMemberClient[] => {
   if (member?.ip === undefined) return [];
   const { name, ip, config, tlsName } = member;
-  return [world.dialler.client({ namespace: seen.namespace, name: seen.cluster }, { name, ip, config, tlsName })];
+  return [
+    ctx.clientFactory.client({ namespace: observed.namespace, name: observed.cluster }, { name, ip, config, tlsName }),
+  ];
 };
 
 /**
@@ -22,21 +24,21 @@ export const clientsOf = (
  * judges by its own connections whether the cluster is healthy enough for the change. A member whose connection to a restarted
  * peer hangs refuses until that ends, while another member would accept the same call.
  */
-export const provenClients = (scene: Scene, about?: string): readonly EtcdMemberClient[] => {
-  const { situation } = scene.decision;
-  const last = (id: string | undefined): number => (id === about ? 2 : id === situation.leaderID ? 0 : 1);
-  const able = situation.occupied
+export const provenClients = (stepCtx: StepContext, about?: string): readonly EtcdMemberClient[] => {
+  const { clusterState } = stepCtx.decision;
+  const last = (id: string | undefined): number => (id === about ? 2 : id === clusterState.leaderID ? 0 : 1);
+  const able = clusterState.occupied
     .filter(({ pod, identity }) => pod?.ip !== undefined && !pod.deleting && identity.is === 'proven')
     .map(({ pod, memberID }) => ({ memberID, place: pod }));
-  const old = oldMembersIn(situation).map(({ id }) => ({ memberID: id, place: healthyOldMember(situation, id) }));
+  const old = oldMembersIn(clusterState).map(({ id }) => ({ memberID: id, place: healthyOldMember(clusterState, id) }));
   const clients = [...able, ...old]
     .toSorted((a, b) => last(a.memberID) - last(b.memberID))
-    .flatMap(({ place }) => clientsOf(scene, place));
-  if (clients.length === 0) throw new KubeFault('Unavailable', 'no member with a proven identity answers');
+    .flatMap(({ place }) => clientsOf(stepCtx, place));
+  if (clients.length === 0) throw new KubeError('Unavailable', 'no member with a proven identity answers');
   return clients;
 };
 
-const early = (fault: EtcdFault): Outcome | undefined =>
+const early = (fault: EtcdError): Outcome | undefined =>
   fault.reason === 'LearnerNotReady'
     ? { was: 'early', recheckMs: LEARNER_AGAIN_MS, why: fault.message }
     : fault.reason === 'UnhealthyCluster' || fault.reason === 'NotEnoughStarted' || fault.retry === 'soon'
@@ -50,15 +52,15 @@ const early = (fault: EtcdFault): Outcome | undefined =>
 export const callInTurn = async (
   clients: readonly EtcdMemberClient[],
   call: (client: EtcdMemberClient) => Promise<unknown>,
-  ...settledBy: readonly EtcdFault['reason'][]
+  ...settledBy: readonly EtcdError['reason'][]
 ): Promise<Outcome> => {
-  let last: EtcdFault | undefined;
+  let last: EtcdError | undefined;
   for (const client of clients) {
     try {
       await call(client);
       return DONE;
     } catch (error) {
-      if (!(error instanceof EtcdFault)) throw error;
+      if (!(error instanceof EtcdError)) throw error;
       if (settledBy.includes(error.reason)) return DONE;
       last = error;
       // Asks another member only after a refusal that has certainly changed nothing.

@@ -5,8 +5,8 @@ import { type Decision, plan } from '../core/plan.ts';
 import { fitsAfterRelease, isQuotaExceeded } from '../core/pods/resource-quota.ts';
 import { placementConflict } from '../core/pods/scheduling.ts';
 import { type Refusal, type Successors, stepAfterRefusal, successorsOf } from '../core/successors.ts';
-import { isFault, isRejection, type Kube, type KubeObject, type Resource, resources } from '../ports/kube.ts';
-import type { World } from './context.ts';
+import { isKubeError, isRejection, type Kube, type KubeObject, type Resource, resources } from '../ports/kube.ts';
+import type { ControllerContext } from './context.ts';
 import { nodesOfVolume } from './observe/nodes.ts';
 
 /** The Pods that the dry run has returned, or why it has refused an object. */
@@ -27,7 +27,7 @@ export const checkAdmission = async (
     try {
       return [await kube.dryRunCreate(resource, object, { signal })];
     } catch (error) {
-      if (!isFault(error) || !isQuotaExceeded(error.message)) throw error;
+      if (!isKubeError(error) || !isQuotaExceeded(error.message)) throw error;
       const released = {
         pods: await getAll(resources.pods, replaced.pods),
         volumes: await getAll(resources.persistentvolumeclaims, replaced.volumes),
@@ -75,18 +75,22 @@ export const checkPlacement = async (
   return undefined;
 };
 
-const checked = async ({ kube, installation }: World, decision: Decision, signal: AbortSignal): Promise<Decision> => {
-  const { situation, step } = decision;
-  const successors = successorsOf(situation, step, installation);
+const checked = async (
+  { kube, installation }: ControllerContext,
+  decision: Decision,
+  signal: AbortSignal,
+): Promise<Decision> => {
+  const { clusterState, step } = decision;
+  const successors = successorsOf(clusterState, step, installation);
   if (successors === undefined) return decision;
   try {
     const admission = await checkAdmission(kube, successors, signal);
     const refusal = admission.refusal ?? (await checkPlacement(kube, successors, admission.admitted, signal));
     return refusal === undefined
       ? decision
-      : { ...decision, step: stepAfterRefusal(situation, step, successors, refusal) };
+      : { ...decision, step: stepAfterRefusal(clusterState, step, successors, refusal) };
   } catch (error) {
-    if (!isFault(error) || signal.aborted) throw error;
+    if (!isKubeError(error) || signal.aborted) throw error;
     // An exception would skip the status update, and the cluster would stall without a visible cause.
     const message = `no member is stopped until the new Pod of ${successors.member} can be checked: ${error.message}`;
     return { ...decision, step: wait('WriteRefused', message, RETRY_MS) };
@@ -98,14 +102,14 @@ const checked = async ({ kube, installation }: World, decision: Decision, signal
  * can last for days while every member serves, so the rules below it go first, and it is reported when they have nothing to do.
  */
 export const preflight = async (
-  world: World,
+  ctx: ControllerContext,
   decision: Decision,
   failedRules: readonly string[],
   signal: AbortSignal,
 ): Promise<Decision> => {
-  const result = await checked(world, decision, signal);
+  const result = await checked(ctx, decision, signal);
   if (result === decision || result.step.do !== 'AskHuman' || decision.about !== undefined) return result;
-  const other = plan(decision.situation.seen, failedRules, decision.rule);
+  const other = plan(decision.clusterState.observed, failedRules, decision.rule);
   const isAction = !['Wait', 'AskHuman', 'Settled'].includes(other.step.do);
-  return isAction && successorsOf(other.situation, other.step, world.installation) === undefined ? other : result;
+  return isAction && successorsOf(other.clusterState, other.step, ctx.installation) === undefined ? other : result;
 };

@@ -1,25 +1,25 @@
 /** The queues of passes: over clusters, and over the restores, defragmentations, snapshots and schedules that have passes of their own. */
 import type { WatchCache } from '../adapters/kube/watch-cache.ts';
 import type { KubeObject } from '../ports/kube.ts';
-import { clusterOf, isGone, type World } from './context.ts';
-import { passOverDefrag } from './defragmentation/defrags.ts';
-import { type DefragPolicyWorld, passOverDefragPolicy } from './defragmentation/policies.ts';
+import { type ControllerContext, clusterOf, isGone } from './context.ts';
+import { reconcileDefrag } from './defragmentation/defrags.ts';
+import { type DefragPolicyContext, reconcileDefragPolicy } from './defragmentation/policies.ts';
 import type { Queue } from './event-handlers.ts';
 import type { Metrics } from './manager/metrics.ts';
 import { createWorkQueue, type WorkOutcome, type WorkQueue } from './manager/work-queue.ts';
-import { createPasses } from './reconcile.ts';
-import { passOverRestore, type RestoreWorld } from './restore/restores.ts';
-import { type LastSnapshotWorld, passOverClaim } from './snapshots/last-snapshots.ts';
-import { passOverSchedule, type ScheduleWorld } from './snapshots/schedules.ts';
-import { passOverSnapshot } from './snapshots/snapshots.ts';
+import { createReconciler } from './reconcile.ts';
+import { type RestoreContext, reconcileRestore } from './restore/restores.ts';
+import { type LastSnapshotContext, reconcileCluster } from './snapshots/last-snapshots.ts';
+import { reconcileSchedule, type ScheduleContext } from './snapshots/schedules.ts';
+import { reconcileSnapshot } from './snapshots/snapshots.ts';
 import type { Watches } from './watches.ts';
 
 /** What all kinds of passes need. */
-export type PassWorld = World &
-  ScheduleWorld &
-  RestoreWorld &
-  DefragPolicyWorld &
-  LastSnapshotWorld & { readonly caches: Watches };
+export type ReconcileContext = ControllerContext &
+  ScheduleContext &
+  RestoreContext &
+  DefragPolicyContext &
+  LastSnapshotContext & { readonly caches: Watches };
 
 const LONG_WAIT_MS = 30_000;
 const WAIT_LOG_MS = 60_000;
@@ -28,7 +28,7 @@ const WAIT_LOG_MS = 60_000;
  * Notes how long each key waited for a worker. Metrics have no label for the namespace, so the log names who waited and which
  * namespaces have the workers. It does so at most once a minute, because many clusters wait at the same time.
  */
-const notingWaits = ({ log, clock }: PassWorld, metrics: Metrics, queue: Queue) => {
+const notingWaits = ({ log, clock }: ReconcileContext, metrics: Metrics, queue: Queue) => {
   let loggedAt = Number.NEGATIVE_INFINITY;
   return ({ key, waitedMs }: WorkOutcome, { workersOf }: WorkQueue): void => {
     metrics.queueWait.observe({ queue }, waitedMs / 1_000);
@@ -41,8 +41,8 @@ const notingWaits = ({ log, clock }: PassWorld, metrics: Metrics, queue: Queue) 
   };
 };
 
-const clusterQueue = (world: PassWorld, metrics: Metrics, workers: number): WorkQueue => {
-  const { caches, log, clock } = world;
+const clusterQueue = (ctx: ReconcileContext, metrics: Metrics, workers: number): WorkQueue => {
+  const { caches, log, clock } = ctx;
   /**
    * Time until the next pass over a settled cluster. It grows with the number of clusters, so that five hundred still cost
    * little.
@@ -51,14 +51,14 @@ const clusterQueue = (world: PassWorld, metrics: Metrics, workers: number): Work
     const base = Math.min(60_000, Math.max(10_000, caches.quorums.list().length * 120));
     return base * (0.9 + Math.random() * 0.2);
   };
-  const passes = createPasses(world, settledMs, {
+  const passes = createReconciler(ctx, settledMs, {
     onChangeEnd: ({ kind, outcome, seconds }) => {
       metrics.changes.inc({ kind, outcome });
       metrics.changeSeconds.observe({ kind }, seconds);
     },
     onLeaderChange: () => metrics.leaderChanges.inc(),
   });
-  const noteWait = notingWaits(world, metrics, 'clusters');
+  const noteWait = notingWaits(ctx, metrics, 'clusters');
   const queue = createWorkQueue({
     workers,
     clock,
@@ -66,21 +66,21 @@ const clusterQueue = (world: PassWorld, metrics: Metrics, workers: number): Work
       const cluster = clusterOf(key);
       if (isGone(caches, cluster)) {
         passes.forget(cluster);
-        world.lastSeen.delete(key);
-        world.authAnswers.delete(key);
-        world.dialler.forget(cluster);
+        ctx.lastSeen.delete(key);
+        ctx.authAnswers.delete(key);
+        ctx.clientFactory.forget(cluster);
         if (caches.retainedVolumes.byIndex(key).length === 0) {
           queue.forget(key);
           return undefined;
         }
       }
-      const { outcome, decision, reason, againMs } = await passes.run(cluster, signal);
-      const { rule, step, sketch: seen } = decision;
+      const { outcome, decision, reason, requeueAfterMs } = await passes.run(cluster, signal);
+      const { rule, step, sketch: observed } = decision;
       metrics.passes.inc({ outcome });
       metrics.steps.inc({ step: step.do, outcome, reason: reason ?? '' });
       if (outcome === 'vetoed') metrics.vetoes.inc();
-      log.debug({ cluster: key, rule, step, seen, outcome, againMs }, 'pass');
-      return againMs;
+      log.debug({ cluster: key, rule, step, seen: observed, outcome, againMs: requeueAfterMs }, 'pass');
+      return requeueAfterMs;
     },
     onOutcome: (outcome) => {
       const { key, ranMs, error, failures } = outcome;
@@ -95,25 +95,25 @@ const clusterQueue = (world: PassWorld, metrics: Metrics, workers: number): Work
 };
 
 export const createQueues = (
-  world: PassWorld,
+  ctx: ReconcileContext,
   metrics: Metrics,
   workers: number,
 ): Readonly<Record<Queue, WorkQueue>> => {
-  const { caches, log, clock } = world;
+  const { caches, log, clock } = ctx;
   const queueOf = (
     queueName: Exclude<Queue, 'clusters'>,
     what: string,
     cache: Pick<WatchCache<KubeObject>, 'get'>,
-    pass: (world: PassWorld, namespace: string, name: string, signal: AbortSignal) => Promise<number | undefined>,
+    pass: (ctx: ReconcileContext, namespace: string, name: string, signal: AbortSignal) => Promise<number | undefined>,
   ): WorkQueue => {
-    const noteWait = notingWaits(world, metrics, queueName);
+    const noteWait = notingWaits(ctx, metrics, queueName);
     const queue = createWorkQueue({
       workers,
       clock,
       work: (key, signal) => {
         const { namespace, name } = clusterOf(key);
         if (cache.get(namespace, name) === undefined) queue.forget(key);
-        return pass(world, namespace, name, signal);
+        return pass(ctx, namespace, name, signal);
       },
       onOutcome: (outcome) => {
         const { key, error, failures } = outcome;
@@ -124,12 +124,12 @@ export const createQueues = (
     return queue;
   };
   return {
-    claims: queueOf('claims', 'claim', caches.claims, passOverClaim),
-    clusters: clusterQueue(world, metrics, workers),
-    restores: queueOf('restores', 'restore', caches.restores, passOverRestore),
-    defrags: queueOf('defrags', 'defrag', caches.defrags, passOverDefrag),
-    defragPolicies: queueOf('defragPolicies', 'defragPolicy', caches.defragPolicies, passOverDefragPolicy),
-    snapshots: queueOf('snapshots', 'snapshot', caches.snapshots, passOverSnapshot),
-    schedules: queueOf('schedules', 'schedule', caches.schedules, passOverSchedule),
+    claims: queueOf('claims', 'claim', caches.claims, reconcileCluster),
+    clusters: clusterQueue(ctx, metrics, workers),
+    restores: queueOf('restores', 'restore', caches.restores, reconcileRestore),
+    defrags: queueOf('defrags', 'defrag', caches.defrags, reconcileDefrag),
+    defragPolicies: queueOf('defragPolicies', 'defragPolicy', caches.defragPolicies, reconcileDefragPolicy),
+    snapshots: queueOf('snapshots', 'snapshot', caches.snapshots, reconcileSnapshot),
+    schedules: queueOf('schedules', 'schedule', caches.schedules, reconcileSchedule),
   };
 };

@@ -5,26 +5,26 @@ import { brokenInvariant } from '../core/invariants.ts';
 import { type Decision, plan } from '../core/plan.ts';
 import { ESSENTIAL, eventDetails, wordsFor } from '../core/report/step-events.ts';
 import { withLimit } from '../ports/clock.ts';
-import { EtcdFault } from '../ports/etcd.ts';
-import { isFault, KubeFault, REFUSALS } from '../ports/kube.ts';
+import { EtcdError } from '../ports/etcd.ts';
+import { isKubeError, KubeError, REFUSALS } from '../ports/kube.ts';
 import type { FinishedSpan } from '../ports/tracing.ts';
 import { createSecretOwnership } from './certificates/issued-secrets.ts';
-import { type ClusterName, clusterKey, type World } from './context.ts';
+import { type ClusterName, type ControllerContext, clusterKey } from './context.ts';
 import { act } from './execute.ts';
 import { observe } from './observe/observe.ts';
 import { preflight } from './preflight.ts';
 import { errorType, recordingCalls } from './tracing/call-spans.ts';
 import { type ChangeEnd, createChangeTrail } from './tracing/change-trace.ts';
-import { claimOf, type Recorded, record, STALE, STALE_MS } from './update-status.ts';
+import { clusterReference, type Recorded, record, STALE, STALE_MS } from './update-status.ts';
 import type { Outcome } from './writes.ts';
 
-export type PassResult = {
+export type ReconcileResult = {
   readonly decision: Decision;
   readonly outcome: 'applied' | 'early' | 'refused' | 'vetoed' | 'idle';
   /** The reason of the step, or why it failed. Conditions and Events have the same reason. */
   readonly reason?: Reason | undefined;
   /** Milliseconds until the next pass is wanted; 0 = at once. */
-  readonly againMs: number;
+  readonly requeueAfterMs: number;
 };
 
 /**
@@ -42,7 +42,7 @@ const WRITING: readonly Step['do'][] = [
  * If the plan repeats a step this often although it succeeds each time, that is a defect. The runtime then slows down and logs
  * it.
  */
-const MOST_REPEATS = 20;
+const MAX_REPEATS = 20;
 const REPEATED_MS = 1_000;
 const REFUSED_MS = 5_000;
 const ASKING_MS = 15_000;
@@ -71,7 +71,7 @@ type Memory = Recorded & {
 /** A pass that has its plan. */
 type Planned = {
   /** Records each write for the trace of the pass. */
-  readonly world: World;
+  readonly ctx: ControllerContext;
   readonly decision: Decision;
   readonly memory: Memory;
   readonly signal: AbortSignal;
@@ -79,8 +79,8 @@ type Planned = {
   readonly fields: object;
 };
 
-export type Passes = {
-  run(cluster: ClusterName, signal: AbortSignal): Promise<PassResult>;
+export type Reconciler = {
+  run(cluster: ClusterName, signal: AbortSignal): Promise<ReconcileResult>;
   forget(cluster: ClusterName): void;
 };
 
@@ -90,121 +90,138 @@ const reasonOf = (step: Step): Reason | undefined => ('reason' in step ? step.re
  * Remembers how far each member has come, but only of members whose identity is proven. The revision of another cluster's data
  * must not be written on the volume as the lowest that it may have.
  */
-const remember = (world: World, { situation }: Decision): void => {
-  const { seen } = situation;
-  for (const { pod, identity } of situation.occupied) {
+const remember = (ctx: ControllerContext, { clusterState }: Decision): void => {
+  const { observed } = clusterState;
+  for (const { pod, identity } of clusterState.occupied) {
     if (pod?.etcd.known !== true || identity.is !== 'proven') continue;
     const { revision, clusterId } = pod.etcd.value;
-    if (revision > (world.revisions.get(pod.name) ?? 0n)) world.revisions.set(pod.name, revision);
-    const key = clusterKey({ namespace: seen.namespace, name: seen.cluster });
-    const last = world.lastSeen.get(key);
+    if (revision > (ctx.revisions.get(pod.name) ?? 0n)) ctx.revisions.set(pod.name, revision);
+    const key = clusterKey({ namespace: observed.namespace, name: observed.cluster });
+    const last = ctx.lastSeen.get(key);
     // A claim that was deleted and applied again has a new cluster, whose revisions begin anew.
     if (last === undefined || last.clusterID !== clusterId || revision >= last.revision) {
-      world.lastSeen.set(key, { clusterID: clusterId, revision, at: seen.now });
+      ctx.lastSeen.set(key, { clusterID: clusterId, revision, at: observed.now });
     }
   }
 };
 
 /** Reports a step that could do harm, instead of taking it. */
-const refuse = async ({ world, decision, memory, signal, fields }: Planned, veto: string): Promise<PassResult> => {
+const refuse = async (
+  { ctx, decision, memory, signal, fields }: Planned,
+  violation: string,
+): Promise<ReconcileResult> => {
   const { step } = decision;
-  world.log.error({ ...fields, veto, detail: step }, 'step vetoed');
+  ctx.log.error({ ...fields, veto: violation, detail: step }, 'step vetoed');
   const asking: Decision = {
     ...decision,
-    step: { do: 'AskHuman', reason: 'InvariantBroken', message: `${step.do}: ${veto}` },
+    step: { do: 'AskHuman', reason: 'InvariantBroken', message: `${step.do}: ${violation}` },
   };
-  await record(world, asking, memory, signal);
-  return { decision: asking, outcome: 'vetoed', reason: 'InvariantBroken', againMs: REFUSED_MS };
+  await record(ctx, asking, memory, signal);
+  return { decision: asking, outcome: 'vetoed', reason: 'InvariantBroken', requeueAfterMs: REFUSED_MS };
 };
 
 /** Records why there is nothing to do. `ownMs` is the time until the next pass, unless a status is due earlier. */
-const rest = async ({ world, decision, memory, signal }: Planned, ownMs: number): Promise<PassResult> => {
-  const dueMs = await record(world, decision, memory, signal);
+const rest = async ({ ctx, decision, memory, signal }: Planned, ownMs: number): Promise<ReconcileResult> => {
+  const dueMs = await record(ctx, decision, memory, signal);
   memory.lastStep = '';
   memory.repeats = 0;
-  return { decision, outcome: 'idle', reason: reasonOf(decision.step), againMs: Math.min(ownMs, dueMs ?? ownMs) };
+  return {
+    decision,
+    outcome: 'idle',
+    reason: reasonOf(decision.step),
+    requeueAfterMs: Math.min(ownMs, dueMs ?? ownMs),
+  };
 };
 
 /** Counts how often the plan has repeated the step. A new step gets a line in the log and an Event. */
-const noteStep = ({ world, decision, memory, fields }: Planned): void => {
+const noteStep = ({ ctx, decision, memory, fields }: Planned): void => {
   const { step } = decision;
   const text = JSON.stringify(step, (_, value: unknown) => (typeof value === 'bigint' ? String(value) : value));
   memory.repeats = text === memory.lastStep ? memory.repeats + 1 : 0;
   memory.lastStep = text;
   if (memory.repeats > 0) return;
   const detail = step.do === 'BringUp' ? step.places.map(({ member }) => member.name) : undefined;
-  world.log.info({ ...fields, detail }, 'step');
-  const claim = claimOf(decision);
+  ctx.log.info({ ...fields, detail }, 'step');
+  const etcdCluster = clusterReference(decision);
   for (const one of step.do === 'EndOperation' && step.next !== undefined ? [step, step.next] : [step]) {
     const words = wordsFor(one);
-    if (words !== undefined && claim !== undefined) {
-      world.announce(claim, { ...words, action: one.do, essential: ESSENTIAL.has(one.do), details: eventDetails(one) });
+    if (words !== undefined && etcdCluster !== undefined) {
+      ctx.announce(etcdCluster, {
+        ...words,
+        action: one.do,
+        essential: ESSENTIAL.has(one.do),
+        details: eventDetails(one),
+      });
     }
   }
 };
 
 /** Takes the step. A refusal that would come again is an outcome; other errors end the pass. */
-const attempt = async ({ world, decision, memory, signal, fields }: Planned): Promise<Outcome | 'plan again'> => {
+const attempt = async ({ ctx, decision, memory, signal, fields }: Planned): Promise<Outcome | 'plan again'> => {
   try {
-    if (LONG_STEPS.includes(decision.step.do)) return await act(world, decision, signal);
-    return await withLimit(world.clock, STEP_MS, signal, (limited) => act(world, decision, limited));
+    if (LONG_STEPS.includes(decision.step.do)) return await act(ctx, decision, signal);
+    return await withLimit(ctx.clock, STEP_MS, signal, (limited) => act(ctx, decision, limited));
   } catch (error) {
-    if (isFault(error, ...STALE)) return 'plan again';
+    if (isKubeError(error, ...STALE)) return 'plan again';
     const othersGoFirst = decision.canWait === true && !memory.failedAt.has(decision.rule);
-    memory.failedAt.set(decision.rule, world.clock.elapsed());
-    if (!(error instanceof KubeFault || error instanceof EtcdFault)) throw error;
-    if (signal.aborted || !isFault(error, ...REFUSALS)) throw error;
+    memory.failedAt.set(decision.rule, ctx.clock.elapsed());
+    if (!(error instanceof KubeError || error instanceof EtcdError)) throw error;
+    if (signal.aborted || !isKubeError(error, ...REFUSALS)) throw error;
     if (!othersGoFirst) return { was: 'refused', fault: { reason: 'WriteRefused', message: error.message } };
     // In the status, this refusal would replace what a lower rule reports, such as the advice for a lost quorum.
-    world.log.warn({ ...fields, message: error.message }, 'step refused, and other rules go first');
+    ctx.log.warn({ ...fields, message: error.message }, 'step refused, and other rules go first');
     return 'plan again';
   }
 };
 
-const carryOut = async (planned: Planned): Promise<PassResult> => {
-  const { world, decision, memory, signal, fields } = planned;
-  const { log } = world;
+const carryOut = async (planned: Planned): Promise<ReconcileResult> => {
+  const { ctx, decision, memory, signal, fields } = planned;
+  const { log } = ctx;
   const { step } = decision;
   noteStep(planned);
   const outcome = await attempt(planned);
-  if (outcome === 'plan again') return { decision, outcome: 'early', againMs: STALE_MS };
-  if (WRITING.includes(step.do)) memory.lastWritten = world.clock.elapsed();
+  if (outcome === 'plan again') return { decision, outcome: 'early', requeueAfterMs: STALE_MS };
+  if (WRITING.includes(step.do)) memory.lastWritten = ctx.clock.elapsed();
   if (outcome.was === 'done') {
     // Otherwise each drain, rollout and defragmentation would count as an unstable leader, and a schedule for many clusters would alarm.
     if (step.do === 'MoveLeader') memory.leader = step.to;
-    if (memory.repeats < MOST_REPEATS)
-      return { decision, outcome: 'applied', reason: reasonOf(step), againMs: outcome.recheckMs ?? 0 };
-    if (memory.repeats === MOST_REPEATS)
+    if (memory.repeats < MAX_REPEATS)
+      return { decision, outcome: 'applied', reason: reasonOf(step), requeueAfterMs: outcome.recheckMs ?? 0 };
+    if (memory.repeats === MAX_REPEATS)
       log.warn(
         { ...fields, repeats: memory.repeats },
         'the plan repeats a step that succeeds each time, which is a defect',
       );
-    return { decision, outcome: 'early', againMs: REPEATED_MS };
+    return { decision, outcome: 'early', requeueAfterMs: REPEATED_MS };
   }
   const fault = outcome.was === 'refused' ? outcome.fault : undefined;
   if (outcome.was === 'early' && memory.repeats === 0) log.info({ ...fields, why: outcome.why }, 'step postponed');
   if (fault !== undefined) log.warn({ ...fields, reason: fault.reason, message: fault.message }, 'step refused');
-  const dueMs = await record(world, decision, memory, signal, fault);
+  const dueMs = await record(ctx, decision, memory, signal, fault);
   const refusedMs = step.do === 'GrowVolumes' ? NOT_GROWN_MS : REFUSED_MS;
   const ownMs = outcome.was === 'early' ? outcome.recheckMs : refusedMs;
   return {
     decision,
     outcome: outcome.was,
     reason: fault?.reason ?? reasonOf(step),
-    againMs: Math.min(ownMs, dueMs ?? ownMs),
+    requeueAfterMs: Math.min(ownMs, dueMs ?? ownMs),
   };
 };
 
 /** Called for the metrics, about changes that take many passes. */
-export type PassListeners = {
+export type ReconcileListeners = {
   readonly onChangeEnd?: (end: ChangeEnd) => void;
   /** Only for changes that the runtime did not ask for. */
   readonly onLeaderChange?: () => void;
 };
 
-export const createPasses = (world: World, settledMs: () => number, listeners: PassListeners = {}): Passes => {
-  const ownership = createSecretOwnership(world);
-  const trail = createChangeTrail(world, (end) => listeners.onChangeEnd?.(end));
+export const createReconciler = (
+  ctx: ControllerContext,
+  settledMs: () => number,
+  listeners: ReconcileListeners = {},
+): Reconciler => {
+  const ownership = createSecretOwnership(ctx);
+  const trail = createChangeTrail(ctx, (end) => listeners.onChangeEnd?.(end));
   const memories = new Map<string, Memory>();
   const memoryOf = (key: string): Memory => {
     const present = memories.get(key);
@@ -222,51 +239,51 @@ export const createPasses = (world: World, settledMs: () => number, listeners: P
     return fresh;
   };
 
-  const noteLeader = ({ situation }: Decision, memory: Memory): void => {
-    const { leaderID } = situation;
+  const noteLeader = ({ clusterState }: Decision, memory: Memory): void => {
+    const { leaderID } = clusterState;
     if (leaderID === undefined) return;
     if (memory.leader !== undefined && memory.leader !== leaderID) listeners.onLeaderChange?.();
     memory.leader = leaderID;
   };
 
   const take = async (
-    through: World,
+    through: ControllerContext,
     cluster: ClusterName,
     decision: Decision,
     signal: AbortSignal,
-  ): Promise<PassResult> => {
+  ): Promise<ReconcileResult> => {
     const key = clusterKey(cluster);
     const memory = memoryOf(key);
     const { step } = decision;
-    remember(world, decision);
+    remember(ctx, decision);
     noteLeader(decision, memory);
     const fields = { cluster: key, rule: decision.rule, step: step.do, seen: decision.sketch };
-    const planned: Planned = { world: through, decision, memory, signal, fields };
-    const veto = brokenInvariant(decision.situation, step);
-    if (veto !== undefined) return await refuse(planned, veto);
+    const planned: Planned = { ctx: through, decision, memory, signal, fields };
+    const violation = brokenInvariant(decision.clusterState, step);
+    if (violation !== undefined) return await refuse(planned, violation);
     if (step.do === 'Settled') return await rest(planned, settledMs());
     if (step.do === 'AskHuman') return await rest(planned, ASKING_MS);
     if (step.do === 'Wait') return await rest(planned, step.recheckMs ?? settledMs());
     return await carryOut(planned);
   };
 
-  const run = async (cluster: ClusterName, signal: AbortSignal): Promise<PassResult> => {
+  const run = async (cluster: ClusterName, signal: AbortSignal): Promise<ReconcileResult> => {
     const { failedAt } = memoryOf(clusterKey(cluster));
-    for (const [rule, at] of failedAt) if (world.clock.elapsed() - at >= FAILED_MS) failedAt.delete(rule);
-    const seen = await observe(world, cluster, signal);
+    for (const [rule, at] of failedAt) if (ctx.clock.elapsed() - at >= FAILED_MS) failedAt.delete(rule);
+    const observed = await observe(ctx, cluster, signal);
     const failedRules = [...failedAt.keys()];
-    const decision = await preflight(world, plan(seen, failedRules), failedRules, signal);
-    const since = { now: world.clock.now(), elapsed: world.clock.elapsed() };
-    const nowMs = (): number => since.now + world.clock.elapsed() - since.elapsed;
+    const decision = await preflight(ctx, plan(observed, failedRules), failedRules, signal);
+    const since = { now: ctx.clock.now(), elapsed: ctx.clock.elapsed() };
+    const nowMs = (): number => since.now + ctx.clock.elapsed() - since.elapsed;
     const calls: FinishedSpan[] = [];
     const traceID = await trail.traceOf(cluster, decision, signal);
-    const through = world.tracing === undefined ? world : { ...recordingCalls(world, calls, nowMs), traceID };
+    const through = ctx.tracing === undefined ? ctx : { ...recordingCalls(ctx, calls, nowMs), traceID };
     const traced = (of: { decision: Decision; outcome: string }, error?: string): Promise<void> =>
       trail.passed(cluster, { ...of, startMs: since.now, endMs: nowMs(), calls, error }, signal);
     try {
       const result = await take(through, cluster, decision, signal);
       await traced(result, result.outcome === 'refused' ? result.reason : undefined);
-      await ownership.ensure(decision.situation.seen, signal);
+      await ownership.ensure(decision.clusterState.observed, signal);
       return result;
     } catch (error) {
       await traced({ decision, outcome: 'failed' }, errorType(error));

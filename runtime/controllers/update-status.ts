@@ -4,10 +4,10 @@ import type { Reason } from '../../api/reasons.ts';
 import type { Decision } from '../core/plan.ts';
 import { certificatesSaid } from '../core/report/certificate-report.ts';
 import { memberReport, memberStatus } from '../core/report/member-report.ts';
-import type { Cause } from '../core/report/picture.ts';
 import { quorumStatus } from '../core/report/report.ts';
-import { isFault } from '../ports/kube.ts';
-import type { About, World } from './context.ts';
+import type { Cause } from '../core/report/status-input.ts';
+import { isKubeError } from '../ports/kube.ts';
+import type { About, ControllerContext } from './context.ts';
 import { writeMember, writeQuorum } from './writes.ts';
 
 /** Shortest time between two writes of the quorum's status that are not urgent. */
@@ -30,19 +30,19 @@ export type Recorded = {
   worries: Set<string>;
 };
 
-export const claimOf = ({ situation }: Decision): About | undefined => {
+export const clusterReference = ({ clusterState }: Decision): About | undefined => {
   // Kubernetes deletes the EtcdQuorum together with the claim. People look at the events of the claim all the same.
-  const uid = situation.quorum?.controllerUID ?? situation.slots[0]?.member.firstClaim;
-  const { cluster, namespace } = situation.seen;
+  const uid = clusterState.quorum?.controllerUID ?? clusterState.slots[0]?.member.firstClusterUID;
+  const { cluster, namespace } = clusterState.observed;
   return uid === undefined ? undefined : { kind: 'EtcdCluster', name: cluster, namespace, uid };
 };
 
 /** Writes an Event for each trouble of a member or of the certificates, when it begins. */
-const announceTroubles = (world: World, decision: Decision, memory: Recorded): void => {
-  const { situation } = decision;
+const announceTroubles = (ctx: ControllerContext, decision: Decision, memory: Recorded): void => {
+  const { clusterState } = decision;
   const now = new Set<string>();
-  for (const slot of situation.slots) {
-    const said = memberReport(situation, slot);
+  for (const slot of clusterState.slots) {
+    const said = memberReport(clusterState, slot);
     if (!said.trouble) continue;
     const key = `${slot.member.name}/${said.reason}`;
     now.add(key);
@@ -54,22 +54,23 @@ const announceTroubles = (world: World, decision: Decision, memory: Recorded): v
       action: 'Observe',
       details: { subjects: [slot.member.name] },
     } as const;
-    world.announce(
-      { kind: 'EtcdMember', name: slot.member.name, namespace: situation.seen.namespace, uid: slot.member.uid },
+    ctx.announce(
+      { kind: 'EtcdMember', name: slot.member.name, namespace: clusterState.observed.namespace, uid: slot.member.uid },
       event,
     );
-    const claim = claimOf(decision);
-    if (claim !== undefined) world.announce(claim, { ...event, message: `${slot.member.name}: ${said.message}` });
+    const etcdCluster = clusterReference(decision);
+    if (etcdCluster !== undefined)
+      ctx.announce(etcdCluster, { ...event, message: `${slot.member.name}: ${said.message}` });
   }
-  const certificates = certificatesSaid(situation);
-  const claim = claimOf(decision);
+  const certificates = certificatesSaid(clusterState);
+  const owner = clusterReference(decision);
   // A change of CA is no trouble. Its steps have Events of their own.
   const isFine = certificates === undefined || ['CertificatesValid', 'CaChanging'].includes(certificates.reason);
-  if (!isFine && claim !== undefined) {
+  if (!isFine && owner !== undefined) {
     now.add(certificates.reason);
     if (!memory.announced.has(certificates.reason)) {
       const { reason, message } = certificates;
-      world.announce(claim, { type: 'Warning', reason, message, action: 'Observe' });
+      ctx.announce(owner, { type: 'Warning', reason, message, action: 'Observe' });
     }
   }
   memory.announced = now;
@@ -80,12 +81,12 @@ const announceTroubles = (world: World, decision: Decision, memory: Recorded): v
  * reason.
  */
 const announceWorries = (
-  world: World,
+  ctx: ControllerContext,
   decision: Decision,
   { conditions = [] }: EtcdQuorumStatus,
   memory: Recorded,
 ): void => {
-  const claim = claimOf(decision);
+  const etcdCluster = clusterReference(decision);
   const told = new Set([...memory.announced].map((key) => key.split('/').at(-1)));
   const worries = new Map(
     conditions
@@ -94,53 +95,53 @@ const announceWorries = (
       .map(({ reason, message = '' }) => [reason, message]),
   );
   for (const [reason, message] of worries) {
-    if (claim === undefined || memory.worries.has(reason)) continue;
-    world.announce(claim, { type: 'Warning', reason: reason as Reason, message, action: 'Observe' });
+    if (etcdCluster === undefined || memory.worries.has(reason)) continue;
+    ctx.announce(etcdCluster, { type: 'Warning', reason: reason as Reason, message, action: 'Observe' });
   }
   memory.worries = new Set(worries.keys());
 };
 
 const recordQuorum = async (
-  world: World,
+  ctx: ControllerContext,
   decision: Decision,
   memory: Recorded,
   signal: AbortSignal,
   fault: Cause | undefined,
 ): Promise<number | undefined> => {
-  const scene = { world, seen: decision.situation.seen, signal };
+  const stepCtx = { ctx, observed: decision.clusterState.observed, signal };
   const due = quorumStatus(decision, fault);
-  announceWorries(world, decision, due?.status ?? decision.situation.quorum?.status ?? {}, memory);
+  announceWorries(ctx, decision, due?.status ?? decision.clusterState.quorum?.status ?? {}, memory);
   if (due === undefined) return undefined;
-  const now = world.clock.elapsed();
+  const now = ctx.clock.elapsed();
   const gatherMs = due.status.operation === undefined ? GATHER_MS : GATHER_UNDERWAY_MS;
   const waitMs = memory.lastWritten === undefined ? 0 : memory.lastWritten + gatherMs - now;
   if (!due.urgent && waitMs > 0) return waitMs;
-  await writeQuorum(scene, due.status);
+  await writeQuorum(stepCtx, due.status);
   memory.lastWritten = now;
   return undefined;
 };
 
 /** Writes the statuses that have to change. Returns after how many milliseconds a write that can wait is due. */
 export const record = async (
-  world: World,
+  ctx: ControllerContext,
   decision: Decision,
   memory: Recorded,
   signal: AbortSignal,
   fault?: Cause,
 ): Promise<number | undefined> => {
-  const { situation } = decision;
-  const scene = { world, seen: situation.seen, signal };
-  announceTroubles(world, decision, memory);
+  const { clusterState } = decision;
+  const stepCtx = { ctx, observed: clusterState.observed, signal };
+  announceTroubles(ctx, decision, memory);
   try {
     await Promise.all(
-      situation.slots.map(async (slot) => {
-        const status = memberStatus(situation, slot);
-        if (status !== undefined) await writeMember(scene, slot.member, status);
+      clusterState.slots.map(async (slot) => {
+        const status = memberStatus(clusterState, slot);
+        if (status !== undefined) await writeMember(stepCtx, slot.member, status);
       }),
     );
-    return await recordQuorum(world, decision, memory, signal, fault);
+    return await recordQuorum(ctx, decision, memory, signal, fault);
   } catch (error) {
-    if (isFault(error, ...STALE)) return STALE_MS;
+    if (isKubeError(error, ...STALE)) return STALE_MS;
     throw error;
   }
 };

@@ -8,14 +8,14 @@ import type { EtcdQuorum, EtcdQuorumStatus } from '../../api/generated/etcdquoru
 import { ANNOTATIONS, API_VERSION, LABELS, MEMBER_FINALIZER } from '../../api/names.ts';
 import { memberNote, untilLabel } from '../../api/retained-notes.ts';
 import type { Observed } from '../core/cluster/observed.ts';
-import { classify, type Situation } from '../core/cluster/situation.ts';
+import { type ClusterState, classify } from '../core/cluster/state.ts';
 import type { ObjectName, Retention } from '../core/cluster/steps.ts';
 import type { Decision } from '../core/plan.ts';
 import { withPastChange } from '../core/report/past-changes.ts';
-import type { Cause } from '../core/report/picture.ts';
 import { quorumStatus } from '../core/report/report.ts';
-import { isFault, KubeFault, type KubeObject, type Resource, resources, type Stored } from '../ports/kube.ts';
-import { type Cache, FIELD_MANAGER, kinds, type World } from './context.ts';
+import type { Cause } from '../core/report/status-input.ts';
+import { isKubeError, KubeError, type KubeObject, type Resource, resources, type Stored } from '../ports/kube.ts';
+import { type Cache, type ControllerContext, FIELD_MANAGER, kinds } from './context.ts';
 import { mergeTo } from './status-patch.ts';
 
 export const DONE: Outcome = { was: 'done' };
@@ -34,10 +34,10 @@ export type Outcome =
   /** The API server or etcd refused the step. The pass reports that and waits longer before the next try. */
   | { readonly was: 'refused'; readonly fault: Cause };
 
-export type Scene = {
-  readonly world: World;
+export type StepContext = {
+  readonly ctx: ControllerContext;
   readonly decision: Decision;
-  readonly seen: Observed;
+  readonly observed: Observed;
   readonly signal: AbortSignal;
 };
 
@@ -45,73 +45,77 @@ export type Scene = {
 export const keep = <T extends KubeObject>(cache: Cache<T>, object: Stored<T>): void => cache.observe(object);
 
 export const patchPod = async (
-  { world, seen, signal }: Scene,
+  { ctx, observed, signal }: StepContext,
   pod: ObjectName,
   metadata: Record<string, unknown>,
 ): Promise<void> => {
   try {
     keep(
-      world.caches.pods,
-      await world.kube.mergePatch<Pod>(
-        { resource: resources.pods, namespace: seen.namespace, name: pod.name },
+      ctx.caches.pods,
+      await ctx.kube.mergePatch<Pod>(
+        { resource: resources.pods, namespace: observed.namespace, name: pod.name },
         { metadata: { uid: pod.uid, ...metadata } },
         { signal, fieldManager: FIELD_MANAGER },
       ),
     );
   } catch (error) {
     // The Pod is gone, and the next pass sees that.
-    if (!isFault(error, 'NotFound')) throw error;
+    if (!isKubeError(error, 'NotFound')) throw error;
   }
 };
 
 /** Returns false if the volume does not exist, and throws if the write failed for another reason. */
 export const patchVolume = async (
-  { world, seen, signal }: Scene,
+  { ctx, observed, signal }: StepContext,
   { name, uid }: ObjectName,
   metadata: Record<string, unknown>,
 ): Promise<boolean> => {
   try {
     keep(
-      world.caches.volumes,
-      await world.kube.mergePatch<PersistentVolumeClaim>(
-        { resource: resources.persistentvolumeclaims, namespace: seen.namespace, name },
+      ctx.caches.volumes,
+      await ctx.kube.mergePatch<PersistentVolumeClaim>(
+        { resource: resources.persistentvolumeclaims, namespace: observed.namespace, name },
         { metadata: { uid, ...metadata } },
         { signal, fieldManager: FIELD_MANAGER },
       ),
     );
     return true;
   } catch (error) {
-    if (!isFault(error, 'NotFound')) throw error;
+    if (!isKubeError(error, 'NotFound')) throw error;
     return false;
   }
 };
 
 /** Writes on the volume how far its member has come: it must never start with a lower revision. The value can only rise. */
-export const raiseFloor = async (scene: Scene, volume: string): Promise<void> => {
-  const highest = scene.world.revisions.get(volume);
-  const present = scene.seen.members.flatMap(({ volumes }) => volumes).find(({ name }) => name === volume);
+export const raiseFloor = async (stepCtx: StepContext, volume: string): Promise<void> => {
+  const highest = stepCtx.ctx.revisions.get(volume);
+  const present = stepCtx.observed.members.flatMap(({ volumes }) => volumes).find(({ name }) => name === volume);
   if (highest === undefined || present === undefined || highest <= (present.revisionFloor ?? -1n)) return;
   if (present.memberID === undefined) return;
-  await patchVolume(scene, present, { annotations: { [ANNOTATIONS.revisionFloor]: String(highest) } });
+  await patchVolume(stepCtx, present, { annotations: { [ANNOTATIONS.revisionFloor]: String(highest) } });
 };
 
 export const deleteObject = async (
-  { world, seen, signal }: Scene,
+  { ctx, observed, signal }: StepContext,
   resource: Resource,
   { name, uid }: ObjectName,
 ): Promise<void> => {
-  const done = await world.kube.delete({ resource, namespace: seen.namespace, name }, { uid, signal });
+  const done = await ctx.kube.delete({ resource, namespace: observed.namespace, name }, { uid, signal });
   if (done === 'conflict') return;
-  world.deleted.add(uid);
+  ctx.deleted.add(uid);
   // A Set keeps the order of insertion. The watches reported the oldest deletions long ago, so those can be forgotten.
-  for (const old of world.deleted) {
-    if (world.deleted.size <= DELETED_REMEMBERED) break;
-    world.deleted.delete(old);
+  for (const old of ctx.deleted) {
+    if (ctx.deleted.size <= DELETED_REMEMBERED) break;
+    ctx.deleted.delete(old);
   }
 };
 
-export const deleteAll = async (scene: Scene, resource: Resource, objects: readonly ObjectName[]): Promise<void> => {
-  await Promise.all(objects.map((object) => deleteObject(scene, resource, object)));
+export const deleteAll = async (
+  stepCtx: StepContext,
+  resource: Resource,
+  objects: readonly ObjectName[],
+): Promise<void> => {
+  await Promise.all(objects.map((object) => deleteObject(stepCtx, resource, object)));
 };
 
 /**
@@ -119,20 +123,21 @@ export const deleteAll = async (scene: Scene, resource: Resource, objects: reado
  * So two processes can never both record an attempt or an operation.
  */
 export const writeQuorum = async (
-  { world, seen, signal }: Pick<Scene, 'world' | 'seen' | 'signal'>,
+  { ctx, observed, signal }: Pick<StepContext, 'ctx' | 'observed' | 'signal'>,
   status: EtcdQuorumStatus,
 ): Promise<void> => {
-  const stored = world.caches.quorums.get(seen.namespace, seen.cluster);
-  if (stored === undefined) throw new KubeFault('NotFound', `EtcdQuorum ${seen.namespace}/${seen.cluster} is gone`);
+  const stored = ctx.caches.quorums.get(observed.namespace, observed.cluster);
+  if (stored === undefined)
+    throw new KubeError('NotFound', `EtcdQuorum ${observed.namespace}/${observed.cluster} is gone`);
   keep(
-    world.caches.quorums,
-    await world.kube.mergePatch<EtcdQuorum>(
-      { resource: kinds.quorums, namespace: seen.namespace, name: seen.cluster },
+    ctx.caches.quorums,
+    await ctx.kube.mergePatch<EtcdQuorum>(
+      { resource: kinds.quorums, namespace: observed.namespace, name: observed.cluster },
       {
         // The version that the plan has seen. The cache may have a newer one by now, which the plan did not see.
         metadata: {
           uid: stored.metadata.uid,
-          resourceVersion: seen.quorum?.resourceVersion ?? stored.metadata.resourceVersion,
+          resourceVersion: observed.quorum?.resourceVersion ?? stored.metadata.resourceVersion,
         },
         status: mergeTo(stored.status ?? {}, status),
       },
@@ -142,17 +147,17 @@ export const writeQuorum = async (
 };
 
 export const writeMember = async (
-  { world, seen, signal }: Pick<Scene, 'world' | 'seen' | 'signal'>,
+  { ctx, observed, signal }: Pick<StepContext, 'ctx' | 'observed' | 'signal'>,
   member: ObjectName,
   status: EtcdMemberStatus,
 ): Promise<void> => {
-  const stored = world.caches.members.get(seen.namespace, member.name);
+  const stored = ctx.caches.members.get(observed.namespace, member.name);
   if (stored === undefined || stored.metadata.uid !== member.uid) return;
   try {
     keep(
-      world.caches.members,
-      await world.kube.mergePatch<EtcdMember>(
-        { resource: kinds.members, namespace: seen.namespace, name: member.name },
+      ctx.caches.members,
+      await ctx.kube.mergePatch<EtcdMember>(
+        { resource: kinds.members, namespace: observed.namespace, name: member.name },
         {
           // The API server ignores the UID in a write to the status of a custom resource. Crossplane may have created a new
           // member with the same name. Without the resource version it would get the status of the deleted one.
@@ -163,7 +168,7 @@ export const writeMember = async (
       ),
     );
   } catch (error) {
-    if (!isFault(error, 'NotFound')) throw error;
+    if (!isKubeError(error, 'NotFound')) throw error;
   }
 };
 
@@ -171,8 +176,8 @@ export const writeMember = async (
 type QuorumChange = { readonly [Field in keyof EtcdQuorumStatus]?: EtcdQuorumStatus[Field] | undefined };
 
 /** Adds the report of the pass to a change of the status. A separate write of the report would cost the claim more tokens. */
-const reportedStatus = (decision: Decision, situation: Situation, change: QuorumChange): EtcdQuorumStatus => {
-  const { quorum } = situation;
+const reportedStatus = (decision: Decision, clusterState: ClusterState, change: QuorumChange): EtcdQuorumStatus => {
+  const { quorum } = clusterState;
   const written = (status: QuorumChange): EtcdQuorumStatus =>
     Object.fromEntries(Object.entries(status).filter(([, value]) => value !== undefined));
   if (quorum === undefined) return written(change);
@@ -180,22 +185,24 @@ const reportedStatus = (decision: Decision, situation: Situation, change: Quorum
   // After a recovery or a restore, other members belong to the slots. The report would call them foreign or lost if it compared them
   // with the former record.
   const isSwitched =
-    situation.clusterID !== undefined &&
-    (changed.status.clusterID !== situation.clusterID ||
+    clusterState.clusterID !== undefined &&
+    (changed.status.clusterID !== clusterState.clusterID ||
       (quorum.status.operation?.kind === 'RestoreInPlace' && changed.status.operation === undefined));
-  const after = isSwitched ? classify({ ...situation.seen, quorum: changed }) : { ...situation, quorum: changed };
-  const said = quorumStatus({ ...decision, situation: after });
+  const after = isSwitched
+    ? classify({ ...clusterState.observed, quorum: changed })
+    : { ...clusterState, quorum: changed };
+  const said = quorumStatus({ ...decision, clusterState: after });
   return written({ ...(said?.status ?? changed.status), ...change });
 };
 
 /** Writes a change of the status. `situation` differs from the one that the plan saw if the step itself has changed it. */
 export const changeQuorum = (
-  scene: Scene,
+  stepCtx: StepContext,
   change: QuorumChange,
-  situation: Situation = scene.decision.situation,
+  clusterState: ClusterState = stepCtx.decision.clusterState,
 ): Promise<void> => {
-  const { world, decision } = scene;
-  return writeQuorum(scene, withPastChange(decision, reportedStatus(decision, situation, change), world.traceID));
+  const { ctx, decision } = stepCtx;
+  return writeQuorum(stepCtx, withPastChange(decision, reportedStatus(decision, clusterState, change), ctx.traceID));
 };
 
 /**
@@ -203,23 +210,24 @@ export const changeQuorum = (
  * before Pod and volume exist: the finalizer is what gets them deleted.
  */
 export const claimSlot = async (
-  scene: Scene,
+  stepCtx: StepContext,
   member: ObjectName,
   refs: readonly EtcdMemberResourceRef[],
 ): Promise<void> => {
-  const { world, seen, signal, decision } = scene;
+  const { ctx, observed, signal, decision } = stepCtx;
   const clusterUID =
-    decision.situation.quorum?.controllerUID ?? seen.members.find(({ name }) => name === member.name)?.firstClaim;
+    decision.clusterState.quorum?.controllerUID ??
+    observed.members.find(({ name }) => name === member.name)?.firstClusterUID;
   keep(
-    world.caches.members,
-    await world.kube.apply<EtcdMember>(
+    ctx.caches.members,
+    await ctx.kube.apply<EtcdMember>(
       kinds.members,
       {
         apiVersion: API_VERSION,
         kind: 'EtcdMember',
         metadata: {
           name: member.name,
-          namespace: seen.namespace,
+          namespace: observed.namespace,
           uid: member.uid,
           finalizers: [MEMBER_FINALIZER],
           ...(clusterUID === undefined ? {} : { annotations: { [ANNOTATIONS.clusterUID]: clusterUID } }),
@@ -232,35 +240,39 @@ export const claimSlot = async (
 };
 
 export const createOnce = async <T extends KubeObject>(
-  { world, signal }: Scene,
+  { ctx, signal }: StepContext,
   resource: Resource<T>,
   cache: Cache<T>,
   object: T,
 ): Promise<void> => {
   try {
-    keep(cache, await world.kube.create(resource, object, { signal, fieldManager: FIELD_MANAGER }));
+    keep(cache, await ctx.kube.create(resource, object, { signal, fieldManager: FIELD_MANAGER }));
   } catch (error) {
     // Names are never used twice, so an earlier try of this step has created the object.
-    if (!isFault(error, 'AlreadyExists')) throw error;
+    if (!isKubeError(error, 'AlreadyExists')) throw error;
   }
 };
 
 /** Without the cluster's label, the volume belongs to no member. With `of`, a later cluster of this name can continue on it. */
-export const retain = (scene: Scene, volume: ObjectName, { until, of }: Partial<Retention> = {}): Promise<boolean> =>
-  patchVolume(scene, volume, {
+export const retain = (
+  stepCtx: StepContext,
+  volume: ObjectName,
+  { until, of }: Partial<Retention> = {},
+): Promise<boolean> =>
+  patchVolume(stepCtx, volume, {
     labels: {
       [LABELS.cluster]: null,
-      [LABELS.retained]: scene.seen.cluster,
+      [LABELS.retained]: stepCtx.observed.cluster,
       ...(until === undefined ? {} : { [LABELS.retainedUntil]: untilLabel(until) }),
     },
     ...(of === undefined ? {} : { annotations: { [ANNOTATIONS.retainedMember]: memberNote(of) } }),
   });
 
-export const deletePods = async (scene: Scene, pods: readonly ObjectName[]): Promise<void> => {
+export const deletePods = async (stepCtx: StepContext, pods: readonly ObjectName[]): Promise<void> => {
   await Promise.all(
     pods.map(async (pod) => {
-      await raiseFloor(scene, pod.name);
-      await deleteObject(scene, resources.pods, pod);
+      await raiseFloor(stepCtx, pod.name);
+      await deleteObject(stepCtx, resources.pods, pod);
     }),
   );
 };

@@ -2,12 +2,12 @@
  * The veto: what no step may do, whichever rule returned it. The invariants import no rule and repeat some of their checks on
  * purpose. So a mistake in a rule does not make the veto wrong as well.
  */
-import type { Situation } from './cluster/situation.ts';
+import type { ClusterState } from './cluster/state.ts';
 import type { Step } from './cluster/steps.ts';
 import { passwordsKept, shownToFriends } from './invariants/access.ts';
+import { alone, bornOnce, restoredOnce } from './invariants/bootstrap.ts';
 import { dataBeforeWrites, dataReadable, provenBeforeServing } from './invariants/data.ts';
 import { nothingForgotten, volumesKept } from './invariants/deletion.ts';
-import { alone, bornOnce, restoredOnce } from './invariants/forming.ts';
 import type { Invariant } from './invariants/invariant.ts';
 import { oneChange, orphansOnly, quorumKept } from './invariants/membership.ts';
 import { recoveredWithConsent } from './invariants/recovery.ts';
@@ -36,7 +36,7 @@ const INVARIANTS: readonly Invariant[] = [
 ];
 
 /** The first invariant that the step would break, and why. Undefined if the step is allowed. */
-export const brokenInvariant = (s: Situation, step: Step): string | undefined => {
+export const brokenInvariant = (s: ClusterState, step: Step): string | undefined => {
   for (const { name, broken } of INVARIANTS) {
     const why = broken(s, step);
     if (why !== undefined) return `${name}: ${why}`;

@@ -4,11 +4,11 @@
  */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { observed } from '../../test/scenarios/world.ts';
+import { parseObserved } from '../../test/scenarios/notation.ts';
 import { known, unknown } from './cluster/fact.ts';
-import type { Observed, SeenMember, SeenPod, SeenQuorum, SeenRetained } from './cluster/observed.ts';
-import { classify } from './cluster/situation.ts';
-import type { SeenCertificate, SeenSecret } from './cluster/trust.ts';
+import type { Observed, ObservedMember, ObservedPod, ObservedQuorum, ObservedRetained } from './cluster/observed.ts';
+import { classify } from './cluster/state.ts';
+import type { ObservedCertificate, ObservedSecret } from './cluster/trust.ts';
 import { PHASES, plan } from './plan.ts';
 import { settledConfig } from './pods/member-config.ts';
 
@@ -23,11 +23,11 @@ const DEAD = 'slot 2 inc=ccccc id=c1 phase=Voter';
 const LIST = 'list 0-aaaaa=a1 1-bbbbb=b1 2-ccccc=c1';
 const FORMED = ['formed c1', 'want 3', LIST, 'budget 2'];
 
-const seen = (...lines: readonly string[]): Observed => observed(lines.join('\n'));
+const observed = (...lines: readonly string[]): Observed => parseObserved(lines.join('\n'));
 
 const withQuorum = (
   of: Observed,
-  change: { readonly spec?: Partial<SeenQuorum['spec']>; readonly status?: Partial<SeenQuorum['status']> },
+  change: { readonly spec?: Partial<ObservedQuorum['spec']>; readonly status?: Partial<ObservedQuorum['status']> },
 ): Observed => {
   const { quorum } = of;
   assert.ok(quorum);
@@ -35,14 +35,14 @@ const withQuorum = (
   return { ...of, quorum: { ...quorum, spec, status: { ...quorum.status, ...change.status } } };
 };
 
-const withPod = (of: Observed, member: number, change: Partial<SeenPod>): Observed => ({
+const withPod = (of: Observed, member: number, change: Partial<ObservedPod>): Observed => ({
   ...of,
   members: of.members.map((one) =>
     one.ordinal === member ? { ...one, pods: one.pods.map((pod) => ({ ...pod, ...change })) } : one,
   ),
 });
 
-const withSpec = (of: Observed, change: Partial<SeenMember['spec']>): Observed => ({
+const withSpec = (of: Observed, change: Partial<ObservedMember['spec']>): Observed => ({
   ...of,
   members: of.members.map((one) => ({ ...one, spec: { ...one.spec, ...change } })),
 });
@@ -50,7 +50,7 @@ const withSpec = (of: Observed, change: Partial<SeenMember['spec']>): Observed =
 /** Each Pod with the configuration that its next start should read. */
 const locked = (of: Observed): Observed => {
   const s = classify(of);
-  const configOf = (name: string, { incarnation }: SeenPod): string | undefined => {
+  const configOf = (name: string, { incarnation }: ObservedPod): string | undefined => {
     const slot = s.slots.find(({ member }) => member.name === name);
     return slot === undefined ? undefined : settledConfig(s, slot, incarnation)?.text;
   };
@@ -65,7 +65,7 @@ const locked = (of: Observed): Observed => {
 
 const since = new Date(0).toISOString();
 
-const unreadable: SeenCertificate = {
+const unreadable: ObservedCertificate = {
   role: 'server',
   secretName: 'server',
   version: undefined,
@@ -73,7 +73,7 @@ const unreadable: SeenCertificate = {
   inUse: known(undefined),
 };
 
-const signed: SeenSecret = {
+const signed: ObservedSecret = {
   type: 'Opaque',
   missing: [],
   unreadable: undefined,
@@ -91,7 +91,7 @@ const signed: SeenSecret = {
   authorities: [{ fingerprint: 'ca', subject: 'CN=ca', notAfter: Number.MAX_SAFE_INTEGER, pem: '<ca>\n' }],
 };
 
-const changedAuthority = (now: number): SeenCertificate => ({
+const changedAuthority = (now: number): ObservedCertificate => ({
   role: 'client',
   secretName: 'clients',
   version: '1',
@@ -118,7 +118,7 @@ const restoreAsked: NonNullable<Observed['restores']> = [
 const ofAnother: Observed['foreign'] = [{ kind: 'Pod', name: 'demo-x', serving: true, slot: undefined }];
 
 /** A volume of a deleted cluster. Without a time it stays for good. */
-const retained = (until: number | undefined): SeenRetained => ({
+const retained = (until: number | undefined): ObservedRetained => ({
   name: 'demo-0-aaaaa',
   uid: 'v',
   member: 'demo-0',
@@ -132,8 +132,8 @@ type Order = { readonly both: () => Observed } | { readonly free: string };
 const ORDER: Readonly<Record<string, Order>> = {
   'deleteUnusedEarly, deleteCluster': {
     both: () => ({
-      ...seen(...FORMED, voter(0).replace('slot 0', 'slot 0 deleting')),
-      claim: known({ exists: false }),
+      ...observed(...FORMED, voter(0).replace('slot 0', 'slot 0 deleting')),
+      etcdCluster: known({ exists: false }),
       early: {
         volumes: [],
         placeholders: [{ name: 'demo-4-eeeee-placeholder', uid: 'p', incarnation: 'eeeee' }],
@@ -144,7 +144,12 @@ const ORDER: Readonly<Record<string, Order>> = {
   'deleteCluster, closeToClients': { free: 'the Pods of a deleted cluster end either way' },
   'closeToClients, keepLostVolumes': {
     both: () =>
-      seen(...FORMED, voter(0, 'running ready voter'), voter(1), 'slot 2 deleting inc=ccccc | volume ddddd cluster=c0'),
+      observed(
+        ...FORMED,
+        voter(0, 'running ready voter'),
+        voter(1),
+        'slot 2 deleting inc=ccccc | volume ddddd cluster=c0',
+      ),
   },
   'keepLostVolumes, dropFinalizer': {
     free: 'a member that still has such volumes keeps its finalizer, so they act on different members',
@@ -153,25 +158,29 @@ const ORDER: Readonly<Record<string, Order>> = {
     free: 'such volumes belong to no member any more, so they act on different objects',
   },
   'deleteExpired, adoptRecords': {
-    both: () => ({ ...seen('record missing'), claim: known({ exists: false }), retained: known([retained(0)]) }),
+    both: () => ({
+      ...observed('record missing'),
+      etcdCluster: known({ exists: false }),
+      retained: known([retained(0)]),
+    }),
   },
 
   'labelAgain, takeOver': {
     both: () => ({
-      ...withQuorum(seen('want 1', 'slot 0'), { spec: { takeover: {} } }),
+      ...withQuorum(observed('want 1', 'slot 0'), { spec: { takeover: {} } }),
       unlabelled: known([{ kind: 'volume', name: 'demo-0-aaaaa', uid: 'v', labels: {} }]),
     }),
   },
   'takeOver, foreignMembers': {
-    both: () => ({ ...withQuorum(seen('want 1', 'slot 0'), { spec: { takeover: {} } }), foreign: ofAnother }),
+    both: () => ({ ...withQuorum(observed('want 1', 'slot 0'), { spec: { takeover: {} } }), foreign: ofAnother }),
   },
   'foreignMembers, bringBack': {
-    both: () => ({ ...seen('want 1', 'slot 0'), foreign: ofAnother, retained: known([retained(undefined)]) }),
+    both: () => ({ ...observed('want 1', 'slot 0'), foreign: ofAnother, retained: known([retained(undefined)]) }),
   },
   'bringBack, restoreInPlace': { free: 'a cluster that comes back has no restore yet' },
   'restoreInPlace, useCertificates': {
     both: () => ({
-      ...withQuorum(seen(...FORMED, voter(0), voter(1), voter(2)), {
+      ...withQuorum(observed(...FORMED, voter(0), voter(1), voter(2)), {
         status: { operation: { id: 'op', kind: 'RestoreInPlace', target: 'demo-0', step: 'stopping', since } },
       }),
       certificates: [unreadable],
@@ -179,7 +188,7 @@ const ORDER: Readonly<Record<string, Order>> = {
   },
   'useCertificates, checkPassword': {
     both: () => ({
-      ...seen(...FORMED, voter(0), voter(1), voter(2)),
+      ...observed(...FORMED, voter(0), voter(1), voter(2)),
       certificates: [unreadable],
       auth: { password: { known: true }, kept: known('missing'), accepted: 'none', enabled: known(true) },
     }),
@@ -187,7 +196,7 @@ const ORDER: Readonly<Record<string, Order>> = {
 
   'formFromSnapshot, formCluster': {
     both: () =>
-      withQuorum(seen('want 1', 'slot 0'), {
+      withQuorum(observed('want 1', 'slot 0'), {
         spec: { restore: { source: { pvc: { claimName: 'backups', subPath: 'last.db' } } } },
       }),
   },
@@ -195,7 +204,7 @@ const ORDER: Readonly<Record<string, Order>> = {
   'recoverQuorum, stopWrongData': {
     both: () =>
       withQuorum(
-        seen('formed c1', 'want 1', 'slot 0 inc=aaaaa id=a1 | pod aaaaa running | answers c9/a1@9 leader=a1'),
+        observed('formed c1', 'want 1', 'slot 0 inc=aaaaa id=a1 | pod aaaaa running | answers c9/a1@9 leader=a1'),
         {
           status: { operation: { id: 'op', kind: 'RecoverQuorum', target: 'demo-1', step: 'starting', since } },
         },
@@ -205,7 +214,7 @@ const ORDER: Readonly<Record<string, Order>> = {
   'commitEntry, continueChange': {
     both: () =>
       withPod(
-        seen(
+        observed(
           ...FORMED,
           'list 0-aaaaa=a1 1-bbbbb=b1 2-ccccc=c1/learner',
           'operation AddMember demo-2 inc=ccccc',
@@ -219,27 +228,28 @@ const ORDER: Readonly<Record<string, Order>> = {
   },
 
   'pause, remakeOutdatedPods': {
-    both: () => seen('formed c1', 'want 0', 'slot 0 inc=aaaaa id=a1 | pod aaaaa crashed outdated | volume aaaaa id=a1'),
+    both: () =>
+      observed('formed c1', 'want 0', 'slot 0 inc=aaaaa id=a1 | pod aaaaa crashed outdated | volume aaaaa id=a1'),
   },
   'remakeOutdatedPods, recreatePods': { free: 'they act on different Pods, and both are done within a second' },
   'recreatePods, lockConfig': { free: 'they act on different Pods, and both are done within a second' },
   'lockConfig, openToClients': { free: 'a member is opened only once its own configuration is locked' },
 
-  'dataLost, quorumLost': { both: () => seen('formed c1', 'want 1', 'slot 0 inc=aaaaa id=a1 phase=Voter') },
+  'dataLost, quorumLost': { both: () => observed('formed c1', 'want 1', 'slot 0 inc=aaaaa id=a1 phase=Voter') },
   'quorumLost, waitForMemberList': {
-    both: () => seen('formed c1', 'want 3', voter(0, 'running').replace(' leader=a1', ''), SILENT),
+    both: () => observed('formed c1', 'want 3', voter(0, 'running').replace(' leader=a1', ''), SILENT),
   },
 
   'setBudget, prepareRestore': {
     both: () => ({
-      ...seen('formed c1', 'want 3', LIST, voter(0), voter(1), voter(2)),
+      ...observed('formed c1', 'want 3', LIST, voter(0), voter(1), voter(2)),
       agentImage: 'runtime:test',
       restores: restoreAsked,
     }),
   },
   'prepareRestore, clearCorruptAlarm': {
     both: () => ({
-      ...seen(
+      ...observed(
         ...FORMED,
         'alarm CORRUPT b1',
         ...[0, 1, 2].map((i) => voter(i).replace(' | volume', ` | hash ${i}/9/1 | volume`)),
@@ -250,7 +260,7 @@ const ORDER: Readonly<Record<string, Order>> = {
   },
   'clearCorruptAlarm, clearSpaceAlarm': {
     both: () =>
-      seen(
+      observed(
         ...FORMED,
         'alarm CORRUPT b1',
         'alarm NOSPACE b1',
@@ -260,9 +270,9 @@ const ORDER: Readonly<Record<string, Order>> = {
 
   'deleteLeftovers, unknownMembers': { free: 'what is deleted belongs to no member that etcd lists' },
   'unknownMembers, replaceMember': {
-    both: () => seen(...FORMED, `${LIST} 7-zzzzz=f1`, 'budget 3', voter(0), voter(1), DEAD),
+    both: () => observed(...FORMED, `${LIST} 7-zzzzz=f1`, 'budget 3', voter(0), voter(1), DEAD),
   },
-  'replaceMember, scale': { both: () => seen(...FORMED, 'want 5', voter(0), voter(1), DEAD) },
+  'replaceMember, scale': { both: () => observed(...FORMED, 'want 5', voter(0), voter(1), DEAD) },
   'scale, removeOldMembers': {
     free: 'the second waits until the cluster has its size, and then the first has no work',
   },
@@ -270,13 +280,17 @@ const ORDER: Readonly<Record<string, Order>> = {
   'moveLeaderOffNode, writeMetadata': {
     both: () =>
       withPod(
-        seen(...FORMED, voter(0, 'running ready voter proven host=cordoned'), ...[1, 2].map((i) => voter(i, HOSTED))),
+        observed(
+          ...FORMED,
+          voter(0, 'running ready voter proven host=cordoned'),
+          ...[1, 2].map((i) => voter(i, HOSTED)),
+        ),
         1,
         { metadata: undefined, templateHash: 'older' },
       ),
   },
   'writeMetadata, replacementBlocked': {
-    both: () => withPod(seen(...ONLY, voter(0).replace('slot 0', 'slot 0 deleting')), 0, { templateHash: 'older' }),
+    both: () => withPod(observed(...ONLY, voter(0).replace('slot 0', 'slot 0 deleting')), 0, { templateHash: 'older' }),
   },
   'replacementBlocked, downgrade': {
     free: 'while a replacement is not possible, a member is away, and that stops both',
@@ -288,7 +302,7 @@ const ORDER: Readonly<Record<string, Order>> = {
   'collectCaChanges, rollOut': {
     both: () => {
       const client = { secretName: 'server', mutual: true };
-      const whole = withSpec(seen(...FORMED, voter(0), voter(1), voter(2)), { tls: { client } });
+      const whole = withSpec(observed(...FORMED, voter(0), voter(1), voter(2)), { tls: { client } });
       return locked({
         ...withPod(whole, 1, { trust: { client: '<old>\n' } }),
         certificates: [changedAuthority(whole.now)],
@@ -306,7 +320,7 @@ const ORDER: Readonly<Record<string, Order>> = {
   'moveLeaderOnRequest, spaceExhausted': { both: () => fullAndAskedToLead() },
   'spaceExhausted, growVolumes': {
     both: () => {
-      const full = seen(
+      const full = observed(
         ...FORMED,
         'alarm NOSPACE b1',
         ...[0, 1, 2].map((i) => voter(i).replace(' | volume', ' | space 16/15/16 | volume')),
@@ -331,7 +345,7 @@ const ORDER: Readonly<Record<string, Order>> = {
 
 const HOSTED = 'running ready voter proven host=ready';
 const fullAndAskedToLead = (...more: readonly string[]): Observed =>
-  seen(
+  observed(
     ...FORMED,
     'alarm NOSPACE b1',
     ...more,
@@ -354,9 +368,9 @@ describe('the order of the rules', () => {
     if (order !== undefined && 'free' in order) continue;
     it(pair, () => {
       assert.ok(order, 'plan.order.test.ts has neither an example for this order nor a reason why it does not matter');
-      const picture = order.both();
-      assert.equal(plan(picture).rule, above);
-      assert.notEqual(below[1].answer(classify(picture)), undefined, `${below[0]} returns no step in this situation`);
+      const input = order.both();
+      assert.equal(plan(input).rule, above);
+      assert.notEqual(below[1].answer(classify(input)), undefined, `${below[0]} returns no step in this situation`);
     });
   }
 

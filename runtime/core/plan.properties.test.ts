@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { fc } from '../../test/property.ts';
+import { parseObserved } from '../../test/scenarios/notation.ts';
 import { pictures } from '../../test/scenarios/pictures.ts';
-import { observed } from '../../test/scenarios/world.ts';
 import { unknown } from './cluster/fact.ts';
-import type { Observed, SeenPod } from './cluster/observed.ts';
+import type { Observed, ObservedPod } from './cluster/observed.ts';
 import type { Step } from './cluster/steps.ts';
 import { brokenInvariant } from './invariants.ts';
 import { plan } from './plan.ts';
@@ -17,30 +17,30 @@ const text = (value: unknown): string =>
   JSON.stringify(value, (_, part: unknown) => (typeof part === 'bigint' ? String(part) : part));
 
 /** All that a pass would do and write. */
-const consequences = (seen: Observed): string => {
-  const decision = plan(seen);
-  const { situation } = decision;
+const consequences = (observed: Observed): string => {
+  const decision = plan(observed);
+  const { clusterState } = decision;
   return text({
     rule: decision.rule,
     step: decision.step,
     sketch: decision.sketch,
-    veto: brokenInvariant(situation, decision.step),
+    veto: brokenInvariant(clusterState, decision.step),
     quorum: quorumStatus(decision),
-    members: situation.slots.map((slot) => [memberReport(situation, slot), memberStatus(situation, slot)]),
+    members: clusterState.slots.map((slot) => [memberReport(clusterState, slot), memberStatus(clusterState, slot)]),
   });
 };
 
-const reversed = (seen: Observed): Observed => ({
-  ...seen,
-  members: seen.members
+const reversed = (observed: Observed): Observed => ({
+  ...observed,
+  members: observed.members
     .map((member) => ({ ...member, pods: member.pods.toReversed(), volumes: member.volumes.toReversed() }))
     .toReversed(),
-  membership: seen.membership.known
+  membership: observed.membership.known
     ? {
         known: true,
-        value: { ...seen.membership.value, members: seen.membership.value.members.toReversed() },
+        value: { ...observed.membership.value, members: observed.membership.value.members.toReversed() },
       }
-    : seen.membership,
+    : observed.membership,
 });
 
 /**
@@ -73,7 +73,7 @@ const isIdle = ({ do: what }: Step): boolean => what === 'Wait' || what === 'Ask
  */
 const isHonest =
   ({ membership }: Observed) =>
-  ({ name, etcd }: SeenPod): boolean =>
+  ({ name, etcd }: ObservedPod): boolean =>
     !etcd.known ||
     !membership.known ||
     !membership.value.members.some((listed) => listed.id === etcd.value.memberId && listed.name !== name);
@@ -86,16 +86,16 @@ const wasGivenUp = ({ members }: Observed, target: string): boolean =>
   members.some(({ name, deleting, pods }) => name === target && deleting && pods.every(({ ready }) => !ready));
 
 /** Copies of the observation, each with one fact less. */
-const forgetting = (seen: Observed): { readonly what: string; readonly seen: Observed }[] => [
-  { what: 'the claim', seen: { ...seen, claim: unknown('timeout') } },
-  { what: 'the namespace', seen: { ...seen, namespaceTerminating: unknown('timeout') } },
-  { what: 'the member list', seen: { ...seen, membership: unknown('timeout') } },
-  ...seen.members.flatMap((member, i) =>
-    member.pods.filter(isHonest(seen)).map((pod) => ({
+const forgetting = (observed: Observed): { readonly what: string; readonly observed: Observed }[] => [
+  { what: 'the claim', observed: { ...observed, etcdCluster: unknown('timeout') } },
+  { what: 'the namespace', observed: { ...observed, namespaceTerminating: unknown('timeout') } },
+  { what: 'the member list', observed: { ...observed, membership: unknown('timeout') } },
+  ...observed.members.flatMap((member, i) =>
+    member.pods.filter(isHonest(observed)).map((pod) => ({
       what: `the answer of ${pod.name}`,
-      seen: {
-        ...seen,
-        members: seen.members.with(i, {
+      observed: {
+        ...observed,
+        members: observed.members.with(i, {
           ...member,
           pods: member.pods.map((one) => (one === pod ? { ...pod, etcd: unknown('timeout') } : one)),
         }),
@@ -105,25 +105,25 @@ const forgetting = (seen: Observed): { readonly what: string; readonly seen: Obs
 ];
 
 describe('plan, for any observation', () => {
-  const holds = (property: (seen: Observed, picture: string) => void): void => {
+  const holds = (property: (observed: Observed, input: string) => void): void => {
     fc.assert(
-      fc.property(pictures, (picture) => property(observed(picture), picture)),
+      fc.property(pictures, (input) => property(parseObserved(input), input)),
       { numRuns },
     );
   };
 
   it('returns a step without an error, and never one that the veto refuses', () => {
-    holds((seen) => {
-      const { situation, step } = plan(seen);
-      assert.equal(brokenInvariant(situation, step), undefined, text(step));
+    holds((observed) => {
+      const { clusterState, step } = plan(observed);
+      assert.equal(brokenInvariant(clusterState, step), undefined, text(step));
     });
   });
 
   it('makes a valid status of each member and of the cluster', () => {
-    holds((seen) => {
-      const decision = plan(seen);
-      for (const slot of decision.situation.slots) {
-        const status = memberStatus(decision.situation, slot);
+    holds((observed) => {
+      const decision = plan(observed);
+      for (const slot of decision.clusterState.slots) {
+        const status = memberStatus(decision.clusterState, slot);
         for (const { message, lastTransitionTime } of status?.conditions ?? []) {
           assert.equal(typeof message, 'string');
           assert.ok(!Number.isNaN(Date.parse(lastTransitionTime)));
@@ -137,21 +137,21 @@ describe('plan, for any observation', () => {
   });
 
   it('returns the same step for the same observation, whatever the order of its lists', () => {
-    holds((seen) => {
-      assert.equal(consequences(seen), consequences(structuredClone(seen)));
-      assert.equal(consequences(reversed(seen)), consequences(seen));
+    holds((observed) => {
+      assert.equal(consequences(observed), consequences(structuredClone(observed)));
+      assert.equal(consequences(reversed(observed)), consequences(observed));
     });
   });
 
   it('never removes an object only because a fact is unknown', () => {
-    holds((seen) => {
-      const knowing = plan(seen);
+    holds((observed) => {
+      const knowing = plan(observed);
       if (!isIdle(knowing.step)) return;
       // While a cluster is being deleted, the plan waits for deletions that have begun, and other steps can do no harm. And with
       // a fact less, the plan may not see that records contradict each other, so it cannot ask a person about that.
       if (knowing.step.do === 'Wait' && knowing.step.reason === 'Deleting') return;
       if (knowing.rule === 'stopWrongData') return;
-      for (const { what, seen: less } of forgetting(seen)) {
+      for (const { what, observed: less } of forgetting(observed)) {
         const { step, rule } = plan(less);
         if (step.do === 'BeginOperation' && wasGivenUp(less, step.target)) continue;
         assert.ok(!isHarmful(step), `without ${what}: ${rule} ${text(step)} instead of ${text(knowing.step)}`);
@@ -160,7 +160,7 @@ describe('plan, for any observation', () => {
   });
 
   it('has nothing to do for a healthy cluster that is as the claim asks', () => {
-    const settled = observed(
+    const settled = parseObserved(
       [
         'formed c1',
         'want 3',
@@ -173,8 +173,8 @@ describe('plan, for any observation', () => {
       ].join('\n'),
     );
     assert.equal(plan(settled).step.do, 'Settled');
-    for (const { what, seen } of forgetting(settled)) {
-      assert.ok(isIdle(plan(seen).step), `without ${what}: ${text(plan(seen).step)}`);
+    for (const { what, observed } of forgetting(settled)) {
+      assert.ok(isIdle(plan(observed).step), `without ${what}: ${text(plan(observed).step)}`);
     }
   });
 });

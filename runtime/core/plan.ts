@@ -13,16 +13,16 @@ import { collectCaChanges, useCertificates, waitForNewCertificates } from './cer
 import type { Observed } from './cluster/observed.ts';
 import type { Rule, Topic } from './cluster/rule.ts';
 import {
+  type ClusterState,
   classify,
-  isFormed,
+  isBootstrapped,
   isListed,
   isRecorded,
-  isUnformed,
+  isUnbootstrapped,
   isUnlisted,
   type Listed,
-  type Situation,
   sketch,
-} from './cluster/situation.ts';
+} from './cluster/state.ts';
 import type { Step } from './cluster/steps.ts';
 import { defragment } from './defragmentation/run.ts';
 import { deleteCluster, dropFinalizer, keepLostVolumes } from './deletion/rules.ts';
@@ -55,13 +55,13 @@ import { growVolumes, waitForVolumes } from './updates/volume-expansion.ts';
 /** Rules with a common condition, which the plan checks once for all of them. */
 export type Phase = {
   readonly name: string;
-  readonly applies: (s: Situation) => boolean;
+  readonly applies: (s: ClusterState) => boolean;
   readonly rules: readonly (readonly [name: string, rule: Rule])[];
 };
 
-const phase = <S extends Situation>(
+const phase = <S extends ClusterState>(
   name: string,
-  applies: (s: Situation) => s is S,
+  applies: (s: ClusterState) => s is S,
   rules: Readonly<Record<string, Rule<S>>>,
 ): Phase => ({
   name,
@@ -70,9 +70,9 @@ const phase = <S extends Situation>(
   rules: Object.entries(rules) as unknown as Phase['rules'],
 });
 
-const always = (_: Situation): _ is Situation => true;
+const always = (_: ClusterState): _ is ClusterState => true;
 
-const isListedAndQuiet = (s: Situation): s is Listed => isListed(s) && s.quorum.status.operation === undefined;
+const isListedAndQuiet = (s: ClusterState): s is Listed => isListed(s) && s.quorum.status.operation === undefined;
 
 export const PHASES: readonly Phase[] = [
   phase('deletion', always, {
@@ -108,13 +108,13 @@ export const PHASES: readonly Phase[] = [
     // Members that refuse the runtime's passwords do not answer it either.
     checkPassword,
   }),
-  phase('forming', isUnformed, {
+  phase('forming', isUnbootstrapped, {
     // formCluster would form an empty cluster although the claim names a snapshot.
     formFromSnapshot,
     // Always returns a step, so the plan ends here until the cluster has formed.
     formCluster,
   }),
-  phase('change in flight', isFormed, {
+  phase('change in flight', isBootstrapped, {
     // The recovered member has a new cluster ID, and stopWrongData would stop it.
     recoverQuorum,
     // continueChange would wait for ever for a learner that runs another cluster's data.
@@ -124,7 +124,7 @@ export const PHASES: readonly Phase[] = [
     // Ends or undoes a membership change while the members still run that have to vote on it.
     continueChange,
   }),
-  phase('Pods', isFormed, {
+  phase('Pods', isBootstrapped, {
     // Always returns a step at `replicas: 0`, so no rule below starts a Pod of a paused cluster.
     pause,
     // Members that cannot start need the corrected claim, even without a quorum.
@@ -209,12 +209,12 @@ export const PHASES: readonly Phase[] = [
 
 type Answer = { readonly rule: string; readonly about?: Topic; readonly step: Step; readonly canWait?: boolean };
 
-export type Decision = Answer & { readonly sketch: string; readonly situation: Situation };
+export type Decision = Answer & { readonly sketch: string; readonly clusterState: ClusterState };
 
 const SETTLED: Answer = { rule: 'settled', step: { do: 'Settled' } };
 
 /** A rule that has failed and can wait gets its turn last. So the claim still reports the failure when nothing else is to do. */
-const firstAnswer = (s: Situation, failedRules: readonly string[], heldRule?: string): Answer => {
+const firstAnswer = (s: ClusterState, failedRules: readonly string[], heldRule?: string): Answer => {
   let waiting: Answer | undefined;
   for (const { applies, rules } of PHASES) {
     if (!applies(s)) continue;
@@ -233,17 +233,17 @@ const firstAnswer = (s: Situation, failedRules: readonly string[], heldRule?: st
  * Writes the end of one membership change and the beginning of the next together, because each write costs the claim tokens of
  * Crossplane's circuit breaker. If the disruption budget has to change in between, that step comes first.
  */
-const withWhatFollows = (s: Situation, failedRules: readonly string[], heldRule?: string): Answer => {
+const withWhatFollows = (s: ClusterState, failedRules: readonly string[], heldRule?: string): Answer => {
   const answer = firstAnswer(s, failedRules, heldRule);
   const { step } = answer;
   if (step.do !== 'EndOperation') return answer;
-  const following = firstAnswer(classify(afterEnd(s.seen, step)), failedRules);
+  const following = firstAnswer(classify(afterEnd(s.observed, step)), failedRules);
   if (following.step.do === 'SetBudget') return following;
   return following.step.do === 'BeginOperation' ? { ...answer, step: { ...step, next: following.step } } : answer;
 };
 
 /** `failedRules` names the rules whose steps have failed a moment ago. `heldRule` is skipped, because a preflight check has refused its step. */
-export const plan = (seen: Observed, failedRules: readonly string[] = [], heldRule?: string): Decision => {
-  const situation = classify(seen);
-  return { ...withWhatFollows(situation, failedRules, heldRule), sketch: sketch(situation), situation };
+export const plan = (observed: Observed, failedRules: readonly string[] = [], heldRule?: string): Decision => {
+  const clusterState = classify(observed);
+  return { ...withWhatFollows(clusterState, failedRules, heldRule), sketch: sketch(clusterState), clusterState };
 };

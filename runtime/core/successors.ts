@@ -6,7 +6,7 @@ import type { PersistentVolumeClaim, Pod } from 'kubernetes-types/core/v1.js';
 import { incarnationName } from '../../api/names.ts';
 import type { Reason } from '../../api/reasons.ts';
 import { wantedSize } from './cluster/old-members.ts';
-import type { Situation, Slot } from './cluster/situation.ts';
+import type { ClusterState, Slot } from './cluster/state.ts';
 import type { ObjectName, Step, StepOf } from './cluster/steps.ts';
 import { settledConfig } from './pods/member-config.ts';
 import { memberPod, memberVolume, type VolumeOf } from './pods/member-pod.ts';
@@ -32,8 +32,8 @@ const FUTURE_TOKEN = '00000';
 
 const names = (objects: readonly { readonly name: string }[]): readonly string[] => objects.map(({ name }) => name);
 
-const incarnation = ({ seen, quorum }: Situation, { member }: Slot, token: string): VolumeOf => ({
-  namespace: seen.namespace,
+const incarnation = ({ observed, quorum }: ClusterState, { member }: Slot, token: string): VolumeOf => ({
+  namespace: observed.namespace,
   member: member.name,
   spec: member.spec,
   token,
@@ -41,7 +41,7 @@ const incarnation = ({ seen, quorum }: Situation, { member }: Slot, token: strin
 });
 
 /** The member's Pod for this token, with its volume if the token is new. */
-const startOf = (s: Situation, slot: Slot, token: string, replaced: Successors['replaced']): Successors => {
+const startOf = (s: ClusterState, slot: Slot, token: string, replaced: Successors['replaced']): Successors => {
   const of = incarnation(s, slot, token);
   const { templateHash, restartHash } = slot.member;
   const { text = '', trust } = settledConfig(s, slot, token) ?? {};
@@ -55,18 +55,22 @@ const startOf = (s: Situation, slot: Slot, token: string, replaced: Successors['
   };
 };
 
-const slotNamed = (s: Situation, name: string | undefined): Slot | undefined =>
+const slotNamed = (s: ClusterState, name: string | undefined): Slot | undefined =>
   s.slots.find(({ member }) => member.name === name);
 
 /** A restore or recovery starts one member after all others have stopped. Their volumes are kept. */
-const inPlaceOfAll = (s: Situation, target: string | undefined, token: string | undefined): Successors | undefined => {
+const inPlaceOfAll = (
+  s: ClusterState,
+  target: string | undefined,
+  token: string | undefined,
+): Successors | undefined => {
   const slot = slotNamed(s, target);
   const replaced = { pods: names(allPods(s)), volumes: [] };
   return slot === undefined || token === undefined ? undefined : startOf(s, slot, token, replaced);
 };
 
 /** The Pod is submitted under another name, since the API server answers `AlreadyExists` for its own. */
-const restart = (s: Situation, old: ObjectName | undefined): Successors | undefined => {
+const restart = (s: ClusterState, old: ObjectName | undefined): Successors | undefined => {
   const slot = s.occupied.find(({ pod }) => pod?.uid === old?.uid);
   if (old === undefined || slot?.incarnation === undefined) return undefined;
   const start = startOf(s, slot, slot.incarnation, { pods: [old.name], volumes: [] });
@@ -78,7 +82,7 @@ const restart = (s: Situation, old: ObjectName | undefined): Successors | undefi
  * A repair is not checked: its member is of no use, and removing it from etcd helps the quorum even without a successor. Neither is a
  * member of a cluster that is shrinking, which gets no successor.
  */
-const replacement = (s: Situation, { kind, target, cause }: StepOf<'BeginOperation'>): Successors | undefined => {
+const replacement = (s: ClusterState, { kind, target, cause }: StepOf<'BeginOperation'>): Successors | undefined => {
   const slot = slotNamed(s, target);
   return kind !== 'ReplaceMember' || cause !== undefined || slot?.serving !== true || s.occupied.length > wantedSize(s)
     ? undefined
@@ -86,7 +90,7 @@ const replacement = (s: Situation, { kind, target, cause }: StepOf<'BeginOperati
 };
 
 /** The survivor has to stop before the Pod that copies its data can be created. */
-const fromSurvivor = (s: Situation, step: StepOf<'BeginRecovery'>, installation: Installation) => {
+const fromSurvivor = (s: ClusterState, step: StepOf<'BeginRecovery'>, installation: Installation) => {
   const slot = slotNamed(s, step.target);
   const start = inPlaceOfAll(s, step.target, FUTURE_TOKEN);
   if (slot === undefined || start === undefined) return undefined;
@@ -96,14 +100,14 @@ const fromSurvivor = (s: Situation, step: StepOf<'BeginRecovery'>, installation:
     clusterToken: step.clusterID,
     bump: REVISION_BUMP,
     credentials: undefined,
-    agentImage: s.seen.agentImage ?? '',
+    agentImage: s.observed.agentImage ?? '',
     installation,
   });
   return { ...start, pods: [seed, ...start.pods] };
 };
 
 /** Undefined if the step stops no healthy member. */
-export const successorsOf = (s: Situation, step: Step, installation: Installation): Successors | undefined => {
+export const successorsOf = (s: ClusterState, step: Step, installation: Installation): Successors | undefined => {
   const operation = s.quorum?.status.operation;
   switch (step.do) {
     case 'DeletePods':
@@ -132,7 +136,7 @@ export const heldMessage = (member: string, { reason, message }: Refusal): strin
   }`;
 
 /** The step to take in place of one whose successors were refused. */
-export const stepAfterRefusal = (s: Situation, step: Step, { member }: Successors, refusal: Refusal): Step => {
+export const stepAfterRefusal = (s: ClusterState, step: Step, { member }: Successors, refusal: Refusal): Step => {
   switch (step.do) {
     case 'EndOperation': {
       // The next reconcile plans the refused operation on its own, and reports the refusal.

@@ -3,7 +3,7 @@
  * differently. A client that chose any member would mix their answers.
  *
  * Identities are lower-case hexadecimal without leading zeros, as `etcdctl` prints them (`8e9e05c52164694d`).
- * Revisions, indexes, terms and byte sizes are `bigint`. Every method rejects with an {@link EtcdFault} and nothing else.
+ * Revisions, indexes, terms and byte sizes are `bigint`. Every method rejects with an {@link EtcdError} and nothing else.
  *
  * Members run an image that a tenant may have chosen, so any answer may come from an enemy. An answer that is larger than etcd's
  * can be is refused as `BrokenAnswer`. Texts have one line and a largest length.
@@ -258,7 +258,7 @@ export type EtcdMetrics = {
   readonly quotaBackendBytes: bigint | undefined;
 };
 
-/** Asks the plain HTTP port 2381 of a member. All calls have a default deadline of 2 s, and fail with an {@link EtcdFault}. */
+/** Asks the plain HTTP port 2381 of a member. All calls have a default deadline of 2 s, and fail with an {@link EtcdError}. */
 export type EtcdHealthProbe = {
   /** `url` is the base, `http://10.1.2.3:2381`. */
   livez(url: string, call?: EtcdCall): Promise<EtcdProbe>;
@@ -268,7 +268,7 @@ export type EtcdHealthProbe = {
 
 export type EtcdRetry = 'soon' | 'backoff' | 'never';
 
-/** Every reason an {@link EtcdFault} can have, with when to try the same call again. */
+/** Every reason an {@link EtcdError} can have, with when to try the same call again. */
 export const etcdFaultRetry = {
   /** No connection could be made, or it broke. */
   Unreachable: 'soon',
@@ -330,17 +330,17 @@ export const etcdFaultRetry = {
   Unknown: 'backoff',
 } as const satisfies Record<string, EtcdRetry>;
 
-export type EtcdFaultReason = keyof typeof etcdFaultRetry;
+export type EtcdErrorReason = keyof typeof etcdFaultRetry;
 
-const LONGEST_DETAIL = 1_000;
+const MAX_DETAIL_LENGTH = 1_000;
 
 /**
  * The only error of this port. `message` is one line with the reason, the call, the endpoint and etcd's own message. It never
  * contains credentials.
  */
-export class EtcdFault extends Error {
-  override readonly name = 'EtcdFault';
-  readonly reason: EtcdFaultReason;
+export class EtcdError extends Error {
+  override readonly name = 'EtcdError';
+  readonly reason: EtcdErrorReason;
   readonly retry: EtcdRetry;
   /** The call that failed, such as `memberAddLearner`. */
   readonly operation: string;
@@ -354,24 +354,24 @@ export class EtcdFault extends Error {
   readonly mayHaveHappened: boolean;
 
   constructor(fault: {
-    readonly reason: EtcdFaultReason;
+    readonly reason: EtcdErrorReason;
     readonly operation: string;
     readonly url: string;
     readonly detail: string;
     readonly mayHaveHappened: boolean;
     readonly cause?: unknown;
   }) {
-    super(`${fault.reason}: ${fault.operation} at ${fault.url}: ${plainText(fault.detail, LONGEST_DETAIL)}`, {
+    super(`${fault.reason}: ${fault.operation} at ${fault.url}: ${plainText(fault.detail, MAX_DETAIL_LENGTH)}`, {
       cause: fault.cause,
     });
     this.reason = fault.reason;
     this.retry = etcdFaultRetry[fault.reason];
     this.operation = fault.operation;
     this.url = fault.url;
-    this.detail = plainText(fault.detail, LONGEST_DETAIL);
+    this.detail = plainText(fault.detail, MAX_DETAIL_LENGTH);
     this.mayHaveHappened = fault.mayHaveHappened;
   }
 }
 
 /** A member answers no client while it computes a hash. That took 20 s for 1.1 GB that were not in memory. */
-export const LARGEST_HASHED_BYTES = 32n << 20n;
+export const MAX_HASHED_BYTES = 32n << 20n;

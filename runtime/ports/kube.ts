@@ -177,7 +177,7 @@ export type JsonPatchOperation =
   | { op: 'remove'; path: string }
   | { op: 'move' | 'copy'; from: string; path: string };
 
-/** Every method throws {@link KubeFault} and nothing else. */
+/** Every method throws {@link KubeError} and nothing else. */
 export type Kube = {
   /** Returns undefined if the object does not exist. It always reads the newest state. */
   get<T extends KubeObject>(ref: Ref<T>, options?: CallOptions): Promise<Stored<T> | undefined>;
@@ -264,7 +264,7 @@ export type KubeEvents = {
   record(about: KubeObject, note: EventNote): void;
 };
 
-/** Every reason a {@link KubeFault} can have, with when to try again. */
+/** Every reason a {@link KubeError} can have, with when to try again. */
 export const kubeFaultRetry = {
   /** The object or its namespace does not exist. */
   NotFound: 'soon',
@@ -304,9 +304,9 @@ export const kubeFaultRetry = {
   Unknown: 'backoff',
 } as const satisfies Record<string, KubeRetry>;
 
-export type KubeFaultReason = keyof typeof kubeFaultRetry;
+export type KubeErrorReason = keyof typeof kubeFaultRetry;
 
-export type KubeFaultDetail = {
+export type KubeErrorDetail = {
   /** HTTP status, if there was an answer. */
   status?: number | undefined;
   /** How many milliseconds the server asks to wait (`Retry-After`). */
@@ -315,14 +315,14 @@ export type KubeFaultDetail = {
 };
 
 /** The only error of this port. Its message is one line with the verb, kind, namespace/name, reason and the server's message. */
-export class KubeFault extends Error {
-  override readonly name = 'KubeFault';
-  readonly reason: KubeFaultReason;
+export class KubeError extends Error {
+  override readonly name = 'KubeError';
+  readonly reason: KubeErrorReason;
   readonly retry: KubeRetry;
   readonly status: number | undefined;
   readonly retryAfterMs: number | undefined;
 
-  constructor(reason: KubeFaultReason, message: string, detail: KubeFaultDetail = {}) {
+  constructor(reason: KubeErrorReason, message: string, detail: KubeErrorDetail = {}) {
     super(message, detail.cause === undefined ? undefined : { cause: detail.cause });
     this.reason = reason;
     this.retry = kubeFaultRetry[reason];
@@ -331,7 +331,7 @@ export class KubeFault extends Error {
   }
 
   /**
-   * - a `KubeFault` stays itself
+   * - a `KubeError` stays itself
    * - an `AbortError` becomes `Cancelled`, a `TimeoutError` becomes `Timeout`
    * - an error with a system code (ECONNRESET…) or a TLS code becomes `Unavailable`
    * - a `SyntaxError` becomes `Malformed`, without its message
@@ -339,10 +339,10 @@ export class KubeFault extends Error {
    *
    * The message begins with `doing`, which names the call that failed.
    */
-  static from(error: unknown, doing = 'Kubernetes call'): KubeFault {
-    if (error instanceof KubeFault) return error;
-    if (!(error instanceof Error)) return new KubeFault('Unknown', `${doing}: ${String(error)}`, { cause: error });
-    const reason: KubeFaultReason =
+  static from(error: unknown, doing = 'Kubernetes call'): KubeError {
+    if (error instanceof KubeError) return error;
+    if (!(error instanceof Error)) return new KubeError('Unknown', `${doing}: ${String(error)}`, { cause: error });
+    const reason: KubeErrorReason =
       error.name === 'AbortError'
         ? 'Cancelled'
         : error.name === 'TimeoutError'
@@ -353,15 +353,15 @@ export class KubeFault extends Error {
               ? 'Unavailable'
               : 'Unknown';
     // The parser's message quotes the text, which may be a Secret. So neither that message nor the error is passed on.
-    if (reason === 'Malformed') return new KubeFault(reason, `${doing}: ${reason}: not JSON`);
+    if (reason === 'Malformed') return new KubeError(reason, `${doing}: ${reason}: not JSON`);
     const words = error.message.replaceAll(/\s+/g, ' ').slice(0, 500);
-    return new KubeFault(reason, `${doing}: ${reason}: ${words}`, { cause: error });
+    return new KubeError(reason, `${doing}: ${reason}: ${words}`, { cause: error });
   }
 }
 
 /** True if `error` is a KubeFault with one of these reasons, or with any reason if none is given. */
-export const isFault = (error: unknown, ...reasons: KubeFaultReason[]): error is KubeFault =>
-  error instanceof KubeFault && (reasons.length === 0 || reasons.includes(error.reason));
+export const isKubeError = (error: unknown, ...reasons: KubeErrorReason[]): error is KubeError =>
+  error instanceof KubeError && (reasons.length === 0 || reasons.includes(error.reason));
 
 export const REFUSALS = ['Invalid', 'Forbidden', 'BadRequest'] as const;
 
@@ -369,5 +369,6 @@ export const REFUSALS = ['Invalid', 'Forbidden', 'BadRequest'] as const;
  * Whether the API server has certainly not stored the object, and will refuse it again until someone acts. That includes an admission
  * webhook that fails closed and is down, which differs from other internal errors only by its message.
  */
-export const isRejection = (error: unknown): error is KubeFault =>
-  isFault(error, ...REFUSALS) || (isFault(error, 'Unavailable') && error.message.includes('failed calling webhook'));
+export const isRejection = (error: unknown): error is KubeError =>
+  isKubeError(error, ...REFUSALS) ||
+  (isKubeError(error, 'Unavailable') && error.message.includes('failed calling webhook'));

@@ -1,5 +1,5 @@
 /**
- * The port for stores of snapshots: a bucket with objects, or a volume with files. Every method fails with a {@link StoreFault}.
+ * The port for stores of snapshots: a bucket with objects, or a volume with files. Every method fails with a {@link StoreError}.
  * Only if the body of a `put` throws, that error is passed on as it is.
  */
 
@@ -48,14 +48,14 @@ export const storeFaults = {
   Unavailable: 'The store fails or asks to slow down. See its own logs.',
   Refused: 'The store refuses the request. Its answer, quoted before this, says why.',
 } as const;
-export type StoreFaultReason = keyof typeof storeFaults;
+export type StoreErrorReason = keyof typeof storeFaults;
 
 /** `message` is one line with the reason, the request, the store's own message and what to do. It never contains credentials. */
-export class StoreFault extends Error {
-  override readonly name = 'StoreFault';
-  readonly reason: StoreFaultReason;
+export class StoreError extends Error {
+  override readonly name = 'StoreError';
+  readonly reason: StoreErrorReason;
 
-  constructor(reason: StoreFaultReason, doing: string, detail: string, cause?: unknown) {
+  constructor(reason: StoreErrorReason, doing: string, detail: string, cause?: unknown) {
     const words = detail.replaceAll(/\s+/g, ' ').trim().replace(/\.$/, '').slice(0, 400);
     super(`${reason}: ${doing}: ${words}. ${storeFaults[reason]}`, { cause });
     this.reason = reason;

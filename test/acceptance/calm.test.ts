@@ -5,22 +5,22 @@ import { setTimeout as pause } from 'node:timers/promises';
 import type { EtcdClusterSpec } from '../../api/generated/etcdcluster.gen.ts';
 import { LABELS } from '../../api/names.ts';
 import {
-  claim,
-  claimIn,
+  clusterIn,
   condition,
   conditionOf,
   edit,
+  etcdCluster,
   OLDER_VERSION,
   podOf,
   quorumIn,
   ready,
   said,
   VERSION,
-} from '../e2e/claim.ts';
+} from '../e2e/etcd-cluster.ts';
 import { eventually, notYet } from '../e2e/eventually.ts';
 import { follow } from '../e2e/history.ts';
 import { bringOwnCertificates, ownTls } from '../e2e/own-certificates.ts';
-import { inNamespace, onSameCluster, type Place, seenKinds } from '../e2e/place.ts';
+import { allKinds, inNamespace, onSameCluster, type Place } from '../e2e/place.ts';
 
 const patience = { deadlineMs: 600_000 };
 /** Much longer than a Pod may wait for a node outside a drain. */
@@ -37,7 +37,7 @@ const drain: Change = async (place) => {
   const node = (await podOf(place, 'demo-0')).spec?.nodeName ?? '';
   try {
     await place.kubectl(['drain', node, `--pod-selector=${LABELS.member}=demo-0,calm=${place.namespace}`]);
-    await condition(() => claimIn(place, 'demo'), 'Progressing', { reason: 'Unschedulable' });
+    await condition(() => clusterIn(place, 'demo'), 'Progressing', { reason: 'Unschedulable' });
     await pause(MAINTENANCE_MS);
   } finally {
     await place.kubectl(['uncordon', node]);
@@ -66,11 +66,11 @@ test(
     await bringOwnCertificates(place, 'demo');
     // By this label, the drain leaves the Pods of other namespaces alone.
     const additionalMetadata = { labels: { calm: place.namespace } };
-    await place.apply(claim('demo', { version: OLDER_VERSION, tls: ownTls, additionalMetadata }));
+    await place.apply(etcdCluster('demo', { version: OLDER_VERSION, tls: ownTls, additionalMetadata }));
     await ready(place, 'demo', patience);
     for (const [what, phase, make] of changes) {
       await onSameCluster({ place, t }, what, async (own) => {
-        await using history = await follow(place.kube, seenKinds.etcdquorums, place);
+        await using history = await follow(place.kube, allKinds.etcdquorums, place);
         await make(place);
         await ready(place, 'demo', patience);
         const written = history.happenings.map(({ object }) => object);
@@ -92,9 +92,9 @@ test(
 test(
   'Ready of a claim becomes False once for a change of size, and True only at its end',
   inNamespace('steady', async (place) => {
-    await place.apply(claim('demo'));
+    await place.apply(etcdCluster('demo'));
     await ready(place, 'demo', patience);
-    await using history = await follow(place.kube, seenKinds.etcdclusters, place);
+    await using history = await follow(place.kube, allKinds.etcdclusters, place);
     for (const replicas of [5, 3]) {
       await edit(place, 'demo', { replicas });
       await ready(place, 'demo', patience);

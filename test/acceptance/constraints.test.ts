@@ -5,11 +5,21 @@ import { parse } from 'yaml';
 import { API_VERSION } from '../../api/names.ts';
 import type { KubeObject } from '../../runtime/ports/kube.ts';
 import { bucketIn } from '../e2e/bucket.ts';
-import { claim, claimIn, condition, edit, podOf, podsOf, ready, uidsOf, volumesOf } from '../e2e/claim.ts';
 import { put, read, servedThroughout, writer } from '../e2e/client.ts';
+import {
+  clusterIn,
+  condition,
+  edit,
+  etcdCluster,
+  podOf,
+  podsOf,
+  ready,
+  uidsOf,
+  volumesOf,
+} from '../e2e/etcd-cluster.ts';
 import { eventually, notYet, throughout } from '../e2e/eventually.ts';
 import { oneCluster, reachable } from '../e2e/identity.ts';
-import { inNamespace, type Place, seenKinds } from '../e2e/place.ts';
+import { allKinds, inNamespace, type Place } from '../e2e/place.ts';
 import { etcdctlPod } from '../e2e/secure-client.ts';
 import { putIn, volumeOf, volumeUsedBy } from '../e2e/volume.ts';
 
@@ -18,8 +28,8 @@ const PATIENCE = { deadlineMs: 240_000 };
 const anyMember = async (place: Place) => reachable(await podsOf(place, 'demo'))[0] ?? notYet('no member runs');
 
 /** Applies the cluster and writes a key. Returns the cluster ID. */
-const running = async (place: Place, spec: Parameters<typeof claim>[1] = {}): Promise<string> => {
-  await place.apply(claim('demo', spec));
+const running = async (place: Place, spec: Parameters<typeof etcdCluster>[1] = {}): Promise<string> => {
+  await place.apply(etcdCluster('demo', spec));
   const { status } = await ready(place, 'demo', PATIENCE);
   await put(place, await anyMember(place), 'key', 'kept');
   return status?.clusterID ?? '';
@@ -28,7 +38,7 @@ const running = async (place: Place, spec: Parameters<typeof claim>[1] = {}): Pr
 const hasKeyUnderNewID = async (place: Place, formerID: string): Promise<void> => {
   await eventually(
     'the cluster has another ID',
-    async () => assert.notEqual((await claimIn(place, 'demo')).status?.clusterID, formerID),
+    async () => assert.notEqual((await clusterIn(place, 'demo')).status?.clusterID, formerID),
     PATIENCE,
   );
   await ready(place, 'demo', PATIENCE);
@@ -38,7 +48,7 @@ const hasKeyUnderNewID = async (place: Place, formerID: string): Promise<void> =
 /** Copies the line that the condition offers into the spec. */
 const consent = async (place: Place): Promise<void> => {
   const offer = { words: /recovery: \{/ };
-  const { message = '' } = await condition(() => claimIn(place, 'demo'), 'Available', offer, PATIENCE);
+  const { message = '' } = await condition(() => clusterIn(place, 'demo'), 'Available', offer, PATIENCE);
   await edit(place, 'demo', parse(/recovery: \{.*\}/.exec(message)?.[0] ?? ''));
 };
 
@@ -56,7 +66,7 @@ test(
     ]);
     await place.kubectl(['create', 'quota', 'storage', '--hard=persistentvolumeclaims=1']);
     await consent(place);
-    await condition(() => claimIn(place, 'demo'), 'Stalled', { reason: 'RecoveryRefused', words: /quota: storage/ });
+    await condition(() => clusterIn(place, 'demo'), 'Stalled', { reason: 'RecoveryRefused', words: /quota: storage/ });
     assert.deepEqual(uidsOf(await podsOf(place, 'demo')), uidsOf([survivor]));
     await place.kubectl(['delete', 'quota', 'storage']);
     await hasKeyUnderNewID(place, clusterID);
@@ -95,7 +105,7 @@ const copyVolumes = async (from: Place, to: Place): Promise<void> => {
     user.spec?.volumes?.push({ name: 'data', persistentVolumeClaim: { claimName: name } });
     await to.apply({ apiVersion: 'v1', kind: 'PersistentVolumeClaim', ...copy } as KubeObject, user);
     await to.kubectl(['wait', `pod/${name}`, '--for=jsonpath={.status.phase}=Succeeded', '--timeout=50s']);
-    const volume = await volumeUsedBy(to, (await to.get(seenKinds.pods, name)) ?? assert.fail());
+    const volume = await volumeUsedBy(to, (await to.get(allKinds.pods, name)) ?? assert.fail());
     await putIn(volume, (await volumeOf(from, name.slice(0, -6))).data);
     await to.kubectl(['delete', 'pod', name]);
   }
@@ -108,8 +118,8 @@ test(
     await inNamespace('copy', async (copy) => {
       await copyVolumes(original, copy);
       await using writes = await writer(original, 'demo');
-      await copy.apply(claim('demo'));
-      await condition(() => claimIn(copy, 'demo'), 'Stalled', { status: 'True', reason: 'VolumeCopied' });
+      await copy.apply(etcdCluster('demo'));
+      await condition(() => clusterIn(copy, 'demo'), 'Stalled', { status: 'True', reason: 'VolumeCopied' });
       await throughout(10_000, async () => assert.deepEqual(await podsOf(copy, 'demo'), []));
       await consent(copy);
       await hasKeyUnderNewID(copy, clusterID);
@@ -131,7 +141,7 @@ test(
     t.after(() => place.kubectl(['delete', 'storageclass', name]));
     await running(place, { replicas: 1, storage: { size: '1Gi', storageClassName: name } });
     await edit(place, 'demo', { storage: { size: '2Gi' } });
-    const cluster = () => claimIn(place, 'demo');
+    const cluster = () => clusterIn(place, 'demo');
     await condition(cluster, 'Progressing', { status: 'True', reason: 'VolumeGrowing' });
     // The test cluster has no resizer, so the test reports in its place.
     const volume = (await podOf(place, 'demo-0')).metadata.name;

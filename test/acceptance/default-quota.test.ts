@@ -1,8 +1,8 @@
 /** With the default quota, a full database refuses writes before its volume is full. A tmpfs is used because it enforces its size. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { claim, claimIn, conditionOf, podOf, ready } from '../e2e/claim.ts';
 import { put } from '../e2e/client.ts';
+import { clusterIn, conditionOf, etcdCluster, podOf, ready } from '../e2e/etcd-cluster.ts';
 import { eventually } from '../e2e/eventually.ts';
 import { MIB } from '../e2e/free-space.ts';
 import { reachable } from '../e2e/identity.ts';
@@ -12,7 +12,7 @@ for (const size of ['200Mi', '1Gi']) {
   test(
     `etcd raises NOSPACE on ${size} instead of crashing`,
     inNamespace('quota', async (place, t) => {
-      await place.apply(claim('demo', { replicas: 1, storage: { medium: 'Memory', size } }));
+      await place.apply(etcdCluster('demo', { replicas: 1, storage: { medium: 'Memory', size } }));
       await ready(place, 'demo');
       const pod = await podOf(place, 'demo-0');
       const [member] = reachable([pod]);
@@ -24,7 +24,7 @@ for (const size of ['200Mi', '1Gi']) {
       // The runtime defragments a file with enough free pages and allows writes again, so fill it until that no longer helps.
       const stalled = async (): Promise<void> => {
         await assert.rejects(fill(), /database space exceeded/);
-        assert.equal(conditionOf(await claimIn(place, 'demo'), 'Stalled')?.reason, 'SpaceExhausted');
+        assert.equal(conditionOf(await clusterIn(place, 'demo'), 'Stalled')?.reason, 'SpaceExhausted');
       };
       await eventually('the data in use fills the quota', stalled, { deadlineMs: 120_000, everyMs: 1_000 });
       t.diagnostic(`${writes} writes of 1 MiB were accepted`);

@@ -5,12 +5,12 @@ import { type TestContext, test } from 'node:test';
 import type { EtcdDefrag } from '../../api/generated/etcddefrag.gen.ts';
 import { API_VERSION } from '../../api/names.ts';
 import type { KubeObject } from '../../runtime/ports/kube.ts';
-import { claim, ready } from '../e2e/claim.ts';
 import { servedThroughout, writer } from '../e2e/client.ts';
+import { etcdCluster, ready } from '../e2e/etcd-cluster.ts';
 import { eventually } from '../e2e/eventually.ts';
 import { filesOf, isAtWork, MIB, wasteSpace } from '../e2e/free-space.ts';
 import { follow } from '../e2e/history.ts';
-import { inNamespace, onSameCluster, type Place, seenKinds } from '../e2e/place.ts';
+import { allKinds, inNamespace, onSameCluster, type Place } from '../e2e/place.ts';
 
 const PATIENCE = { deadlineMs: 300_000, everyMs: 1_000 };
 const schedule = '* * * * *';
@@ -27,14 +27,14 @@ const untilRun = (place: Place, members: number): Promise<void> =>
   eventually(
     `a run has defragmented ${members} members`,
     async () => {
-      const runs = await place.list(seenKinds.etcddefrags);
+      const runs = await place.list(allKinds.etcddefrags);
       assert.ok(runs.some(({ status }) => status?.phase === 'Complete' && (status.defragmented ?? 0) === members));
     },
     PATIENCE,
   );
 
 const givesSpaceBack = async (place: Place, t: TestContext, begin?: () => Promise<void>): Promise<void> => {
-  await using history = await follow<EtcdDefrag>(place.kube, seenKinds.etcddefrags, place);
+  await using history = await follow<EtcdDefrag>(place.kube, allKinds.etcddefrags, place);
   await wasteSpace(place);
   const sizes = async () => [...(await filesOf(place)).values()].map((bytes) => Math.ceil(bytes / MIB));
   const before = await sizes();
@@ -56,7 +56,7 @@ const givesSpaceBack = async (place: Place, t: TestContext, begin?: () => Promis
 test(
   'members are defragmented one at a time',
   inNamespace('defrags', async (place, t) => {
-    await place.apply(claim('demo'));
+    await place.apply(etcdCluster('demo'));
     await ready(place, 'demo', PATIENCE);
     const rule = { all: true };
     await onSameCluster({ place, t }, 'by hand', (own) =>
@@ -66,7 +66,7 @@ test(
       givesSpaceBack(place, own, () => ask(place, 'EtcdDefragPolicy', { schedule, rule })),
     );
     await onSameCluster({ place, t }, 'above the threshold of the claim, and not below it', async (own) => {
-      await place.apply(claim('demo', { defragmentation: { schedule, freeSpaceAbove: '20Mi' } }));
+      await place.apply(etcdCluster('demo', { defragmentation: { schedule, freeSpaceAbove: '20Mi' } }));
       await untilRun(place, 0);
       await givesSpaceBack(place, own);
     });

@@ -3,11 +3,11 @@ import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { secondsSince } from '../../scripts/lib/progress.ts';
 import { type Bucket, bucketIn } from '../e2e/bucket.ts';
-import { claim, nothingLeft, podsOf, ready } from '../e2e/claim.ts';
 import { countKeys, fill, writer } from '../e2e/client.ts';
+import { etcdCluster, nothingLeft, podsOf, ready } from '../e2e/etcd-cluster.ts';
 import { eventually, notYet } from '../e2e/eventually.ts';
 import { oneCluster, reachable } from '../e2e/identity.ts';
-import { inNamespace, MARK, namespaceGone, onSameCluster, type Place, seenKinds } from '../e2e/place.ts';
+import { allKinds, inNamespace, MARK, namespaceGone, onSameCluster, type Place } from '../e2e/place.ts';
 
 const MEMBERS = 5;
 const KEYS = 100_000;
@@ -25,7 +25,7 @@ const claimDeleted = async (place: Place, t: TestContext, cascade: string): Prom
   await place.kubectl(['delete', 'etcdcluster', 'demo', `--cascade=${cascade}`, '--wait=false']);
   await nothingLeft(place, 'demo', patience);
   const started = performance.now();
-  await place.apply(claim('demo', { replicas: MEMBERS }));
+  await place.apply(etcdCluster('demo', { replicas: MEMBERS }));
   await ready(place, 'demo', patience);
   t.diagnostic(`back after ${secondsSince(started)}`);
   assert.deepEqual(await oneCluster(place, 'demo', MEMBERS), before);
@@ -36,9 +36,9 @@ const claimDeleted = async (place: Place, t: TestContext, cascade: string): Prom
 /** Gives the cluster backups, and returns the key of its first snapshot. */
 const backedUp = async (place: Place, bucket: Bucket): Promise<string> => {
   const backup = { schedule: '0 3 * * *', destination: { s3: bucket.location } };
-  await place.apply(bucket.secret('s3'), claim('demo', { replicas: MEMBERS, backup }));
+  await place.apply(bucket.secret('s3'), etcdCluster('demo', { replicas: MEMBERS, backup }));
   const stored = async (): Promise<string> => {
-    const complete = (await place.list(seenKinds.etcdsnapshots)).find(({ status }) => status?.phase === 'Complete');
+    const complete = (await place.list(allKinds.etcdsnapshots)).find(({ status }) => status?.phase === 'Complete');
     return complete?.status?.artifact?.uri ?? notYet('none is complete');
   };
   return bucket.keyOf(await eventually('a snapshot is stored', stored, patience));
@@ -48,12 +48,12 @@ const namespaceDeleted = async (place: Place, t: TestContext): Promise<void> => 
   const bucket = await bucketIn(place.cluster, 'deleted-by-mistake');
   const key = await backedUp(place, bucket);
   assert.ok(key.startsWith(`${place.namespace}/demo/`), `a person can find ${key} by namespace and name`);
-  await place.kube.delete({ resource: seenKinds.namespaces, name: place.namespace });
+  await place.kube.delete({ resource: allKinds.namespaces, name: place.namespace });
   await namespaceGone(place, patience.deadlineMs);
   const started = performance.now();
-  await place.kube.create(seenKinds.namespaces, { metadata: { name: place.namespace, labels: { [MARK]: 'true' } } });
+  await place.kube.create(allKinds.namespaces, { metadata: { name: place.namespace, labels: { [MARK]: 'true' } } });
   const bootstrap = { restore: { source: { s3: { ...bucket.location, key } } } };
-  await place.apply(bucket.secret('s3'), claim('demo', { replicas: MEMBERS, bootstrap }));
+  await place.apply(bucket.secret('s3'), etcdCluster('demo', { replicas: MEMBERS, bootstrap }));
   await ready(place, 'demo', patience);
   t.diagnostic(`back after ${secondsSince(started)}`);
   await oneCluster(place, 'demo', MEMBERS);
@@ -63,7 +63,7 @@ const namespaceDeleted = async (place: Place, t: TestContext): Promise<void> => 
 test(
   `a cluster of ${MEMBERS} members comes back with its ${KEYS} keys`,
   inNamespace('mistake', async (place, t) => {
-    await place.apply(claim('demo', { replicas: MEMBERS }));
+    await place.apply(etcdCluster('demo', { replicas: MEMBERS }));
     await ready(place, 'demo', patience);
     await fill(place, await aMember(place), KEYS);
     const here = { place, t };

@@ -9,7 +9,7 @@ import { root } from '../../scripts/release/bundle.ts';
 import { sharedLibraries, writeImageArchive } from '../../scripts/release/image-archive.ts';
 import { registryImage, registryNamespace } from '../cluster/demo-registry.ts';
 import { down } from '../cluster/lifecycle.ts';
-import { placeIn, seenKinds } from '../e2e/place.ts';
+import { allKinds, placeIn } from '../e2e/place.ts';
 import { freshCluster, onlyLocal } from './releases.ts';
 
 /** The local nodes cannot reach Docker Hub. So they get Debian's build of the registry, with the port and the folder of the image. */
@@ -42,7 +42,7 @@ test('without a registry, the demo starts one to which no Pod can push', onlyLoc
   t.diagnostic(printed.slice(printed.indexOf('== times'), printed.indexOf('== go on')));
   assert.match(printed, /^greeting\nhello from a claim$/m);
 
-  const [pod] = await placeIn(place, registryNamespace).list(seenKinds.pods);
+  const [pod] = await placeIn(place, registryNamespace).list(allKinds.pods);
   const upload = (port: number): Promise<Response> =>
     fetch(`http://${pod?.status?.podIP}:${port}/v2/other/blobs/uploads/`, { method: 'POST' });
   assert.equal((await upload(5000)).ok, false);

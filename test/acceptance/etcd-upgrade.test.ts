@@ -6,11 +6,11 @@ import type { EtcdSnapshot } from '../../api/generated/etcdsnapshot.gen.ts';
 import { ANNOTATIONS, API_VERSION } from '../../api/names.ts';
 import { memberEtcdVersions } from '../../scripts/lib/versions.ts';
 import { bucketIn } from '../e2e/bucket.ts';
-import { claim, claimIn, edit, podsOf, ready } from '../e2e/claim.ts';
 import { put, read, servedThroughout, writer } from '../e2e/client.ts';
+import { clusterIn, edit, etcdCluster, podsOf, ready } from '../e2e/etcd-cluster.ts';
 import { eventually, notYet } from '../e2e/eventually.ts';
 import { oneCluster, reachable } from '../e2e/identity.ts';
-import { connected, inNamespace, seenKinds } from '../e2e/place.ts';
+import { allKinds, connected, inNamespace } from '../e2e/place.ts';
 
 const { cluster } = await connected();
 const [previous = '', newest = ''] = memberEtcdVersions.slice(-2);
@@ -37,7 +37,7 @@ test(
       await eventually(
         `all members run ${version}`,
         async () => {
-          const { status } = await claimIn(place, 'demo');
+          const { status } = await clusterIn(place, 'demo');
           if (status?.version !== version) notYet(`they run ${status?.version}`);
         },
         TIMEOUT,
@@ -61,7 +61,7 @@ test(
       const proof = await eventually(
         `the restore test of ${name} has ended`,
         async () => {
-          const { status } = (await place.get(seenKinds.etcdsnapshots, name)) ?? notYet('it does not exist');
+          const { status } = (await place.get(allKinds.etcdsnapshots, name)) ?? notYet('it does not exist');
           return status?.proof?.request === 'once' ? status.proof : notYet(JSON.stringify(status?.conditions));
         },
         TIMEOUT,
@@ -83,7 +83,7 @@ test(
       await eventually(
         `the restore of ${name} is complete`,
         async () => {
-          const { status } = (await place.get(seenKinds.etcdrestores, name)) ?? notYet('it does not exist');
+          const { status } = (await place.get(allKinds.etcdrestores, name)) ?? notYet('it does not exist');
           if (status?.phase !== 'Complete') notYet(`${status?.phase}: ${JSON.stringify(status?.conditions)}`);
         },
         TIMEOUT,
@@ -94,7 +94,7 @@ test(
       assert.deepEqual(values, [name, name, name]);
     };
 
-    await place.apply(bucket.secret('s3'), claim('demo', { version: previous }));
+    await place.apply(bucket.secret('s3'), etcdCluster('demo', { version: previous }));
     await ready(place, 'demo', TIMEOUT);
     await takeSnapshot('before-upgrade');
     await changeVersion(newest);

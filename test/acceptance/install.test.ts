@@ -8,8 +8,8 @@ import { secondsSince } from '../../scripts/lib/progress.ts';
 import { root } from '../../scripts/release/bundle.ts';
 import { systemNamespace } from '../../scripts/release/names.ts';
 import { down } from '../cluster/lifecycle.ts';
-import { claim, podsOf, ready, uidsOf } from '../e2e/claim.ts';
 import { etcdctl } from '../e2e/client.ts';
+import { etcdCluster, podsOf, ready, uidsOf } from '../e2e/etcd-cluster.ts';
 import { eventually } from '../e2e/eventually.ts';
 import { explained, type Place, refusal } from '../e2e/place.ts';
 import { stepsOf } from '../e2e/reader.ts';
@@ -61,7 +61,7 @@ async function stopsAndGoesOn(place: Place, install: string, uninstall: string):
 
   await follow(place, install);
   // Only a function and a runtime that work can add a member.
-  await place.apply(claim('demo', { replicas: 4 }));
+  await place.apply(etcdCluster('demo', { replicas: 4 }));
   await ready(place, 'demo', patience);
   assert.partialDeepStrictEqual(uidsOf(await podsOf(place, 'demo')), before);
   assert.equal(await etcdctl(place, 'demo', 'get', 'greeting'), 'greeting\nhello\n');
@@ -80,7 +80,7 @@ describe('on a new cluster', onlyLocal, () => {
       await follow(place, `## ${way}`);
       await follow(place, '## Verifying the installation');
       t.diagnostic(`installed after ${secondsSince(started)}`);
-      await place.apply(claim('demo'));
+      await place.apply(etcdCluster('demo'));
       await ready(place, 'demo', patience);
       t.diagnostic(`three members serve after ${secondsSince(started)}`);
       assert.match(await check(place), /^The operator is installed well.* ok +function /s);

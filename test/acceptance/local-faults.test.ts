@@ -89,8 +89,8 @@ async function reaches(from: NodeName, to: NodeName): Promise<boolean> {
 }
 
 async function isReady(node: NodeName): Promise<boolean> {
-  const seen = JSON.parse(await cluster.kubectl(['get', 'node', node, '-o', 'json'])) as Node;
-  return seen.status?.conditions?.find(({ type }) => type === 'Ready')?.status === 'True';
+  const observed = JSON.parse(await cluster.kubectl(['get', 'node', node, '-o', 'json'])) as Node;
+  return observed.status?.conditions?.find(({ type }) => type === 'Ready')?.status === 'True';
 }
 
 async function startedAt(node: NodeName): Promise<unknown> {

@@ -7,9 +7,9 @@ import { secondsSince } from '../../scripts/lib/progress.ts';
 import { runtimeName, systemNamespace } from '../../scripts/release/names.ts';
 import { installOperator } from '../cluster/install.ts';
 import { down } from '../cluster/lifecycle.ts';
-import { claimIn, condition, edit, podsOf, ready, uidsOf } from '../e2e/claim.ts';
+import { clusterIn, condition, edit, podsOf, ready, uidsOf } from '../e2e/etcd-cluster.ts';
 import { eventually } from '../e2e/eventually.ts';
-import { onSameCluster, type Place, placeIn, seenKinds } from '../e2e/place.ts';
+import { allKinds, onSameCluster, type Place, placeIn } from '../e2e/place.ts';
 import { type SecureTraffic, secureTraffic, wayOf } from '../e2e/secure-traffic.ts';
 import {
   FIRST_RELEASE,
@@ -44,7 +44,7 @@ async function rendering(place: Place): Promise<unknown[]> {
 
 /** A member that restarts gets another Pod, or another container in its Pod. */
 const containers = async (place: Place): Promise<string[]> =>
-  (await place.list(seenKinds.pods, LABELS.member)).map(({ metadata, status }) => {
+  (await place.list(allKinds.pods, LABELS.member)).map(({ metadata, status }) => {
     const { containerID, restartCount } = status?.containerStatuses?.[0] ?? {};
     return `${metadata.name} ${metadata.uid} ${containerID} ${restartCount} ${status?.phase}`;
   });
@@ -53,8 +53,8 @@ const containers = async (place: Place): Promise<string[]> =>
 async function runningImages(place: Place): Promise<string[]> {
   const system = placeIn(place, systemNamespace);
   const probe = async (): Promise<string[]> => {
-    const runtimes = await system.list(seenKinds.pods);
-    const functions = await placeIn(place, 'crossplane-system').list(seenKinds.pods, 'pkg.crossplane.io/function');
+    const runtimes = await system.list(allKinds.pods);
+    const functions = await placeIn(place, 'crossplane-system').list(allKinds.pods, 'pkg.crossplane.io/function');
     const images = [...runtimes, ...functions].map(
       ({ spec, status }) => status?.containerStatuses?.[0]?.ready && spec?.containers[0]?.image,
     );
@@ -63,7 +63,7 @@ async function runningImages(place: Place): Promise<string[]> {
     // Crossplane leaves the tag out if there is a digest.
     const pack = named.replace(/:[^/:]+@/, '@');
     assert.deepEqual(images, [runtime, runtime, pack, pack]);
-    const holder = (await system.get(seenKinds.leases, runtimeName))?.spec?.holderIdentity;
+    const holder = (await system.get(allKinds.leases, runtimeName))?.spec?.holderIdentity;
     assert.ok(
       runtimes.some(({ metadata }) => holder?.startsWith(metadata.name)),
       `${holder} has the lease`,
@@ -80,13 +80,13 @@ async function renderAgain(place: Place, names: readonly string[]): Promise<void
     ['-', 'True'],
   ] as const) {
     await place.kubectl(['annotate', 'etcdclusters', '--all', `crossplane.io/paused${mark}`]);
-    for (const name of names) await condition(() => claimIn(place, name), 'Synced', { status }, patience);
+    for (const name of names) await condition(() => clusterIn(place, name), 'Synced', { status }, patience);
   }
   for (const name of names) await ready(place, name, patience);
 }
 
 async function startWriter(place: Place, name: string): Promise<SecureTraffic> {
-  const { spec, status } = await claimIn(place, name);
+  const { spec, status } = await clusterIn(place, name);
   const way = spec.tls === undefined ? undefined : await wayOf(place, name, status?.connection?.secretName);
   return secureTraffic(place, name, {
     ways: async () => [way],
@@ -142,7 +142,7 @@ test(`ten clusters of ${FIRST_RELEASE} do not notice an upgrade with kubectl`, o
   await installFirstRelease(place.cluster);
   await runningImages(place);
   const names = await tenClusters(place, { hasNetworkPolicy: false });
-  const volumes = async (): Promise<string[]> => uidsOf(await place.list(seenKinds.persistentvolumeclaims));
+  const volumes = async (): Promise<string[]> => uidsOf(await place.list(allKinds.persistentvolumeclaims));
   await unnoticed({ place, t }, names, { upgrade: () => installOperator(place.cluster) }, volumes);
 
   await onSameCluster(

@@ -5,7 +5,7 @@ import { test } from 'node:test';
 import { root } from '../../scripts/release/bundle.ts';
 import { connect } from '../cluster/cluster.ts';
 import { bucketIn } from '../e2e/bucket.ts';
-import { claim, claimIn, condition, OLDER_VERSION, podsOf, ready, VERSION } from '../e2e/claim.ts';
+import { clusterIn, condition, etcdCluster, OLDER_VERSION, podsOf, ready, VERSION } from '../e2e/etcd-cluster.ts';
 import { eventually } from '../e2e/eventually.ts';
 import { connected, inNamespace } from '../e2e/place.ts';
 import { nodeIsBack, quietNode } from '../e2e/quiet-node.ts';
@@ -36,17 +36,17 @@ test(
   inNamespace('upgrade', async (place) => {
     const bucket = await bucketIn(cluster, 'e2e-pages');
     const backup = { schedule: '0 0 1 1 *', destination: { s3: bucket.location } };
-    await place.apply(bucket.secret('s3'), claim('demo', { version: OLDER_VERSION, backup }));
+    await place.apply(bucket.secret('s3'), etcdCluster('demo', { version: OLDER_VERSION, backup }));
     await ready(place, 'demo', longWait);
     await using reader = await readerIn(place);
     const follow = (heading: string) => reader.follow('guides/upgrading-etcd.md', heading);
     assert.match(await follow('Preview the upgrade'), /restart/i);
     assert.match(await follow('Take a snapshot'), /is complete/);
     await follow('Change the version');
-    assert.equal((await claimIn(place, 'demo')).status?.version, VERSION);
+    assert.equal((await clusterIn(place, 'demo')).status?.version, VERSION);
     await reader.run('kubectl etcd ctl demo --write -- put written after-the-upgrade');
     await follow('Roll back');
-    assert.equal((await claimIn(place, 'demo')).status?.version, OLDER_VERSION);
+    assert.equal((await clusterIn(place, 'demo')).status?.version, OLDER_VERSION);
     assert.match(await reader.run('kubectl etcd ctl demo -- get written'), /after-the-upgrade/);
   }),
 );
@@ -85,7 +85,7 @@ test(
   inNamespace('node-died', async (place, t) => {
     const faults = cluster.faults ?? assert.fail('the local cluster has faults');
     const node = await quietNode(connection);
-    await place.apply(claim('demo'));
+    await place.apply(etcdCluster('demo'));
     await ready(place, 'demo', longWait);
     const pod = (await podsOf(place, 'demo')).find(({ spec }) => spec?.nodeName === node);
     assert.ok(pod, `demo has a member on ${node}`);
@@ -94,12 +94,12 @@ test(
     const follow = (heading: string) => reader.follow('runbooks/node-failure.md', heading, { names });
     try {
       await faults.stopNode(node, 'power');
-      await condition(() => claimIn(place, 'demo'), 'Degraded', { reason: 'NodeLost' }, longWait);
+      await condition(() => clusterIn(place, 'demo'), 'Degraded', { reason: 'NodeLost' }, longWait);
       const output = await follow('Diagnosis');
       t.diagnostic(output);
       assert.match(output, new RegExp(`node ${node} has not been ready.*replaced from`));
       await follow('The node will not come back');
-      assert.equal((await claimIn(place, 'demo')).status?.readyMembers, 3);
+      assert.equal((await clusterIn(place, 'demo')).status?.readyMembers, 3);
       await follow('The member is unschedulable');
     } finally {
       await faults.startNode(node);

@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { describe, test } from 'node:test';
 import { eventually } from '../e2e/eventually.ts';
 import { follow } from '../e2e/history.ts';
-import { inNamespace, seenKinds } from '../e2e/place.ts';
+import { allKinds, inNamespace } from '../e2e/place.ts';
 import { hasAlarmed } from './plugin/faults/alarms.ts';
 import { briefOfData, ofData } from './plugin/faults/data.ts';
 import { ofMembers } from './plugin/faults/members.ts';
@@ -38,7 +38,7 @@ const play = ([name, fault]: readonly [string, Fault]): void => {
     name,
     inNamespace('explain', async (place, t) => {
       const terminal = await openTerminal(place, t);
-      await using history = await follow(place.kube, seenKinds.etcdquorums, place);
+      await using history = await follow(place.kube, allKinds.etcdquorums, place);
       let said = '';
       const explain = async (says: RegExp): Promise<void> => {
         ({ said } = await terminal.run('kubectl etcd explain demo'));

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { bucketIn } from '../e2e/bucket.ts';
-import { claim, claimIn, condition, podOf, ready } from '../e2e/claim.ts';
+import { clusterIn, condition, etcdCluster, podOf, ready } from '../e2e/etcd-cluster.ts';
 import { eventually } from '../e2e/eventually.ts';
 import { askMember, leaderAndFollower, oneCluster, reachable } from '../e2e/identity.ts';
 import { inNamespace, type Place } from '../e2e/place.ts';
@@ -25,7 +25,7 @@ const fill = (place: Place): Promise<unknown> =>
       await assert.rejects(async () => {
         for (;;) await put(place, '.'.repeat(MIB));
       }, /database space exceeded/);
-      return condition(() => claimIn(place, 'demo'), 'Stalled', { reason: 'SpaceExhausted' }, { deadlineMs: 5_000 });
+      return condition(() => clusterIn(place, 'demo'), 'Stalled', { reason: 'SpaceExhausted' }, { deadlineMs: 5_000 });
     },
     PATIENCE,
   );
@@ -53,7 +53,7 @@ const members = async ({ type }: Terminal, place: Place): Promise<void> => {
   await eventually('etcd accepts an unknown member', () =>
     askEtcd(place, '/v3/cluster/member/add', { peerURLs: ['http://elsewhere:2380'], isLearner: true }),
   );
-  await condition(() => claimIn(place, 'demo'), 'Stalled', { reason: 'MemberListUnknownMember' }, PATIENCE);
+  await condition(() => clusterIn(place, 'demo'), 'Stalled', { reason: 'MemberListUnknownMember' }, PATIENCE);
   const idOf = (word: string): string => `"$(kubectl etcd ctl demo -- member list | grep ${word} | cut -d, -f1)"`;
   await type(`kubectl etcd ctl demo --write -- member remove ${idOf('demo-0')}`, /would interfere/, 1);
   await type(`kubectl etcd ctl demo --write -- member remove ${idOf('elsewhere')}`, /removed from cluster/);
@@ -70,7 +70,7 @@ test(
   inNamespace('go-commands', async (place, t) => {
     const bucket = await bucketIn(place.cluster, 'backups');
     const backup = { schedule: '0 0 1 1 *', destination: { s3: bucket.location } };
-    await place.apply(bucket.secret('s3'), claim('demo', { options: { quotaBackendBytes: 80 * MIB }, backup }));
+    await place.apply(bucket.secret('s3'), etcdCluster('demo', { options: { quotaBackendBytes: 80 * MIB }, backup }));
     await ready(place, 'demo', PATIENCE);
     const terminal = await openTerminal(place, t);
     await terminal.type('kubectl etcd status demo', /leader/);

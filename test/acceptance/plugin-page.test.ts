@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import type { Browser, BrowserContextOptions } from 'playwright-core';
 import { addressFrom, barriers, isTooWide, openIn, startBrowser } from '../contract/browser.ts';
-import { claim, podOf, ready } from '../e2e/claim.ts';
+import { etcdCluster, podOf, ready } from '../e2e/etcd-cluster.ts';
 import { inNamespace } from '../e2e/place.ts';
 import { killAfter, takeAway, volumeOf } from '../e2e/volume.ts';
 import { openTerminal } from './plugin/terminal.ts';
@@ -49,7 +49,7 @@ const openWindow = async (browser: Browser, address: string, options: BrowserCon
 test(
   'the page follows a member that is killed and replaced',
   inNamespace('page', async (place, t) => {
-    await place.apply(claim('demo'));
+    await place.apply(etcdCluster('demo'));
     await ready(place, 'demo', { deadlineMs: 240_000 });
     const { env } = await openTerminal(place, t, 'edit');
     const program = spawn('kubectl', ['etcd', 'ui'], { env, stdio: ['ignore', 'pipe', 'inherit'] });

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { run } from '../../scripts/lib/command.ts';
-import { ready } from '../e2e/claim.ts';
+import { ready } from '../e2e/etcd-cluster.ts';
 import { inNamespace, type Place } from '../e2e/place.ts';
 import { securedCluster } from './plugin/secured.ts';
 import { assertInPage, openTerminal, type Terminal } from './plugin/terminal.ts';

@@ -7,11 +7,11 @@ import { test } from 'node:test';
 import type { EtcdRestore } from '../../api/generated/etcdrestore.gen.ts';
 import { API_VERSION } from '../../api/names.ts';
 import { bucketIn } from '../e2e/bucket.ts';
-import { claim, claimIn, condition, edit, podsOf, ready, uidsOf } from '../e2e/claim.ts';
+import { clusterIn, condition, edit, etcdCluster, podsOf, ready, uidsOf } from '../e2e/etcd-cluster.ts';
 import { eventually, notYet } from '../e2e/eventually.ts';
 import { passwords, rootSecret } from '../e2e/guarded.ts';
 import { intermediateIssuer, issuedBy } from '../e2e/issuers.ts';
-import { inNamespace, seenKinds } from '../e2e/place.ts';
+import { allKinds, inNamespace } from '../e2e/place.ts';
 import { etcdctlPod, secureEtcdctl } from '../e2e/secure-client.ts';
 
 const PATIENCE = { deadlineMs: 300_000 };
@@ -33,7 +33,7 @@ test(
       ...intermediateIssuer('company'),
       rootSecret('correct horse'),
       bucket.secret('s3'),
-      claim('demo', {
+      etcdCluster('demo', {
         tls: issuedBy('company', 'company'),
         auth: passwords,
         backup: { schedule: '* * * * *', destination: { s3: bucket.location } },
@@ -67,12 +67,12 @@ test(
     const snapshot = await eventually(
       'the schedule has stored a snapshot with these writes',
       async () =>
-        (await place.list(seenKinds.etcdsnapshots)).find(
+        (await place.list(allKinds.etcdsnapshots)).find(
           ({ status }) => status?.phase === 'Complete' && Number(status.revision) >= revision,
         ) ?? notYet('there is none'),
       PATIENCE,
     );
-    await condition(() => claimIn(place, 'demo'), 'BackupHealthy', { status: 'True' }, PATIENCE);
+    await condition(() => clusterIn(place, 'demo'), 'BackupHealthy', { status: 'True' }, PATIENCE);
     await etcdctl('put', 'key', 'mistake');
     const restore: EtcdRestore = {
       apiVersion: API_VERSION,

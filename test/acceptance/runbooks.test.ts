@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { bucketIn } from '../e2e/bucket.ts';
-import { claim, claimIn, condition, podOf, ready } from '../e2e/claim.ts';
+import { clusterIn, condition, etcdCluster, podOf, ready } from '../e2e/etcd-cluster.ts';
 import { eventually } from '../e2e/eventually.ts';
 import { issuedBy, issuers } from '../e2e/issuers.ts';
 import { connected, inNamespace, type Place } from '../e2e/place.ts';
@@ -27,7 +27,7 @@ const onCall = async (place: Place, t: TestContext) => {
     follow: async (runbook: string, heading: string, more = {}) =>
       run((await stepsOf(`runbooks/${runbook}.md`, heading)).join(''), more),
     until: (type: string, wanted: Parameters<typeof condition>[2]) =>
-      condition(() => claimIn(place, 'demo'), type, wanted, patience),
+      condition(() => clusterIn(place, 'demo'), type, wanted, patience),
   };
 };
 
@@ -36,10 +36,10 @@ test(
   { skip },
   inNamespace('unfinished', async (place, t) => {
     const { follow, until } = await onCall(place, t);
-    await place.apply(claim('demo', { replicas: 1, nodeSelector: { disk: 'none' } }));
+    await place.apply(etcdCluster('demo', { replicas: 1, nodeSelector: { disk: 'none' } }));
     await eventually(
       'the cause is known',
-      async () => assert.match(JSON.stringify((await claimIn(place, 'demo')).status), /node affinity/),
+      async () => assert.match(JSON.stringify((await clusterIn(place, 'demo')).status), /node affinity/),
       patience,
     );
     assert.match(await follow('README', 'Find the affected cluster'), new RegExp(`${place.namespace} +demo`));
@@ -47,7 +47,7 @@ test(
 
     const bucket = await bucketIn(cluster, 'e2e-runbooks');
     const backup = { schedule: '0 0 1 1 *', destination: { s3: bucket.location } };
-    await place.apply(bucket.secret('s3', 'wrong'), claim('demo', { replicas: 1, backup }));
+    await place.apply(bucket.secret('s3', 'wrong'), etcdCluster('demo', { replicas: 1, backup }));
     await until('BackupHealthy', { reason: 'BackupFailed' });
     assert.match(await follow('backup-unhealthy', 'Diagnosis'), /StoreAccessDenied/);
     await place.apply(bucket.secret('s3'));
@@ -62,13 +62,13 @@ for (const remedy of ['Writes are refused', 'Raise the quota']) {
       const { reader, follow, until } = await onCall(place, t);
       const put = (key: string) =>
         reader.run(`printf %1200000s | kubectl etcd ctl demo --write -- put /some/prefix/${key}`);
-      await place.apply(claim('demo', { replicas: 1 }));
+      await place.apply(etcdCluster('demo', { replicas: 1 }));
       await ready(place, 'demo', patience);
       for (const key of 'abcd') await put(key);
       assert.match(await follow('database-full', 'Diagnosis'), /"DBSizeInUse" : \d{7}/);
       await follow('database-full', 'Defragment');
       // With a quota below the size of the data, defragmenting cannot free enough space.
-      await place.apply(claim('demo', { replicas: 1, options: { quotaBackendBytes: 4 * 2 ** 20 } }));
+      await place.apply(etcdCluster('demo', { replicas: 1, options: { quotaBackendBytes: 4 * 2 ** 20 } }));
       await eventually('writes are refused', () => assert.rejects(put('e'), /database space exceeded/), patience);
       await until('Stalled', { reason: 'SpaceExhausted' });
       assert.match(await follow('README', 'Diagnose a cluster'), /quotaBackendBytes/);
@@ -83,7 +83,7 @@ test(
   { skip },
   inNamespace('members', async (place, t) => {
     const { reader, run, follow, until } = await onCall(place, t);
-    await place.apply(claim('demo'));
+    await place.apply(etcdCluster('demo'));
     await ready(place, 'demo', patience);
     await reader.run('kubectl etcd ctl demo --write -- put greeting hello');
     assert.match(await follow('slow-disk', 'Diagnose leader changes'), /became leader/);
@@ -114,7 +114,7 @@ test(
   inNamespace('well', async (place, t) => {
     const { follow } = await onCall(place, t);
     await place.apply(...issuers('clients'), ...issuers('members'));
-    await place.apply(claim('demo', { replicas: 1, tls: issuedBy('clients', 'members') }));
+    await place.apply(etcdCluster('demo', { replicas: 1, tls: issuedBy('clients', 'members') }));
     await ready(place, 'demo', patience);
     assert.match(await follow('certificate-expiring', 'Diagnosis'), /Certificate is up to date/);
     assert.match(await follow('operator-down', 'The operator is not running'), /^\[pod\/etcd-operator-runtime/m);

@@ -5,12 +5,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { setTimeout as pause } from 'node:timers/promises';
-import { claim, claimIn, OLDER_VERSION, podsOf, quorumIn, ready, said } from '../e2e/claim.ts';
+import { clusterIn, etcdCluster, OLDER_VERSION, podsOf, quorumIn, ready, said } from '../e2e/etcd-cluster.ts';
 import { eventually, notYet } from '../e2e/eventually.ts';
 import { listOf, reachable } from '../e2e/identity.ts';
 import { random } from '../e2e/kill-chance.ts';
 import { oldCluster } from '../e2e/old-cluster.ts';
-import { inNamespace, type Place, seenKinds } from '../e2e/place.ts';
+import { allKinds, inNamespace, type Place } from '../e2e/place.ts';
 import {
   agentImage,
   type HostRuntime,
@@ -22,7 +22,7 @@ import {
 import { edit, foundID, leadToNewMembers, oldMembersLeft, PATIENCE, untilAsked } from '../e2e/takeover.ts';
 import { application } from './takeover/application.ts';
 
-const LONGEST_LIFE_MS = 20_000;
+const MAX_LIFE_MS = 20_000;
 
 const underKills =
   (runtime: HostRuntime, { cluster }: Place, t: TestContext) =>
@@ -35,13 +35,13 @@ const underKills =
     const before = runtime.starts();
     const done = body().then(() => true);
     // The first life is short, so that short phases have a kill, too.
-    for (let ms = 2_000; !(await Promise.race([done, life(ms)])); ms = LONGEST_LIFE_MS) await runtime.kill();
+    for (let ms = 2_000; !(await Promise.race([done, life(ms)])); ms = MAX_LIFE_MS) await runtime.kill();
     await life(0);
     t.diagnostic(`${phase}: ${runtime.starts() - before} kills`);
   };
 
 const listed = async (place: Place) =>
-  listOf(place, reachable(await place.list(seenKinds.pods, 'app=mydb'))[0] ?? notYet('no old Pod'));
+  listOf(place, reachable(await place.list(allKinds.pods, 'app=mydb'))[0] ?? notYet('no old Pod'));
 
 const goBack = async (place: Place): Promise<void> => {
   await edit(place, 'prod', { clusterID: null });
@@ -88,7 +88,7 @@ const play = async (place: Place, clusterID: string, phase: ReturnType<typeof un
     await eventually(
       'the claim says so, unless all have left',
       async () => {
-        const now = await claimIn(place, 'prod');
+        const now = await clusterIn(place, 'prod');
         if (now.status?.oldMembers !== 0) assert.match(said(now, 'Stalled'), /can only be finished/);
       },
       PATIENCE,
@@ -105,7 +105,7 @@ test(
     const { cluster } = place;
     await oldCluster(place, 'mydb', OLDER_VERSION);
     await using app = await application(place, 'mydb', undefined);
-    await place.apply(claim('prod', { takeover: { service: 'mydb' } }));
+    await place.apply(etcdCluster('prod', { takeover: { service: 'mydb' } }));
     const clusterID = await foundID(place, 'prod');
     await using folder = await mkdtempDisposable(join(tmpdir(), 'etcd-operator-e2e-'));
     const options = {

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { describe, type TestContext, test } from 'node:test';
 import type { EtcdClusterSpec } from '../../api/generated/etcdcluster.gen.ts';
-import { claim, claimIn, OLDER_VERSION, podsOf, quorumIn, said } from '../e2e/claim.ts';
 import { membersBehind } from '../e2e/client.ts';
+import { clusterIn, etcdCluster, OLDER_VERSION, podsOf, quorumIn, said } from '../e2e/etcd-cluster.ts';
 import { eventually, notYet } from '../e2e/eventually.ts';
 import { oldCluster } from '../e2e/old-cluster.ts';
 import { authority, peerIdentity, tlsSecret } from '../e2e/own-secrets.ts';
@@ -35,11 +35,11 @@ const refused = async (place: Place, t: TestContext, { spec, way, meanwhile }: T
   const before = await list();
   await meanwhile?.();
   await place.apply(
-    claim('prod', { ...spec, takeover: { service: 'mydb', ...spec.takeover, clusterID: before.clusterId } }),
+    etcdCluster('prod', { ...spec, takeover: { service: 'mydb', ...spec.takeover, clusterID: before.clusterId } }),
   );
   const isRefused = async (): Promise<string> => {
     await meanwhile?.();
-    const stalled = said(await claimIn(place, 'prod'), 'Stalled');
+    const stalled = said(await clusterIn(place, 'prod'), 'Stalled');
     return stalled.includes('TakeoverBlocked') && why.test(stalled) ? stalled : notYet(stalled);
   };
   t.diagnostic(await eventually('the takeover is refused', isRefused, { deadlineMs: 180_000, everyMs: 2_000 }));
@@ -114,7 +114,7 @@ describe('a takeover is refused', () => {
         'the Lease of a stranger no longer counts',
         async () => {
           await startPredecessor(place);
-          assert.match(said(await claimIn(place, 'prod'), 'Stalled'), /can be taken over/);
+          assert.match(said(await clusterIn(place, 'prod'), 'Stalled'), /can be taken over/);
         },
         { everyMs: 2_000 },
       );

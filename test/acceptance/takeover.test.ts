@@ -8,10 +8,10 @@ import { ANNOTATIONS } from '../../api/names.ts';
 import type { KubeObject } from '../../runtime/ports/kube.ts';
 import { secondsSince } from '../../scripts/lib/progress.ts';
 import { bucketIn } from '../e2e/bucket.ts';
-import { claim, claimIn, condition, OLDER_VERSION, openPods, podsOf, ready } from '../e2e/claim.ts';
+import { clusterIn, condition, etcdCluster, OLDER_VERSION, openPods, podsOf, ready } from '../e2e/etcd-cluster.ts';
 import { eventually } from '../e2e/eventually.ts';
 import { letGo } from '../e2e/foreign-members.ts';
-import { inNamespace, type Place, seenKinds } from '../e2e/place.ts';
+import { allKinds, inNamespace, type Place } from '../e2e/place.ts';
 import { claimOfGoOperator, edit, foundID, leadToNewMembers, oldMembersLeft, PATIENCE } from '../e2e/takeover.ts';
 import { type Application, application, isBusy } from './takeover/application.ts';
 import { machines } from './takeover/machines.ts';
@@ -38,7 +38,7 @@ const takeOver = async (
   };
   tell('nothing was changed');
   await edit(place, 'prod', { clusterID, keepOldMembers: true });
-  await condition(() => claimIn(place, 'prod'), 'Ready', { status: 'True' }, PATIENCE);
+  await condition(() => clusterIn(place, 'prod'), 'Ready', { status: 'True' }, PATIENCE);
   tell('new members have joined');
   await moveClients?.();
   await edit(place, 'prod', { keepOldMembers: null });
@@ -57,7 +57,7 @@ const takeOver = async (
 
 /** As docs/guides/migration.md says. */
 const keepNamesOfPods = async (place: Place): Promise<void> => {
-  const address = (await place.get(seenKinds.services, 'prod-client'))?.spec?.clusterIP;
+  const address = (await place.get(allKinds.services, 'prod-client'))?.spec?.clusterIP;
   await place.apply({
     apiVersion: 'discovery.k8s.io/v1',
     kind: 'EndpointSlice',
@@ -83,7 +83,7 @@ describe('a cluster is taken over', () => {
   test(
     'from the Go operator',
     inNamespace('from-go', async (place, t) => {
-      const names = await claimOfGoOperator(place, claim('prod', { storage }));
+      const names = await claimOfGoOperator(place, etcdCluster('prod', { storage }));
       try {
         await using app = await application(place, 'prod', undefined);
         await place.kubectl(['annotate', 'etcdcluster', 'prod', 'crossplane.io/paused-']);
@@ -100,9 +100,9 @@ describe('a cluster is taken over', () => {
     inNamespace('from-aenix', async (place, t) => {
       const spec = await aenixCluster(place);
       await using app = await application(place, 'mydb', AS_ROOT);
-      await place.apply(claim('prod', { ...spec, storage }));
+      await place.apply(etcdCluster('prod', { ...spec, storage }));
       await takeOver(place, t, app, () => leadToNewMembers(place, 'mydb-client'));
-      assert.equal((await claimIn(place, 'prod')).status?.authEnabled, true);
+      assert.equal((await clusterIn(place, 'prod')).status?.authEnabled, true);
     }),
   );
 
@@ -113,9 +113,9 @@ describe('a cluster is taken over', () => {
       const bucket = await bucketIn(place.cluster, place.namespace);
       await using app = await application(place, 'mydb', AS_ROOT);
       const backup = { schedule: '0 0 1 1 *', destination: { s3: bucket.location } };
-      await place.apply(bucket.secret('s3'), claim('prod', { ...spec, storage, backup }));
+      await place.apply(bucket.secret('s3'), etcdCluster('prod', { ...spec, storage, backup }));
       await takeOver(place, t, app, () => leadToNewMembers(place, 'mydb-client'));
-      const first = (await place.list(seenKinds.etcdsnapshots)).find(({ metadata }) =>
+      const first = (await place.list(allKinds.etcdsnapshots)).find(({ metadata }) =>
         metadata.name.startsWith('prod-takeover-'),
       );
       assert.equal(first?.status?.etcdVersion, OLDER_VERSION, 'an old member has given the snapshot');
@@ -130,7 +130,7 @@ describe('a cluster is taken over', () => {
       await using _ = await machines(place, OLDER_VERSION, 3, SHORT_LOG);
       await using app = await application(place, 'mydb', AS_ROOT);
       await place.apply(
-        claim('prod', {
+        etcdCluster('prod', {
           storage,
           tls: { client: { serverSecretRef: { name: 'server' } } },
           takeover: { service: 'mydb' },

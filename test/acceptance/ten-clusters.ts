@@ -4,13 +4,13 @@ import type { EtcdCluster } from '../../api/generated/etcdcluster.gen.ts';
 import type { EtcdSnapshot } from '../../api/generated/etcdsnapshot.gen.ts';
 import { API_VERSION } from '../../api/names.ts';
 import { type Bucket, bucketIn } from '../e2e/bucket.ts';
-import { claim, claimIn, inMemory, OLDER_VERSION, podsOf, ready } from '../e2e/claim.ts';
 import { put } from '../e2e/client.ts';
+import { clusterIn, etcdCluster, inMemory, OLDER_VERSION, podsOf, ready } from '../e2e/etcd-cluster.ts';
 import { eventually, notYet } from '../e2e/eventually.ts';
 import { reachable } from '../e2e/identity.ts';
 import { issuedBy, issuers } from '../e2e/issuers.ts';
 import { authority, serverIdentity, tlsSecret } from '../e2e/own-secrets.ts';
-import { type Place, seenKinds } from '../e2e/place.ts';
+import { allKinds, type Place } from '../e2e/place.ts';
 import { patience } from './releases.ts';
 
 const issuer = { name: 'clients' };
@@ -28,19 +28,19 @@ const networkPolicy = { clients: [{ podSelector: { matchLabels: { app: 'shop' } 
 
 /** Most have one member, since all share one machine. */
 const claims = ({ location }: Bucket, hasNetworkPolicy: boolean): EtcdCluster[] => [
-  claim('plain'),
-  claim('in-memory', { storage: inMemory }),
-  claim('mutual-tls', { tls: issuedBy('clients', 'peers') }),
-  claim('older', { replicas: 1, version: OLDER_VERSION }),
-  claim('own-secrets', { replicas: 1, tls: { client: { serverSecretRef: { name: 'own' } } } }),
-  claim('passwords', {
+  etcdCluster('plain'),
+  etcdCluster('in-memory', { storage: inMemory }),
+  etcdCluster('mutual-tls', { tls: issuedBy('clients', 'peers') }),
+  etcdCluster('older', { replicas: 1, version: OLDER_VERSION }),
+  etcdCluster('own-secrets', { replicas: 1, tls: { client: { serverSecretRef: { name: 'own' } } } }),
+  etcdCluster('passwords', {
     replicas: 1,
     tls: { client: { certManager: asRoot } },
     auth: { enabled: true, rootCredentialsSecretRef: { name: 'root' } },
   }),
-  claim('backed-up', { replicas: 1, backup: { schedule: '0 3 * * *', destination: { s3: location } } }),
-  claim('guarded', { replicas: 1, ...(hasNetworkPolicy ? { networkPolicy } : {}) }),
-  claim('tuned', {
+  etcdCluster('backed-up', { replicas: 1, backup: { schedule: '0 3 * * *', destination: { s3: location } } }),
+  etcdCluster('guarded', { replicas: 1, ...(hasNetworkPolicy ? { networkPolicy } : {}) }),
+  etcdCluster('tuned', {
     replicas: 1,
     options: { autoCompactionMode: 'periodic', autoCompactionRetention: '1h', snapshotCount: 5_000 },
     additionalMetadata: { labels: { team: 'platform' } },
@@ -61,11 +61,11 @@ async function restoredClaim(place: Place, { location, keyOf }: Bucket): Promise
   await put(place, member, 'first', 'key');
   await place.apply(snapshot);
   const stored = async (): Promise<string> => {
-    const status = (await place.get(seenKinds.etcdsnapshots, 'source'))?.status;
+    const status = (await place.get(allKinds.etcdsnapshots, 'source'))?.status;
     return status?.phase === 'Complete' ? keyOf(status.artifact?.uri) : notYet(JSON.stringify(status));
   };
   const key = await eventually('the snapshot is complete', stored, patience);
-  return claim('restored', { replicas: 1, bootstrap: { restore: { source: { s3: { ...location, key } } } } });
+  return etcdCluster('restored', { replicas: 1, bootstrap: { restore: { source: { s3: { ...location, key } } } } });
 }
 
 /** Makes the clusters, and returns their names when all serve. The first release has no `spec.networkPolicy`. */
@@ -87,10 +87,10 @@ export async function tenClusters(place: Place, { hasNetworkPolicy = true } = {}
   );
   await ready(place, 'plain', patience);
   await place.apply(await restoredClaim(place, bucket));
-  const names = (await place.list(seenKinds.etcdclusters)).map(({ metadata }) => metadata.name);
+  const names = (await place.list(allKinds.etcdclusters)).map(({ metadata }) => metadata.name);
   for (const name of names) await ready(place, name, patience);
   const asks = async (): Promise<boolean> =>
-    (await claimIn(place, 'passwords')).status?.authEnabled || notYet('it does not');
+    (await clusterIn(place, 'passwords')).status?.authEnabled || notYet('it does not');
   await eventually('etcd asks for passwords', asks, patience);
   return names;
 }

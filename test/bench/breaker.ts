@@ -1,7 +1,7 @@
 /** Measures how many tokens of Crossplane's circuit breaker each kind of change takes, and whether many changes open it. */
 import { setTimeout as pause } from 'node:timers/promises';
 import type { EtcdClusterSpec } from '../../api/generated/etcdcluster.gen.ts';
-import { claim, edit, inMemory, OLDER_VERSION, ready, VERSION } from '../e2e/claim.ts';
+import { edit, etcdCluster, inMemory, OLDER_VERSION, ready, VERSION } from '../e2e/etcd-cluster.ts';
 import type { Place } from '../e2e/place.ts';
 import { watchBreaker } from '../e2e/traffic.ts';
 import { inPlace, median } from './cluster.ts';
@@ -24,12 +24,12 @@ const tokensOf = async (place: Place, change: () => Promise<unknown>): Promise<n
 };
 
 const creation = (spec: Spec): Promise<number> =>
-  inPlace((place) => tokensOf(place, () => place.apply(claim('bench', spec))));
+  inPlace((place) => tokensOf(place, () => place.apply(etcdCluster('bench', spec))));
 
 /** Each change has a new cluster. An open breaker would hide writes, and changes in a row could open it. */
 const change = (from: Spec, to: Spec): Promise<number> =>
   inPlace(async (place) => {
-    await tokensOf(place, () => place.apply(claim('bench', from)));
+    await tokensOf(place, () => place.apply(etcdCluster('bench', from)));
     return tokensOf(place, () => edit(place, 'bench', to));
   });
 
@@ -37,7 +37,7 @@ const tokens = (what: string, value: number): Measurement => ({ what, value, uni
 
 const changesOfSize = async (place: Place): Promise<Measurement[]> => {
   await using breaker = await watchBreaker(place);
-  const created = await tokensOf(place, () => place.apply(claim('bench')));
+  const created = await tokensOf(place, () => place.apply(etcdCluster('bench')));
   // One token comes back each second.
   await pause(created * 1_000);
   const grown: number[] = [];

@@ -7,10 +7,10 @@ import { setTimeout as pause } from 'node:timers/promises';
 import type { EtcdCluster } from '../../api/generated/etcdcluster.gen.ts';
 import { clientServiceName } from '../../api/names.ts';
 import type { Resource } from '../../runtime/ports/kube.ts';
-import { claim, conditionOf, inMemory, nothingLeft, podOf, podsOf, ready } from '../e2e/claim.ts';
+import { conditionOf, etcdCluster, inMemory, nothingLeft, podOf, podsOf, ready } from '../e2e/etcd-cluster.ts';
 import { follow } from '../e2e/history.ts';
 import { leaderAndFollower, listOf, oneCluster, reachable } from '../e2e/identity.ts';
-import { connected, MARK, type Place, placeIn, seenKinds } from '../e2e/place.ts';
+import { allKinds, connected, MARK, type Place, placeIn } from '../e2e/place.ts';
 import type { Measurement } from './function.ts';
 
 const RUNS = Number(process.env.ETCD_OPERATOR_BENCH_RUNS ?? 5);
@@ -41,14 +41,14 @@ export const median = (values: readonly number[]): number => {
 export const inPlace = async <T>(body: (place: Place) => Promise<T>): Promise<T> => {
   const connection = await connected();
   const name = `${process.env.ETCD_OPERATOR_E2E_PREFIX ?? ''}bench-${randomBytes(3).toString('hex')}`;
-  await connection.kube.create(seenKinds.namespaces, {
+  await connection.kube.create(allKinds.namespaces, {
     metadata: { name, labels: { [MARK]: 'true', 'pod-security.kubernetes.io/enforce': 'restricted' } },
   });
   const place = placeIn(connection, name);
   try {
     return await body(place);
   } finally {
-    await connection.kube.delete({ resource: seenKinds.namespaces, name });
+    await connection.kube.delete({ resource: allKinds.namespaces, name });
   }
 };
 
@@ -59,27 +59,27 @@ export const inPlace = async <T>(body: (place: Place) => Promise<T>): Promise<T>
 const timed = async (place: Place, name: string, change: () => Promise<number>): Promise<number> => {
   const { promise, resolve } = Promise.withResolvers<void>();
   let wanted = Number.POSITIVE_INFINITY;
-  let seen: EtcdCluster | undefined;
+  let observed: EtcdCluster | undefined;
   const open = new Map<string, number>();
   const look = (): void => {
-    const current = seen?.status?.observedGeneration === seen?.metadata.generation;
-    const isReady = seen !== undefined && current && conditionOf(seen, 'Ready')?.status === 'True';
+    const current = observed?.status?.observedGeneration === observed?.metadata.generation;
+    const isReady = observed !== undefined && current && conditionOf(observed, 'Ready')?.status === 'True';
     const pods = [...open.values()].reduce((sum, count) => sum + count, 0);
-    if (isReady && seen?.spec.replicas === wanted && pods === wanted) resolve();
+    if (isReady && observed?.spec.replicas === wanted && pods === wanted) resolve();
   };
   await using _claims = await follow<EtcdCluster>(
     place.kube,
-    seenKinds.etcdclusters as Resource<EtcdCluster>,
+    allKinds.etcdclusters as Resource<EtcdCluster>,
     place,
     ({ object }) => {
       if (object.metadata.name !== name) return;
-      seen = object;
+      observed = object;
       look();
     },
   );
   await using _slices = await follow(
     place.kube,
-    seenKinds.endpointslices,
+    allKinds.endpointslices,
     { ...place, labelSelector: `kubernetes.io/service-name=${clientServiceName(name)}` },
     ({ type, object }) => {
       const ready = (object.endpoints ?? []).filter(({ conditions }) => conditions?.ready === true).length;
@@ -102,16 +102,16 @@ const timed = async (place: Place, name: string, change: () => Promise<number>):
 
 const bringUp = (storage: EtcdCluster['spec']['storage']): Promise<number> =>
   inPlace(async (place) => {
-    const wanted = claim('bench', storage === undefined ? {} : { storage });
+    const wanted = etcdCluster('bench', storage === undefined ? {} : { storage });
     const seconds = await timed(place, 'bench', async () => {
-      await place.kube.create(seenKinds.etcdclusters, {
+      await place.kube.create(allKinds.etcdclusters, {
         ...wanted,
         metadata: { ...wanted.metadata, namespace: place.namespace },
       } as never);
       return 3;
     });
     await oneCluster(place, 'bench', 3);
-    await place.kube.delete({ resource: seenKinds.etcdclusters, namespace: place.namespace, name: 'bench' });
+    await place.kube.delete({ resource: allKinds.etcdclusters, namespace: place.namespace, name: 'bench' });
     // Wait until everything is deleted, because the deletion would slow the next measurement.
     await nothingLeft(place, 'bench', { deadlineMs: 120_000 });
     return seconds;
@@ -154,7 +154,7 @@ export const benchBootstrap = async (): Promise<Measurement[]> => [
 
 const setReplicas = async (place: Place, name: string, replicas: number): Promise<number> => {
   await place.kube.mergePatch(
-    { resource: seenKinds.etcdclusters, namespace: place.namespace, name },
+    { resource: allKinds.etcdclusters, namespace: place.namespace, name },
     { spec: { replicas } },
   );
   return replicas;
@@ -191,7 +191,7 @@ const untilListed = async (
 /** Seconds until another member votes in the place of a follower that has lost its data, or whose EtcdMember was deleted. */
 const replacement = (deleted: 'memory Pod' | 'EtcdMember'): Promise<number> =>
   inPlace(async (place) => {
-    await place.apply(claim('bench', deleted === 'memory Pod' ? { storage: inMemory } : {}));
+    await place.apply(etcdCluster('bench', deleted === 'memory Pod' ? { storage: inMemory } : {}));
     await ready(place, 'bench');
     // etcd also refuses changes of members until all have been connected for five seconds.
     await pause(BETWEEN_CHANGES_MS);
@@ -201,8 +201,8 @@ const replacement = (deleted: 'memory Pod' | 'EtcdMember'): Promise<number> =>
     const { namespace } = place;
     const doomed =
       deleted === 'memory Pod'
-        ? { resource: seenKinds.pods, namespace, name }
-        : { resource: seenKinds.etcdmembers, namespace, name: follower };
+        ? { resource: allKinds.pods, namespace, name }
+        : { resource: allKinds.etcdmembers, namespace, name: follower };
     return untilListed(place, 'bench', 3, () => place.kube.delete(doomed), gone);
   });
 
@@ -211,7 +211,7 @@ export const benchScale = async (): Promise<Measurement[]> => {
   const listed: number[] = [];
   const shrunk: number[] = [];
   await inPlace(async (place) => {
-    await place.apply(claim('bench'));
+    await place.apply(etcdCluster('bench'));
     await ready(place, 'bench');
     for (let run = 0; run < RUNS; run++) {
       await pause(BETWEEN_CHANGES_MS);

@@ -224,7 +224,7 @@ const asStored = (object: Json, key: string, ordinal: number): Json => {
 
 /** The encoded request of each step, as Crossplane sends it for a settled cluster. */
 const settledRequests = (): Map<StepName, Buffer> => {
-  const claim = {
+  const etcdCluster = {
     apiVersion: API_VERSION,
     kind: 'EtcdCluster',
     metadata: { name: 'demo', namespace: 'team-a', uid: 'u', generation: 3 },
@@ -233,7 +233,7 @@ const settledRequests = (): Map<StepName, Buffer> => {
   const input = (kind: StepName): Json => ({ apiVersion: INPUT_API_VERSION, kind });
   let desired = {};
   for (const kind of stepNames) {
-    const response = compose({ input: input(kind), observed: { composite: { resource: claim } }, desired });
+    const response = compose({ input: input(kind), observed: { composite: { resource: etcdCluster } }, desired });
     desired = response.desired ?? {};
   }
   const rendered = Object.entries((desired as { resources: Record<string, { resource: Json }> }).resources);
@@ -248,7 +248,7 @@ const settledRequests = (): Map<StepName, Buffer> => {
       const request = RunFunctionRequest.fromJSON({
         meta: { tag: 'a'.repeat(64) },
         input: input(kind),
-        observed: { composite: { resource: claim }, resources: stored },
+        observed: { composite: { resource: etcdCluster }, resources: stored },
         desired: kind === 'Members' ? {} : { resources: wanted },
         requiredResources:
           kind === 'Members'

@@ -42,7 +42,7 @@ const spec: EtcdClusterSpec = {
   },
 };
 
-const claim = (name: string): object => ({
+const etcdCluster = (name: string): object => ({
   apiVersion: API_VERSION,
   kind: 'EtcdCluster',
   metadata: { name, namespace: 'default' },
@@ -98,7 +98,7 @@ const benchCommand = async (): Promise<Measurement[]> => {
     };
     await write(
       'claims',
-      numbers(CLAIMS).map((number) => claim(`demo-${number}`)),
+      numbers(CLAIMS).map((number) => etcdCluster(`demo-${number}`)),
     );
     await write(
       'policies',
@@ -140,7 +140,7 @@ const benchStep = (): Measurement[] => {
     ]);
     const request = RunFunctionRequest.fromJSON({
       input: input('Policy'),
-      observed: { composite: { resource: claim('demo') }, resources: Object.fromEntries(observed) },
+      observed: { composite: { resource: etcdCluster('demo') }, resources: Object.fromEntries(observed) },
       requiredResources: {
         [REQUIRED.definition]: items({ status: { conditions: [{ type: 'Established', status: 'True' }] } }),
         [REQUIRED.namespace]: items({ metadata: { name: 'default' } }),
@@ -194,7 +194,7 @@ const enforce = async (server: ApiServer, ...policies: readonly EtcdPolicy[]): P
     const { code, body } = await server.request('POST', `/apis/${API_VERSION}/etcdpolicies`, each);
     if (code !== 201) throw new Error(body.message);
   }
-  const tolerant = { ...claim('probe'), spec: { ...spec, tolerations: [{ operator: 'Exists' }] } };
+  const tolerant = { ...etcdCluster('probe'), spec: { ...spec, tolerations: [{ operator: 'Exists' }] } };
   const isJudged = async (): Promise<boolean> => String((await ask(server, tolerant)).body.message).includes(mark);
   const until = async (wanted: boolean): Promise<void> => {
     const deadline = performance.now() + 60_000;
@@ -212,7 +212,7 @@ const admissionMs = async (server: ApiServer): Promise<number> => {
   const times: number[] = [];
   for (let call = -50; call < ADMISSIONS; call++) {
     const started = performance.now();
-    const { code, body } = await ask(server, claim('demo'));
+    const { code, body } = await ask(server, etcdCluster('demo'));
     if (code !== 201) throw new Error(body.message);
     if (call >= 0) times.push(performance.now() - started);
   }

@@ -6,11 +6,11 @@ import { setTimeout as pause } from 'node:timers/promises';
 import type { EtcdCluster } from '../../api/generated/etcdcluster.gen.ts';
 import { certificateSecretName, LABELS, PORTS } from '../../api/names.ts';
 import type { Resource } from '../../runtime/ports/kube.ts';
-import { claim, conditionOf, podsOf, ready } from '../e2e/claim.ts';
+import { conditionOf, etcdCluster, podsOf, ready } from '../e2e/etcd-cluster.ts';
 import { follow } from '../e2e/history.ts';
 import { reachable } from '../e2e/identity.ts';
 import { issuers } from '../e2e/issuers.ts';
-import { type Place, seenKinds } from '../e2e/place.ts';
+import { allKinds, type Place } from '../e2e/place.ts';
 import {
   heldIn,
   type SecurelyWritten,
@@ -64,10 +64,10 @@ const watchShown = async (
     for (const { name: pod, ip } of reachable(await podsOf(place, name))) {
       for (const port of [PORTS.client, PORTS.peer]) {
         const key = `${pod}:${port}`;
-        const seen = shown.get(key) ?? new Set();
+        const observed = shown.get(key) ?? new Set();
         // Ignore a failed handshake here. The clients count theirs.
         const certificate = await shownAt(ip, port).catch(() => undefined);
-        if (certificate !== undefined) shown.set(key, seen.add(certificate));
+        if (certificate !== undefined) shown.set(key, observed.add(certificate));
       }
     }
     await pause(LOOK_AT_PEERS_EVERY_MS, undefined, { signal }).catch(() => undefined);
@@ -89,18 +89,18 @@ const soak = async (place: Place, plan: Plan): Promise<Measurement[]> => {
   const held = new Map<string, Set<string>>();
   await using _secrets = await follow(
     place.kube,
-    seenKinds.secrets,
+    allKinds.secrets,
     { ...place, labelSelector: `${LABELS.cluster}=${name},${LABELS.certificate}` },
     ({ object }) => {
       const certificate = heldIn(object);
-      const seen = held.get(object.metadata.name) ?? new Set();
-      if (certificate !== undefined) held.set(object.metadata.name, seen.add(certificate));
+      const observed = held.get(object.metadata.name) ?? new Set();
+      if (certificate !== undefined) held.set(object.metadata.name, observed.add(certificate));
     },
   );
   const unwell = new Set<string>();
   await using claims = await follow<EtcdCluster>(
     place.kube,
-    seenKinds.etcdclusters as Resource<EtcdCluster>,
+    allKinds.etcdclusters as Resource<EtcdCluster>,
     place,
     ({ object }) => {
       if (object.metadata.name !== name) return;
@@ -146,7 +146,7 @@ const soak = async (place: Place, plan: Plan): Promise<Measurement[]> => {
 
   const renewals = [...held].map(([secret, certificates]) => [secret, certificates.size - 1] as const);
   const least = (port: number): number =>
-    Math.min(...[...shown].flatMap(([key, seen]) => (key.endsWith(`:${port}`) ? [seen.size] : [])));
+    Math.min(...[...shown].flatMap(([key, observed]) => (key.endsWith(`:${port}`) ? [observed.size] : [])));
   const say = (line: string): void => {
     process.stdout.write(`${plan.words}: ${line}\n`);
   };
@@ -190,7 +190,7 @@ const WELL = {
 export const benchRenewal = (): Promise<Measurement[]> =>
   inPlace(async (place) => {
     await place.apply(...issuers('clients'), ...issuers('members'));
-    for (const plan of PLANS) await place.apply(claim(plan.name, { tls: tls(plan) }));
+    for (const plan of PLANS) await place.apply(etcdCluster(plan.name, { tls: tls(plan) }));
     for (const { name } of PLANS) await ready(place, name, { deadlineMs: 600_000 });
     return (await Promise.all(PLANS.map((plan) => soak(place, plan)))).flat();
   });

@@ -3,8 +3,8 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { BREAKER_OPEN_MS, CALM_SECONDS, SETTLED_SECONDS } from '../../functions/composing/settling.ts';
 import type { KubeObject, Stored } from '../../runtime/ports/kube.ts';
 import { functionName, runtimeName } from '../../scripts/release/names.ts';
-import { claim, ready } from '../e2e/claim.ts';
-import { type Place, seenKinds } from '../e2e/place.ts';
+import { etcdCluster, ready } from '../e2e/etcd-cluster.ts';
+import { allKinds, type Place } from '../e2e/place.ts';
 import { versionsIn } from '../e2e/traffic.ts';
 import { inPlace } from './cluster.ts';
 import type { Measurement } from './function.ts';
@@ -24,7 +24,7 @@ type Summary = { pods: { podRef: { name: string }; cpu?: { usageCoreNanoSeconds?
 /** The processor time of each Pod so far, as the kubelets report it. */
 const processorSeconds = async ({ cluster, kube }: Place): Promise<Map<string, number>> => {
   const seconds = new Map<string, number>();
-  for (const { metadata } of (await kube.list(seenKinds.nodes)).items) {
+  for (const { metadata } of (await kube.list(allKinds.nodes)).items) {
     const path = `/api/v1/nodes/${metadata.name}/proxy/stats/summary?only_cpu_and_memory=true`;
     const { pods } = JSON.parse(await cluster.kubectl(['get', '--raw', path])) as Summary;
     for (const { podRef, cpu } of pods) seconds.set(podRef.name, (cpu?.usageCoreNanoSeconds ?? Number.NaN) / 1e9);
@@ -65,7 +65,7 @@ const bringUp = async (place: Place): Promise<void> => {
   const all = Array.from({ length: CLAIMS }, (_, n) => `bench-${n}`);
   for (let from = 0; from < CLAIMS; from += AT_ONCE) {
     const names = all.slice(from, from + AT_ONCE);
-    await place.apply(...names.map((name) => claim(name, { replicas: 1 })));
+    await place.apply(...names.map((name) => etcdCluster(name, { replicas: 1 })));
     for (const name of names) await ready(place, name, { deadlineMs: 300_000 });
   }
 };

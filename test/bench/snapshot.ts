@@ -25,7 +25,7 @@ import { connect } from '../cluster/cluster.ts';
 import { EtcdWorkbench, etcdBinary } from '../contract/etcd-process.ts';
 import { configOf } from '../contract/etcd-real.ts';
 import { bucketIn } from '../e2e/bucket.ts';
-import { VERSION } from '../e2e/claim.ts';
+import { VERSION } from '../e2e/etcd-cluster.ts';
 import { freePorts } from '../free-ports.ts';
 import { median } from './cluster.ts';
 import type { Measurement } from './function.ts';

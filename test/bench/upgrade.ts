@@ -1,6 +1,7 @@
 /** Measures the longest time without a successful write during a rolling upgrade, and during the way back. */
-import { claim, claimIn, OLDER_VERSION, ready, VERSION } from '../e2e/claim.ts';
+
 import { writer } from '../e2e/client.ts';
+import { clusterIn, etcdCluster, OLDER_VERSION, ready, VERSION } from '../e2e/etcd-cluster.ts';
 import { eventually, notYet } from '../e2e/eventually.ts';
 import { oneCluster } from '../e2e/identity.ts';
 import type { Place } from '../e2e/place.ts';
@@ -17,11 +18,11 @@ const PATIENCE_MS = 500;
 const change = async (place: Place, from: string, to: string): Promise<Measurement[]> => {
   await using writes = await writer(place, 'bench', EVERY_MS, PATIENCE_MS);
   const began = performance.now();
-  await place.apply(claim('bench', { version: to }));
+  await place.apply(etcdCluster('bench', { version: to }));
   await eventually(
     `all run ${to}`,
     async () => {
-      const { status } = await claimIn(place, 'bench');
+      const { status } = await clusterIn(place, 'bench');
       if (status?.version !== to) notYet(`they run ${status?.version}`);
     },
     { deadlineMs: 300_000 },
@@ -40,7 +41,7 @@ const change = async (place: Place, from: string, to: string): Promise<Measureme
 
 export const benchUpgrade = (): Promise<Measurement[]> =>
   inPlace(async (place) => {
-    await place.apply(claim('bench', { version: OLDER_VERSION }));
+    await place.apply(etcdCluster('bench', { version: OLDER_VERSION }));
     await ready(place, 'bench');
     await oneCluster(place, 'bench', 3);
     return [...(await change(place, OLDER_VERSION, VERSION)), ...(await change(place, VERSION, OLDER_VERSION))];

@@ -79,8 +79,8 @@ async function requireCrossplane(cluster: Cluster): Promise<void> {
 }
 
 /** Prints the claim's row each time that it changes, until it is Ready. */
-async function untilReady(cluster: Cluster, claim: string): Promise<void> {
-  const watching = spawn('kubectl', ['get', 'etcdcluster', claim, '-n', namespace, '--watch'], {
+async function untilReady(cluster: Cluster, etcdCluster: string): Promise<void> {
+  const watching = spawn('kubectl', ['get', 'etcdcluster', etcdCluster, '-n', namespace, '--watch'], {
     env: cluster.env,
     stdio: ['ignore', 'pipe', 'ignore'],
   });
@@ -99,20 +99,20 @@ async function untilReady(cluster: Cluster, claim: string): Promise<void> {
     for (const condition of ['Synced', 'Ready']) {
       await cluster.kubectl(
         [
-          ...['wait', `etcdcluster/${claim}`, '-n', namespace],
+          ...['wait', `etcdcluster/${etcdCluster}`, '-n', namespace],
           ...[`--for=condition=${condition}`, `--timeout=${readyMs / 1000}s`],
         ],
         { timeoutMs: readyMs + 10_000 },
       );
     }
   } catch (error) {
-    title(`${claim} is not Ready; this is what the cluster says`);
+    title(`${etcdCluster} is not Ready; this is what the cluster says`);
     for (const args of [
       ['get', 'etcdcluster,etcdquorum,etcdmember,pod,pvc', '-n', namespace],
       [
         'get',
         'etcdcluster',
-        claim,
+        etcdCluster,
         '-n',
         namespace,
         '-o',
@@ -181,20 +181,20 @@ async function useIt(cluster: Cluster, { metadata, spec }: Claim): Promise<void>
 
 async function claimOf(file: string): Promise<Claim> {
   const objects = parseAllDocuments(await readFile(file, 'utf8')).map((document) => document.toJS() as Claim);
-  const claim = objects.find(({ kind }) => kind === 'EtcdCluster');
-  if (claim === undefined) throw new Error(`${file} holds no EtcdCluster`);
-  return claim;
+  const etcdCluster = objects.find(({ kind }) => kind === 'EtcdCluster');
+  if (etcdCluster === undefined) throw new Error(`${file} holds no EtcdCluster`);
+  return etcdCluster;
 }
 
 async function applyAndWait(cluster: Cluster, file: string): Promise<Claim> {
   const path = relative(root, file);
-  const claim = await claimOf(file);
+  const etcdCluster = await claimOf(file);
   await phase(`${path}: until every member serves`, async () => {
     say(`\n$ kubectl apply -n ${namespace} -f ${path}`);
     say((await cluster.kubectl(['apply', '-n', namespace, '-f', file])).trimEnd());
-    await untilReady(cluster, claim.metadata.name);
+    await untilReady(cluster, etcdCluster.metadata.name);
   });
-  return claim;
+  return etcdCluster;
 }
 
 async function demo(): Promise<void> {
@@ -219,18 +219,18 @@ async function demo(): Promise<void> {
   await cluster.kubectl(['apply', '-f', '-'], {
     input: JSON.stringify({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace } }),
   });
-  const claim = await applyAndWait(cluster, example);
+  const etcdCluster = await applyAndWait(cluster, example);
   if (options.all) {
     for (const other of ['memory', 'full', 'from-the-go-operator']) {
       await applyAndWait(cluster, join(root, `examples/${other}.yaml`));
     }
   }
 
-  const { name } = claim.metadata;
+  const { name } = etcdCluster.metadata;
   title('what a user sees');
   await show(cluster, 'kubectl', ['get', 'etcdcluster', '-n', namespace]);
   await show(cluster, 'crossplane', ['resource', 'trace', `etcdcluster/${name}`, '-n', namespace]);
-  await phase('a key through the client Service', () => useIt(cluster, claim));
+  await phase('a key through the client Service', () => useIt(cluster, etcdCluster));
 
   title('times');
   const width = Math.max(...times.map(({ what }) => what.length));

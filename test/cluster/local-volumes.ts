@@ -12,7 +12,7 @@ import { createKube } from '../../runtime/adapters/kube/kube-client.ts';
 import { startWatchCache } from '../../runtime/adapters/kube/watch-cache.ts';
 import { systemClock } from '../../runtime/adapters/system-clock.ts';
 import { createWorkQueue } from '../../runtime/controllers/manager/work-queue.ts';
-import { isFault, type KubeObject, type Resource, resources, type Stored } from '../../runtime/ports/kube.ts';
+import { isKubeError, type KubeObject, type Resource, resources, type Stored } from '../../runtime/ports/kube.ts';
 import { adminKubeconfig, diskInNode, nodeDisks, provisioner } from './places.ts';
 
 const ASKED_OF = 'volume.kubernetes.io/storage-provisioner';
@@ -48,10 +48,10 @@ const volumeFor = (
   },
 });
 
-async function provision(claim: Stored<PersistentVolumeClaim>): Promise<void> {
-  const { namespace = '', name, uid, annotations, deletionTimestamp } = claim.metadata;
+async function provision(etcdCluster: Stored<PersistentVolumeClaim>): Promise<void> {
+  const { namespace = '', name, uid, annotations, deletionTimestamp } = etcdCluster.metadata;
   const node = annotations?.[SELECTED_NODE];
-  const isWaiting = claim.spec?.volumeName === undefined && deletionTimestamp === undefined;
+  const isWaiting = etcdCluster.spec?.volumeName === undefined && deletionTimestamp === undefined;
   if (annotations?.[ASKED_OF] !== provisioner || node === undefined || !isWaiting) return;
   const state = await stateOf(node);
   if (state === 'not ready') throw new Error(`node ${node} is not ready`);
@@ -66,8 +66,8 @@ async function provision(claim: Stored<PersistentVolumeClaim>): Promise<void> {
   await mkdir(path, { recursive: true });
   // Members do not run as root.
   await chmod(path, 0o777);
-  await kube.create(resources.persistentvolumes, volumeFor(claim, node, folder)).catch((error: unknown) => {
-    if (!isFault(error, 'AlreadyExists')) throw error;
+  await kube.create(resources.persistentvolumes, volumeFor(etcdCluster, node, folder)).catch((error: unknown) => {
+    if (!isKubeError(error, 'AlreadyExists')) throw error;
   });
 }
 

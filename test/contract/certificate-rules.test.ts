@@ -20,7 +20,7 @@ import { normalizedKeyPair, readTlsSecret } from '../../runtime/adapters/tls-sec
 import { known } from '../../runtime/core/cluster/fact.ts';
 import { certificateProblem } from '../../runtime/core/cluster/trust.ts';
 import { etcdConfigFile } from '../../runtime/core/pods/etcd-config.ts';
-import { EtcdFault } from '../../runtime/ports/etcd.ts';
+import { EtcdError } from '../../runtime/ports/etcd.ts';
 import { memberEtcdVersions } from '../../scripts/lib/versions.ts';
 import { tlsSecret } from '../e2e/own-secrets.ts';
 import { EtcdWorkbench } from './etcd-process.ts';
@@ -171,7 +171,7 @@ const connectTo = async (url: string): Promise<string> => {
     await client.status({ deadlineMs: 30_000 });
     return 'answered';
   } catch (error) {
-    return error instanceof EtcdFault ? `${error.reason}: ${error.detail}` : String(error);
+    return error instanceof EtcdError ? `${error.reason}: ${error.detail}` : String(error);
   } finally {
     client.close();
   }

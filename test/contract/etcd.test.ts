@@ -9,8 +9,8 @@ import { after, before, describe, test } from 'node:test';
 import { compareMinors, minorOf } from '../../api/upgrade-path.ts';
 import { classifyExit } from '../../runtime/core/pods/exit-causes.ts';
 import {
-  EtcdFault,
-  type EtcdFaultReason,
+  EtcdError,
+  type EtcdErrorReason,
   type EtcdMember,
   type EtcdMemberClient,
   type EtcdMemberStatus,
@@ -26,16 +26,16 @@ const implementations: readonly EtcdUnderTest[] = [
   ...memberEtcdVersions.map(realEtcd),
 ];
 
-const faultOf = async (call: Promise<unknown>): Promise<EtcdFault> => {
+const faultOf = async (call: Promise<unknown>): Promise<EtcdError> => {
   const failure = await call.then(
     () => assert.fail('the call went well'),
     (cause: unknown) => cause,
   );
-  if (!(failure instanceof EtcdFault)) throw failure;
+  if (!(failure instanceof EtcdError)) throw failure;
   return failure;
 };
 
-const refuses = async (call: Promise<unknown>, ...reasons: EtcdFaultReason[]): Promise<EtcdFault> => {
+const refuses = async (call: Promise<unknown>, ...reasons: EtcdErrorReason[]): Promise<EtcdError> => {
   const fault = await faultOf(call);
   assert.ok(reasons.includes(fault.reason), `${fault.message} is none of ${reasons.join(', ')}`);
   assert.equal(fault.message.includes('\n'), false);
@@ -466,9 +466,9 @@ for (const implementation of implementations) {
       await lab.run(newcomer, cluster.start('existing', [...cluster.places, newcomer]));
       const learner = cluster.client(newcomer);
       const status = await eventually(async () => {
-        const seen = await learner.status();
-        assert.notEqual(seen.leaderId, undefined);
-        return seen;
+        const observed = await learner.status();
+        assert.notEqual(observed.leaderId, undefined);
+        return observed;
       });
       assert.equal(status.memberId, memberId);
       assert.equal(status.isLearner, true);
@@ -586,14 +586,14 @@ for (const implementation of implementations) {
         return classifyExit({ exitCode: exitCode ?? 0, message: terminationMessage, joining: true }).reason;
       };
 
-      const stranger = await lab.place('stranger');
-      await lab.run(stranger, cluster.start('existing', [...cluster.places, stranger]));
-      assert.equal(await last(stranger), 'MemberCountUnequal');
+      const unknownMember = await lab.place('stranger');
+      await lab.run(unknownMember, cluster.start('existing', [...cluster.places, unknownMember]));
+      assert.equal(await last(unknownMember), 'MemberCountUnequal');
 
       const newcomer = await lab.place('m3');
       await lab.matureConnections();
       await eventually(() => cluster.client(cluster.at(0)).memberAddLearner([newcomer.peerURL]));
-      const elsewhere = { ...cluster.at(2), peerURL: stranger.peerURL };
+      const elsewhere = { ...cluster.at(2), peerURL: unknownMember.peerURL };
       await lab.run(newcomer, cluster.start('existing', [cluster.at(0), cluster.at(1), elsewhere, newcomer]));
       assert.equal(await last(newcomer), 'PeerURLsDiffer');
       await lab.wipe(newcomer);

@@ -9,9 +9,9 @@ import { Etcd3 } from 'etcd3';
 import { createEtcdClients } from '../../runtime/adapters/etcd/clients.ts';
 import { createFreePages } from '../../runtime/controllers/observe/free-pages.ts';
 import { known } from '../../runtime/core/cluster/fact.ts';
-import type { SeenPod } from '../../runtime/core/cluster/observed.ts';
+import type { ObservedPod } from '../../runtime/core/cluster/observed.ts';
 import { etcdConfigFile } from '../../runtime/core/pods/etcd-config.ts';
-import { EtcdFault, type EtcdMemberClient } from '../../runtime/ports/etcd.ts';
+import { EtcdError, type EtcdMemberClient } from '../../runtime/ports/etcd.ts';
 import { memberEtcdVersions } from '../../scripts/lib/versions.ts';
 import { type EtcdProcess, EtcdWorkbench } from './etcd-process.ts';
 import { configOf, freePlace } from './etcd-real.ts';
@@ -31,7 +31,7 @@ const fill = async (client: EtcdMemberClient): Promise<void> => {
     try {
       await client.put('same', Buffer.alloc(400_000, i));
     } catch (fault) {
-      if (!(fault instanceof EtcdFault) || fault.reason !== 'NoSpace') throw fault;
+      if (!(fault instanceof EtcdError) || fault.reason !== 'NoSpace') throw fault;
       return;
     }
   }
@@ -113,11 +113,11 @@ for (const version of memberEtcdVersions) {
       }
       t.diagnostic(`not counted in round ${rounds}`);
 
-      const pod = { etcd: known(await client.status()) } as unknown as SeenPod;
-      const [seen] = await createFreePages(() => 0)('full', [pod], () => client, AbortSignal.timeout(20_000));
-      assert.ok(seen?.etcd.known === true);
-      assert.ok(seen.etcd.value.dbSizeInUse < MIB, `${seen.etcd.value.dbSizeInUse} bytes in use`);
-      assert.ok(seen.etcd.value.dbSize >= said, 'the file stays as large as it was');
+      const pod = { etcd: known(await client.status()) } as unknown as ObservedPod;
+      const [observed] = await createFreePages(() => 0)('full', [pod], () => client, AbortSignal.timeout(20_000));
+      assert.ok(observed?.etcd.known === true);
+      assert.ok(observed.etcd.value.dbSizeInUse < MIB, `${observed.etcd.value.dbSizeInUse} bytes in use`);
+      assert.ok(observed.etcd.value.dbSize >= said, 'the file stays as large as it was');
     });
 
     test('can be defragmented right after that snapshot, and accepts writes again', async () => {

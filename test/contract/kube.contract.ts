@@ -10,16 +10,16 @@ import { randomBytes } from 'node:crypto';
 import { after, before, describe, test } from 'node:test';
 import type { ConfigMap } from 'kubernetes-types/core/v1.js';
 import { present } from '../../api/present.ts';
-import { isFault, type Kube, type KubeFaultReason, resources, type Stored } from '../../runtime/ports/kube.ts';
+import { isKubeError, type Kube, type KubeErrorReason, resources, type Stored } from '../../runtime/ports/kube.ts';
 
 const { configmaps, leases, namespaces, pods } = resources;
 const MANAGER = 'contract';
 
-const faultOf = async (call: Promise<unknown>): Promise<KubeFaultReason> => {
+const faultOf = async (call: Promise<unknown>): Promise<KubeErrorReason> => {
   try {
     await call;
   } catch (error) {
-    assert.ok(isFault(error), String(error));
+    assert.ok(isKubeError(error), String(error));
     assert.doesNotMatch(error.message, /\n/, 'a fault is one line');
     return error.reason;
   }
@@ -269,8 +269,8 @@ export const kubeContract = (
       const ref = { resource: pods, namespace, name: 'guarded' };
       const uid = '00000000-0000-0000-0000-000000000000';
       const through = { subresource: 'status' };
-      const stranger = kube.mergePatch(ref, { metadata: { uid }, status: { message: 'stranger' } }, through);
-      assert.equal(await faultOf(stranger), 'Conflict');
+      const unknownMember = kube.mergePatch(ref, { metadata: { uid }, status: { message: 'stranger' } }, through);
+      assert.equal(await faultOf(unknownMember), 'Conflict');
       const renewed = await kube.mergePatch(ref, { metadata: { labels: { a: '1' } } });
       assert.notEqual(renewed.metadata.resourceVersion, made.metadata.resourceVersion);
       const { resourceVersion } = made.metadata;

@@ -7,7 +7,7 @@ import { describe, test } from 'node:test';
 import { createEtcdClients } from '../../runtime/adapters/etcd/clients.ts';
 import { isBehind } from '../../runtime/core/members/commit-entry.ts';
 import { etcdConfigFile } from '../../runtime/core/pods/etcd-config.ts';
-import { EtcdFault, type EtcdMemberClient } from '../../runtime/ports/etcd.ts';
+import { EtcdError, type EtcdMemberClient } from '../../runtime/ports/etcd.ts';
 import { memberEtcdVersions } from '../../scripts/lib/versions.ts';
 import type { Place, Start } from './etcd-lab.ts';
 import { type EtcdProcess, EtcdWorkbench } from './etcd-process.ts';
@@ -89,7 +89,7 @@ for (const version of memberEtcdVersions) {
             () => undefined,
             (fault: unknown) => fault,
           );
-        refused = refusal instanceof EtcdFault && refusal.reason === 'RateLimited';
+        refused = refusal instanceof EtcdError && refusal.reason === 'RateLimited';
         // On a busy machine, the members may elect another leader meanwhile. Its first entry lets this member work again at once.
         assert.ok(refused || (await elected()), String(refusal));
       }

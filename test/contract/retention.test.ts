@@ -8,7 +8,7 @@ import { after, describe, test } from 'node:test';
 import { createFileStore } from '../../runtime/adapters/files/file-store.ts';
 import { applyRetention, type RetentionOrder } from '../../runtime/agent/apply-retention.ts';
 import { artifactKey, manifestKey, manifestText, type SnapshotManifest } from '../../runtime/core/store/manifest.ts';
-import { type SnapshotStore, StoreFault } from '../../runtime/ports/snapshot-store.ts';
+import { type SnapshotStore, StoreError } from '../../runtime/ports/snapshot-store.ts';
 import { connect } from '../cluster/cluster.ts';
 import { bucketIn } from '../e2e/bucket.ts';
 
@@ -104,7 +104,7 @@ const retentionOn = (name: string, open: () => Promise<SnapshotStore>): void => 
         ...store,
         remove: async (key, call) => {
           removals += 1;
-          if (removals === 2) throw new StoreFault('Unavailable', 'remove', '503');
+          if (removals === 2) throw new StoreError('Unavailable', 'remove', '503');
           await store.remove(key, call);
         },
       };

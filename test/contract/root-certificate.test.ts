@@ -9,7 +9,7 @@ import { present } from '../../api/present.ts';
 import { CLIENT_AUTH, type Identity, issue, SERVER_AUTH } from '../../functions/server/certificates.fixture.ts';
 import { createEtcdClients } from '../../runtime/adapters/etcd/clients.ts';
 import { type EtcdTlsFiles, etcdConfigFile } from '../../runtime/core/pods/etcd-config.ts';
-import { type EtcdClients, EtcdFault, type EtcdFaultReason, type EtcdMemberClient } from '../../runtime/ports/etcd.ts';
+import { type EtcdClients, EtcdError, type EtcdErrorReason, type EtcdMemberClient } from '../../runtime/ports/etcd.ts';
 import { memberEtcdVersions } from '../../scripts/lib/versions.ts';
 import type { Place, Start } from './etcd-lab.ts';
 import { EtcdWorkbench } from './etcd-process.ts';
@@ -27,12 +27,12 @@ const client = (commonName?: string): Identity =>
     ...present({ commonName }),
   });
 
-const refuses = async (call: Promise<unknown>, reason: EtcdFaultReason): Promise<void> => {
+const refuses = async (call: Promise<unknown>, reason: EtcdErrorReason): Promise<void> => {
   const failure = await call.then(
     () => assert.fail('the call went well'),
     (cause: unknown) => cause,
   );
-  if (!(failure instanceof EtcdFault)) throw failure;
+  if (!(failure instanceof EtcdError)) throw failure;
   assert.equal(failure.reason, reason, failure.message);
 };
 

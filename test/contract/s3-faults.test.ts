@@ -13,7 +13,7 @@ import {
   UploadPartCommand,
 } from '@aws-sdk/client-s3';
 import { createS3Store } from '../../runtime/adapters/s3/s3-store.ts';
-import { StoreFault, type StoreFaultReason, storeFaults } from '../../runtime/ports/snapshot-store.ts';
+import { StoreError, type StoreErrorReason, storeFaults } from '../../runtime/ports/snapshot-store.ts';
 import { eventually, notYet } from '../e2e/eventually.ts';
 import { type Asked, type Fault, faultProxy, type Operation } from './s3-fault-proxy.ts';
 import { s3Server } from './s3-process.ts';
@@ -70,7 +70,7 @@ const thereIs = async (key: string) => {
 };
 
 describe('an upload with faults', () => {
-  const failing: readonly (readonly [string, Operation, Fault, StoreFaultReason])[] = [
+  const failing: readonly (readonly [string, Operation, Fault, StoreErrorReason])[] = [
     ['503 for every part', 'UploadPart', { answer: 503, code: 'SlowDown' }, 'Unavailable'],
     ['500 for every part', 'UploadPart', { answer: 500, code: 'InternalError' }, 'Unavailable'],
     ['429 for every part', 'UploadPart', { answer: 429, code: 'TooManyRequests' }, 'Unavailable'],
@@ -93,12 +93,12 @@ describe('an upload with faults', () => {
   for (const [what, operation, fault, reason] of failing) {
     test(`${what}: it fails with ${reason}, says what to do, and leaves neither object nor parts`, async () => {
       proxy.rule = always(operation, fault);
-      const { key, fault: seen } = await stored(large);
+      const { key, fault: observed } = await stored(large);
       proxy.rule = () => undefined;
-      assert.ok(seen instanceof StoreFault, String(seen));
-      assert.equal(seen.reason, reason, seen.message);
-      assert.ok(seen.message.endsWith(storeFaults[reason]), seen.message);
-      assert.ok(!seen.message.includes('only-for-tests'), 'the message has no secret');
+      assert.ok(observed instanceof StoreError, String(observed));
+      assert.equal(observed.reason, reason, observed.message);
+      assert.ok(observed.message.endsWith(storeFaults[reason]), observed.message);
+      assert.ok(!observed.message.includes('only-for-tests'), 'the message has no secret');
       assert.deepEqual(await thereIs(key), { whole: false, parts: 0 });
     });
   }
@@ -165,7 +165,7 @@ describe('an upload with faults', () => {
     };
     const began = performance.now();
     const { key, fault } = await stored(large, { silenceMs: 600_000 }, ending.signal);
-    assert.ok(fault instanceof Error && !(fault instanceof StoreFault), String(fault));
+    assert.ok(fault instanceof Error && !(fault instanceof StoreError), String(fault));
     assert.ok(performance.now() - began < 20_000, 'the upload ends within the grace period of a Pod');
     proxy.rule = () => undefined;
     assert.deepEqual(await thereIs(key), { whole: false, parts: 0 });
@@ -209,7 +209,7 @@ test('an upload ends an older upload of the same object that still runs, and onl
   // Some servers answer that the upload no longer exists, others close the connection.
   const failed = assert.rejects(
     lost,
-    (error) => error instanceof StoreFault && ['Unavailable', 'Unreachable'].includes(error.reason),
+    (error) => error instanceof StoreError && ['Unavailable', 'Unreachable'].includes(error.reason),
   );
   await eventually('its upload is there', async () => {
     if ((await thereIs(key)).parts === 0) notYet('not yet');
@@ -248,7 +248,7 @@ describe('a download with faults', () => {
       operation === 'GetObject' ? (sent++ === 0 ? { cutAnswerAfter: MIB } : { cutAnswerAfter: 0 }) : undefined;
     await assert.rejects(
       readAll({ maxAttempts: 1 }),
-      (error) => error instanceof StoreFault && error.reason === 'Unreachable',
+      (error) => error instanceof StoreError && error.reason === 'Unreachable',
     );
   });
 
@@ -263,7 +263,7 @@ describe('a download with faults', () => {
           received += bytes.length;
         }
       },
-      (error) => error instanceof StoreFault && error.reason === 'Refused',
+      (error) => error instanceof StoreError && error.reason === 'Refused',
     );
     store.close();
     other.close();

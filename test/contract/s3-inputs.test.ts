@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, describe, test } from 'node:test';
 import { createS3Store, type S3Destination } from '../../runtime/adapters/s3/s3-store.ts';
-import { StoreFault } from '../../runtime/ports/snapshot-store.ts';
+import { StoreError } from '../../runtime/ports/snapshot-store.ts';
 import { s3Server } from './s3-process.ts';
 
 const server = await s3Server();
@@ -21,7 +21,7 @@ const said = async (wrong: Partial<S3Destination>, act: 'find' | 'put'): Promise
     await (act === 'find' ? store.find('a.db') : store.put('a.db', body(), { owner: 'u' }));
     return 'no fault';
   } catch (error) {
-    assert.ok(error instanceof StoreFault, String(error));
+    assert.ok(error instanceof StoreError, String(error));
     assert.ok(!error.message.includes(to.credentials?.secretAccessKey ?? '-'), 'no secret in the message');
     return error.message;
   } finally {

@@ -14,7 +14,7 @@ import { createS3Store, type S3Destination } from '../../runtime/adapters/s3/s3-
 import type { FetchOrder } from '../../runtime/agent/fetch-snapshot.ts';
 import { RESTORE_ORDER } from '../../runtime/core/restore/seeding.ts';
 import { WITHOUT_NODE_IDENTITY } from '../../runtime/core/store/s3.ts';
-import { StoreFault } from '../../runtime/ports/snapshot-store.ts';
+import { StoreError } from '../../runtime/ports/snapshot-store.ts';
 import { bundle, programs } from '../../scripts/release/bundle.ts';
 
 const folder = await mkdtemp(join(tmpdir(), 's3-options-'));
@@ -33,11 +33,11 @@ type Seen = {
  */
 const recorder = async (
   serve: (listener: RequestListener) => Server = createServer,
-): Promise<{ port: number; seen: Seen[] }> => {
-  const seen: Seen[] = [];
+): Promise<{ port: number; observed: Seen[] }> => {
+  const observed: Seen[] = [];
   const server = serve(async (request, response) => {
     const body = Buffer.concat(await Array.fromAsync(request as AsyncIterable<Buffer>)).toString();
-    seen.push({ method: request.method ?? '', url: request.url ?? '', headers: request.headers, body });
+    observed.push({ method: request.method ?? '', url: request.url ?? '', headers: request.headers, body });
     if (request.method === 'POST') {
       response.setHeader('content-type', 'text/xml');
       response.end(
@@ -53,21 +53,21 @@ const recorder = async (
   }).listen(0, '127.0.0.1');
   await once(server, 'listening');
   after(() => server.close());
-  return { port: (server.address() as AddressInfo).port, seen };
+  return { port: (server.address() as AddressInfo).port, observed };
 };
 
 const credentials = { accessKeyId: 'KEY', secretAccessKey: 'secret' };
 
 /** Stores an object of two bytes, and returns the request that did it. */
 const storing = async (option: Partial<S3Destination>): Promise<Seen> => {
-  const { port, seen } = await recorder();
+  const { port, observed } = await recorder();
   const store = createS3Store({ endpoint: `http://127.0.0.1:${port}`, bucket: 'etcd', credentials, ...option });
   async function* body(): AsyncGenerator<Uint8Array> {
     yield Buffer.from('hi');
   }
   await store.put('a/b.db', body(), { owner: 'u' });
   store.close();
-  const put = seen.find(({ method }) => method === 'PUT');
+  const put = observed.find(({ method }) => method === 'PUT');
   assert.ok(put !== undefined);
   return put;
 };
@@ -94,7 +94,7 @@ describe('an option of a bucket', () => {
     );
     await assert.rejects(
       store.find('a'),
-      (error) => error instanceof StoreFault && /etcd\.s3\.invalid/.test(error.message),
+      (error) => error instanceof StoreError && /etcd\.s3\.invalid/.test(error.message),
     );
     store.close();
   });
@@ -135,15 +135,15 @@ describe('the agent of the image', () => {
   };
 
   test('signs with the key from its environment, and sends the session token of a temporary key', async () => {
-    const { port, seen } = await recorder();
+    const { port, observed } = await recorder();
     const keys = { AWS_ACCESS_KEY_ID: 'TEMPORARY', AWS_SECRET_ACCESS_KEY: 's', AWS_SESSION_TOKEN: 'the-session' };
     assert.match(await fetching(`http://127.0.0.1:${port}`, keys), /NotFound/);
-    assert.match(seen[0]?.headers.authorization ?? '', /Credential=TEMPORARY/);
-    assert.equal(seen[0]?.headers['x-amz-security-token'], 'the-session');
+    assert.match(observed[0]?.headers.authorization ?? '', /Credential=TEMPORARY/);
+    assert.equal(observed[0]?.headers['x-amz-security-token'], 'the-session');
   });
 
   test('exchanges the token of its service account for a key, if the platform has given it such a token', async () => {
-    const { port, seen } = await recorder();
+    const { port, observed } = await recorder();
     const token = join(folder, 'token');
     await writeFile(token, 'token-of-the-pod');
     const said = await fetching(`http://127.0.0.1:${port}`, {
@@ -153,38 +153,38 @@ describe('the agent of the image', () => {
       AWS_REGION: 'us-east-1',
     });
     assert.match(said, /NotFound/);
-    const asked = seen.filter(({ method }) => method !== 'POST');
+    const asked = observed.filter(({ method }) => method !== 'POST');
     assert.match(asked[0]?.headers.authorization ?? said, /Credential=ASSUMED/);
     assert.equal(asked[0]?.headers['x-amz-security-token'], 'session-of-the-role');
   });
 
   test('without a key, says what to do, and asks neither the store nor the node', async () => {
-    const { port, seen } = await recorder();
+    const { port, observed } = await recorder();
     const server = `http://127.0.0.1:${port}`;
     const said = await fetching(server, { AWS_EC2_METADATA_SERVICE_ENDPOINT: server });
     assert.match(said, /AccessDenied: .*there are no credentials.*credentialsSecretRef.*serviceAccountName/);
-    assert.deepEqual(seen, []);
+    assert.deepEqual(observed, []);
   });
 
   test('takes no key from a configuration file', async () => {
-    const { port, seen } = await recorder();
+    const { port, observed } = await recorder();
     await mkdir(join(folder, '.aws'));
     await writeFile(join(folder, '.aws/credentials'), '[default]\naws_access_key_id=NODE\naws_secret_access_key=s\n');
     assert.match(await fetching(`http://127.0.0.1:${port}`, { HOME: folder }), /there are no credentials/);
-    assert.deepEqual(seen, []);
+    assert.deepEqual(observed, []);
   });
 
   test('trusts the server only if it was given the CA of its certificate, which may be an intermediate CA', async () => {
     const root = issue({ subject: 'company', authority: true });
     const issuer = issue({ subject: 'store authority', issuer: root, authority: true });
     const server = issue({ subject: 'store', issuer, usages: [SERVER_AUTH], dnsNames: ['localhost'] });
-    const { port, seen } = await recorder((listener) =>
+    const { port, observed } = await recorder((listener) =>
       createTlsServer({ cert: server.certificate, key: server.key }, listener),
     );
     const keys = { AWS_ACCESS_KEY_ID: 'KEY', AWS_SECRET_ACCESS_KEY: 's' };
     const endpoint = `https://localhost:${port}`;
     assert.match(await fetching(endpoint, keys), /Unreachable/);
-    assert.deepEqual(seen, []);
+    assert.deepEqual(observed, []);
     const ca = join(folder, 'ca.crt');
     await writeFile(ca, issuer.certificate);
     assert.match(await fetching(endpoint, { ...keys, NODE_EXTRA_CA_CERTS: ca }), /NotFound/);

@@ -16,7 +16,7 @@ import { createEtcdClients } from '../../runtime/adapters/etcd/clients.ts';
 import { etcdConfigFile } from '../../runtime/core/pods/etcd-config.ts';
 import { AGENT, REVISION_BUMP, seedPod, seedReport } from '../../runtime/core/restore/seeding.ts';
 import { DEFAULT_INSTALLATION } from '../../runtime/core/store/installation.ts';
-import { EtcdFault } from '../../runtime/ports/etcd.ts';
+import { EtcdError } from '../../runtime/ports/etcd.ts';
 import { memberEtcdVersions } from '../../scripts/lib/versions.ts';
 import { freePorts } from '../free-ports.ts';
 import { EtcdWorkbench, etcdBinary } from './etcd-process.ts';
@@ -164,7 +164,7 @@ for (const version of memberEtcdVersions) {
       assert.equal(Buffer.from((await client.get(`key-${i}`))?.value ?? '').toString(), `value-${i}`);
     }
     // The old revisions are compacted. So a watch of the API server gets an error, and the API server reads everything again.
-    await assert.rejects(client.hashKv(last), (error) => error instanceof EtcdFault && error.reason === 'Compacted');
+    await assert.rejects(client.hashKv(last), (error) => error instanceof EtcdError && error.reason === 'Compacted');
     clients.close();
   });
 }

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { createHash, randomBytes } from 'node:crypto';
 import { describe, test } from 'node:test';
-import { type SnapshotStore, StoreFault, type StoreFaultReason } from '../../runtime/ports/snapshot-store.ts';
+import { type SnapshotStore, StoreError, type StoreErrorReason } from '../../runtime/ports/snapshot-store.ts';
 
 const MIB = 1024 * 1024;
 
@@ -16,8 +16,8 @@ const digest = async (bytes: AsyncIterable<Uint8Array>): Promise<string> => {
   return hash.digest('hex');
 };
 
-const fails = (work: Promise<unknown>, reason: StoreFaultReason): Promise<void> =>
-  assert.rejects(work, (error) => error instanceof StoreFault && error.reason === reason);
+const fails = (work: Promise<unknown>, reason: StoreErrorReason): Promise<void> =>
+  assert.rejects(work, (error) => error instanceof StoreError && error.reason === reason);
 
 export const storeContract = (name: string, open: () => Promise<SnapshotStore>): void => {
   describe(`snapshot store: ${name}`, () => {

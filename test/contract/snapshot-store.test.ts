@@ -7,7 +7,7 @@ import { CreateBucketCommand, S3Client } from '@aws-sdk/client-s3';
 import { createFileStore } from '../../runtime/adapters/files/file-store.ts';
 import { createS3Store, type S3Destination } from '../../runtime/adapters/s3/s3-store.ts';
 import { partBytes } from '../../runtime/adapters/s3/upload.ts';
-import { StoreFault } from '../../runtime/ports/snapshot-store.ts';
+import { StoreError } from '../../runtime/ports/snapshot-store.ts';
 import { connect } from '../cluster/cluster.ts';
 import { storeContract } from './snapshot-store.contract.ts';
 
@@ -37,7 +37,7 @@ describe('S3', () => {
       await store.put('reasons/x', body(), { owner: 'a' });
       return 'stored';
     } catch (error) {
-      assert.ok(error instanceof StoreFault, String(error));
+      assert.ok(error instanceof StoreError, String(error));
       assert.ok(!error.message.includes(s3.secretKey), 'no secret in the message');
       return error.reason;
     } finally {

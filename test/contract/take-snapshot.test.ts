@@ -11,7 +11,7 @@ import { createFileStore } from '../../runtime/adapters/files/file-store.ts';
 import { snapshotKey } from '../../runtime/agent/snapshot-keys.ts';
 import { readManifest, takeSnapshot } from '../../runtime/agent/take-snapshot.ts';
 import { manifestKey } from '../../runtime/core/store/manifest.ts';
-import { StoreFault } from '../../runtime/ports/snapshot-store.ts';
+import { StoreError } from '../../runtime/ports/snapshot-store.ts';
 import { ensureEtcd } from '../../scripts/lib/builds.ts';
 import { memberEtcdVersions } from '../../scripts/lib/versions.ts';
 import { realEtcd } from './etcd-real.ts';
@@ -66,7 +66,7 @@ for (const version of memberEtcdVersions) {
 
         await assert.rejects(
           takeSnapshot({ ...order, snapshot: { name: 'first', uid: '11111111-bbbb' } }, tools),
-          (error) => error instanceof StoreFault && error.reason === 'TakenByOther',
+          (error) => error instanceof StoreError && error.reason === 'TakenByOther',
           'another snapshot never overwrites this one',
         );
         // An encrypted snapshot has no readable key in the store. Our command `decrypt` makes a file that etcdutl can restore.

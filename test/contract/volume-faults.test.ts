@@ -10,7 +10,7 @@ import { promisify } from 'node:util';
 import { createFileStore } from '../../runtime/adapters/files/file-store.ts';
 import { createS3Store } from '../../runtime/adapters/s3/s3-store.ts';
 import { fetchSnapshot, Unrestorable } from '../../runtime/agent/fetch-snapshot.ts';
-import { StoreFault, type StoreFaultReason, storeFaults } from '../../runtime/ports/snapshot-store.ts';
+import { StoreError, type StoreErrorReason, storeFaults } from '../../runtime/ports/snapshot-store.ts';
 import { s3Server } from './s3-process.ts';
 
 const run = promisify(execFile);
@@ -36,8 +36,8 @@ const database = (bytes: number): Buffer => {
 async function* inChunks(bytes: Uint8Array): AsyncGenerator<Uint8Array> {
   for (let at = 0; at < bytes.length; at += MIB) yield bytes.subarray(at, at + MIB);
 }
-const because = (reason: StoreFaultReason) => (error: unknown) => {
-  assert.ok(error instanceof StoreFault, String(error));
+const because = (reason: StoreErrorReason) => (error: unknown) => {
+  assert.ok(error instanceof StoreError, String(error));
   assert.equal(error.reason, reason, error.message);
   assert.ok(error.message.endsWith(storeFaults[reason]), error.message);
   return true;
@@ -97,7 +97,7 @@ test('an upload to an S3 server with a full disk fails in time and leaves neithe
   const store = createS3Store(destination, { maxAttempts: 2, silenceMs: 10_000 });
   await assert.rejects(
     store.put('n/c/one.db', inChunks(database(30 * MIB)), { owner: 'a' }),
-    (error) => error instanceof StoreFault && ['Full', 'Unavailable'].includes(error.reason),
+    (error) => error instanceof StoreError && ['Full', 'Unavailable'].includes(error.reason),
   );
   assert.deepEqual(await s3.contents('small'), { keys: [], uploads: [] });
   await store.put('n/c/two.db', inChunks(database(2 * MIB)), { owner: 'b' });

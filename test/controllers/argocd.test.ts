@@ -8,30 +8,30 @@ import { type Health, healthOf, type Live } from '../../deploy/argocd/health.fix
 import { plan } from '../../runtime/core/plan.ts';
 import { memberReport } from '../../runtime/core/report/member-report.ts';
 import { fc } from '../property.ts';
+import { parseObserved } from '../scenarios/notation.ts';
 import { pictures } from '../scenarios/pictures.ts';
-import { observed } from '../scenarios/world.ts';
 import { openStage, type Stage } from './stage.ts';
 
 /** Lets a story happen. Returns each health of the claim that a person could have seen meanwhile. */
 const seenDuring = async (stage: Stage, play: () => Promise<void>): Promise<string[]> => {
-  const seen: string[] = [];
+  const observed: string[] = [];
   let watching = true;
   stage.store.onChange(({ object }) => {
     if (!watching || object.kind !== 'EtcdCluster') return;
     const { status } = healthOf(object as Live);
-    if (seen.at(-1) !== status) seen.push(status);
+    if (observed.at(-1) !== status) observed.push(status);
   });
   await play();
   watching = false;
-  return seen;
+  return observed;
 };
 
-const healthIn = ({ claim }: Stage): Health => {
-  assert.ok(claim !== undefined);
-  return healthOf(claim as Live);
+const healthIn = ({ etcdCluster }: Stage): Health => {
+  assert.ok(etcdCluster !== undefined);
+  return healthOf(etcdCluster as Live);
 };
 
-const formed = async (spec: Record<string, unknown> = {}): Promise<Stage> => {
+const bootstrapped = async (spec: Record<string, unknown> = {}): Promise<Stage> => {
   const stage = openStage();
   stage.apply(spec);
   await stage.settled();
@@ -41,27 +41,27 @@ const formed = async (spec: Record<string, unknown> = {}): Promise<Stage> => {
 describe('Argo CD shows', () => {
   test('a new cluster as Progressing until all its members serve', async () => {
     const stage = openStage();
-    const seen = await seenDuring(stage, () => {
+    const observed = await seenDuring(stage, () => {
       stage.apply({});
       return stage.settled();
     });
-    assert.deepEqual(seen, ['Progressing', 'Healthy']);
+    assert.deepEqual(observed, ['Progressing', 'Healthy']);
     for (const object of [stage.quorum, ...stage.members]) assert.equal(healthOf(object as Live).status, 'Healthy');
     stage.close();
   });
 
   test('a cluster that grows as Progressing from the commit to the last new member', async () => {
-    const stage = await formed();
-    const seen = await seenDuring(stage, () => {
+    const stage = await bootstrapped();
+    const observed = await seenDuring(stage, () => {
       stage.edit({ replicas: 5 });
       return stage.settled();
     });
-    assert.deepEqual(seen, ['Progressing', 'Healthy']);
+    assert.deepEqual(observed, ['Progressing', 'Healthy']);
     stage.close();
   });
 
   test('a paused cluster as Suspended', async () => {
-    const stage = await formed();
+    const stage = await bootstrapped();
     stage.edit({ replicas: 0 });
     await stage.until((now) => healthIn(now).status === 'Suspended', 'it is paused');
     for (const object of [stage.quorum, ...stage.members]) assert.equal(healthOf(object as Live).status, 'Suspended');
@@ -69,7 +69,7 @@ describe('Argo CD shows', () => {
   });
 
   test('lost nodes as Degraded, and without a quorum how the cluster can continue', async () => {
-    const stage = await formed();
+    const stage = await bootstrapped();
     stage.kubelet.loseNode('node-1');
     await stage.until((now) => healthIn(now).status === 'Degraded', 'one node is lost');
     assert.match(healthIn(stage).message, /^demo-1: node node-1/);
@@ -85,15 +85,15 @@ describe('Argo CD shows', () => {
   });
 
   test('a refused version as Degraded, and the commit that corrects it as Healthy in the end', async () => {
-    const stage = await formed();
+    const stage = await bootstrapped();
     stage.edit({ version: '3.4.0' });
     await stage.until((now) => healthIn(now).status === 'Degraded', 'the version is refused');
     assert.match(healthIn(stage).message, /set version to 3\.5\.x or stay at 3\.6\.x/);
-    const seen = await seenDuring(stage, async () => {
+    const observed = await seenDuring(stage, async () => {
       stage.edit({ version: '3.6.16' });
       await stage.until((now) => healthIn(now).status === 'Healthy', 'it is corrected');
     });
-    assert.deepEqual([seen[0], seen.at(-1)], ['Progressing', 'Healthy']);
+    assert.deepEqual([observed[0], observed.at(-1)], ['Progressing', 'Healthy']);
     stage.close();
   });
 
@@ -125,9 +125,9 @@ describe('Argo CD shows', () => {
     const found = { true: 0, false: 0 };
     fc.assert(
       fc.property(pictures, (picture) => {
-        const { situation } = plan(observed(picture));
-        for (const slot of situation.slots) {
-          const { reason, message, trouble } = memberReport(situation, slot);
+        const { clusterState } = plan(parseObserved(picture));
+        for (const slot of clusterState.slots) {
+          const { reason, message, trouble } = memberReport(clusterState, slot);
           const ready = { type: 'Ready', status: slot.serving ? 'True' : 'False', reason, message };
           const health = healthOf({ kind: 'EtcdMember', metadata: {}, status: { conditions: [ready] } });
           assert.equal(

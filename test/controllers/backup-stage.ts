@@ -9,10 +9,14 @@ import type { EtcdSnapshotSchedule, EtcdSnapshotScheduleSpec } from '../../api/g
 import { ANNOTATIONS, API_VERSION, LABELS, MEMBER_FINALIZER, ROLE_VOTER } from '../../api/names.ts';
 import { timesOf } from '../../runtime/adapters/calendar.ts';
 import { type Cache, clusterKey } from '../../runtime/controllers/context.ts';
-import { type LastSnapshotWorld, passOverClaim } from '../../runtime/controllers/snapshots/last-snapshots.ts';
-import { passOverSchedule, type ScheduleWorld, scheduleKind } from '../../runtime/controllers/snapshots/schedules.ts';
+import { type LastSnapshotContext, reconcileCluster } from '../../runtime/controllers/snapshots/last-snapshots.ts';
+import {
+  reconcileSchedule,
+  type ScheduleContext,
+  scheduleKind,
+} from '../../runtime/controllers/snapshots/schedules.ts';
 import { snapshotKind } from '../../runtime/controllers/snapshots/snapshot-jobs.ts';
-import { passOverSnapshot } from '../../runtime/controllers/snapshots/snapshots.ts';
+import { reconcileSnapshot } from '../../runtime/controllers/snapshots/snapshots.ts';
 import { SNAPSHOT_OF_LABEL } from '../../runtime/core/snapshots/agent-job.ts';
 import type { ProofReport } from '../../runtime/core/snapshots/proof-plan.ts';
 import type { AgentReport } from '../../runtime/core/snapshots/snapshot-plan.ts';
@@ -74,18 +78,18 @@ export const openStage = (start: string) => {
 
   const byLabel = ({ metadata }: Stored<KubeObject>) => metadata.labels?.[LABELS.cluster];
   const referred = ({ spec }: Stored<EtcdSnapshot> | Stored<EtcdSnapshotSchedule>) => spec.clusterRef.name;
-  const world: ScheduleWorld & LastSnapshotWorld = {
+  const ctx: ScheduleContext & LastSnapshotContext = {
     kube,
     secrets: { get: () => ({ is: 'absent' }), keep: () => undefined },
-    clock: { now: () => now } as ScheduleWorld['clock'],
+    clock: { now: () => now } as ScheduleContext['clock'],
     log: { debug: () => {}, info: () => {}, warn: () => {}, error: () => {} },
     announce: ({ kind, name }, { reason }) => {
       events.push(`${kind} ${name} ${reason}`);
     },
     caches: {
       claims: cache(resources.etcdclusters, ({ metadata }) => metadata.name),
-      quorums: cache(resources.etcdquorums as never, byLabel) as ScheduleWorld['caches']['quorums'],
-      members: cache(resources.etcdmembers as never, byLabel) as ScheduleWorld['caches']['members'],
+      quorums: cache(resources.etcdquorums as never, byLabel) as ScheduleContext['caches']['quorums'],
+      members: cache(resources.etcdmembers as never, byLabel) as ScheduleContext['caches']['members'],
       pods: cache(resources.pods, byLabel),
       jobs: cache(resources.jobs, ({ metadata }) => metadata.labels?.[SNAPSHOT_OF_LABEL]),
       snapshots: cache(snapshotKind, referred),
@@ -169,9 +173,9 @@ export const openStage = (start: string) => {
   };
 
   const kinds = [
-    [resources.etcdclusters, passOverClaim],
-    [scheduleKind, passOverSchedule],
-    [snapshotKind, passOverSnapshot],
+    [resources.etcdclusters, reconcileCluster],
+    [scheduleKind, reconcileSchedule],
+    [snapshotKind, reconcileSnapshot],
   ] as const;
   const due = new Map<string, number>();
   /** Runs passes, as the queues of the runtime do, until no object has changed and none is due. */
@@ -186,7 +190,7 @@ export const openStage = (start: string) => {
           due.delete(key);
           worked = true;
           try {
-            const again = await pass(world, NAMESPACE, metadata.name, new AbortController().signal);
+            const again = await pass(ctx, NAMESPACE, metadata.name, new AbortController().signal);
             if (again !== undefined) due.set(key, now + Math.max(1, again));
           } catch (error) {
             if (!(error instanceof Died)) throw error;
@@ -206,7 +210,7 @@ export const openStage = (start: string) => {
   };
 
   /** Makes an EtcdCluster with its data in memory, which controls the schedule. */
-  const claim = (): void => {
+  const etcdCluster = (): void => {
     const metadata = { name: CLUSTER, namespace: NAMESPACE };
     const owner = { apiVersion: API_VERSION, kind: 'EtcdCluster', metadata, spec: { version: '3.6.16' } };
     const { uid } = store.put(resources.etcdclusters, owner).metadata;
@@ -230,7 +234,7 @@ export const openStage = (start: string) => {
   };
 
   return {
-    claim,
+    etcdCluster,
     /** Deletes the EtcdCluster. */
     remove: (propagationPolicy: 'Background' | 'Foreground' | 'Orphan' = 'Background') => {
       store.delete({ resource: resources.etcdclusters, namespace: NAMESPACE, name: CLUSTER }, { propagationPolicy });
@@ -257,7 +261,7 @@ export const openStage = (start: string) => {
     writes,
     events,
     outcome,
-    world,
+    ctx,
     serves,
     kill: (at: number, how: 'before' | 'after') => {
       death = { at, how };

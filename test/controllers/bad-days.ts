@@ -3,15 +3,15 @@
  * runtime dies, and a person changes the size again and again. Then the faults end, and the cluster must be as if there had been none.
  */
 import assert from 'node:assert/strict';
-import { EtcdFault, type EtcdFaultReason } from '../../runtime/ports/etcd.ts';
-import { KubeFault, type KubeFaultReason, resources } from '../../runtime/ports/kube.ts';
+import { EtcdError, type EtcdErrorReason } from '../../runtime/ports/etcd.ts';
+import { KubeError, type KubeErrorReason, resources } from '../../runtime/ports/kube.ts';
 import type { Cases } from '../apart.ts';
 import { randomFrom } from '../random.ts';
 import { assertSound, type Ending, endingOf } from './ending.ts';
 import { type Between, openStage, type Stage } from './stage.ts';
 
-const kubeFaults: readonly KubeFaultReason[] = ['Unavailable', 'Timeout', 'TooManyRequests', 'Conflict', 'Malformed'];
-const etcdFaults: readonly EtcdFaultReason[] = ['Timeout', 'ServerTimeout', 'LeaderChanged', 'Unavailable'];
+const kubeFaults: readonly KubeErrorReason[] = ['Unavailable', 'Timeout', 'TooManyRequests', 'Conflict', 'Malformed'];
+const etcdFaults: readonly EtcdErrorReason[] = ['Timeout', 'ServerTimeout', 'LeaderChanged', 'Unavailable'];
 
 /** Lets this share of the calls fail. Half of the failed calls take effect nevertheless. */
 const failing =
@@ -22,8 +22,8 @@ const failing =
     if (lost) await happen();
     const one = <T>(from: readonly T[]): T => from[Math.floor(random() * from.length)] as T;
     const what = `${call.what}: as the test asked${lost ? ', after it took effect' : ''}`;
-    if (call.what.includes(' ')) throw new KubeFault(lost ? 'Timeout' : one(kubeFaults), what);
-    throw new EtcdFault({
+    if (call.what.includes(' ')) throw new KubeError(lost ? 'Timeout' : one(kubeFaults), what);
+    throw new EtcdError({
       reason: lost ? 'Timeout' : one(etcdFaults),
       operation: call.what,
       url: '',
@@ -61,8 +61,8 @@ const badDay = async (seed: number, spec: Record<string, unknown>, onVolumes: bo
     await stage.oneThing(random);
     if (random() < 0.01) stage.server.hold();
     if (random() < 0.05) stage.server.release();
-    const formed = stage.quorum?.status?.clusterID !== undefined && stage.quorum.status.phase === 'Running';
-    if (formed && !written) {
+    const bootstrapped = stage.quorum?.status?.clusterID !== undefined && stage.quorum.status.phase === 'Running';
+    if (bootstrapped && !written) {
       await stage.put('canary', String(seed)).then(
         () => {
           written = true;

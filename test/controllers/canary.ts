@@ -4,16 +4,16 @@ import { assertSound } from './ending.ts';
 import { openStage, type Stage } from './stage.ts';
 
 /** Applies a claim, waits until its cluster serves, and writes the key. */
-export const formed = async (stage: Stage, spec: Record<string, unknown> = {}): Promise<void> => {
+export const bootstrapped = async (stage: Stage, spec: Record<string, unknown> = {}): Promise<void> => {
   stage.apply(spec);
   await stage.settled();
   await stage.put('canary', 'alive');
 };
 
-export const formedWith =
+export const bootstrappedWith =
   (spec: Record<string, unknown> = {}) =>
   (stage: Stage): Promise<void> =>
-    formed(stage, spec);
+    bootstrapped(stage, spec);
 
 export const canaryLives = async (stage: Stage): Promise<void> => {
   assert.equal(await stage.read('canary'), 'alive', 'what was written is still there');
@@ -26,7 +26,7 @@ export const withCluster =
     const stage = openStage();
     try {
       prepare?.(stage);
-      await formed(stage, spec);
+      await bootstrapped(stage, spec);
       await test(stage);
       assertSound(stage);
     } finally {

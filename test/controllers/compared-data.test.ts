@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { resources } from '../../runtime/ports/kube.ts';
-import { formed } from './canary.ts';
+import { bootstrapped } from './canary.ts';
 import { type Between, CLUSTER, openStage, type Stage } from './stage.ts';
 
 /** Lets members report a database of this size. With `differ`, each gives another hash and another number of keys. */
@@ -18,7 +18,7 @@ const answering = (dbSizeInUse: bigint, differ: boolean, calls: string[]): Betwe
 
 /** Returns the name of the survivor's old volume. */
 const recover = async (stage: Stage, between: Between): Promise<string> => {
-  await formed(stage, {});
+  await bootstrapped(stage, {});
   const [survivor = '', ...lost] = [0, 1, 2].map((ordinal) => stage.podOf(ordinal).metadata.name);
   stage.away(1_000);
   for (const name of lost) {

@@ -2,15 +2,15 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { ANNOTATIONS } from '../../api/names.ts';
-import { runAs } from '../../kubectl/commands/person.fixture.ts';
 import { recover } from '../../kubectl/commands/recover/command.ts';
+import { runAs } from '../../kubectl/commands/user.fixture.ts';
 import { resources } from '../../runtime/ports/kube.ts';
 import type { Obj } from '../fakes/fake-kube-store.ts';
-import { authOn, password } from './auth-stories.ts';
+import { authOn, password } from './auth-scenarios.ts';
 import { canaryLives, withCluster } from './canary.ts';
 import { CLUSTER, NAMESPACE, type Stage } from './stage.ts';
+import { condition } from './tls-scenarios.ts';
 import { both, bringCertificates } from './tls-secrets.ts';
-import { condition } from './tls-stories.ts';
 
 const noteOn = (stage: Stage, name: string, namespace: string | undefined): void =>
   stage.change(resources.persistentvolumeclaims, name, ({ metadata: { annotations = {} } }) => {
@@ -20,7 +20,7 @@ const noteOn = (stage: Stage, name: string, namespace: string | undefined): void
 
 /** Leaves what a backup tool restores: the volumes, the EtcdCluster without UID and status, and perhaps the Pods. */
 const restoreAsCopy = async (stage: Stage, withPods = false): Promise<void> => {
-  const { claim, pods, volumes, members } = stage;
+  const { etcdCluster, pods, volumes, members } = stage;
   stage.away(10_000);
   for (const { metadata } of volumes) noteOn(stage, metadata.name, 'production');
   const gone = [
@@ -38,7 +38,7 @@ const restoreAsCopy = async (stage: Stage, withPods = false): Promise<void> => {
     const pod = { metadata: { name, namespace, labels, annotations }, spec: { ...spec, nodeName: undefined } };
     stage.store.create(resources.pods, JSON.parse(JSON.stringify(pod)) as Obj, 'backup');
   }
-  stage.apply(JSON.parse(JSON.stringify({ ...claim?.spec, crossplane: undefined })));
+  stage.apply(JSON.parse(JSON.stringify({ ...etcdCluster?.spec, crossplane: undefined })));
   await stage.until((now) => /recovery: \{/.test(condition(now, 'Stalled')?.message ?? ''), 'a recovery is offered');
   assert.equal(condition(stage, 'Stalled')?.reason, 'VolumeCopied');
 };

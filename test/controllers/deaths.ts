@@ -1,7 +1,7 @@
 /** Plays a story in which the runtime's process dies at some of its writes, and a new process continues. */
 import assert from 'node:assert/strict';
 import { assertSound, type Ending, endingOf } from './ending.ts';
-import type { Story } from './scenario.ts';
+import type { Scenario } from './scenario.ts';
 import { openStage, type Stage } from './stage.ts';
 
 /**
@@ -31,14 +31,14 @@ export type Played = {
 /**
  * Plays the story once. The runtime dies at as many of `deaths` as it reaches. Rejects if the story does not end as it should.
  */
-export const playStory = async (story: Story, deaths: ReadonlySet<Death> = new Set()): Promise<Played> => {
+export const runScenario = async (scenario: Scenario, deaths: ReadonlySet<Death> = new Set()): Promise<Played> => {
   const stage = openStage();
   const died: Death[] = [];
   try {
-    await story.before?.(stage);
+    await scenario.before?.(stage);
     const writes = watchWrites(stage, deaths, died);
-    await story.play(stage);
-    await story.ends?.(stage);
+    await scenario.play(stage);
+    await scenario.ends?.(stage);
     stage.close();
     assertSound(stage);
     assert.deepEqual(stage.thrown, [], 'no pass throws an error');

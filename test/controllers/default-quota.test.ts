@@ -4,7 +4,7 @@ import { describe, test } from 'node:test';
 import type { Pod } from 'kubernetes-types/core/v1.js';
 import { ANNOTATIONS, SEED_ENDING } from '../../api/names.ts';
 import { resources } from '../../runtime/ports/kube.ts';
-import { canaryLives, formed } from './canary.ts';
+import { bootstrapped, canaryLives } from './canary.ts';
 import { CLUSTER, openStage, type Stage } from './stage.ts';
 
 const MIB = 1 << 20;
@@ -37,7 +37,7 @@ const delayCrossplane = async (stage: Stage, isTime: () => boolean): Promise<voi
 const onStage = (play: (stage: Stage) => Promise<void>) => async (): Promise<void> => {
   const stage = openStage();
   try {
-    await formed(stage);
+    await bootstrapped(stage);
     await play(stage);
     await canaryLives(stage);
   } finally {
@@ -60,7 +60,10 @@ describe('a derived quota', () => {
     'is lifted before members start on retained volumes',
     onStage(async (stage) => {
       stage.remove(resources.etcdclusters, CLUSTER);
-      await stage.until(({ claim, members, pods }) => !claim && members.length + pods.length === 0, 'it is deleted');
+      await stage.until(
+        ({ etcdCluster, members, pods }) => !etcdCluster && members.length + pods.length === 0,
+        'it is deleted',
+      );
       const quotas = watchQuotas(stage);
       stage.apply({});
       await delayCrossplane(stage, () => stage.quorum?.status?.returning !== undefined);
@@ -112,13 +115,13 @@ describe('a derived quota', () => {
 test('a requested restart that cannot be carried out is withdrawn by removing the annotation', async () => {
   const stage = openStage();
   try {
-    await formed(stage, { replicas: 1, storage: { medium: 'Memory' } });
+    await bootstrapped(stage, { replicas: 1, storage: { medium: 'Memory' } });
     const { uid } = stage.podOf(0).metadata;
     const annotate = (annotations: Record<string, string>): void =>
       stage.change(resources.etcdclusters, CLUSTER, ({ metadata }) => Object.assign(metadata, { annotations }));
     annotate({ [ANNOTATIONS.restartedAt]: 'now' });
     await stage.until(
-      ({ claim }) => claim?.status?.conditions?.some(({ reason }) => reason === 'RolloutHeld') === true,
+      ({ etcdCluster }) => etcdCluster?.status?.conditions?.some(({ reason }) => reason === 'RolloutHeld') === true,
       'the rollout is held',
     );
     annotate({});

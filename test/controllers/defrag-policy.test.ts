@@ -7,9 +7,9 @@ import { API_VERSION } from '../../api/names.ts';
 import { timesOf } from '../../runtime/adapters/calendar.ts';
 import { type Cache, clusterKey } from '../../runtime/controllers/context.ts';
 import {
-  type DefragPolicyWorld,
+  type DefragPolicyContext,
   defragPolicyKind,
-  passOverDefragPolicy,
+  reconcileDefragPolicy,
 } from '../../runtime/controllers/defragmentation/policies.ts';
 import { defragKind } from '../../runtime/controllers/defragmentation/status.ts';
 import { type KubeObject, type Resource, resources, type Stored } from '../../runtime/ports/kube.ts';
@@ -33,9 +33,9 @@ const openStage = (spec: EtcdDefragPolicySpec) => {
       list(resource).filter((one) => clusterKey({ namespace: NAMESPACE, name: one.spec.clusterRef.name }) === key),
     observe: () => undefined,
   });
-  const world: DefragPolicyWorld = {
+  const ctx: DefragPolicyContext = {
     kube: kubeInProcess(store).kube,
-    clock: { now: () => now } as DefragPolicyWorld['clock'],
+    clock: { now: () => now } as DefragPolicyContext['clock'],
     announce: () => {},
     caches: { defrags: cache(defragKind), defragPolicies: cache(defragPolicyKind) },
     timesOf,
@@ -59,7 +59,7 @@ const openStage = (spec: EtcdDefragPolicySpec) => {
       carryOut();
       for (let passes = 0; ; passes += 1) {
         assert.ok(passes < 10, 'the passes come to an end');
-        const again = await passOverDefragPolicy(world, NAMESPACE, 'hourly', new AbortController().signal);
+        const again = await reconcileDefragPolicy(ctx, NAMESPACE, 'hourly', new AbortController().signal);
         if (again === undefined || again > 1_000) break;
       }
     }

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { defragKind } from '../../runtime/controllers/defragmentation/status.ts';
-import { askForDefrag } from './defrag-stories.ts';
+import { askForDefrag } from './defrag-scenarios.ts';
 import { openStage } from './stage.ts';
 
 test('a defragmentation waits while enough other clusters are defragmented, and counts as one change for each member', async () => {

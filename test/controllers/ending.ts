@@ -5,7 +5,7 @@ import { resources } from '../../runtime/ports/kube.ts';
 import { CLUSTER, NAMESPACE, type Stage } from './stage.ts';
 
 export type Ending = {
-  readonly claim: unknown;
+  readonly etcdCluster: unknown;
   readonly quorum: unknown;
   readonly members: unknown;
   readonly pods: unknown;
@@ -18,7 +18,7 @@ const said = (conditions: readonly { type: string; status: string; reason: strin
   (conditions ?? []).map(({ type, status, reason }) => `${type}=${status} ${reason}`).toSorted();
 
 export const endingOf = async (stage: Stage): Promise<Ending> => {
-  const { claim, quorum, members, pods, volumes, budget } = stage;
+  const { etcdCluster, quorum, members, pods, volumes, budget } = stage;
   const membership = await stage.membership();
   const clusterID = quorum?.status?.clusterID;
   const names = [...members].map(({ metadata }) => metadata.name).toSorted();
@@ -26,14 +26,14 @@ export const endingOf = async (stage: Stage): Promise<Ending> => {
   const slot = ({ metadata }: { metadata: { labels?: Record<string, string> } }): string =>
     nth(metadata.labels?.[LABELS.member] ?? '');
   return {
-    claim:
-      claim === undefined
+    etcdCluster:
+      etcdCluster === undefined
         ? undefined
         : {
-            deleting: claim.metadata.deletionTimestamp !== undefined,
-            conditions: said(claim.status?.conditions as Parameters<typeof said>[0]),
-            sameID: claim.status?.clusterID === clusterID,
-            members: claim.status?.members,
+            deleting: etcdCluster.metadata.deletionTimestamp !== undefined,
+            conditions: said(etcdCluster.status?.conditions as Parameters<typeof said>[0]),
+            sameID: etcdCluster.status?.clusterID === clusterID,
+            members: etcdCluster.status?.members,
           },
     quorum:
       quorum === undefined
@@ -45,7 +45,7 @@ export const endingOf = async (stage: Stage): Promise<Ending> => {
             voters: quorum.status?.voters?.map(nth),
             learners: quorum.status?.learners?.map(nth),
             operation: quorum.status?.operation,
-            claim: quorum.status?.clusterUID === claim?.metadata.uid,
+            etcdCluster: quorum.status?.clusterUID === etcdCluster?.metadata.uid,
             conditions: said(quorum.status?.conditions),
             refs: (quorum.spec.resourceRefs ?? []).map(({ kind, name }) => `${kind}/${name}`),
           },
@@ -56,7 +56,7 @@ export const endingOf = async (stage: Stage): Promise<Ending> => {
       phase: status?.phase,
       sameID: status?.clusterID === clusterID,
       voter: status?.isVoter,
-      claim: status?.clusterUID === claim?.metadata.uid,
+      etcdCluster: status?.clusterUID === etcdCluster?.metadata.uid,
       // Whether the Pod and the volume that the status names really exist.
       pod: pods.some((pod) => pod.metadata.uid === status?.podUID && pod.metadata.name === status?.podName),
       volume: volumes.some((volume) => volume.metadata.name === status?.pvcName),
@@ -68,7 +68,7 @@ export const endingOf = async (stage: Stage): Promise<Ending> => {
       .map((pod) => ({
         slot: slot(pod),
         role: pod.metadata.labels?.[LABELS.role],
-        owner: pod.metadata.ownerReferences?.map(({ kind, uid }) => `${kind} ${uid === claim?.metadata.uid}`),
+        owner: pod.metadata.ownerReferences?.map(({ kind, uid }) => `${kind} ${uid === etcdCluster?.metadata.uid}`),
         proven:
           pod.metadata.annotations?.[ANNOTATIONS.verifiedContainer] === pod.status?.containerStatuses?.[0]?.containerID,
         phase: pod.status?.phase,
@@ -79,7 +79,7 @@ export const endingOf = async (stage: Stage): Promise<Ending> => {
         slot: slot(volume),
         deleting: volume.metadata.deletionTimestamp !== undefined,
         sameID: volume.metadata.annotations?.[ANNOTATIONS.clusterID] === clusterID,
-        claim: volume.metadata.annotations?.[ANNOTATIONS.clusterUID] === claim?.metadata.uid,
+        etcdCluster: volume.metadata.annotations?.[ANNOTATIONS.clusterUID] === etcdCluster?.metadata.uid,
         kept: volume.metadata.labels?.[LABELS.retained],
       }))
       .toSorted((a, b) => (`${a.slot} ${a.sameID}` < `${b.slot} ${b.sameID}` ? -1 : 1)),
@@ -89,7 +89,7 @@ export const endingOf = async (stage: Stage): Promise<Ending> => {
         : {
             minAvailable: budget.spec?.minAvailable,
             policy: budget.spec?.unhealthyPodEvictionPolicy,
-            owner: budget.metadata.ownerReferences?.map(({ uid }) => uid === claim?.metadata.uid),
+            owner: budget.metadata.ownerReferences?.map(({ uid }) => uid === etcdCluster?.metadata.uid),
           },
     etcd:
       membership === undefined

@@ -9,9 +9,9 @@ import { parse } from 'yaml';
 import type { EtcdClusterSpec } from '../../api/generated/etcdcluster.gen.ts';
 import { LABELS } from '../../api/names.ts';
 import type { Struct } from '../../functions/composing/exchange.ts';
-import type { ForeseenStep, Installed } from '../../kubectl/cluster/forecast.ts';
+import type { Installed, SimulatedStep } from '../../kubectl/cluster/forecast.ts';
 import { merged } from '../../kubectl/commands/plan/edit.ts';
-import { foresee } from '../../kubectl/simulate/simulate.ts';
+import { simulate } from '../../kubectl/simulate/simulate.ts';
 import * as hashes from '../../runtime/controllers/template-hash.ts';
 import { resources } from '../../runtime/ports/kube.ts';
 import { randomFrom } from '../random.ts';
@@ -78,7 +78,7 @@ const watchMembers = (stage: Stage): string[] => {
   return told;
 };
 
-const WORDS: Readonly<Partial<Record<ForeseenStep['do'], readonly string[]>>> = {
+const WORDS: Readonly<Partial<Record<SimulatedStep['do'], readonly string[]>>> = {
   RestartMember: ['stop', 'start'],
   StopMember: ['stop'],
   StartMember: ['start'],
@@ -88,9 +88,9 @@ const WORDS: Readonly<Partial<Record<ForeseenStep['do'], readonly string[]>>> = 
 };
 
 const settled = (stage: Stage, what: string): Promise<void> =>
-  stage.until(({ last, claim, quorum }) => {
-    const said = claim?.status?.conditions ?? [];
-    const isJudged = claim?.status?.observedGeneration === claim?.metadata.generation;
+  stage.until(({ last, etcdCluster, quorum }) => {
+    const said = etcdCluster?.status?.conditions ?? [];
+    const isJudged = etcdCluster?.status?.observedGeneration === etcdCluster?.metadata.generation;
     const { step } = last?.decision ?? {};
     const isStill =
       step?.do === 'Settled' || step?.do === 'AskHuman' || (step?.do === 'Wait' && step.reason === 'Paused');
@@ -98,8 +98,8 @@ const settled = (stage: Stage, what: string): Promise<void> =>
     return isStill && isJudged && isQuiet && said.length > 0;
   }, `nothing is left to do after ${what}`);
 
-const acceptance = ({ claim }: Stage): string | undefined => {
-  const said = claim?.status?.conditions?.find(({ type }) => type === 'Accepted');
+const acceptance = ({ etcdCluster }: Stage): string | undefined => {
+  const said = etcdCluster?.status?.conditions?.find(({ type }) => type === 'Accepted');
   return said?.status === 'False' ? `${said.reason}: ${said.message}` : undefined;
 };
 
@@ -118,23 +118,23 @@ export const playEdits = async (where: Where, seed: number, edits: number): Prom
   const done: string[] = [];
   try {
     for (let at = 0; at < edits; at += 1) {
-      const { claim, quorum } = stage;
-      assert.ok(claim !== undefined && quorum !== undefined);
-      const edit = randomEdit(random, claim.spec, `${at + 2}Gi`);
+      const { etcdCluster, quorum } = stage;
+      assert.ok(etcdCluster !== undefined && quorum !== undefined);
+      const edit = randomEdit(random, etcdCluster.spec, `${at + 2}Gi`);
       // The API server refuses to pause such a cluster.
       if (where === 'in memory' && edit.replicas === 0) edit.replicas = 3;
-      const asked = merged(claim.spec, edit) as unknown as EtcdClusterSpec;
+      const asked = merged(etcdCluster.spec, edit) as unknown as EtcdClusterSpec;
       const live = {
         name: CLUSTER,
         namespace: NAMESPACE,
         now: stage.clock.now(),
-        claimUID: claim.metadata.uid,
+        claimUID: etcdCluster.metadata.uid,
         quorum,
         members: stage.members,
         pods: stage.pods,
         cordoned: new Set<string>(),
       };
-      const foretold = foresee(live, installed, claim.spec, asked, hashes);
+      const foretold = simulate(live, installed, etcdCluster.spec, asked, hashes);
       const told = watchMembers(stage);
       const what = `seed ${seed}, edit ${at + 1}: ${JSON.stringify(edit)}`;
       stage.edit(edit);

@@ -10,7 +10,7 @@ const settled = async (death?: Parameters<Stage['kill']>): Promise<Stage> => {
   const stage = openStage('2026-11-30T08:10:00Z');
   if (death !== undefined) stage.kill(...death);
   stage.apply({});
-  stage.claim();
+  stage.etcdCluster();
   await stage.pass(MINUTE);
   return stage;
 };

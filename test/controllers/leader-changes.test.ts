@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { defragKind } from '../../runtime/controllers/defragmentation/status.ts';
-import { askForDefrag } from './defrag-stories.ts';
+import { askForDefrag } from './defrag-scenarios.ts';
 import { openStage } from './stage.ts';
 
 test('counts only changes of the leader that the runtime did not ask for, since an alert is about them', async () => {
@@ -13,7 +13,7 @@ test('counts only changes of the leader that the runtime did not ask for, since 
   assert.ok(stage.diary.some((line) => line.includes('MoveLeader')));
   await stage.settled();
   assert.equal(stage.leaderChanges, 0);
-  const { occupied = [], leaderID } = stage.last?.decision.situation ?? {};
+  const { occupied = [], leaderID } = stage.last?.decision.clusterState ?? {};
   const leader = occupied.find(({ memberID }) => memberID === leaderID);
   stage.kubelet.kill(leader?.pod?.name ?? '');
   await stage.settled();

@@ -5,11 +5,11 @@ import { present } from '../../api/present.ts';
 import { createNamedSecrets } from '../../runtime/adapters/kube/named-secrets.ts';
 import { startWatchCache } from '../../runtime/adapters/kube/watch-cache.ts';
 import { readTlsSecret } from '../../runtime/adapters/tls-secret.ts';
-import { createDialler } from '../../runtime/controllers/certificates/dialler.ts';
-import { clusterKey, kinds, SELECTORS, type World } from '../../runtime/controllers/context.ts';
+import { createEtcdClientFactory } from '../../runtime/controllers/certificates/client-factory.ts';
+import { type ControllerContext, clusterKey, kinds, SELECTORS } from '../../runtime/controllers/context.ts';
 import { createDataHashes } from '../../runtime/controllers/observe/data-hashes.ts';
 import { createFreePages } from '../../runtime/controllers/observe/free-pages.ts';
-import { createPasses } from '../../runtime/controllers/reconcile.ts';
+import { createReconciler } from '../../runtime/controllers/reconcile.ts';
 import { scheduleKind } from '../../runtime/controllers/snapshots/schedules.ts';
 import { restartHash, templateHash } from '../../runtime/controllers/template-hash.ts';
 import { DEFAULT_INSTALLATION } from '../../runtime/core/store/installation.ts';
@@ -132,7 +132,7 @@ test('a pass over each of five hundred settled clusters writes nothing', async (
   await Promise.all(watches.map(({ synced }) => synced));
   const silent = (): void => {};
   const secrets = createNamedSecrets({ kube });
-  const world: World = {
+  const ctx: ControllerContext = {
     kube,
     caches,
     etcd,
@@ -142,7 +142,7 @@ test('a pass over each of five hundred settled clusters writes nothing', async (
     agentImage: undefined,
     installation: DEFAULT_INSTALLATION,
     secrets,
-    dialler: createDialler({ secrets, etcd, read: readTlsSecret }),
+    clientFactory: createEtcdClientFactory({ secrets, etcd, read: readTlsSecret }),
     clock: stage.clock,
     announce: silent,
     log: { debug: silent, info: silent, warn: silent, error: silent },
@@ -155,7 +155,7 @@ test('a pass over each of five hundred settled clusters writes nothing', async (
     deleted: new Set(),
     failedEarly: new WeakMap(),
   };
-  const passes = createPasses(world, () => 60_000);
+  const passes = createReconciler(ctx, () => 60_000);
   const round = async (): Promise<number> => {
     const began = performance.now();
     for (let n = 0; n < CLUSTERS; n += 1) {

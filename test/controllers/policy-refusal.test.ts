@@ -23,12 +23,12 @@ test('a deleted cluster does not return while a policy refuses it, and returns w
   stage.store.put(crds, POLICY_CRD);
   stage.apply({});
   await stage.settled();
-  const clusterID = stage.claim?.status?.clusterID;
+  const clusterID = stage.etcdCluster?.status?.clusterID;
   const pods = stage.pods.map(({ metadata }) => metadata.uid);
 
   putPolicy({ limits: { required: ['nodeSelector'] } });
   await stage.settled();
-  assert.equal(conditionOf(stage.claim, 'PolicyCompliant')?.reason, 'PolicyViolated');
+  assert.equal(conditionOf(stage.etcdCluster, 'PolicyCompliant')?.reason, 'PolicyViolated');
   assert.deepEqual(
     stage.pods.map(({ metadata }) => metadata.uid),
     pods,
@@ -38,10 +38,10 @@ test('a deleted cluster does not return while a policy refuses it, and returns w
   await stage.until(({ members, pods }) => members.length + pods.length === 0, 'the members are gone');
   stage.apply({});
   await stage.pass(120_000);
-  assert.equal(conditionOf(stage.claim, 'Accepted')?.reason, 'PolicyRefused');
+  assert.equal(conditionOf(stage.etcdCluster, 'Accepted')?.reason, 'PolicyRefused');
   assert.deepEqual([stage.quorum, stage.members, stage.pods], [undefined, [], []]);
 
   putPolicy({});
   await stage.settled();
-  assert.equal(stage.claim?.status?.clusterID, clusterID);
+  assert.equal(stage.etcdCluster?.status?.clusterID, clusterID);
 });

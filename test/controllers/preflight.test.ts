@@ -3,15 +3,15 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { Pod } from 'kubernetes-types/core/v1.js';
 import { LABELS, SEED_ROLE } from '../../api/names.ts';
-import { runAs } from '../../kubectl/commands/person.fixture.ts';
 import { plan } from '../../kubectl/commands/plan/command.ts';
 import { merged } from '../../kubectl/commands/plan/edit.ts';
+import { runAs } from '../../kubectl/commands/user.fixture.ts';
 import { resources } from '../../runtime/ports/kube.ts';
 import { Refusal } from '../fakes/fake-kube-store.ts';
 import { canaryLives, withCluster } from './canary.ts';
-import { storeSnapshot } from './recovery-stories.ts';
+import { storeSnapshot } from './recovery-scenarios.ts';
 import { CLUSTER, type Stage } from './stage.ts';
-import { condition } from './tls-stories.ts';
+import { condition } from './tls-scenarios.ts';
 
 /** Rejects the Pods for which `objection` returns a message. */
 const rejectPods = (stage: Stage, objection: (pod: Pod) => string | undefined, status = 403): void =>
@@ -273,7 +273,7 @@ describe('kubectl etcd plan', () => {
       {
         asked: (args) => {
           const patch = JSON.parse(/ -p (\{.*\}) --dry-run/.exec(args)?.[1] ?? '');
-          return { said: JSON.stringify(merged(stage.claim, patch)), complaint: '' };
+          return { said: JSON.stringify(merged(stage.etcdCluster, patch)), complaint: '' };
         },
       },
     );

@@ -2,11 +2,11 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { voterSelector } from '../../api/names.ts';
 import { REASONS } from '../../api/reasons.ts';
-import { EtcdFault, type EtcdFaultReason } from '../../runtime/ports/etcd.ts';
-import { KubeFault, resources } from '../../runtime/ports/kube.ts';
+import { EtcdError, type EtcdErrorReason } from '../../runtime/ports/etcd.ts';
+import { KubeError, resources } from '../../runtime/ports/kube.ts';
 import { CLUSTER, openStage, type Stage } from './stage.ts';
 
-const formed = async (spec: Record<string, unknown> = {}): Promise<Stage> => {
+const bootstrapped = async (spec: Record<string, unknown> = {}): Promise<Stage> => {
   const stage = openStage();
   stage.apply(spec);
   await stage.settled();
@@ -18,7 +18,7 @@ const condition = (stage: Stage, type: string) => stage.quorum?.status?.conditio
 
 describe('conditions, events and the disruption budget', () => {
   test('the events of the claim describe each step of forming the cluster once', async () => {
-    const stage = await formed();
+    const stage = await bootstrapped();
     assert.deepEqual(eventsOf(stage), ['Normal Bootstrapping', 'Normal Bootstrapping', 'Normal Serving']);
     const [attempt, clusterID, serving] = stage.announced.map(({ message }) => message);
     assert.match(attempt ?? '', /attempt 1 to form a cluster of 3/);
@@ -28,7 +28,7 @@ describe('conditions, events and the disruption budget', () => {
   });
 
   test('each reason in events and conditions has an explanation in api/reasons.ts', async () => {
-    const stage = await formed();
+    const stage = await bootstrapped();
     stage.kubelet.kill(stage.podOf(0).metadata.name);
     stage.edit({ replicas: 2 });
     await stage.settled();
@@ -48,7 +48,7 @@ describe('conditions, events and the disruption budget', () => {
     const stage = openStage();
     stage.between(async (call, happen) => {
       if (!call.what.startsWith('create pods')) return happen();
-      throw new KubeFault('Forbidden', 'create pods: Forbidden (403): exceeded quota: pods', { status: 403 });
+      throw new KubeError('Forbidden', 'create pods: Forbidden (403): exceeded quota: pods', { status: 403 });
     });
     stage.apply({});
     await stage.until(() => condition(stage, 'Synced')?.reason === 'PodRefused', 'the refusal is reported');
@@ -66,7 +66,7 @@ describe('conditions, events and the disruption budget', () => {
     const stage = openStage();
     stage.between(async (call, happen) => {
       if (!call.what.startsWith('apply poddisruptionbudgets')) return happen();
-      throw new KubeFault('Forbidden', 'apply poddisruptionbudgets: Forbidden (403)', { status: 403 });
+      throw new KubeError('Forbidden', 'apply poddisruptionbudgets: Forbidden (403)', { status: 403 });
     });
     stage.apply({});
     await stage.until(() => condition(stage, 'Synced')?.reason === 'WriteRefused', 'the refusal is reported');
@@ -76,12 +76,12 @@ describe('conditions, events and the disruption budget', () => {
   for (const [refusal, reason] of [
     ['TooManyLearners', 'EtcdRefused'],
     ['Timeout', 'ClusterUnreachable'],
-  ] as const satisfies [EtcdFaultReason, string][]) {
+  ] as const satisfies [EtcdErrorReason, string][]) {
     test(`${refusal} of etcd is reported as ${reason}`, async () => {
-      const stage = await formed();
+      const stage = await bootstrapped();
       stage.between(async (call, happen) => {
         if (call.what !== 'memberAddLearner') return happen();
-        throw new EtcdFault({ reason: refusal, operation: call.what, url: '', detail: '', mayHaveHappened: false });
+        throw new EtcdError({ reason: refusal, operation: call.what, url: '', detail: '', mayHaveHappened: false });
       });
       stage.edit({ replicas: 4 });
       await stage.until(() => condition(stage, 'Synced')?.reason === reason, 'the refusal is reported');
@@ -90,7 +90,7 @@ describe('conditions, events and the disruption budget', () => {
   }
 
   test('a Pod that finds no node is reported in one event of the member and one of the claim', async () => {
-    const stage = await formed({ replicas: 3 });
+    const stage = await bootstrapped({ replicas: 3 });
     stage.kubelet.refuse(/-3-/);
     stage.edit({ replicas: 4 });
     await stage.until(() => eventsOf(stage, 'EtcdMember').includes('Warning Unschedulable'), 'the event exists');
@@ -108,13 +108,13 @@ describe('conditions, events and the disruption budget', () => {
       [{ replicas: 5 }, 3, 'AlwaysAllow'],
       [{ replicas: 3, storage: { medium: 'Memory', size: '64Mi' } }, 2, 'IfHealthyBudget'],
     ] as const) {
-      const stage = await formed(spec);
+      const stage = await bootstrapped(spec);
       const { budget } = stage;
       assert.equal(budget?.spec?.minAvailable, minAvailable);
       assert.equal(budget?.spec?.maxUnavailable, undefined);
       assert.equal(budget?.spec?.unhealthyPodEvictionPolicy, policy);
       assert.deepEqual(budget?.spec?.selector?.matchLabels, voterSelector(CLUSTER));
-      assert.equal(budget?.metadata.ownerReferences?.[0]?.uid, stage.claim?.metadata.uid);
+      assert.equal(budget?.metadata.ownerReferences?.[0]?.uid, stage.etcdCluster?.metadata.uid);
       for (const { metadata } of stage.pods) {
         for (const [label, value] of Object.entries(voterSelector(CLUSTER)))
           assert.equal(metadata.labels?.[label], value);
@@ -124,7 +124,7 @@ describe('conditions, events and the disruption budget', () => {
   });
 
   test('a cluster of one member has no disruption budget, which would block every drain', async () => {
-    const stage = await formed({ replicas: 1 });
+    const stage = await bootstrapped({ replicas: 1 });
     const least = () => stage.budget?.spec?.minAvailable;
     assert.equal(least(), undefined);
     stage.edit({ replicas: 3 });
@@ -139,7 +139,7 @@ describe('conditions, events and the disruption budget', () => {
   });
 
   test('the conditions report a lost quorum until it is back', async () => {
-    const stage = await formed();
+    const stage = await bootstrapped();
     const nodes = ['node-0', 'node-1'];
     for (const node of nodes) stage.kubelet.loseNode(node);
     await stage.until(() => stage.quorum?.status?.phase === 'QuorumLost', 'lost');

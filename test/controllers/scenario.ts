@@ -1,6 +1,6 @@
 import type { Stage } from './stage.ts';
 
-export type Story = {
+export type Scenario = {
   /** The name of the test: what the runtime does, in the present tense. */
   readonly name: string;
   /** Prepares the cluster. The runtime does not die here, because other stories cover these steps. */

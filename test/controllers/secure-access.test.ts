@@ -5,15 +5,15 @@ import { ANNOTATIONS, inUseName } from '../../api/names.ts';
 import { issue } from '../../functions/server/certificates.fixture.ts';
 import { resources } from '../../runtime/ports/kube.ts';
 import { authority, peerIdentity, serverIdentity } from '../e2e/own-secrets.ts';
-import { accepts, authOn, password, untilStalled } from './auth-stories.ts';
-import { playStory } from './deaths.ts';
+import { accepts, authOn, password, untilStalled } from './auth-scenarios.ts';
+import { runScenario } from './deaths.ts';
 import { CLUSTER, type Stage } from './stage.ts';
-import { both, bring, bringCertificates, ca, formedWithTls, lasting, of, server } from './tls-secrets.ts';
+import { bootstrappedWithTls, both, bring, bringCertificates, ca, lasting, of, server } from './tls-secrets.ts';
 
 const scenario = (name: string, play: (stage: Stage) => Promise<void>): void =>
-  void test(name, async () => void (await playStory({ name, play })));
+  void test(name, async () => void (await runScenario({ name, play })));
 
-const onClaim = (stage: Stage, type: string) => stage.claim?.status?.conditions?.find((one) => one.type === type);
+const onClaim = (stage: Stage, type: string) => stage.etcdCluster?.status?.conditions?.find((one) => one.type === type);
 
 const state = (stage: Stage, type: string): string => `${onClaim(stage, type)?.status} ${onClaim(stage, type)?.reason}`;
 
@@ -33,7 +33,7 @@ const refuseHandshakes = (stage: Stage, error: string | undefined, pods = stage.
 
 const serverOnly = { ...both, client: { serverSecretRef: both.client.serverSecretRef } };
 
-const formed = async (stage: Stage, spec: Record<string, unknown>): Promise<void> => {
+const bootstrapped = async (stage: Stage, spec: Record<string, unknown>): Promise<void> => {
   bringCertificates(stage);
   stage.apply({ replicas: 3, ...spec });
   await stage.settled();
@@ -46,14 +46,14 @@ describe('a certificate file', () => {
   const glued = leaf.certificate.trimEnd() + intermediate.certificate;
 
   scenario('reaches members in its normalized form', async (stage) => {
-    await formedWithTls(stage);
+    await bootstrappedWithTls(stage);
     bring(stage, 'server', { certificate: glued, key: `Bag Attributes\r\n${leaf.key.replaceAll('\n', '\r\n')}` });
     await stage.pass(1_000);
     assert.deepEqual([inUse(stage, 'tls.crt'), inUse(stage, 'tls.key')], [chain, leaf.key]);
   });
 
   scenario('that an earlier release has copied as it was is normalized, without a restart', async (stage) => {
-    await formedWithTls(stage);
+    await bootstrappedWithTls(stage);
     const before = podUIDs(stage);
     // The copy is repaired from itself, so the Secret of the user may be unusable meanwhile.
     bring(stage, 'server', { ...leaf, certificate: glued }, authority('other').certificate);
@@ -69,7 +69,7 @@ describe('a certificate file', () => {
   });
 
   scenario('is delivered if only its intermediate CA was renewed', async (stage) => {
-    await formedWithTls(stage);
+    await bootstrappedWithTls(stage);
     bring(stage, 'server', { ...leaf, certificate: chain });
     await stage.pass(1_000);
     const { privateKey } = intermediate;
@@ -81,7 +81,7 @@ describe('a certificate file', () => {
   });
 
   scenario('that etcd would refuse is reported, and the copy in use stays', async (stage) => {
-    await formedWithTls(stage);
+    await bootstrappedWithTls(stage);
     const weak = issue({ subject: 'weak', issuer: ca, authority: true, sha1: true, ...lasting });
     const { certificate, key } = serverIdentity(weak, of, lasting);
     bring(stage, 'server', { certificate: certificate + weak.certificate, key });
@@ -109,7 +109,7 @@ describe('members that refuse new TLS connections', () => {
   const ERROR = 'tlsv1 alert internal error';
 
   scenario('are reported soon after a renewal, although the open connections work', async (stage) => {
-    await formed(stage, { tls: serverOnly });
+    await bootstrapped(stage, { tls: serverOnly });
     const before = podUIDs(stage);
     bring(stage, 'server', serverIdentity(ca, of, lasting));
     await stage.pass(30_000);
@@ -131,7 +131,7 @@ describe('members that refuse new TLS connections', () => {
   });
 
   scenario('are found without any change, and one of three leaves the cluster Available', async (stage) => {
-    await formed(stage, { tls: both });
+    await bootstrapped(stage, { tls: both });
     await stage.pass(300_000);
     refuseHandshakes(stage, ERROR, [stage.podOf(1)]);
     await stage.pass(400_000);
@@ -141,7 +141,7 @@ describe('members that refuse new TLS connections', () => {
   });
 
   scenario('are no lost quorum for a runtime that has no open connection', async (stage) => {
-    await formed(stage, { tls: both });
+    await bootstrapped(stage, { tls: both });
     refuseHandshakes(stage, ERROR);
     for (const { metadata } of stage.pods) stage.etcd.clients.forget(stage.kubelet.clientURL(metadata.name));
     await untilState(stage, 'CertificatesValid', 'False TLSHandshakeFailed');
@@ -168,7 +168,7 @@ describe('members that refuse new TLS connections', () => {
 
 describe('a cluster', () => {
   scenario('whose server certificate has expired is neither Ready nor Available', async (stage) => {
-    await formedWithTls(stage);
+    await bootstrappedWithTls(stage);
     bring(stage, 'server', serverIdentity(ca, of, { notAfter: stage.clock.now() + 60_000 - Date.now() }));
     await untilState(stage, 'Stalled', 'True CertificateExpired');
     assert.equal(state(stage, 'Available'), 'False CertificateExpired');
@@ -176,7 +176,7 @@ describe('a cluster', () => {
   });
 
   scenario('is Exposed and not Ready until every member enforces TLS, and later client certificates', async (stage) => {
-    await formed(stage, {});
+    await bootstrapped(stage, {});
     stage.store.onChange(() => {
       const holds = (type: string) => stage.quorum?.status?.conditions?.find((one) => one.type === type)?.status;
       assert.ok(holds('SecurityEnforced') !== 'False' || holds('Ready') !== 'True', 'Ready between two restarts');
@@ -194,7 +194,7 @@ describe('a cluster', () => {
   });
 
   scenario('can turn mutual TLS off, although its members require a certificate until they restart', async (stage) => {
-    await formed(stage, { tls: both });
+    await bootstrapped(stage, { tls: both });
     stage.edit({ tls: { client: { ...serverOnly.client, operatorClientSecretRef: null } } });
     await stage.pass(1_000);
     await stage.settled();
@@ -226,7 +226,7 @@ describe('a root password of more than 72 bytes', () => {
   });
 
   scenario('leaves a running cluster Exposed and not Ready', async (stage) => {
-    await formedWithTls(stage);
+    await bootstrappedWithTls(stage);
     password(stage, LONG);
     stage.edit(authOn);
     await assertUnprotected(stage);
@@ -234,7 +234,7 @@ describe('a root password of more than 72 bytes', () => {
 
   scenario('does not replace the password in force', async (stage) => {
     password(stage, 'first');
-    await formed(stage, { tls: both, ...authOn });
+    await bootstrapped(stage, { tls: both, ...authOn });
     password(stage, LONG);
     await assertUnprotected(stage);
     assert.deepEqual(await accepts(stage, 'first'), [true]);
@@ -242,7 +242,7 @@ describe('a root password of more than 72 bytes', () => {
 
   scenario('still logs in, but cannot turn authentication on again', async (stage) => {
     password(stage, LONG.slice(0, 72));
-    await formed(stage, { tls: both, ...authOn });
+    await bootstrapped(stage, { tls: both, ...authOn });
     password(stage, LONG);
     await stage.pass(60_000);
     assert.ok(isReady(stage));

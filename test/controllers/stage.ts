@@ -18,18 +18,18 @@ import { present } from '../../api/present.ts';
 import { createNamedSecrets } from '../../runtime/adapters/kube/named-secrets.ts';
 import { startWatchCache, type WatchCache } from '../../runtime/adapters/kube/watch-cache.ts';
 import { readTlsSecret } from '../../runtime/adapters/tls-secret.ts';
-import { createDialler } from '../../runtime/controllers/certificates/dialler.ts';
-import { clusterKey, isGone, kinds, SELECTORS, type World } from '../../runtime/controllers/context.ts';
-import { passOverDefrag } from '../../runtime/controllers/defragmentation/defrags.ts';
+import { createEtcdClientFactory } from '../../runtime/controllers/certificates/client-factory.ts';
+import { type ControllerContext, clusterKey, isGone, kinds, SELECTORS } from '../../runtime/controllers/context.ts';
+import { reconcileDefrag } from '../../runtime/controllers/defragmentation/defrags.ts';
 import { defragKind } from '../../runtime/controllers/defragmentation/status.ts';
 import { createDataHashes } from '../../runtime/controllers/observe/data-hashes.ts';
 import { createFreePages } from '../../runtime/controllers/observe/free-pages.ts';
-import { createPasses, type PassResult } from '../../runtime/controllers/reconcile.ts';
-import { passOverRestore, restoreKind } from '../../runtime/controllers/restore/restores.ts';
+import { createReconciler, type ReconcileResult } from '../../runtime/controllers/reconcile.ts';
+import { reconcileRestore, restoreKind } from '../../runtime/controllers/restore/restores.ts';
 import { scheduleKind } from '../../runtime/controllers/snapshots/schedules.ts';
 import { snapshotKind } from '../../runtime/controllers/snapshots/snapshot-jobs.ts';
 import { formerPasswords } from '../../runtime/core/certificates/in-use-secret.ts';
-import type { SeenSecret } from '../../runtime/core/cluster/trust.ts';
+import type { ObservedSecret } from '../../runtime/core/cluster/trust.ts';
 import { isLocked } from '../../runtime/core/pods/member-config.ts';
 import { DEFAULT_INSTALLATION } from '../../runtime/core/store/installation.ts';
 import type { EtcdClients, EtcdEndpoint, EtcdMemberClient, EtcdMembership } from '../../runtime/ports/etcd.ts';
@@ -71,9 +71,9 @@ export type Announced = {
 type RuntimeProcess = {
   /** Milliseconds until the next pass, or undefined if none is planned. */
   dueIn(): number | undefined;
-  pass(): Promise<PassResult | undefined>;
+  pass(): Promise<ReconcileResult | undefined>;
   readonly died: boolean;
-  readonly last: PassResult | undefined;
+  readonly last: ReconcileResult | undefined;
   stop(): void;
 };
 
@@ -92,7 +92,7 @@ export type Stage = {
   readonly diary: readonly string[];
   /** How often each step was taken. */
   readonly steps: ReadonlyMap<string, number>;
-  readonly last: PassResult | undefined;
+  readonly last: ReconcileResult | undefined;
   /** Descriptions of states and calls that must never happen. Empty in a good run. */
   readonly wrongs: string[];
   /** Steps that the runtime took twenty times in a row. That is a defect, unless the caches are old. */
@@ -129,7 +129,7 @@ export type Stage = {
   get<T extends KubeObject>(resource: Resource<T>, name: string): Stored<T> | undefined;
   /** How many members the claim asks for. */
   readonly size: number;
-  readonly claim: Stored<EtcdCluster> | undefined;
+  readonly etcdCluster: Stored<EtcdCluster> | undefined;
   readonly quorum: Stored<EtcdQuorum> | undefined;
   readonly members: readonly Stored<EtcdMember>[];
   readonly pods: readonly Stored<Pod>[];
@@ -169,14 +169,14 @@ const referredKey = ({ metadata, spec }: Stored<KubeObject & { spec: { clusterRe
 /** Lets code continue that waits for a promise. The fake clock does not move meanwhile. */
 const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
-const readings = new Map<string, SeenSecret>();
+const readings = new Map<string, ObservedSecret>();
 
 /** Remembers certificates by their content. Each new process would parse the same ones again, which took a twentieth of the time of all stories. */
-const readOnce = (secret: Secret, authorities: Secret): SeenSecret => {
+const readOnce = (secret: Secret, authorities: Secret): ObservedSecret => {
   const key = JSON.stringify([secret.type, secret.data, authorities.data?.['ca.crt']]);
-  const seen = readings.get(key) ?? readTlsSecret(secret, authorities);
-  readings.set(key, seen);
-  return seen;
+  const observed = readings.get(key) ?? readTlsSecret(secret, authorities);
+  readings.set(key, observed);
+  return observed;
 };
 
 const ETCD_WRITES = new Set([
@@ -184,7 +184,7 @@ const ETCD_WRITES = new Set([
   ...['authEnable', 'authDisable', 'userAdd', 'userChangePassword', 'userGrantRole', 'roleAdd'],
 ]);
 
-export const openStage = ({ tracing, ...more }: Pick<World, 'tracing' | 'takeDefragTurn'> = {}): Stage => {
+export const openStage = ({ tracing, ...more }: Pick<ControllerContext, 'tracing' | 'takeDefragTurn'> = {}): Stage => {
   const clock = fakeClock(Date.UTC(2030, 0, 1));
   let uids = 0;
   const store = fakeKubeStore({
@@ -257,11 +257,11 @@ export const openStage = ({ tracing, ...more }: Pick<World, 'tracing' | 'takeDef
   const served = new Map<string, string>();
   const strangers = new Set<string>();
   const leaving = (): boolean => {
-    const claim = get(resources.etcdclusters, CLUSTER);
+    const etcdCluster = get(resources.etcdclusters, CLUSTER);
     const home = store.get({ resource: resources.namespaces, name: NAMESPACE });
     return (
-      claim === undefined ||
-      claim.metadata.deletionTimestamp !== undefined ||
+      etcdCluster === undefined ||
+      etcdCluster.metadata.deletionTimestamp !== undefined ||
       home?.metadata.deletionTimestamp !== undefined
     );
   };
@@ -269,7 +269,7 @@ export const openStage = ({ tracing, ...more }: Pick<World, 'tracing' | 'takeDef
   /** Runs before the runtime deletes a volume. etcd must not list its member any more. */
   const watchDeletion = async (name: string): Promise<void> => {
     const made = get(resources.persistentvolumeclaims, name)?.metadata.annotations?.[ANNOTATIONS.clusterUID];
-    if (leaving() || (made !== undefined && made !== stage.claim?.metadata.uid)) return;
+    if (leaving() || (made !== undefined && made !== stage.etcdCluster?.metadata.uid)) return;
     const found = await membership();
     const line = found?.members.find(
       (member) => member.name === name || hasPeerURL(member.peerURLs, CLUSTER, NAMESPACE, name),
@@ -455,12 +455,12 @@ export const openStage = ({ tracing, ...more }: Pick<World, 'tracing' | 'takeDef
     const note =
       (level: string) =>
       (fields: object, message: string): void => {
-        const { veto } = fields as { veto?: string };
-        if (level === 'error') wrongs.push(`${message}: ${veto ?? JSON.stringify(fields)}`);
+        const { veto: violation } = fields as { veto?: string };
+        if (level === 'error') wrongs.push(`${message}: ${violation ?? JSON.stringify(fields)}`);
         if (message === 'the plan repeats a step that succeeds each time, which is a defect')
           stubborn.push(`${message}: ${JSON.stringify(fields)}`);
       };
-    const world: World = {
+    const ctx: ControllerContext = {
       kube,
       caches,
       etcd: clients,
@@ -470,7 +470,7 @@ export const openStage = ({ tracing, ...more }: Pick<World, 'tracing' | 'takeDef
       agentImage: 'runtime:test',
       installation: DEFAULT_INSTALLATION,
       secrets,
-      dialler: createDialler({ secrets, etcd: clients, read: readOnce }),
+      clientFactory: createEtcdClientFactory({ secrets, etcd: clients, read: readOnce }),
       clock,
       log: { debug: note('debug'), info: note('info'), warn: note('warn'), error: note('error') },
       announce: (about, { type, reason, message }) => {
@@ -488,7 +488,7 @@ export const openStage = ({ tracing, ...more }: Pick<World, 'tracing' | 'takeDef
       deleted: new Set(),
       failedEarly: new WeakMap(),
     };
-    const passes = createPasses(world, () => 60_000, {
+    const passes = createReconciler(ctx, () => 60_000, {
       onChangeEnd: ({ kind, outcome }) => {
         if (!dead) changes.push(`${kind} ${outcome}`);
       },
@@ -496,7 +496,7 @@ export const openStage = ({ tracing, ...more }: Pick<World, 'tracing' | 'takeDef
         leaderChanges += 1;
       },
     });
-    let last: PassResult | undefined;
+    let last: ReconcileResult | undefined;
     enqueue(0);
 
     return {
@@ -522,7 +522,7 @@ export const openStage = ({ tracing, ...more }: Pick<World, 'tracing' | 'takeDef
         const result = await Promise.race([run, died.promise]);
         if (dead || result === undefined) return undefined;
         last = result;
-        enqueue(result.againMs);
+        enqueue(result.requeueAfterMs);
         const { decision, outcome } = result;
         steps.set(decision.step.do, (steps.get(decision.step.do) ?? 0) + 1);
         const words = 'message' in decision.step ? ` (${decision.step.message})` : '';
@@ -530,15 +530,15 @@ export const openStage = ({ tracing, ...more }: Pick<World, 'tracing' | 'takeDef
         if (outcome === 'vetoed') wrongs.push(`vetoed: ${JSON.stringify(diary.at(-1))}`);
         for (const { metadata } of caches.restores.list()) {
           if (dead) return undefined;
-          const told = passOverRestore(world, NAMESPACE, metadata.name, new AbortController().signal);
-          const againMs = await Promise.race([told, died.promise]);
-          if (againMs !== undefined) enqueue(againMs);
+          const told = reconcileRestore(ctx, NAMESPACE, metadata.name, new AbortController().signal);
+          const requeueAfterMs = await Promise.race([told, died.promise]);
+          if (requeueAfterMs !== undefined) enqueue(requeueAfterMs);
         }
         for (const { metadata } of caches.defrags.list()) {
           if (dead) return undefined;
-          const told = passOverDefrag(world, NAMESPACE, metadata.name, new AbortController().signal);
-          const againMs = await Promise.race([told, died.promise]);
-          if (againMs !== undefined) enqueue(againMs);
+          const told = reconcileDefrag(ctx, NAMESPACE, metadata.name, new AbortController().signal);
+          const requeueAfterMs = await Promise.race([told, died.promise]);
+          if (requeueAfterMs !== undefined) enqueue(requeueAfterMs);
         }
         return result;
       },
@@ -653,10 +653,12 @@ export const openStage = ({ tracing, ...more }: Pick<World, 'tracing' | 'takeDef
     },
     settled: () =>
       stage.until(
-        ({ last, claim }) =>
+        ({ last, etcdCluster }) =>
           last?.decision.step.do === 'Settled' &&
-          (claim?.status?.conditions ?? []).some(({ type, status }) => type === 'Ready' && status === 'True') &&
-          (claim?.status?.conditions ?? []).some(({ type, status }) => type === 'Progressing' && status === 'False'),
+          (etcdCluster?.status?.conditions ?? []).some(({ type, status }) => type === 'Ready' && status === 'True') &&
+          (etcdCluster?.status?.conditions ?? []).some(
+            ({ type, status }) => type === 'Progressing' && status === 'False',
+          ),
         'settled, and the claim says so',
       ),
     pass: async (ms) => {
@@ -696,9 +698,9 @@ export const openStage = ({ tracing, ...more }: Pick<World, 'tracing' | 'takeDef
     },
     get,
     get size() {
-      return stage.claim?.spec.replicas ?? 3;
+      return stage.etcdCluster?.spec.replicas ?? 3;
     },
-    get claim() {
+    get etcdCluster() {
       return get(resources.etcdclusters, CLUSTER);
     },
     get quorum() {

@@ -31,7 +31,7 @@ export const bringCertificates = (stage: Stage): void => {
   bring(stage, 'peer', peer, peerCA.certificate);
 };
 
-export const formedWithTls = async (stage: Stage): Promise<void> => {
+export const bootstrappedWithTls = async (stage: Stage): Promise<void> => {
   bringCertificates(stage);
   stage.apply({ replicas: 3, tls: both });
   await stage.settled();

@@ -2,14 +2,14 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { otlpTracing } from '../../runtime/adapters/otel/otlp-tracing.ts';
 import { defragKind } from '../../runtime/controllers/defragmentation/status.ts';
-import { EtcdFault } from '../../runtime/ports/etcd.ts';
+import { EtcdError } from '../../runtime/ports/etcd.ts';
 import { resources } from '../../runtime/ports/kube.ts';
 import { type MemoryTrace, memoryTracing } from '../otlp/memory.ts';
 import { picture, startOtlpReceiver } from '../otlp/receiver.ts';
-import { authOn, password } from './auth-stories.ts';
-import { askForDefrag } from './defrag-stories.ts';
+import { authOn, password } from './auth-scenarios.ts';
+import { askForDefrag } from './defrag-scenarios.ts';
 import { CLUSTER, openStage, type Stage } from './stage.ts';
-import { formedWithTls } from './tls-secrets.ts';
+import { bootstrappedWithTls } from './tls-secrets.ts';
 
 const parent = { traceId: '4bf92f3577b34da6a3ce929d0e0e4736', spanId: '00f067aa0ba902b7' };
 
@@ -23,8 +23,8 @@ const names = ({ steps }: MemoryTrace): string[] => steps.map(({ span }) => span
 const acts = (trace: MemoryTrace): string[] => names(trace).filter((name) => name !== 'Wait');
 const calls = ({ steps }: MemoryTrace): string[] => steps.flatMap(({ calls: made }) => made.map(({ name }) => name));
 const annotate = (stage: Stage, annotations: Record<string, string>): void =>
-  stage.change(resources.etcdclusters, CLUSTER, (claim) => {
-    claim.metadata.annotations = annotations;
+  stage.change(resources.etcdclusters, CLUSTER, (etcdCluster) => {
+    etcdCluster.metadata.annotations = annotations;
   });
 
 describe('the trace of a change', () => {
@@ -149,7 +149,7 @@ describe('the trace of a change', () => {
     stage.between(async (call, happen) => {
       if (call.what !== 'memberPromote' || refusals >= 5) return happen();
       refusals += 1;
-      throw new EtcdFault({
+      throw new EtcdError({
         reason: 'LearnerNotReady',
         operation: 'memberPromote',
         url: 'http://10.0.0.1:2379',
@@ -274,7 +274,7 @@ describe('the trace of a change', () => {
     const tracing = memoryTracing();
     const stage = openStage({ tracing });
     password(stage, 'sesame-one');
-    await formedWithTls(stage);
+    await bootstrappedWithTls(stage);
     stage.edit(authOn);
     await stage.until(({ quorum }) => quorum?.status?.authEnabled === true, 'it is on');
     password(stage, 'sesame-two');

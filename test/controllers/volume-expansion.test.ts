@@ -4,7 +4,7 @@ import type { PersistentVolumeClaimStatus } from 'kubernetes-types/core/v1.js';
 import { resources } from '../../runtime/ports/kube.ts';
 import { withCluster } from './canary.ts';
 import type { Stage } from './stage.ts';
-import { condition } from './tls-stories.ts';
+import { condition } from './tls-scenarios.ts';
 
 /** Plays the storage driver, which reports on the volume of the only member. */
 const driverReports = (stage: Stage, storage: string, ...conditions: [type: string, message?: string][]): void =>

@@ -10,7 +10,7 @@ import { join } from 'node:path';
 import { describe, test } from 'node:test';
 import { convert } from '../../kubectl/commands/convert/command.ts';
 import { convert as convertDocuments } from '../../kubectl/commands/convert/model.ts';
-import { openPlace, runAs } from '../../kubectl/commands/person.fixture.ts';
+import { openPlace, runAs } from '../../kubectl/commands/user.fixture.ts';
 
 const here = import.meta.dirname;
 const files = readdirSync(here).filter((name) => name.endsWith('.yaml'));

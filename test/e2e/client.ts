@@ -5,11 +5,11 @@ import type { TestContext } from 'node:test';
 import { setTimeout as pause } from 'node:timers/promises';
 import type { Pod } from 'kubernetes-types/core/v1.js';
 import { clientServiceName, PORTS } from '../../api/names.ts';
-import { VERSION } from './claim.ts';
+import { VERSION } from './etcd-cluster.ts';
 import { eventually, notYet } from './eventually.ts';
 import { follow } from './history.ts';
 import { askMember, selfOf } from './identity.ts';
-import { type Place, seenKinds } from './place.ts';
+import { allKinds, type Place } from './place.ts';
 
 /** Knows from a watch whether the client Service sends clients to a Pod at this moment. */
 export type OpenPods = AsyncDisposable & {
@@ -23,7 +23,7 @@ export const watchOpenPods = async (place: Place, name: string): Promise<OpenPod
   const closed = new Map<string, number>();
   const history = await follow(
     place.kube,
-    seenKinds.endpointslices,
+    allKinds.endpointslices,
     { namespace: place.namespace, labelSelector: `kubernetes.io/service-name=${clientServiceName(name)}` },
     ({ type, object }) => {
       const ready = (object.endpoints ?? []).filter(({ conditions }) => conditions?.ready === true);
@@ -197,7 +197,7 @@ export const membersBehind = async (place: Place, name: string): Promise<Members
   const endpoints = new Map<string, { name: string; ip: string }[]>();
   const slices = await follow(
     place.kube,
-    seenKinds.endpointslices,
+    allKinds.endpointslices,
     { namespace: place.namespace, labelSelector: `kubernetes.io/service-name=${clientServiceName(name)}` },
     ({ type, object }) => {
       const ready = (object.endpoints ?? []).flatMap(({ conditions, targetRef, addresses }) => {
@@ -308,7 +308,7 @@ export const etcdctl = async (place: Place, cluster: string, ...args: readonly s
   const phase = await eventually(
     `etcdctl ${args.join(' ')} ends`,
     async () => {
-      const found = await place.get(seenKinds.pods, name);
+      const found = await place.get(allKinds.pods, name);
       const now = found?.status?.phase;
       return now === 'Succeeded' || now === 'Failed' ? now : notYet(`its Pod is ${now}`);
     },

@@ -6,8 +6,8 @@
 import { API_VERSION, GROUP, LABELS, PORTS, ROLE_VOTER } from '../../api/names.ts';
 import { OPERATOR_ACCOUNTS } from '../../functions/policy/admission.ts';
 import type { KubeObject } from '../../runtime/ports/kube.ts';
-import { VERSION } from './claim.ts';
-import { type Place, restrictedContainer, restrictedPod, seenKinds } from './place.ts';
+import { VERSION } from './etcd-cluster.ts';
+import { allKinds, type Place, restrictedContainer, restrictedPod } from './place.ts';
 
 const FINALIZER = `${GROUP}/member-cleanup`;
 const TOKENS = ['bq7zk', 'n4dwp', 'x7k2p'];
@@ -78,7 +78,7 @@ export const foreignMembers = async (place: Place, cluster: string, owner: Owner
     };
     // The other operator made it before ours was installed. Now our guard lets only Crossplane make one.
     await place.kubectl(['apply', `--as=${OPERATOR_ACCOUNTS[0]}`, '-f', '-'], { input: JSON.stringify(slot) });
-    const member = await place.get(seenKinds.etcdmembers, name);
+    const member = await place.get(allKinds.etcdmembers, name);
     const ownerReferences = ownedBy({ kind: 'EtcdMember', name, uid: member?.metadata.uid ?? '' });
     await place.apply(
       {

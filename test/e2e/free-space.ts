@@ -1,8 +1,8 @@
 /** Free pages in the database files of the cluster `demo`. */
 import assert from 'node:assert/strict';
 import type { EtcdDefragMember } from '../../api/generated/etcddefrag.gen.ts';
-import { podsOf } from './claim.ts';
 import { put } from './client.ts';
+import { podsOf } from './etcd-cluster.ts';
 import { askMember, reachable, selfOf } from './identity.ts';
 import type { Place } from './place.ts';
 

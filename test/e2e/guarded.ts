@@ -7,9 +7,9 @@ import { randomBytes } from 'node:crypto';
 import type { EtcdClusterSpec } from '../../api/generated/etcdcluster.gen.ts';
 import { PORTS, peerHost } from '../../api/names.ts';
 import { createMemberClient } from '../../runtime/adapters/etcd/member-client.ts';
-import { EtcdFault, type EtcdMemberClient } from '../../runtime/ports/etcd.ts';
+import { EtcdError, type EtcdMemberClient } from '../../runtime/ports/etcd.ts';
 import type { KubeObject } from '../../runtime/ports/kube.ts';
-import { podsOf, quorumIn, ready } from './claim.ts';
+import { podsOf, quorumIn, ready } from './etcd-cluster.ts';
 import { eventually, notYet, type Patience } from './eventually.ts';
 import { reachable } from './identity.ts';
 import { authority, clientIdentity, peerIdentity, serverIdentity, tlsSecret } from './own-secrets.ts';
@@ -119,7 +119,7 @@ export const guarded = (place: Place, name: string, patience: Patience): Guarded
       try {
         return await once(password, call, given);
       } catch (error) {
-        if (!(error instanceof EtcdFault) || error.reason !== 'Timeout' || tries === 5) throw error;
+        if (!(error instanceof EtcdError) || error.reason !== 'Timeout' || tries === 5) throw error;
       }
     }
   };
@@ -178,7 +178,7 @@ export const guarded = (place: Place, name: string, patience: Patience): Guarded
           for (const other of others) {
             const answer = await asRoot(other, (client) => client.get('a')).then(
               () => 'let in',
-              (error: unknown) => (error instanceof EtcdFault ? error.reason : String(error)),
+              (error: unknown) => (error instanceof EtcdError ? error.reason : String(error)),
             );
             if (answer !== 'InvalidAuth') notYet(`another one: ${answer}`);
           }

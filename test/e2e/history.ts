@@ -1,5 +1,5 @@
 /** Records all changes of some objects during a test. Polling could miss changes between two reads. */
-import { isFault, type Kube, type KubeObject, type Resource, type Stored } from '../../runtime/ports/kube.ts';
+import { isKubeError, type Kube, type KubeObject, type Resource, type Stored } from '../../runtime/ports/kube.ts';
 
 export type Happening<T extends KubeObject> = {
   readonly type: 'PRESENT' | 'ADDED' | 'MODIFIED' | 'DELETED';
@@ -53,14 +53,14 @@ export const follow = async <T extends KubeObject>(
         }
       } catch (error) {
         if (stopping.signal.aborted) return;
-        if (!isFault(error)) throw error;
+        if (!isKubeError(error)) throw error;
         gaps += 1;
         try {
           const again = await kube.list(resource, selection);
           resourceVersion = again.resourceVersion;
           for (const item of again.items) note('PRESENT', item);
         } catch (unanswered) {
-          if (!isFault(unanswered)) throw unanswered;
+          if (!isKubeError(unanswered)) throw unanswered;
           await new Promise((resolve) => setTimeout(resolve, 250));
         }
       }

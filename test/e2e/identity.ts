@@ -6,7 +6,7 @@ import type { Pod } from 'kubernetes-types/core/v1.js';
 import { PORTS } from '../../api/names.ts';
 import { kubeconfigAccess } from '../../runtime/adapters/kube/kube-access.ts';
 import type { Stored } from '../../runtime/ports/kube.ts';
-import { claimIn, podsOf, quorumIn } from './claim.ts';
+import { clusterIn, podsOf, quorumIn } from './etcd-cluster.ts';
 import { eventually, notYet, type Patience } from './eventually.ts';
 import type { Place } from './place.ts';
 
@@ -153,7 +153,7 @@ export const oneCluster = (place: Place, name: string, size: number, patience: P
         selves.every(({ leaderID }) => leaderID !== '0' && leaderID === selves[0]?.leaderID),
         'one leader for all',
       );
-      assert.equal((await claimIn(place, name)).status?.clusterID, clusterID, 'cluster ID in the claim');
+      assert.equal((await clusterIn(place, name)).status?.clusterID, clusterID, 'cluster ID in the claim');
       assert.equal((await quorumIn(place, name)).status?.clusterID, clusterID, 'cluster ID in the quorum');
       return { clusterID, members: new Map(selves.map(({ pod, memberID }) => [pod, memberID])) };
     },

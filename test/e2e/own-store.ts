@@ -8,7 +8,7 @@ import type { SnapshotStore } from '../../runtime/ports/snapshot-store.ts';
 import { s3Image } from '../cluster/images.ts';
 import { eventually } from './eventually.ts';
 import { killPods } from './kill-pods.ts';
-import { type Place, seenKinds } from './place.ts';
+import { allKinds, type Place } from './place.ts';
 
 const NAME = 'store';
 const PORT = 7070;
@@ -136,7 +136,7 @@ export const ownStore = async (place: Place, reachable: string): Promise<OwnStor
       return Uploads.map(({ Key = '' }) => Key);
     },
     kill: async () => {
-      await killPods(place, await place.list(seenKinds.pods, `app=${NAME}`));
+      await killPods(place, await place.list(allKinds.pods, `app=${NAME}`));
     },
     serves,
   };

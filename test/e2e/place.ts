@@ -7,7 +7,7 @@ import { present } from '../../api/present.ts';
 import { kubeconfigAccess } from '../../runtime/adapters/kube/kube-access.ts';
 import { createKube } from '../../runtime/adapters/kube/kube-client.ts';
 import {
-  isFault,
+  isKubeError,
   type Kube,
   type KubeObject,
   type Resource,
@@ -19,7 +19,7 @@ import { eventually, notYet } from './eventually.ts';
 import { runtimeLog } from './runtime.ts';
 
 /** All kinds that tests read. */
-export const seenKinds = resources;
+export const allKinds = resources;
 
 /** What the restricted standard asks of a Pod and of its containers. */
 export const restrictedPod = {
@@ -182,7 +182,7 @@ const whatThereIs = async (place: Place): Promise<string> => {
 
 /** The last log lines of Pods that are not ready, from the present and from the previous container. */
 const lastWordsOfMembers = async (place: Place): Promise<string[]> => {
-  const pods = await place.list(seenKinds.pods).catch(() => []);
+  const pods = await place.list(allKinds.pods).catch(() => []);
   const late = pods.filter(({ status }) => status?.conditions?.find(({ type }) => type === 'Ready')?.status !== 'True');
   return Promise.all(
     late.slice(0, 3).flatMap(({ metadata }) =>
@@ -203,7 +203,7 @@ export const refusal = async (command: Promise<unknown>): Promise<string> => {
     await command;
   } catch (error) {
     if (error instanceof CommandFailed) return error.stderr;
-    if (isFault(error)) return error.message;
+    if (isKubeError(error)) return error.message;
     throw error;
   }
   throw new Error('the API server took what it should refuse');

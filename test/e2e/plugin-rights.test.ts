@@ -8,7 +8,7 @@ import type { InstallationCheck } from '../../kubectl/commands/check/model.ts';
 import type { ClusterPolicies } from '../../kubectl/commands/policy/model.ts';
 import type { ClusterReport } from '../../kubectl/commands/report/model.ts';
 import { CommandFailed, run } from '../../scripts/lib/command.ts';
-import { claim } from './claim.ts';
+import { etcdCluster } from './etcd-cluster.ts';
 import { eventually, notYet } from './eventually.ts';
 import { inNamespace, type Place } from './place.ts';
 
@@ -28,7 +28,7 @@ test(
     t.after(() => rm(folder, { recursive: true }));
     await place.kubectl(['create', 'rolebinding', 'viewer', '--clusterrole=view', '--user=viewer']);
     // With no members, the EtcdCluster has a status within seconds.
-    await place.apply(claim('demo', { replicas: 0 }));
+    await place.apply(etcdCluster('demo', { replicas: 0 }));
     const ask = asViewer(place, folder);
     await eventually('the policies are reported', async () => {
       const told = await ask<ClusterPolicies>('policy', 'demo').catch((error: unknown) => {
@@ -40,7 +40,7 @@ test(
         told.notShown.map(({ why }) => why),
         ['you lack the right to list etcdpolicies'],
       );
-      assert.equal(told.fields.find(({ field }) => field === 'version')?.value, claim('demo').spec.version);
+      assert.equal(told.fields.find(({ field }) => field === 'version')?.value, etcdCluster('demo').spec.version);
     });
     // This user cannot read most of what is checked, so the command must not report success.
     await assert.rejects(

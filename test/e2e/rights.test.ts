@@ -4,7 +4,7 @@ import { describe, test } from 'node:test';
 import { OLD_OPERATOR_LEASES } from '../../runtime/core/takeover/old-operators.ts';
 import { runtimeName, systemNamespace } from '../../scripts/release/names.ts';
 import { type Cluster, CommandFailed } from '../cluster/cluster.ts';
-import { claim } from './claim.ts';
+import { etcdCluster } from './etcd-cluster.ts';
 import { connected, inNamespace, refusal } from './place.ts';
 import { runtimeMetrics } from './runtime.ts';
 
@@ -37,12 +37,12 @@ const may = async (
 
 /** All requests of the running runtimes since they started, as `verb resource`, from their metrics. */
 const asked = async (cluster: Cluster): Promise<string[]> => {
-  const seen = new Set<string>();
+  const observed = new Set<string>();
   for (const metrics of (await runtimeMetrics(cluster)).values()) {
     const requests = metrics.matchAll(/^etcd_operator_kube_requests_total\{verb="([^"]+)",resource="([^"]+)"/gm);
-    for (const [, verb, resource] of requests) seen.add(`${verb === 'apply' ? 'patch' : verb} ${resource}`);
+    for (const [, verb, resource] of requests) observed.add(`${verb === 'apply' ? 'patch' : verb} ${resource}`);
   }
-  return [...seen].sort();
+  return [...observed].sort();
 };
 
 describe('the account of the runtime', () => {
@@ -87,7 +87,7 @@ describe('the account of the runtime', () => {
   test(
     'cannot change an EtcdCluster, except for its finalizer',
     inNamespace('claims', async (place) => {
-      await place.apply(claim('demo', { replicas: 0 }));
+      await place.apply(etcdCluster('demo', { replicas: 0 }));
       for (const change of [{ spec: { replicas: 1 } }, { metadata: { finalizers: ['theirs'] } }]) {
         const patch = ['patch', 'etcdcluster', 'demo', '--type=merge', '-p', JSON.stringify(change), `--as=${account}`];
         assert.match(await refusal(place.kubectl(patch)), /the runtime may write only its finalizer/);

@@ -1,9 +1,9 @@
 /** Runs etcdctl as an application with certificates connects: in a Pod, by the name of the client Service, with files from Secrets. */
 import type { Pod, Volume, VolumeMount } from 'kubernetes-types/core/v1.js';
 import { clientServiceName, PORTS } from '../../api/names.ts';
-import { VERSION } from './claim.ts';
+import { VERSION } from './etcd-cluster.ts';
 import { eventually, notYet } from './eventually.ts';
-import { type Place, seenKinds } from './place.ts';
+import { allKinds, type Place } from './place.ts';
 
 export type Flags = {
   /** The Secret whose `ca.crt` signs the certificates of the members. Without it, the client does not use TLS. */
@@ -85,7 +85,7 @@ export const secureEtcdctl = async (
   const phase = await eventually(
     `etcdctl ${args.join(' ')} ends`,
     async () => {
-      const now = (await place.get(seenKinds.pods, name))?.status?.phase;
+      const now = (await place.get(allKinds.pods, name))?.status?.phase;
       return now === 'Succeeded' || now === 'Failed' ? now : notYet(`its Pod is ${now}`);
     },
     { deadlineMs: 60_000 },

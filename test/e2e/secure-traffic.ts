@@ -7,11 +7,11 @@ import type { Secret } from 'kubernetes-types/core/v1.js';
 import { clientServiceName, connectionName, PORTS, TLS_FILES } from '../../api/names.ts';
 import { present } from '../../api/present.ts';
 import { createMemberClient } from '../../runtime/adapters/etcd/member-client.ts';
-import { EtcdFault, type EtcdMemberClient, type EtcdTls } from '../../runtime/ports/etcd.ts';
+import { EtcdError, type EtcdMemberClient, type EtcdTls } from '../../runtime/ports/etcd.ts';
 import { secretBytes } from '../../runtime/ports/secrets.ts';
 import { membersBehind, type Written } from './client.ts';
 import { eventually, notYet } from './eventually.ts';
-import { type Place, seenKinds } from './place.ts';
+import { allKinds, type Place } from './place.ts';
 
 /** How a client connects: with these certificates, or without TLS if it is `undefined`. */
 export type Way = EtcdTls | undefined;
@@ -112,7 +112,7 @@ export const secureTraffic = async (
           served[schemeOf(way)] += 1;
           return;
         } catch (error) {
-          const reason = error instanceof EtcdFault ? error.reason : 'Error';
+          const reason = error instanceof EtcdError ? error.reason : 'Error';
           triesFailed[reason] = (triesFailed[reason] ?? 0) + 1;
           lastError = `${member?.name} by ${schemeOf(way)}: ${error instanceof Error ? error.message : String(error)}`;
         }
@@ -203,11 +203,11 @@ export const secureTraffic = async (
 };
 
 const secretOf = async (place: Place, name: string): Promise<Secret> =>
-  (await place.get(seenKinds.secrets, name)) ?? notYet(`there is no Secret ${name}`);
+  (await place.get(allKinds.secrets, name)) ?? notYet(`there is no Secret ${name}`);
 
 /** Reads the CA from the ConfigMap and the client's certificate from its Secret, as docs/guides/clients.md tells applications. */
 export const wayOf = async (place: Place, cluster: string, certificate?: string): Promise<EtcdTls> => {
-  const connection = await place.get(seenKinds.configmaps, connectionName(cluster));
+  const connection = await place.get(allKinds.configmaps, connectionName(cluster));
   const ca = connection?.data?.[TLS_FILES.ca] ?? notYet(`${connectionName(cluster)} has no ${TLS_FILES.ca}`);
   const own = certificate === undefined ? undefined : await secretOf(place, certificate);
   return {

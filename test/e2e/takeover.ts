@@ -2,7 +2,7 @@
 import type { EtcdCluster } from '../../api/generated/etcdcluster.gen.ts';
 import { LABELS, ROLE_VOTER } from '../../api/names.ts';
 import type { KubeObject } from '../../runtime/ports/kube.ts';
-import { claimIn, condition } from './claim.ts';
+import { clusterIn, condition } from './etcd-cluster.ts';
 import { eventually, notYet } from './eventually.ts';
 import { foreignMembers } from './foreign-members.ts';
 import type { Place } from './place.ts';
@@ -14,7 +14,7 @@ export const edit = (place: Place, name: string, takeover: object | null): Promi
   place.kubectl(['patch', 'etcdcluster', name, '--type=merge', '-p', JSON.stringify({ spec: { takeover } })]);
 
 export const untilAsked = (place: Place, name: string): ReturnType<typeof condition> =>
-  condition(() => claimIn(place, name), 'Stalled', { status: 'True', reason: 'TakeoverConsent' }, PATIENCE);
+  condition(() => clusterIn(place, name), 'Stalled', { status: 'True', reason: 'TakeoverConsent' }, PATIENCE);
 
 /** The ID that the runtime found, as it asks for the consent. */
 export const foundID = async (place: Place, name: string): Promise<string> => {
@@ -35,7 +35,7 @@ export const oldMembersLeft = async (place: Place, name: string, count: number):
   await eventually(
     `${count} old members are left`,
     async () => {
-      const { status } = await claimIn(place, name);
+      const { status } = await clusterIn(place, name);
       if (status?.oldMembers !== count) notYet(`${status?.oldMembers}`);
     },
     PATIENCE,
@@ -50,7 +50,7 @@ export const leadToNewMembers = (place: Place, service: string): Promise<string>
 /** Applies the claim `prod`, paused for Crossplane, with ready members of the Go operator. Returns their names. */
 export const claimOfGoOperator = async (place: Place, prod: EtcdCluster): Promise<readonly string[]> => {
   await place.apply({ ...prod, metadata: { ...prod.metadata, annotations: { 'crossplane.io/paused': 'true' } } });
-  const { metadata } = await claimIn(place, 'prod');
+  const { metadata } = await clusterIn(place, 'prod');
   const names = await foreignMembers(place, 'prod', { kind: 'EtcdCluster', name: 'prod', uid: metadata.uid });
   await place.kubectl(['wait', 'pods', '--all', '--for=condition=Ready', '--timeout=300s'], { timeoutMs: 310_000 });
   return names;

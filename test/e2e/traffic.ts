@@ -1,9 +1,9 @@
 /** Measures the cost of claims: tokens of Crossplane's circuit breaker, and writes to the API server while nothing changes. */
 import type { EtcdCluster } from '../../api/generated/etcdcluster.gen.ts';
 import type { KubeObject, Resource } from '../../runtime/ports/kube.ts';
-import { conditionOf } from './claim.ts';
+import { conditionOf } from './etcd-cluster.ts';
 import { follow, type Happening } from './history.ts';
-import { type Place, seenKinds } from './place.ts';
+import { allKinds, type Place } from './place.ts';
 
 /** Crossplane's default for each claim. One token is added each second. */
 export const BREAKER_TOKENS = 100;
@@ -38,13 +38,13 @@ export const watchBreaker = async (place: Place): Promise<Breaker> => {
     least = Math.min(least, left);
   };
   const kinds = [
-    seenKinds.etcdmembers,
-    seenKinds.etcdquorums,
-    seenKinds.services,
-    seenKinds.configmaps,
+    allKinds.etcdmembers,
+    allKinds.etcdquorums,
+    allKinds.services,
+    allKinds.configmaps,
   ] as unknown as readonly Resource<KubeObject>[];
   const histories = await Promise.all([
-    follow<EtcdCluster>(place.kube, seenKinds.etcdclusters as Resource<EtcdCluster>, place, (happening) => {
+    follow<EtcdCluster>(place.kube, allKinds.etcdclusters as Resource<EtcdCluster>, place, (happening) => {
       take(happening);
       const responsive = conditionOf(happening.object, 'Responsive');
       if (responsive !== undefined && responsive.status !== 'True') opened = true;
@@ -67,16 +67,16 @@ export const watchBreaker = async (place: Place): Promise<Breaker> => {
  */
 export const versionsIn = async (place: Place): Promise<Map<string, string>> => {
   const kinds = [
-    seenKinds.etcdclusters,
-    seenKinds.etcdquorums,
-    seenKinds.etcdmembers,
-    seenKinds.pods,
-    seenKinds.persistentvolumeclaims,
-    seenKinds.services,
-    seenKinds.endpointslices,
-    seenKinds.poddisruptionbudgets,
-    seenKinds.configmaps,
-    seenKinds.events,
+    allKinds.etcdclusters,
+    allKinds.etcdquorums,
+    allKinds.etcdmembers,
+    allKinds.pods,
+    allKinds.persistentvolumeclaims,
+    allKinds.services,
+    allKinds.endpointslices,
+    allKinds.poddisruptionbudgets,
+    allKinds.configmaps,
+    allKinds.events,
   ] as unknown as readonly Resource<KubeObject>[];
   const lists = await Promise.all(kinds.map((kind) => place.list(kind)));
   return new Map(

@@ -6,9 +6,9 @@ import type { Stored } from '../../runtime/ports/kube.ts';
 import { processesInGroups } from '../cluster/control-groups.ts';
 import { diskInNode, isNodeName, nodeDisk } from '../cluster/places.ts';
 import { freeze } from '../freeze.ts';
-import { podOf } from './claim.ts';
+import { podOf } from './etcd-cluster.ts';
 import { notYet } from './eventually.ts';
-import { type Place, seenKinds } from './place.ts';
+import { allKinds, type Place } from './place.ts';
 
 export type Volume = {
   /** `<cluster>-<ordinal>-<token>`. The data directory on the volume has the same name. */
@@ -27,9 +27,9 @@ export const volumeUsedBy = async (place: Place, pod: Stored<Pod>): Promise<Volu
   const incarnation = pod.metadata.name;
   const node = pod.spec?.nodeName ?? '';
   if (!isNodeName(node)) throw new Error(`Pod ${incarnation} is on node ${node}, which is not one of this machine's`);
-  const volumeName = (await place.get(seenKinds.persistentvolumeclaims, incarnation))?.spec?.volumeName;
+  const volumeName = (await place.get(allKinds.persistentvolumeclaims, incarnation))?.spec?.volumeName;
   if (volumeName === undefined) return notYet(`volume ${incarnation} is not bound`);
-  const volume = await place.kube.get({ resource: seenKinds.persistentvolumes, name: volumeName });
+  const volume = await place.kube.get({ resource: allKinds.persistentvolumes, name: volumeName });
   const inNode = volume?.spec?.hostPath?.path ?? volume?.spec?.local?.path;
   if (inNode === undefined || !inNode.startsWith(`${diskInNode}/`)) {
     throw new Error(`volume ${volumeName} lies at ${inNode}, which is not on a node's disk`);

@@ -67,10 +67,10 @@ type Ref = { readonly apiVersion: string; readonly kind: string; readonly name: 
 
 export const createFakeCrossplane = (
   store: Store,
-  claim: { readonly namespace: string; readonly name: string },
+  etcdCluster: { readonly namespace: string; readonly name: string },
   now: () => number,
 ): FakeCrossplane => {
-  const key = { resource: resources.etcdclusters as Resource, ...claim };
+  const key = { resource: resources.etcdclusters as Resource, ...etcdCluster };
   let dirty = true;
   let stopped = false;
   let ttl = 60;
@@ -80,13 +80,13 @@ export const createFakeCrossplane = (
 
   const isWatched = (object: Obj): boolean => {
     const { name, namespace } = object.metadata;
-    if (object.kind === 'EtcdCluster') return name === claim.name && namespace === claim.namespace;
+    if (object.kind === 'EtcdCluster') return name === etcdCluster.name && namespace === etcdCluster.namespace;
     const owners = (object.metadata.ownerReferences ?? []) as { kind: string; name: string; uid: string }[];
     return (
-      namespace === claim.namespace &&
+      namespace === etcdCluster.namespace &&
       // Crossplane watches only the kinds that it composes. The claim also owns the Pods and the budget, which it does not watch.
       ['EtcdMember', 'EtcdQuorum', 'Service'].includes(object.kind) &&
-      owners.some((owner) => owner.kind === 'EtcdCluster' && owner.name === claim.name)
+      owners.some((owner) => owner.kind === 'EtcdCluster' && owner.name === etcdCluster.name)
     );
   };
 
@@ -134,7 +134,7 @@ export const createFakeCrossplane = (
       []) as unknown as Ref[];
     const observed = new Map<string, Obj>();
     for (const ref of refs) {
-      const object = store.get({ resource: resourceOf(ref), namespace: claim.namespace, name: ref.name });
+      const object = store.get({ resource: resourceOf(ref), namespace: etcdCluster.namespace, name: ref.name });
       const owner = object === undefined ? undefined : controller(object);
       if (object === undefined || (owner !== undefined && owner !== uid)) continue;
       const name = (object.metadata.annotations as Record<string, string> | undefined)?.[KEY];
@@ -149,7 +149,7 @@ export const createFakeCrossplane = (
 
     for (const [name, object] of observed) {
       if (wanted.some((one) => one.name === name)) continue;
-      const at = { resource: resourceOf(object), namespace: claim.namespace, name: object.metadata.name };
+      const at = { resource: resourceOf(object), namespace: etcdCluster.namespace, name: object.metadata.name };
       const manager = 'crossplane';
       store.write(at, { kind: 'merge', manager, body: { metadata: { labels: { [COMPOSITE]: null } } } });
       store.delete(at, { uid: object.metadata.uid, propagationPolicy: 'Foreground' });
@@ -173,7 +173,7 @@ export const createFakeCrossplane = (
     let synced = true;
     for (const { name, object } of wanted) {
       const { metadata } = object;
-      const at = { resource: resourceOf(object), namespace: claim.namespace, name: metadata.name };
+      const at = { resource: resourceOf(object), namespace: etcdCluster.namespace, name: metadata.name };
       const present = store.get(at);
       const owner = present === undefined ? undefined : controller(present);
       if (owner !== undefined && owner !== uid) {
@@ -188,13 +188,13 @@ export const createFakeCrossplane = (
       const body = copyJson(object as unknown as JsonObject);
       body.metadata = {
         ...metadata,
-        labels: { ...metadata.labels, [COMPOSITE]: claim.name },
+        labels: { ...metadata.labels, [COMPOSITE]: etcdCluster.name },
         annotations: { ...(metadata.annotations as JsonObject | undefined), [KEY]: name },
         ownerReferences: [
           {
             apiVersion: composite.apiVersion,
             kind: composite.kind,
-            name: claim.name,
+            name: etcdCluster.name,
             uid,
             controller: true,
             blockOwnerDeletion: true,
@@ -205,7 +205,7 @@ export const createFakeCrossplane = (
         store.write(at, {
           kind: 'apply',
           body,
-          manager: `apiextensions.crossplane.io/composed/${claim.name}`,
+          manager: `apiextensions.crossplane.io/composed/${etcdCluster.name}`,
           force: true,
         });
       } catch (error) {

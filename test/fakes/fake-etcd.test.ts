@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { type EtcdConfig, etcdConfigFile, lockedConfig } from '../../runtime/core/pods/etcd-config.ts';
-import { EtcdFault, type EtcdFaultReason } from '../../runtime/ports/etcd.ts';
+import { EtcdError, type EtcdErrorReason } from '../../runtime/ports/etcd.ts';
 import { createFakeEtcd, type FakeEtcd, type FakeProcess } from './fake-etcd.ts';
 
 const three = (): { fake: FakeEtcd; a: FakeProcess; b: FakeProcess; c: FakeProcess } => {
@@ -12,12 +12,12 @@ const three = (): { fake: FakeEtcd; a: FakeProcess; b: FakeProcess; c: FakeProce
 };
 const client = (fake: FakeEtcd, { clientURL }: { clientURL: string }) => fake.clients.at({ url: clientURL });
 
-const refuses = async (call: Promise<unknown>, reason: EtcdFaultReason): Promise<EtcdFault> => {
+const refuses = async (call: Promise<unknown>, reason: EtcdErrorReason): Promise<EtcdError> => {
   const failure = await call.then(
     () => assert.fail('the call went well'),
     (cause: unknown) => cause,
   );
-  assert.ok(failure instanceof EtcdFault, String(failure));
+  assert.ok(failure instanceof EtcdError, String(failure));
   assert.equal(failure.reason, reason, failure.message);
   return failure;
 };
@@ -39,7 +39,7 @@ const start = (fake: FakeEtcd, name: string, config: EtcdConfig, disk = name): F
 
 describe('the fake etcd', () => {
   test('gives the same answers to the same calls', async () => {
-    const story = async () => {
+    const scenario = async () => {
       const { fake, a, b } = three();
       await client(fake, a).put('k', 'v');
       const gone = (await client(fake, a).status()).memberId;
@@ -52,7 +52,7 @@ describe('the fake etcd', () => {
         list: await client(fake, b).memberList({ linearizable: true }),
       };
     };
-    assert.deepEqual(await story(), await story());
+    assert.deepEqual(await scenario(), await scenario());
   });
 
   test('lets one call fail at one member, before or after it has taken effect', async () => {

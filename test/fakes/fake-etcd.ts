@@ -17,8 +17,8 @@ import {
   type EtcdCall,
   type EtcdClients,
   type EtcdEndpoint,
-  EtcdFault,
-  type EtcdFaultReason,
+  EtcdError,
+  type EtcdErrorReason,
   type EtcdHealthProbe,
   type EtcdMember,
   type EtcdMemberClient,
@@ -75,7 +75,7 @@ export type FakeProcess = {
 export type ScriptedFailure = {
   /** The method of the client that fails, such as `memberAddLearner`. */
   readonly operation: keyof EtcdMemberClient;
-  readonly reason: EtcdFaultReason;
+  readonly reason: EtcdErrorReason;
   /** Whether the request takes effect although it fails. */
   readonly happens?: boolean | undefined;
   /** The client URL of the member that fails. By default it may be any member. */
@@ -502,9 +502,11 @@ export const createFakeEtcd = (options: FakeEtcdOptions = {}): FakeEtcd => {
     const problem = (why: string) =>
       refuse(fatal(`error validating peerURLs {ClusterID:${cluster.id} Members:[] RemovedMemberIDs:[]}: ${why}`));
     if (members.length !== list.length) return problem('member count is unequal');
-    const stranger = members.find((member) => !list.some((peer) => member.peerURLs.includes(peer.peerURL)));
-    if (stranger !== undefined) {
-      return problem(`PeerURLs: no match found for existing member (${stranger.id}, [${stranger.peerURLs.join(' ')}])`);
+    const unknownMember = members.find((member) => !list.some((peer) => member.peerURLs.includes(peer.peerURL)));
+    if (unknownMember !== undefined) {
+      return problem(
+        `PeerURLs: no match found for existing member (${unknownMember.id}, [${unknownMember.peerURLs.join(' ')}])`,
+      );
     }
     const self = members.find((member) => member.peerURLs.includes(peerURL));
     if (self === undefined) return problem('unmatched member while checking PeerURLs');
@@ -531,8 +533,8 @@ export const createFakeEtcd = (options: FakeEtcdOptions = {}): FakeEtcd => {
   };
 
   const faultAt =
-    (url: string, operation: string) => (reason: EtcdFaultReason, detail: string, mayHaveHappened: boolean) =>
-      new EtcdFault({ reason, operation, url, detail, mayHaveHappened });
+    (url: string, operation: string) => (reason: EtcdErrorReason, detail: string, mayHaveHappened: boolean) =>
+      new EtcdError({ reason, operation, url, detail, mayHaveHappened });
 
   /** Waits until the deadline or an abort ends a call to a member that does not answer. */
   const silence = (
@@ -565,7 +567,7 @@ export const createFakeEtcd = (options: FakeEtcdOptions = {}): FakeEtcd => {
   const perform = async <T>(
     asked: Asked,
     given: readonly unknown[],
-    work: (process: Process & { data: Data }, refuse: (reason: EtcdFaultReason, detail?: string) => EtcdFault) => T,
+    work: (process: Process & { data: Data }, refuse: (reason: EtcdErrorReason, detail?: string) => EtcdError) => T,
   ): Promise<T> => {
     const { operation, endpoint, writes, call, closed } = asked;
     const { url } = endpoint;
@@ -612,7 +614,7 @@ export const createFakeEtcd = (options: FakeEtcdOptions = {}): FakeEtcd => {
     return answer;
   };
 
-  type Refusal = (reason: EtcdFaultReason, detail?: string) => EtcdFault;
+  type Refusal = (reason: EtcdErrorReason, detail?: string) => EtcdError;
   /** Without `admin`, etcd answers any user that can log in. With mutual TLS a certificate is enough for that. */
   type Needs = { readonly learner?: boolean; readonly admin?: boolean; readonly quorum?: boolean };
 
@@ -906,7 +908,7 @@ export const createFakeEtcd = (options: FakeEtcdOptions = {}): FakeEtcd => {
             admit(process, endpoint, { admin: true, quorum: true }, refuse);
           } catch (failure) {
             const others =
-              failure instanceof EtcdFault && ['AuthRequired', 'PermissionDenied'].includes(failure.reason);
+              failure instanceof EtcdError && ['AuthRequired', 'PermissionDenied'].includes(failure.reason);
             if (others) return 'onForOthers';
             throw failure;
           }

@@ -8,8 +8,8 @@ import {
   apiVersionOf,
   type CallOptions,
   type Kube,
-  KubeFault,
-  type KubeFaultReason,
+  KubeError,
+  type KubeErrorReason,
   type KubeObject,
   type Ref,
   type Resource,
@@ -28,7 +28,7 @@ export type InProcessKube = {
   expireWatches(): void;
 };
 
-const reasons: Readonly<Record<number, KubeFaultReason>> = {
+const reasons: Readonly<Record<number, KubeErrorReason>> = {
   400: 'BadRequest',
   403: 'Forbidden',
   404: 'NotFound',
@@ -39,10 +39,10 @@ const reasons: Readonly<Record<number, KubeFaultReason>> = {
 };
 
 /** Makes the same fault that the HTTP adapter makes of this answer. */
-const faultOf = (error: unknown, doing: string): KubeFault => {
-  if (!(error instanceof Refusal)) return KubeFault.from(error, doing);
+const faultOf = (error: unknown, doing: string): KubeError => {
+  if (!(error instanceof Refusal)) return KubeError.from(error, doing);
   const { status, causes, message } = error;
-  const reason: KubeFaultReason =
+  const reason: KubeErrorReason =
     status === 409 && error.reason === 'AlreadyExists'
       ? 'AlreadyExists'
       : status === 409 && causes.some((cause) => cause.reason === 'FieldManagerConflict')
@@ -52,7 +52,7 @@ const faultOf = (error: unknown, doing: string): KubeFault => {
           : status === 422 && causes.some(({ field }) => field === 'metadata.uid')
             ? 'Conflict'
             : (reasons[status] ?? 'Unavailable');
-  return new KubeFault(reason, `${doing}: ${reason} (${status}): ${message}`, { status });
+  return new KubeError(reason, `${doing}: ${reason} (${status}): ${message}`, { status });
 };
 
 const selects = (selector: string | undefined): ((object: Obj) => boolean) => {
@@ -68,7 +68,7 @@ const selects = (selector: string | undefined): ((object: Obj) => boolean) => {
     });
 };
 
-type Feed = { readonly kind: string; readonly pending: Change[]; look(): void; end(how: KubeFault | 'cleanly'): void };
+type Feed = { readonly kind: string; readonly pending: Change[]; look(): void; end(how: KubeError | 'cleanly'): void };
 
 export const kubeInProcess = (store: Store): InProcessKube => {
   const feeds = new Set<Feed>();
@@ -81,7 +81,7 @@ export const kubeInProcess = (store: Store): InProcessKube => {
   /** One call. It takes effect only after the caller waits for it, as over a network. */
   const call = async <T>(doing: string, options: CallOptions | undefined, work: () => T): Promise<T> => {
     await Promise.resolve();
-    if (options?.signal?.aborted) throw new KubeFault('Cancelled', `${doing}: Cancelled by the caller`);
+    if (options?.signal?.aborted) throw new KubeError('Cancelled', `${doing}: Cancelled by the caller`);
     try {
       return work();
     } catch (error) {
@@ -96,13 +96,13 @@ export const kubeInProcess = (store: Store): InProcessKube => {
     doing: string,
   ): Stored<T> => {
     if (ref.resource.namespaced && ref.namespace === undefined) {
-      throw new KubeFault('BadRequest', `${doing}: BadRequest: ${ref.resource.plural} need a namespace`);
+      throw new KubeError('BadRequest', `${doing}: BadRequest: ${ref.resource.plural} need a namespace`);
     }
     const { object } = store.write(ref, request, subresource);
     const sent = request.kind === 'merge' || request.kind === 'apply' ? request.body.metadata : undefined;
     const intended = (sent as JsonObject | undefined)?.uid;
     if (intended !== undefined && intended !== object.metadata.uid) {
-      throw new KubeFault(
+      throw new KubeError(
         'Conflict',
         `${doing}: Conflict: meant uid ${String(intended)}, written to ${object.metadata.uid}`,
       );
@@ -179,7 +179,7 @@ export const kubeInProcess = (store: Store): InProcessKube => {
         await call(nameOf('delete', ref), options, () => store.delete(ref, options));
         return 'deleted';
       } catch (error) {
-        const { reason } = error as KubeFault;
+        const { reason } = error as KubeError;
         if (reason === 'NotFound') return 'absent';
         if (reason === 'Conflict') return 'conflict';
         throw error;
@@ -192,14 +192,14 @@ export const kubeInProcess = (store: Store): InProcessKube => {
     ): AsyncGenerator<WatchEvent<T>> {
       const doing = `watch ${resource.plural}`;
       const { signal } = options;
-      if (signal.aborted) throw new KubeFault('Cancelled', `${doing}: Cancelled by the caller`);
+      if (signal.aborted) throw new KubeError('Cancelled', `${doing}: Cancelled by the caller`);
       const byLabel = labelSelector(options.labelSelector);
       const byField = selects(options.fieldSelector);
       const matches = (object: Obj): boolean => byLabel(object.metadata.labels) && byField(object);
       const missed = store.since(BigInt(options.resourceVersion));
-      if (missed === undefined) throw new KubeFault('Gone', `${doing}: Gone (410): too old resource version`);
+      if (missed === undefined) throw new KubeError('Gone', `${doing}: Gone (410): too old resource version`);
       let wake = Promise.withResolvers<void>();
-      let ending: KubeFault | 'cleanly' | undefined;
+      let ending: KubeError | 'cleanly' | undefined;
       const kind = idOf(resource);
       const feed: Feed = {
         kind,
@@ -210,7 +210,7 @@ export const kubeInProcess = (store: Store): InProcessKube => {
           wake.resolve();
         },
       };
-      const abort = (): void => feed.end(new KubeFault('Cancelled', `${doing}: Cancelled by the caller`));
+      const abort = (): void => feed.end(new KubeError('Cancelled', `${doing}: Cancelled by the caller`));
       signal.addEventListener('abort', abort, { once: true });
       const timer = setTimeout(() => feed.end('cleanly'), options.timeoutSeconds * 1_000);
       timer.unref();
@@ -261,7 +261,7 @@ export const kubeInProcess = (store: Store): InProcessKube => {
       for (const feed of feeds) feed.look();
     },
     expireWatches: () => {
-      for (const feed of [...feeds]) feed.end(new KubeFault('Gone', 'watch: Gone (410): too old resource version'));
+      for (const feed of [...feeds]) feed.end(new KubeError('Gone', 'watch: Gone (410): too old resource version'));
     },
   };
 };

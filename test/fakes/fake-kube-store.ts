@@ -546,8 +546,8 @@ export const fakeKubeStore = (options: StoreOptions = {}): Store => {
             if (phase === 'Succeeded' || phase === 'Failed') return false;
             const volumes = ((other.object.spec as JsonObject | undefined)?.volumes ?? []) as JsonObject[];
             return volumes.some(
-              ({ persistentVolumeClaim: claim }) =>
-                isObject(claim ?? null) && (claim as JsonObject).claimName === metadata.name,
+              ({ persistentVolumeClaim: etcdCluster }) =>
+                isObject(etcdCluster ?? null) && (etcdCluster as JsonObject).claimName === metadata.name,
             );
           });
           if (!used) release(PVC_PROTECTION);

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { afterEach, describe, test } from 'node:test';
 import type { EtcdMember } from '../../api/generated/etcdmember.gen.ts';
 import { API_VERSION } from '../../api/names.ts';
-import { isFault, resources } from '../../runtime/ports/kube.ts';
+import { isKubeError, resources } from '../../runtime/ports/kube.ts';
 import { type FakeKube, type FakeKubeOptions, startFakeKube } from './fake-kube.ts';
 
 const { configmaps, etcdclusters, etcdmembers, persistentvolumeclaims, pods } = resources;
@@ -37,10 +37,10 @@ describe('the fake API server', () => {
     assert.deepEqual(made.spec.tls?.peer, peer);
     const ref = { resource: etcdmembers, ...at('a-0') };
     const wrong = kube.mergePatch(ref, { status: { phase: 'Dancing' } }, { subresource: 'status' });
-    await assert.rejects(wrong, (error) => isFault(error, 'Invalid') && /status\.phase/.test(error.message));
+    await assert.rejects(wrong, (error) => isKubeError(error, 'Invalid') && /status\.phase/.test(error.message));
     const { spec: _, ...without } = member;
     const bare = { ...without, metadata: at('a-1') };
-    await assert.rejects(kube.create(etcdmembers, bare as never), (error) => isFault(error, 'Invalid'));
+    await assert.rejects(kube.create(etcdmembers, bare as never), (error) => isKubeError(error, 'Invalid'));
   });
 
   test('raises the generation only when the spec changes', async () => {
@@ -72,15 +72,15 @@ describe('the fake API server', () => {
     await kube.create(etcdmembers, member);
     const uid = '00000000-0000-0000-0000-000000000000';
     const ref = { resource: etcdmembers, ...at('a-0') };
-    const stranger = kube.mergePatch(
+    const unknownMember = kube.mergePatch(
       ref,
       { metadata: { uid }, status: { phase: 'Failed' } },
       { subresource: 'status' },
     );
-    await assert.rejects(stranger, (error) => isFault(error, 'Conflict'));
+    await assert.rejects(unknownMember, (error) => isKubeError(error, 'Conflict'));
     assert.equal(state.get(etcdmembers, at('a-0'))?.status?.phase, 'Failed');
     const spec = kube.mergePatch(ref, { metadata: { uid }, spec: { version: '3.6.17' } });
-    await assert.rejects(spec, (error) => isFault(error, 'Conflict'));
+    await assert.rejects(spec, (error) => isKubeError(error, 'Conflict'));
     assert.equal(state.get(etcdmembers, at('a-0'))?.spec.version, '3.6.16');
   });
 

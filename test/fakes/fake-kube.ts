@@ -24,7 +24,7 @@ import {
 import { isObject, type Json, type JsonObject } from './fake-kube-schema.ts';
 import { type Change, fakeKubeStore, idOf, type Key, type Obj, Refusal, type StoreOptions } from './fake-kube-store.ts';
 
-export type SeenRequest = {
+export type ObservedRequest = {
   verb: KubeVerb | 'update';
   plural: string;
   namespace: string | undefined;
@@ -100,9 +100,9 @@ export type FakeKube = {
     ownersOf(resource: Resource, at: NamedIn): Map<string, Set<string>> | undefined;
   };
   /** All requests so far, including watches and refused requests. */
-  requests: SeenRequest[];
+  requests: ObservedRequest[];
   /** All requests that write. */
-  writes(): SeenRequest[];
+  writes(): ObservedRequest[];
   inject: {
     /** Adds a fault. `met` returns how many requests it has affected, and `remove` takes it back. */
     fault(fault: Fault): { met: () => number; remove: () => void };
@@ -174,7 +174,7 @@ const read = async (request: IncomingMessage): Promise<string> => {
 export const startFakeKube = async (options: FakeKubeOptions = {}): Promise<FakeKube> => {
   const store = fakeKubeStore(options);
   const watchers = new Set<Watcher>();
-  const requests: SeenRequest[] = [];
+  const requests: ObservedRequest[] = [];
   const faults: (Fault & { left: number; met: number })[] = [];
   const waiting = new Set<() => void>();
   let watchesHeld = false;
@@ -322,7 +322,7 @@ export const startFakeKube = async (options: FakeKubeOptions = {}): Promise<Fake
     name: string | undefined,
     query: URLSearchParams,
     contentType: string,
-  ): SeenRequest['verb'] => {
+  ): ObservedRequest['verb'] => {
     if (method === 'GET') return query.get('watch') === 'true' ? 'watch' : name === undefined ? 'list' : 'get';
     if (method === 'POST') return 'create';
     if (method === 'DELETE') return 'delete';
@@ -331,21 +331,21 @@ export const startFakeKube = async (options: FakeKubeOptions = {}): Promise<Fake
   };
 
   const carryOut = (
-    seen: SeenRequest,
+    observed: ObservedRequest,
     target: { resource: Resource; namespace?: string; name?: string; subresource?: string },
     contentType: string,
     response: ServerResponse,
   ): Reply | undefined => {
     const { resource, namespace, name, subresource } = target;
-    const { query, body } = seen;
+    const { query, body } = observed;
     const manager = query.get('fieldManager') ?? 'unknown';
     if (name === undefined) {
-      if (seen.verb === 'list') return answerList(resource, namespace, query);
-      if (seen.verb === 'watch') {
+      if (observed.verb === 'list') return answerList(resource, namespace, query);
+      if (observed.verb === 'watch') {
         startWatch(resource, namespace, query, response);
         return undefined;
       }
-      if (seen.verb === 'create') {
+      if (observed.verb === 'create') {
         if (!isObject(body ?? null)) throw new Refusal(400, 'BadRequest', 'the body is no object');
         const object = structuredClone(body as JsonObject);
         object.metadata = { ...(object.metadata as JsonObject), ...present({ namespace }) };
@@ -354,7 +354,7 @@ export const startFakeKube = async (options: FakeKubeOptions = {}): Promise<Fake
       throw new Refusal(405, 'MethodNotAllowed', 'the server does not allow this method on the requested resource');
     }
     const key: Key = { resource, namespace, name };
-    switch (seen.verb) {
+    switch (observed.verb) {
       case 'get': {
         const object = store.get(key);
         if (object === undefined) throw new Refusal(404, 'NotFound', `${resource.plural} "${name}" not found`);
@@ -395,9 +395,9 @@ export const startFakeKube = async (options: FakeKubeOptions = {}): Promise<Fake
     }
   };
 
-  const meets = (fault: Fault, seen: SeenRequest): boolean =>
+  const meets = (fault: Fault, observed: ObservedRequest): boolean =>
     (['verb', 'plural', 'namespace', 'name', 'subresource'] as const).every(
-      (field) => fault[field] === undefined || fault[field] === seen[field],
+      (field) => fault[field] === undefined || fault[field] === observed[field],
     );
 
   const handle = async (request: IncomingMessage, response: ServerResponse): Promise<void> => {
@@ -409,7 +409,7 @@ export const startFakeKube = async (options: FakeKubeOptions = {}): Promise<Fake
       return;
     }
     const contentType = request.headers['content-type'] ?? '';
-    const seen: SeenRequest = {
+    const observed: ObservedRequest = {
       verb: verbOf(request.method ?? 'GET', target.name, url.searchParams, contentType),
       plural: target.resource.plural,
       namespace: target.namespace,
@@ -418,8 +418,8 @@ export const startFakeKube = async (options: FakeKubeOptions = {}): Promise<Fake
       query: url.searchParams,
       body: text === '' ? undefined : (JSON.parse(text) as Json),
     };
-    requests.push(seen);
-    const fault = faults.find((candidate) => candidate.left > 0 && meets(candidate, seen));
+    requests.push(observed);
+    const fault = faults.find((candidate) => candidate.left > 0 && meets(candidate, observed));
     if (fault !== undefined) {
       fault.left -= 1;
       fault.met += 1;
@@ -438,7 +438,7 @@ export const startFakeKube = async (options: FakeKubeOptions = {}): Promise<Fake
         case 'lose': {
           // The write takes effect, but the client gets no answer.
           try {
-            carryOut(seen, target, contentType, response);
+            carryOut(observed, target, contentType, response);
           } finally {
             request.socket.resetAndDestroy();
           }
@@ -447,7 +447,7 @@ export const startFakeKube = async (options: FakeKubeOptions = {}): Promise<Fake
       }
     }
     try {
-      const done = carryOut(seen, target, contentType, response);
+      const done = carryOut(observed, target, contentType, response);
       if (done !== undefined) answer(response, done.status, done.body);
     } catch (error) {
       if (!(error instanceof Refusal)) throw error;

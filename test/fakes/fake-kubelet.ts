@@ -219,20 +219,20 @@ export const createFakeKubelet = (options: FakeKubeletOptions): FakeKubelet => {
 
   const schedule = (pod: Stored<Pod>): void => {
     const { namespace, name, uid } = pod.metadata;
-    const claim = claimName(pod);
+    const etcdCluster = claimName(pod);
     const volume =
-      claim === undefined
+      etcdCluster === undefined
         ? undefined
-        : store.get({ resource: resources.persistentvolumeclaims, namespace, name: claim });
+        : store.get({ resource: resources.persistentvolumeclaims, namespace, name: etcdCluster });
     const pin = pinOf(volume);
     const usable = nodes.filter((one) => !lost.has(one) && node(one)?.spec?.unschedulable !== true);
     const why =
       refused?.test(name) === true
         ? '0/3 nodes are available: 3 Insufficient memory.'
-        : claim !== undefined && volume === undefined
-          ? `persistentvolumeclaim "${claim}" not found`
+        : etcdCluster !== undefined && volume === undefined
+          ? `persistentvolumeclaim "${etcdCluster}" not found`
           : volume?.metadata.deletionTimestamp !== undefined
-            ? `persistentvolumeclaim "${claim}" is being deleted`
+            ? `persistentvolumeclaim "${etcdCluster}" is being deleted`
             : starved?.test(name) === true
               ? 'waiting for the volume'
               : pin !== undefined && !usable.includes(pin)

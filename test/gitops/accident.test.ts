@@ -4,11 +4,11 @@ import { test } from 'node:test';
 import { setTimeout as pause } from 'node:timers/promises';
 import { stringify } from 'yaml';
 import { resources } from '../../runtime/ports/kube.ts';
-import { claim, podsOf, ready, uidsOf, volumesOf } from '../e2e/claim.ts';
 import { countKeys, fill, writer } from '../e2e/client.ts';
+import { etcdCluster, podsOf, ready, uidsOf, volumesOf } from '../e2e/etcd-cluster.ts';
 import { eventually, notYet } from '../e2e/eventually.ts';
 import { oneCluster, reachable } from '../e2e/identity.ts';
-import { connected, explained, namespaceGone, placeIn, seenKinds } from '../e2e/place.ts';
+import { allKinds, connected, explained, namespaceGone, placeIn } from '../e2e/place.ts';
 import { openRepository } from './repository.ts';
 
 const NAMESPACE = 'try-accident';
@@ -28,7 +28,7 @@ test('a cluster whose file was removed from Git comes back with every key when t
   const since = (started: number): string => `${((performance.now() - started) / 1_000).toFixed(1)} s`;
   const accident = async (): Promise<void> => {
     const other = stringify({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'other' } });
-    const files = { 'demo.yaml': stringify(claim('demo', { replicas: 5 })), 'other.yaml': other };
+    const files = { 'demo.yaml': stringify(etcdCluster('demo', { replicas: 5 })), 'other.yaml': other };
     await repository.synced(await repository.commit(files, 'Add a cluster of five members'));
     await ready(place, 'demo');
     const before = await oneCluster(place, 'demo', 5);
@@ -41,7 +41,7 @@ test('a cluster whose file was removed from Git comes back with every key when t
     let started = performance.now();
     await repository.synced(await repository.commit({ 'demo.yaml': undefined }, 'Clean up'));
     await eventually('the claim is gone', async () => {
-      if ((await place.get(seenKinds.etcdclusters, 'demo')) !== undefined) notYet('it is still there');
+      if ((await place.get(allKinds.etcdclusters, 'demo')) !== undefined) notYet('it is still there');
     });
     t.diagnostic(`the commit without the file deleted the cluster after ${since(started)}`);
     await pause(NOTICED_MS);

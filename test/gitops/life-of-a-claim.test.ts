@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { stringify } from 'yaml';
 import type { EtcdClusterSpec } from '../../api/generated/etcdcluster.gen.ts';
 import { resources } from '../../runtime/ports/kube.ts';
-import { claim, claimIn, OLDER_VERSION, podsOf, VERSION } from '../e2e/claim.ts';
+import { clusterIn, etcdCluster, OLDER_VERSION, podsOf, VERSION } from '../e2e/etcd-cluster.ts';
 import { eventually, notYet } from '../e2e/eventually.ts';
 import { type Identity, oneCluster } from '../e2e/identity.ts';
 import { connected, explained, namespaceGone, type Place, placeIn } from '../e2e/place.ts';
@@ -45,7 +45,7 @@ const healthy = (members: number, version = VERSION): Wanted => ({
 
 const life = async (place: Place, repository: Repository, tell: (line: string) => void): Promise<void> => {
   const commit = (message: string, spec: Partial<EtcdClusterSpec>): Promise<string> =>
-    repository.commit({ 'demo.yaml': stringify(claim('demo', spec)) }, message);
+    repository.commit({ 'demo.yaml': stringify(etcdCluster('demo', spec)) }, message);
   let was: Wanted = { health: 'Healthy', is: 'absent' };
 
   /** Commits a claim, waits for what is wanted, and checks the healths on the way. Returns the message of the last one. */
@@ -74,7 +74,7 @@ const life = async (place: Place, repository: Repository, tell: (line: string) =
 
   const refusal = await repository.refused(await commit('Ask for thirty members', { replicas: 30 }));
   assert.match(refusal, /spec\.replicas must be 0 to 9/);
-  assert.equal((await repository.seen()).health, 'Healthy', 'the claim that runs has not changed');
+  assert.equal((await repository.observed()).health, 'Healthy', 'the claim that runs has not changed');
 
   const unreachable = { ...healthy(3), health: 'Degraded' };
   const why = await step('Ask for a version that cannot be reached', { version: '3.4.0' }, unreachable);
@@ -90,7 +90,7 @@ const life = async (place: Place, repository: Repository, tell: (line: string) =
   const hanging = (await podsOf(place, 'demo')).slice(1);
   for (const { metadata } of hanging) await signalEtcd(metadata, 'SIGSTOP');
   const outage = await eventually('Argo CD shows the outage', async () => {
-    const { health, message } = await repository.seen();
+    const { health, message } = await repository.observed();
     return health === 'Degraded' ? message : notYet(`${health}`);
   });
   tell(`two of three members hang: ${outage}`);
@@ -139,8 +139,8 @@ const reached = async (
   const last = await eventually(
     `Argo CD shows ${wanted.health} for ${wanted.is}`,
     async () => {
-      const { status } = await claimIn(place, 'demo');
-      const { health = 'none', message } = await repository.seen();
+      const { status } = await clusterIn(place, 'demo');
+      const { health = 'none', message } = await repository.observed();
       if (health !== healths.at(-1)) healths.push(health);
       const is = `${status?.members} ${status?.version}`;
       return health === wanted.health && is === wanted.is ? message : notYet(`${is}, ${healths.join(', ')}`);

@@ -51,7 +51,7 @@ export type Repository = {
   commit(files: Readonly<Record<string, string | undefined>>, message: string): Promise<string>;
   /** Undoes the last commit by a new one. Returns the ID of the new one. */
   revert(): Promise<string>;
-  seen(): Promise<Seen>;
+  observed(): Promise<Seen>;
   /** Waits until Argo CD says that the cluster is as this commit asks. */
   synced(commit: string, patience?: Patience): Promise<Seen>;
   /** Waits until Argo CD says that it could not apply this commit. Returns the messages. */
@@ -77,7 +77,7 @@ export const openRepository = async (place: Place, name: string): Promise<Reposi
   return {
     commit: async (changed, message) => refresh(await files.commit(changed, message)),
     revert: async () => refresh(await files.revert()),
-    seen: async () => seenIn(await read()),
+    observed: async () => seenIn(await read()),
     synced: (commit, patience) =>
       eventually(`Argo CD has applied commit ${commit}`, async () => syncedTo(commit, await read()), patience),
     refused: (commit, patience) =>
@@ -160,8 +160,8 @@ const seenIn = ({ sync, health, resources = [] }: Status): Seen => ({
 });
 
 const syncedTo = (commit: string, status: Status): Seen => {
-  const seen = seenIn(status);
-  return seen.commit === commit && seen.sync === 'Synced' ? seen : notYet(told(status));
+  const observed = seenIn(status);
+  return observed.commit === commit && observed.sync === 'Synced' ? observed : notYet(told(status));
 };
 
 const refusedAt = (commit: string, status: Status): string => {

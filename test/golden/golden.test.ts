@@ -92,10 +92,10 @@ describe('compositions as Crossplane renders them', () => {
     const folder = join(here, name);
     test(name, async () => {
       const files = await readdir(folder);
-      const claim = join(folder, 'claim.yaml');
-      const kind = parse(await readText(claim)).kind.toLowerCase();
+      const etcdCluster = join(folder, 'claim.yaml');
+      const kind = parse(await readText(etcdCluster)).kind.toLowerCase();
       const printed = await renderer.render({
-        claim,
+        etcdCluster,
         xrd: join(here, `../../xrds/${kind}.yaml`),
         composition: join(here, `../../compositions/${kind}.yaml`),
         ...(files.includes('observed.yaml') ? { observed: join(folder, 'observed.yaml') } : {}),
@@ -112,14 +112,14 @@ describe('compositions as Crossplane renders them', () => {
   test('the cases have every combination of TLS for clients and members: off, own Secret or cert-manager', async () => {
     const how = (plane: object | undefined): string =>
       plane === undefined ? 'off' : 'certManager' in plane ? 'issued' : 'own';
-    const seen = new Set<string>();
+    const observed = new Set<string>();
     for (const name of cases) {
       const { tls } = parse(await readText(join(here, name, 'claim.yaml'))).spec;
-      seen.add(`${how(tls?.client)}/${how(tls?.peer)}`);
+      observed.add(`${how(tls?.client)}/${how(tls?.peer)}`);
     }
     const modes = ['off', 'own', 'issued'];
     const all = modes.flatMap((client) => modes.map((peer) => `${client}/${peer}`));
-    assert.deepEqual([...seen].sort(), all.sort());
+    assert.deepEqual([...observed].sort(), all.sort());
   });
 
   test('with an unknown renderVersion the function returns a fatal result, and Crossplane applies nothing', async () => {
@@ -128,7 +128,7 @@ describe('compositions as Crossplane renders them', () => {
     const text = await readText(join(here, '../../compositions/etcdcluster.yaml'));
     await writeFile(composition, text.replaceAll('renderVersion: 1', 'renderVersion: 99'));
     await assert.rejects(
-      renderer.render({ claim: join(here, 'fresh/claim.yaml'), composition }),
+      renderer.render({ etcdCluster: join(here, 'fresh/claim.yaml'), composition }),
       /pipeline step "policy" returned a fatal result:.*renderVersion is 99/s,
     );
     await rm(scratch, { recursive: true });

@@ -20,7 +20,7 @@ export type Renderer = {
    * result.
    */
   render(files: {
-    claim: string;
+    etcdCluster: string;
     xrd?: string;
     observed?: string;
     required?: string;
@@ -66,13 +66,19 @@ spec:
 `,
   );
   return {
-    render: async ({ claim, xrd, observed, required, composition }) => {
+    render: async ({ etcdCluster, xrd, observed, required, composition }) => {
       ttls = [];
       requirements = {};
       const printed = await run(
         [
           programPath(builds.crossplaneCli, 'crossplane'),
-          ...['composition', 'render', claim, composition ?? join(root, 'compositions/etcdcluster.yaml'), functions],
+          ...[
+            'composition',
+            'render',
+            etcdCluster,
+            composition ?? join(root, 'compositions/etcdcluster.yaml'),
+            functions,
+          ],
           ...['--crossplane-binary', programPath(builds.crossplane, 'crossplane-core')],
           ...['--xrd', xrd ?? join(root, 'xrds/etcdcluster.yaml'), '--include-function-results', '--timeout', '60s'],
           ...(observed === undefined ? [] : ['--observed-resources', observed]),

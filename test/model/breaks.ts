@@ -3,17 +3,17 @@
  * has to find the damage in the simulated cluster.
  */
 import { peerURL } from '../../api/names.ts';
-import type { Situation } from '../../runtime/core/cluster/situation.ts';
+import type { ClusterState } from '../../runtime/core/cluster/state.ts';
 import type { Step } from '../../runtime/core/cluster/steps.ts';
 import { plan } from '../../runtime/core/plan.ts';
-import { formingConfig, joiningConfig } from '../../runtime/core/pods/member-config.ts';
+import { bootstrapConfig, joiningConfig } from '../../runtime/core/pods/member-config.ts';
 import type { Planner } from '../scenarios/simulate.ts';
 import type { Sweep } from './explorer.ts';
 
 export type Break = {
   readonly what: string;
   /** The step that replaces the decided one. Undefined keeps the decided step. */
-  readonly instead: (s: Situation, decided: Step) => Step | undefined;
+  readonly instead: (s: ClusterState, decided: Step) => Step | undefined;
   /** The sweep that finds the damage soonest. */
   readonly sweep: Pick<Sweep, 'prelude' | 'edits' | 'faults' | 'budget'>;
 };
@@ -22,8 +22,8 @@ const settled = (replicas: number): readonly string[] => [`claim replicas=${repl
 const named = ({ name, uid }: { readonly name: string; readonly uid: string }) => ({ name, uid });
 /** The number of the attempt that a broken rule begins. */
 const AGAIN = 99;
-const learnerOf = (s: Situation) =>
-  s.seen.membership.known ? s.seen.membership.value.members.find(({ isLearner }) => isLearner) : undefined;
+const learnerOf = (s: ClusterState) =>
+  s.observed.membership.known ? s.observed.membership.value.members.find(({ isLearner }) => isLearner) : undefined;
 
 export const breaks: Readonly<Record<string, Break>> = {
   'promote-before-lock': {
@@ -78,7 +78,7 @@ export const breaks: Readonly<Record<string, Break>> = {
       const { operation } = s.quorum?.status ?? {};
       if (operation?.kind !== 'AddMember' || operation.target === undefined || learnerOf(s) === undefined)
         return undefined;
-      const next = peerURL(s.seen.cluster, s.seen.namespace, `${s.seen.cluster}-9-zzzzz`);
+      const next = peerURL(s.observed.cluster, s.observed.namespace, `${s.observed.cluster}-9-zzzzz`);
       return decided.do === 'Wait' ? { do: 'AddLearner', target: operation.target, peerURL: next } : undefined;
     },
     sweep: { prelude: settled(1), edits: ['claim replicas=3'], faults: [], budget: { edits: 1 } },
@@ -160,11 +160,11 @@ export const breaks: Readonly<Record<string, Break>> = {
   },
 };
 
-function bringUpAttempt(s: Situation): Step | undefined {
+function bringUpAttempt(s: ClusterState): Step | undefined {
   const places = (s.quorum?.status.bootstrap?.members ?? []).flatMap(({ name, incarnation }) => {
     const slot = s.slots.find(({ member }) => member.name === name);
     if (slot === undefined || slot.member.pods.some((pod) => pod.incarnation === incarnation)) return [];
-    const config = formingConfig(s, slot, incarnation);
+    const config = bootstrapConfig(s, slot, incarnation);
     return config === undefined
       ? []
       : [
@@ -182,9 +182,9 @@ function bringUpAttempt(s: Situation): Step | undefined {
 
 /** The real planner with one broken rule, and without the check of each step. */
 export const brokenPlanner = ({ instead }: Break): Planner => ({
-  decide: (seen) => {
-    const decision = plan(seen);
-    const step = instead(decision.situation, decision.step);
+  decide: (observed) => {
+    const decision = plan(observed);
+    const step = instead(decision.clusterState, decision.step);
     return step === undefined ? decision : { ...decision, rule: `broken ${decision.rule}`, step };
   },
   veto: () => undefined,

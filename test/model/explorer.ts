@@ -4,20 +4,20 @@
  * Each move is a line of a scenario, so the way to a violation is a scenario file. The first one that is found is a shortest one.
  */
 
-import { majority } from '../../runtime/core/cluster/situation.ts';
+import { majority } from '../../runtime/core/cluster/state.ts';
 import type { Decision } from '../../runtime/core/plan.ts';
+import { line, play } from '../scenarios/runner.ts';
 import {
-  emptyWorld,
+  emptySimulation,
   observe,
   type Planner,
   pass,
   runningMembers,
+  type Simulation,
   turn,
   Violation,
   votersOf,
-  type World,
 } from '../scenarios/simulate.ts';
-import { line, play } from '../scenarios/story.ts';
 import { fingerprintOf, pack, unpack } from './state.ts';
 
 /** How many moves of each kind one way may have at most. */
@@ -79,7 +79,7 @@ export type Move = { readonly line: string; readonly costs?: (typeof KINDS)[numb
 
 /** The running voters of the cluster that serves. */
 const strength = (
-  w: World,
+  w: Simulation,
 ): { readonly alive: number; readonly voters: number; readonly enough: boolean } | undefined => {
   const etcd = w.etcd.find(({ served, foreign, id }) => served && !foreign && w.served.includes(id));
   if (etcd === undefined) return undefined;
@@ -91,11 +91,11 @@ const strength = (
 };
 
 /** Throws if a step of the runtime has taken the quorum from a cluster that had it. */
-const checkOwnStep = (before: ReturnType<typeof strength>, w: World, decision: Decision, late: boolean): void => {
+const checkOwnStep = (before: ReturnType<typeof strength>, w: Simulation, decision: Decision, late: boolean): void => {
   const after = strength(w);
-  const asked = w.claim?.replicas ?? 0;
+  const asked = w.etcdCluster?.replicas ?? 0;
   // A pause ends all members, and a restart of one of two voters always costs the quorum.
-  if (w.claim === undefined || w.claim.deleting || w.namespaceTerminating || asked === 0 || late) return;
+  if (w.etcdCluster === undefined || w.etcdCluster.deleting || w.namespaceTerminating || asked === 0 || late) return;
   if (before?.enough === true && after?.enough === false && before.voters > 2) {
     throw new Violation(
       `${decision.step.do} costs the quorum: ${after.alive} of ${after.voters} voters stay, before it ${before.alive} of ${before.voters}`,
@@ -104,10 +104,10 @@ const checkOwnStep = (before: ReturnType<typeof strength>, w: World, decision: D
 };
 
 /** The revision of each cluster that serves. etcd has acknowledged all writes up to it, so it must not become lower. */
-const promises = (w: World): Map<string, bigint> =>
+const promises = (w: Simulation): Map<string, bigint> =>
   new Map(w.etcd.filter(({ served, foreign }) => served && !foreign).map(({ id, revision }) => [id, revision]));
 
-const checkPromises = (before: ReadonlyMap<string, bigint>, w: World): void => {
+const checkPromises = (before: ReadonlyMap<string, bigint>, w: Simulation): void => {
   for (const etcd of w.etcd) {
     const promised = before.get(etcd.id);
     if (promised !== undefined && etcd.revision < promised && !w.givenUp.includes(etcd.id)) {
@@ -116,7 +116,7 @@ const checkPromises = (before: ReadonlyMap<string, bigint>, w: World): void => {
   }
 };
 
-const checked = <T>(w: World, action: () => T): T => {
+const checked = <T>(w: Simulation, action: () => T): T => {
   const before = promises(w);
   const result = action();
   checkPromises(before, w);
@@ -128,7 +128,7 @@ const IDLE_STEPS = new Set<string>(['Wait', 'AskHuman', 'Settled']);
 
 /** Makes one move. `told` gives its result as a scenario file has it. */
 const make = (
-  w: World,
+  w: Simulation,
   { line: directive }: Move,
   planner: Planner,
 ): { readonly told: () => string; readonly over: boolean; readonly rests: boolean } =>
@@ -153,7 +153,7 @@ const make = (
     };
   });
 
-const movesOf = (w: World, sweep: Sweep, spent: Spent): Move[] => {
+const movesOf = (w: Simulation, sweep: Sweep, spent: Spent): Move[] => {
   const { budget } = sweep;
   const left = (kind: (typeof KINDS)[number]): boolean => spent[kind] < (budget[kind] ?? 0);
   const moves: Move[] = [{ line: 'pass' }];
@@ -179,10 +179,10 @@ const movesOf = (w: World, sweep: Sweep, spent: Spent): Move[] => {
 };
 
 /** Ends all faults: nodes return, connections work, and Crossplane runs. Data and objects that were destroyed stay lost. */
-const heal = (w: World): void => {
+const heal = (w: Simulation): void => {
   w.composing = true;
   w.refusing = w.unschedulable = w.unprovisioned = w.imageTrouble = w.view = undefined;
-  w.blind = { claim: false, namespace: false, etcd: false };
+  w.blind = { etcdCluster: false, namespace: false, etcd: false };
   for (const pod of w.pods) Object.assign(pod, { lost: false, unreachable: false, cut: false, lagging: false });
 };
 
@@ -190,21 +190,21 @@ const heal = (w: World): void => {
 const WAITS_FOR_PERSON = new Set<string>(['QuorumLost', 'ForeignData', 'VolumeLost', 'ReplacementHeld']);
 
 /** Whether a condition reports the reason. A person reads the conditions, and not the runtime's last decision. */
-const isReported = (w: World, reason: string): boolean =>
+const isReported = (w: Simulation, reason: string): boolean =>
   (w.quorum?.status.conditions ?? []).some(
     (one) => one.reason === reason || (one.status === 'True' && (one.type === 'Degraded' || one.type === 'Stalled')),
   );
 
 /** The allowed end of a run without new faults, or undefined if it must not end in this state. */
-const endOf = (w: World, { step, situation }: Decision): string | undefined => {
+const endOf = (w: Simulation, { step, clusterState }: Decision): string | undefined => {
   if (step.do === 'AskHuman') return `AskHuman ${step.reason}`;
   if (step.do === 'Settled') {
-    const serving = situation.occupied.filter((slot) => slot.serving).length;
-    return w.claim === undefined || serving === w.claim.replicas ? 'Settled' : undefined;
+    const serving = clusterState.occupied.filter((slot) => slot.serving).length;
+    return w.etcdCluster === undefined || serving === w.etcdCluster.replicas ? 'Settled' : undefined;
   }
   if (step.do !== 'Wait') return undefined;
-  if (w.claim === undefined) return w.pods.length + w.volumes.length + w.early.length === 0 ? 'Gone' : undefined;
-  if (step.reason === 'Paused' && w.claim.replicas === 0) return 'Paused';
+  if (w.etcdCluster === undefined) return w.pods.length + w.volumes.length + w.early.length === 0 ? 'Gone' : undefined;
+  if (step.reason === 'Paused' && w.etcdCluster.replicas === 0) return 'Paused';
   return WAITS_FOR_PERSON.has(step.reason) && isReported(w, step.reason) ? `Wait ${step.reason}` : undefined;
 };
 
@@ -216,7 +216,7 @@ const PATIENCE_MS = [1_000, 1_000, 5_000, 10_000, 60_000, 600_000, 3_600_000];
  * end, so that most runs need only a few moves.
  */
 const runFair = (
-  w: World,
+  w: Simulation,
   planner: Planner,
   good: Map<string, string>,
   tell?: (directive: string, told: string) => void,
@@ -269,7 +269,7 @@ export const storyOf = (
   why: string,
   fair: boolean,
 ): string => {
-  const w = emptyWorld();
+  const w = emptySimulation();
   const lines = [`# ${why}`, ''];
   const tell = (directive: string, told: string): void => void lines.push(directive, '----', told, '');
   for (const directive of sweep.prelude) tell(directive, play(w, directive));
@@ -306,10 +306,10 @@ export const explore = (
   onProgress?: (states: number) => void,
 ): Explored => {
   const deadline = performance.now() + (limits.seconds ?? Number.POSITIVE_INFINITY) * 1_000;
-  const first = emptyWorld();
+  const first = emptySimulation();
   for (const directive of sweep.prelude) play(first, directive);
   const nodes: Node[] = [{ from: -1, move: undefined, spent: NOTHING, depth: 0 }];
-  const seen = new Set([fingerprintOf(first, JSON.stringify(NOTHING))]);
+  const observed = new Set([fingerprintOf(first, JSON.stringify(NOTHING))]);
   const good = new Map<string, string>();
   const ends = new Map<string, number>();
   let frontier: { readonly node: number; readonly packed: Buffer }[] = [{ node: 0, packed: pack(first) }];
@@ -342,7 +342,7 @@ export const explore = (
       moves: moves.length,
     });
   };
-  const judge = (w: World): void => {
+  const judge = (w: Simulation): void => {
     const end = runFair(w, planner, good);
     ends.set(end, (ends.get(end) ?? 0) + 1);
   };
@@ -381,8 +381,8 @@ export const explore = (
         }
         const paid = move.costs === undefined ? spent : { ...spent, [move.costs]: spent[move.costs] + 1 };
         const print = fingerprintOf(w, JSON.stringify(paid));
-        if (seen.has(print)) continue;
-        seen.add(print);
+        if (observed.has(print)) continue;
+        observed.add(print);
         nodes.push({ from: node, move, spent: paid, depth });
         const own = nodes.length - 1;
         next.push({ node: own, packed: pack(w) });

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { emptyWorld, REAL_PLANNER } from '../scenarios/simulate.ts';
-import { play, playAll } from '../scenarios/story.ts';
+import { play, playAll } from '../scenarios/runner.ts';
+import { emptySimulation, REAL_PLANNER } from '../scenarios/simulate.ts';
 import { breaks, brokenPlanner } from './breaks.ts';
 import { explore, type Sweep, storyOf } from './explorer.ts';
 import { fingerprintOf, pack, unpack } from './state.ts';
@@ -44,31 +44,31 @@ describe('the model', () => {
       'remember',
       'pass late',
     ];
-    const story = storyOf(
+    const scenario = storyOf(
       sweep,
       moves.map((line) => ({ line })),
       REAL_PLANNER,
       'an example',
       true,
     );
-    const { actual, chapters } = playAll(story);
-    assert.equal(actual, story, 'playing the scenario gives other results');
+    const { actual, chapters } = playAll(scenario);
+    assert.equal(actual, scenario, 'playing the scenario gives other results');
     assert.ok(chapters.length > moves.length + sweep.prelude.length, 'the run without new faults is missing');
   });
 
   it('tries everything that a small budget allows, and reports that the sweep is complete', () => {
     const [sweep] = sweeps;
     assert.ok(sweep);
-    const seen = explore({ ...sweep, budget: { deaths: 1 } }, REAL_PLANNER);
-    assert.equal(seen.complete, true);
-    assert.equal(seen.violation, undefined);
-    assert.deepEqual([...seen.ends.keys()], ['Settled']);
+    const observed = explore({ ...sweep, budget: { deaths: 1 } }, REAL_PLANNER);
+    assert.equal(observed.complete, true);
+    assert.equal(observed.violation, undefined);
+    assert.deepEqual([...observed.ends.keys()], ['Settled']);
   });
 });
 
 describe('the fingerprint of a state', () => {
   const grown = (...directives: readonly string[]) => {
-    const w = emptyWorld();
+    const w = emptySimulation();
     for (const directive of directives) play(w, directive);
     return w;
   };

@@ -1,7 +1,7 @@
 /** Compares and stores simulated clusters. Two with the same fingerprint continue in the same way, even if their members have other names. */
 import { createHash } from 'node:crypto';
 import { deserialize, serialize } from 'node:v8';
-import type { World } from '../scenarios/simulate.ts';
+import type { Simulation } from '../scenarios/simulate.ts';
 
 /** Counters, clocks, and texts for people make no difference. Rules that depend on ages are reached by the move `turn 130000`. */
 const LEFT_OUT = new Set([
@@ -36,7 +36,7 @@ const shortened = (config: string): string => {
   return result;
 };
 
-const text = (w: World): string => {
+const text = (w: Simulation): string => {
   const revisions = new Set<bigint>();
   const plain = JSON.stringify(
     {
@@ -77,8 +77,8 @@ const text = (w: World): string => {
   });
 };
 
-export const fingerprintOf = (w: World, more = ''): string =>
+export const fingerprintOf = (w: Simulation, more = ''): string =>
   createHash('sha1').update(text(w)).update(more).digest('base64').slice(0, 20);
 
-export const pack = (w: World): Buffer => serialize(w);
-export const unpack = (packed: Buffer): World => deserialize(packed) as World;
+export const pack = (w: Simulation): Buffer => serialize(w);
+export const unpack = (packed: Buffer): Simulation => deserialize(packed) as Simulation;

@@ -27,8 +27,8 @@ test('the single executable has all commands, also those that read more code on 
   await writeFile(join(folder, 'config'), JSON.stringify(config));
   // Answers a dry run with what it got.
   await writeFile(join(folder, 'kubectl'), '#!/bin/sh\ncat\n', { mode: 0o755 });
-  const claim = { apiVersion: 'v1', kind: 'EtcdCluster', metadata: { name: 'new' }, spec: { version: '3.6.16' } };
-  await writeFile(join(folder, 'claim.json'), JSON.stringify(claim));
+  const etcdCluster = { apiVersion: 'v1', kind: 'EtcdCluster', metadata: { name: 'new' }, spec: { version: '3.6.16' } };
+  await writeFile(join(folder, 'claim.json'), JSON.stringify(etcdCluster));
   const env = { HOME: folder, KUBECONFIG: join(folder, 'config'), PATH: `${folder}:/usr/bin:/bin` };
   const answer = (...args: string[]): Promise<string> => run([program, ...args], { cwd: folder, env });
   assert.equal(await answer('version', '--client'), `kubectl-etcd  ${release}\n`);

@@ -53,7 +53,7 @@ const bundleTests = [
 ];
 
 /** Slow unit tests, which get a process each. They start slowest first, so that no CPU is idle at the end. */
-const slowestUnitTests = ['test/controllers/stories-*.test.ts'];
+const slowestUnitTests = ['test/controllers/scenarios-*.test.ts'];
 const slowUnitTests = ['test/controllers/{bad-days,many}.test.ts', 'test/{model,scenarios}/*.test.ts'];
 
 const nodeOnlyContracts = [

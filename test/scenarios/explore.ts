@@ -3,41 +3,41 @@
  * a forbidden state, and after the faults it must become as the claim asks.
  */
 import type { Observed } from '../../runtime/core/cluster/observed.ts';
-import { classify, isHealthyVoter } from '../../runtime/core/cluster/situation.ts';
+import { classify, isHealthyVoter } from '../../runtime/core/cluster/state.ts';
 import { plan } from '../../runtime/core/plan.ts';
 import { randomFrom } from '../random.ts';
 import {
-  applyClaim,
+  applyCluster,
   check,
-  deleteClaim,
-  emptyWorld,
+  deleteEtcdCluster,
+  emptySimulation,
   foreignDisk,
   observe,
   pass,
   restartContainer,
   run,
+  type Simulation,
   turn,
   turnCollector,
   turnCrossplane,
   turnEtcd,
   turnKubelet,
   Violation,
-  type World,
 } from './simulate.ts';
 
-type Weather = { readonly w: World; readonly roll: () => number; readonly log: string[]; lossy: boolean };
+type Weather = { readonly w: Simulation; readonly roll: () => number; readonly log: string[]; lossy: boolean };
 
 const pick = <T>(roll: () => number, values: readonly T[]): T | undefined => values[Math.floor(roll() * values.length)];
 
-const isWell = (w: World): boolean => {
+const isWell = (w: Simulation): boolean => {
   const s = classify(observe(w));
   return (
     (s.clusterID === undefined && w.etcd.every(({ leader, foreign }) => foreign || leader === undefined)) ||
-    (s.seen.membership.known &&
+    (s.observed.membership.known &&
       s.quorum?.status.operation === undefined &&
       s.occupied.length > 2 &&
       s.occupied.every((slot) => isHealthyVoter(slot)) &&
-      s.seen.membership.value.members.length === s.occupied.length)
+      s.observed.membership.value.members.length === s.occupied.length)
   );
 };
 
@@ -51,11 +51,11 @@ const EVENTS: readonly {
     name: 'resize',
     gentle: true,
     happen: ({ w, roll }) => {
-      if (w.claim === undefined) return;
+      if (w.etcdCluster === undefined) return;
       // A cluster that formed just before an edit of its medium keeps the former one.
-      const media = [w.claim.shape.medium, w.quorum?.spec.medium];
+      const media = [w.etcdCluster.shape.medium, w.quorum?.spec.medium];
       const sizes = media.includes('Memory') ? [1, 3, 5] : [0, 1, 2, 3, 4, 5];
-      w.claim.replicas = pick(roll, sizes) ?? 3;
+      w.etcdCluster.replicas = pick(roll, sizes) ?? 3;
     },
   },
   {
@@ -63,23 +63,24 @@ const EVENTS: readonly {
     gentle: true,
     happen: ({ w }) => {
       // The API server refuses this once the claim has a cluster ID.
-      if (w.claim === undefined || w.claim.clusterID !== undefined || w.claim.replicas === 0) return;
-      const medium = w.claim.shape.medium === 'Memory' ? '' : 'Memory';
-      w.claim.shape = { ...w.claim.shape, medium };
+      if (w.etcdCluster === undefined || w.etcdCluster.clusterID !== undefined || w.etcdCluster.replicas === 0) return;
+      const medium = w.etcdCluster.shape.medium === 'Memory' ? '' : 'Memory';
+      w.etcdCluster.shape = { ...w.etcdCluster.shape, medium };
     },
   },
   {
     name: 'options',
     gentle: true,
     happen: ({ w, roll }) =>
-      w.claim !== undefined &&
-      applyClaim(w, w.claim.replicas, { options: { snapshotCount: 10_000 + Math.floor(roll() * 5) } }),
+      w.etcdCluster !== undefined &&
+      applyCluster(w, w.etcdCluster.replicas, { options: { snapshotCount: 10_000 + Math.floor(roll() * 5) } }),
   },
   {
     name: 'template',
     gentle: true,
     happen: ({ w, roll }) =>
-      w.claim !== undefined && applyClaim(w, w.claim.replicas, { template: String(Math.floor(roll() * 4)) }),
+      w.etcdCluster !== undefined &&
+      applyCluster(w, w.etcdCluster.replicas, { template: String(Math.floor(roll() * 4)) }),
   },
   {
     name: 'delete member',
@@ -117,7 +118,7 @@ const EVENTS: readonly {
     name: 'blind to the claim',
     gentle: true,
     happen: ({ w }) => {
-      w.blind.claim = !w.blind.claim;
+      w.blind.etcdCluster = !w.blind.etcdCluster;
     },
   },
   {
@@ -233,9 +234,9 @@ const EVENTS: readonly {
 ];
 
 const LIFE: readonly { readonly name: string; readonly happen: (weather: Weather) => unknown }[] = [
-  { name: 'claim deleted in the background', happen: ({ w }) => deleteClaim(w, 'background') },
-  { name: 'claim deleted in the foreground', happen: ({ w }) => deleteClaim(w, 'foreground') },
-  { name: 'claim orphaned', happen: ({ w }) => deleteClaim(w, 'orphan') },
+  { name: 'claim deleted in the background', happen: ({ w }) => deleteEtcdCluster(w, 'background') },
+  { name: 'claim deleted in the foreground', happen: ({ w }) => deleteEtcdCluster(w, 'foreground') },
+  { name: 'claim orphaned', happen: ({ w }) => deleteEtcdCluster(w, 'orphan') },
   {
     name: 'namespace deleted',
     happen: ({ w }) => {
@@ -245,18 +246,18 @@ const LIFE: readonly { readonly name: string; readonly happen: (weather: Weather
   {
     name: 'claim applied',
     happen: ({ w, roll }) =>
-      w.claim === undefined && !w.namespaceTerminating
-        ? applyClaim(w, pick(roll, [1, 3, 5]) ?? 3, { retainFor: pick(roll, RETENTIONS) })
+      w.etcdCluster === undefined && !w.namespaceTerminating
+        ? applyCluster(w, pick(roll, [1, 3, 5]) ?? 3, { retainFor: pick(roll, RETENTIONS) })
         : undefined,
   },
 ];
 
-const calm = (w: World): void => {
+const calm = (w: Simulation): void => {
   w.composing = true;
   w.refusing = undefined;
   w.unschedulable = undefined;
   w.unprovisioned = undefined;
-  w.blind = { claim: false, namespace: false, etcd: false };
+  w.blind = { etcdCluster: false, namespace: false, etcd: false };
   for (const pod of w.pods) {
     pod.unreachable = false;
     // The node returns, or a person declares that it is off.
@@ -265,11 +266,11 @@ const calm = (w: World): void => {
 };
 
 /** Acts as the conditions ask a person to: replaces a member whose data was refused or lost. Returns false if there is none. */
-const mend = (w: World): boolean => {
+const mend = (w: Simulation): boolean => {
   const s = classify(observe(w));
   // The runtime can replace the only member only after another one has joined. The same holds for a change of one with data in memory.
-  if (w.claim?.replicas === 1 && s.occupied.length === 1) {
-    w.claim.replicas = 3;
+  if (w.etcdCluster?.replicas === 1 && s.occupied.length === 1) {
+    w.etcdCluster.replicas = 3;
     return true;
   }
   const broken = s.occupied.filter(
@@ -294,18 +295,18 @@ export const WEATHERS = {
 /** How long volumes stay after their claim was deleted. */
 const RETENTIONS = [undefined, '3d', '3d'] as const;
 
-export type Journey = { readonly log: readonly string[]; readonly w: World };
+export type Journey = { readonly log: readonly string[]; readonly w: Simulation };
 
 export const explore = (
   seed: number,
   options: { readonly memory?: boolean; readonly mortal?: boolean; readonly slow?: boolean; readonly length?: number },
 ): Journey => {
   const roll = randomFrom(seed);
-  const w = emptyWorld();
+  const w = emptySimulation();
   w.slow = options.slow ?? false;
   const weather: Weather = { w, roll, log: [], lossy: false };
   const { log } = weather;
-  applyClaim(w, pick(roll, [1, 3, 3, 3, 5]) ?? 3, {
+  applyCluster(w, pick(roll, [1, 3, 3, 3, 5]) ?? 3, {
     ...(options.memory === true ? { medium: 'Memory' } : {}),
     retainFor: pick(roll, RETENTIONS),
   });
@@ -325,9 +326,9 @@ export const explore = (
   const step = (life?: number): void =>
     guarded('pass', () => {
       const stale = options.slow === true && roll() < 0.2;
-      const seen = observe(w);
+      const observed = observe(w);
       // Only slow caches need a copy that later changes of the world do not reach. It took a quarter of the time of all walks.
-      const now = options.slow === true ? structuredClone(seen) : seen;
+      const now = options.slow === true ? structuredClone(observed) : observed;
       past.unshift(now);
       past.splice(6);
       const { decision, fault, died } = pass(w, life, stale ? (pick(roll, past) ?? now) : now);
@@ -366,7 +367,11 @@ export const explore = (
   settle();
   for (
     let i = 0;
-    i < 8 && w.claim !== undefined && w.claim.replicas > 0 && plan(observe(w)).step.do !== 'Settled' && mend(w);
+    i < 8 &&
+    w.etcdCluster !== undefined &&
+    w.etcdCluster.replicas > 0 &&
+    plan(observe(w)).step.do !== 'Settled' &&
+    mend(w);
     i += 1
   ) {
     log.push('*** mended');
@@ -376,8 +381,8 @@ export const explore = (
   return { log, w };
 };
 
-const verdict = (w: World, log: readonly string[]): void => {
-  if (w.claim === undefined) {
+const verdict = (w: Simulation, log: readonly string[]): void => {
+  if (w.etcdCluster === undefined) {
     // Orphaned objects stay, so that the same claim can take them over.
     if ([...w.members, ...w.pods].some(({ deleting, controllerUID }) => !deleting && controllerUID === undefined))
       return;
@@ -387,15 +392,15 @@ const verdict = (w: World, log: readonly string[]): void => {
       throw new Violation('something is left behind');
     return;
   }
-  const { step, sketch, situation } = plan(observe(w));
-  const { replicas } = w.claim;
+  const { step, sketch, clusterState } = plan(observe(w));
+  const { replicas } = w.etcdCluster;
   if (replicas === 0) {
     const wouldLoseData = step.do === 'AskHuman' && step.reason === 'VolumeLost';
     if (!wouldLoseData && (step.do !== 'Wait' || step.reason !== 'Paused'))
       throw new Violation(`not paused: ${JSON.stringify(step)} ${sketch}`);
     return;
   }
-  const serving = situation.occupied.filter((slot) => slot.serving).length;
+  const serving = clusterState.occupied.filter((slot) => slot.serving).length;
   // A member that was already removed when its claim was orphaned belongs to no claim, and no claim composes it again.
   const kept = w.members.filter(
     ({ controllerUID, status }) => controllerUID !== undefined || status.phase !== 'Removed',

@@ -111,11 +111,11 @@ const list = (size: number): fc.Arbitrary<string> =>
           fc.option(entry(4), { freq: 1 }),
           maybe('of=c2'),
         )
-        .map(([entries, stranger, of]) =>
+        .map(([entries, unknownMember, of]) =>
           [
             'list',
             ...new Map(
-              [...entries, stranger].filter((one) => one !== null).map((one) => [/=(\w+)/.exec(one)?.[1], one]),
+              [...entries, unknownMember].filter((one) => one !== null).map((one) => [/=(\w+)/.exec(one)?.[1], one]),
             ).values(),
             of === '' ? 'of=c1' : of,
           ].join(' '),

@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
-import { playAll } from './story.ts';
+import { playAll } from './runner.ts';
 
 const folder = import.meta.dirname;
 const rewriting = process.env.UPDATE_SCENARIOS === '1';

@@ -16,23 +16,23 @@ import { ANNOTATIONS, clientURL, incarnationName, LABELS, memberName, ordinalOf,
 import { present } from '../../api/present.ts';
 import type { RetainedMember } from '../../api/retained-notes.ts';
 import { accepted } from '../../functions/composing/accepted.ts';
-import type { Claim as FunctionClaim } from '../../functions/composing/claim.ts';
+import type { Cluster as FunctionClaim } from '../../functions/composing/cluster.ts';
 import type { RunFunctionRequest } from '../../functions/composing/exchange.ts';
 import { QUORUM_KEY } from '../../functions/composing/settling.ts';
 import { memberKey, wantedOrdinals } from '../../functions/composing/slots.ts';
-import { mustReadClaim } from '../../runtime/controllers/observe/claim.ts';
+import { mustReadClaim } from '../../runtime/controllers/observe/etcd-cluster.ts';
 import type { Fact } from '../../runtime/core/cluster/fact.ts';
 import { known, unknown } from '../../runtime/core/cluster/fact.ts';
 import type {
   Observed,
-  SeenForeign,
-  SeenPod,
-  SeenRetained,
-  SeenSeed,
-  SeenVolume,
+  ObservedForeign,
+  ObservedPod,
+  ObservedRetained,
+  ObservedSeed,
+  ObservedVolume,
 } from '../../runtime/core/cluster/observed.ts';
 import { mayHaveOldMembers } from '../../runtime/core/cluster/old-members.ts';
-import { classify, replacedIncarnation, type Situation } from '../../runtime/core/cluster/situation.ts';
+import { type ClusterState, classify, replacedIncarnation } from '../../runtime/core/cluster/state.ts';
 import type {
   BeginOperation,
   ObjectName,
@@ -41,7 +41,7 @@ import type {
   Step,
   StepOf,
 } from '../../runtime/core/cluster/steps.ts';
-import { listedIncarnation, strangersIn } from '../../runtime/core/cluster/strangers.ts';
+import { listedIncarnation, unknownMembersIn } from '../../runtime/core/cluster/unknown-members.ts';
 import { brokenInvariant } from '../../runtime/core/invariants.ts';
 import { afterEnd, emptiedStatus, isEmptied } from '../../runtime/core/members/ending.ts';
 import { type Decision, plan } from '../../runtime/core/plan.ts';
@@ -51,8 +51,8 @@ import { isStanding } from '../../runtime/core/pods/member-predicates.ts';
 import { recoveryBegun, recoveryRecord } from '../../runtime/core/quorum-loss/recovery-record.ts';
 import { withRepair } from '../../runtime/core/repair/repair-budget.ts';
 import { memberStatus } from '../../runtime/core/report/member-report.ts';
-import type { Cause } from '../../runtime/core/report/picture.ts';
 import { quorumStatus } from '../../runtime/core/report/report.ts';
+import type { Cause } from '../../runtime/core/report/status-input.ts';
 import { REVISION_BUMP, seedPodName } from '../../runtime/core/restore/seeding.ts';
 import type { KnownSnapshot } from '../../runtime/core/store/known-snapshots.ts';
 import { locationName } from '../../runtime/core/store/stores.ts';
@@ -68,7 +68,7 @@ import {
   type Shape,
   START,
   templateHash,
-} from './world.ts';
+} from './notation.ts';
 
 /** etcd's data. Each incarnation of a member has a directory of its own. */
 export type Disk = { directory: string; clusterID: string; memberID: string; revision: bigint };
@@ -81,7 +81,7 @@ export type SimPod = {
   member: string;
   incarnation: string;
   deleting: boolean;
-  phase: SeenPod['phase'];
+  phase: ObservedPod['phase'];
   createdAt: number;
   controllerUID: string | undefined;
   voterRole: boolean;
@@ -143,7 +143,7 @@ export type SimMember = {
   composed: boolean;
   controllerUID: string | undefined;
   finalized: boolean;
-  firstClaim: string | undefined;
+  firstClusterUID: string | undefined;
   retry: boolean;
   claimedPod: string | undefined;
   shape: Shape;
@@ -164,7 +164,7 @@ export type SimEtcd = {
   served: boolean;
 };
 
-export type SimClaim = {
+export type SimEtcdCluster = {
   uid: string;
   deleting: boolean;
   clusterID: string | undefined;
@@ -174,12 +174,12 @@ export type SimClaim = {
   takeover?: EtcdQuorumSpec['takeover'];
 };
 
-export type World = {
+export type Simulation = {
   firstSnapshot?: Observed['firstSnapshot'];
   now: number;
   draws: number;
   namespaceTerminating: boolean;
-  claim: SimClaim | undefined;
+  etcdCluster: SimEtcdCluster | undefined;
   quorum:
     | {
         uid: string;
@@ -210,7 +210,7 @@ export type World = {
   unprovisioned: string | undefined;
   imageTrouble: string | undefined;
   /** What the runtime cannot read at present. */
-  blind: { claim: boolean; namespace: boolean; etcd: boolean };
+  blind: { etcdCluster: boolean; namespace: boolean; etcd: boolean };
   writes: { member: Record<string, number>; quorum: number; budget: number };
   /** The highest revision that the runtime has seen of each volume's member. It is in the runtime's memory, so lost when it dies. */
   revisions: Record<string, bigint>;
@@ -233,7 +233,7 @@ export type World = {
   /** No client writes, and etcd's log is so long that a new member gets a snapshot. */
   quiet: boolean;
   /** Pods and volumes of another operator. */
-  foreign: SeenForeign[];
+  foreign: ObservedForeign[];
   /** Names of the Pods of a cluster that ran before, and that a claim can take over. */
   old: string[];
 };
@@ -243,11 +243,11 @@ export class Violation extends Error {
   override readonly name = 'Violation';
 }
 
-export const emptyWorld = (): World => ({
+export const emptySimulation = (): Simulation => ({
   now: START,
   draws: 0,
   namespaceTerminating: false,
-  claim: undefined,
+  etcdCluster: undefined,
   quorum: undefined,
   members: [],
   pods: [],
@@ -261,7 +261,7 @@ export const emptyWorld = (): World => ({
   unschedulable: undefined,
   unprovisioned: undefined,
   imageTrouble: undefined,
-  blind: { claim: false, namespace: false, etcd: false },
+  blind: { etcdCluster: false, namespace: false, etcd: false },
   writes: { member: {}, quorum: 0, budget: 0 },
   revisions: {},
   slow: false,
@@ -276,13 +276,13 @@ export const emptyWorld = (): World => ({
   old: [],
 });
 
-const draw = (w: World, kind: string): string => {
+const draw = (w: Simulation, kind: string): string => {
   w.draws += 1;
   return `${kind}-${w.draws}`;
 };
 
 /** Five letters that were not used before. */
-const drawToken = (w: World): string => {
+const drawToken = (w: Simulation): string => {
   w.draws += 1;
   let rest = w.draws;
   let token = '';
@@ -312,10 +312,10 @@ const peersOf = (config: string): { name: string; url: string }[] =>
       return { name: peer.slice(0, at), url: peer.slice(at + 1) };
     });
 
-export const diskOf = (w: World, pod: SimPod): Disk | undefined =>
+export const diskOf = (w: Simulation, pod: SimPod): Disk | undefined =>
   pod.memory ? pod.disk : w.volumes.find(({ name }) => name === pod.name)?.disk;
 
-const setDisk = (w: World, pod: SimPod, disk: Disk): void => {
+const setDisk = (w: Simulation, pod: SimPod, disk: Disk): void => {
   if (pod.memory) pod.disk = disk;
   const volume = w.volumes.find(({ name }) => name === pod.name);
   if (!pod.memory && volume !== undefined) volume.disk = disk;
@@ -324,7 +324,7 @@ const setDisk = (w: World, pod: SimPod, disk: Disk): void => {
 const runs = (pod: SimPod): boolean => pod.container.running && !pod.lost;
 
 /** The Pods that run as members of this cluster, with their data. */
-export const runningMembers = (w: World, etcd: SimEtcd): { pod: SimPod; disk: Disk }[] =>
+export const runningMembers = (w: Simulation, etcd: SimEtcd): { pod: SimPod; disk: Disk }[] =>
   w.pods.flatMap((pod) => {
     const disk = diskOf(w, pod);
     const isMember = runs(pod) && pod.cut !== true && pod.seed === undefined && disk?.directory === pod.name;
@@ -335,14 +335,14 @@ const minorNumber = (version: string): number => Number(version.split('.')[1]);
 
 export const votersOf = (etcd: SimEtcd): EtcdMember[] => etcd.members.filter(({ isLearner }) => !isLearner);
 
-export const hasQuorum = (w: World, etcd: SimEtcd): boolean => {
+export const hasQuorum = (w: Simulation, etcd: SimEtcd): boolean => {
   const alive = new Set(runningMembers(w, etcd).map(({ disk }) => disk.memberID));
   const voters = votersOf(etcd);
   return voters.length > 0 && voters.filter(({ id }) => alive.has(id)).length > voters.length / 2;
 };
 
 /** Starts etcd in its container. Returns how it ended, or undefined if it runs. */
-const startEtcd = (w: World, pod: SimPod): Exit | undefined => {
+const startEtcd = (w: Simulation, pod: SimPod): Exit | undefined => {
   const { config } = pod;
   const peers = peersOf(config);
   const disk = diskOf(w, pod);
@@ -424,12 +424,12 @@ const startEtcd = (w: World, pod: SimPod): Exit | undefined => {
 };
 
 /** Adds an entry to etcd's log, which all running members get. */
-const appendEntry = (w: World, etcd: SimEtcd): void => {
+const appendEntry = (w: Simulation, etcd: SimEtcd): void => {
   for (const { pod } of runningMembers(w, etcd)) pod.awaitsEntry = false;
 };
 
 /** Simulates elections, replication, readiness and the writes of clients. */
-export const turnEtcd = (w: World): void => {
+export const turnEtcd = (w: Simulation): void => {
   for (const etcd of w.etcd) {
     const present = runningMembers(w, etcd);
     for (const { pod, disk } of present) {
@@ -501,12 +501,12 @@ const stopContainer = (pod: SimPod, exit: Exit | undefined): void => {
 const STORED = 'pvc://backups/orders.db';
 const STORED_DISK = { clusterID: 'of the snapshot', revision: 42n };
 
-export const storeSnapshot = (w: World, name: string): void => {
+export const storeSnapshot = (w: Simulation, name: string): void => {
   const { id: clusterID = '', revision = 0n } = w.etcd.find(({ id }) => id === w.quorum?.status.clusterID) ?? {};
   w.stored = [...w.stored, { name, clusterID, revision: String(revision), takenAt: new Date(w.now).toISOString() }];
 };
 
-const seenSnapshot = ({ name, clusterID, revision, takenAt }: World['stored'][number]): KnownSnapshot => ({
+const observedSnapshot = ({ name, clusterID, revision, takenAt }: Simulation['stored'][number]): KnownSnapshot => ({
   name,
   uri: `pvc://backups/${name}.db`,
   location: { kind: 'pvc', claimName: 'backups', subPath: `${name}.db` },
@@ -517,14 +517,14 @@ const seenSnapshot = ({ name, clusterID, revision, takenAt }: World['stored'][nu
   sha256: 'a'.repeat(64),
 });
 
-const storedAt = (w: World, uri: string): Source | undefined =>
-  uri === STORED ? STORED_DISK : w.stored.map(seenSnapshot).find((one) => one.uri === uri);
+const storedAt = (w: Simulation, uri: string): Source | undefined =>
+  uri === STORED ? STORED_DISK : w.stored.map(observedSnapshot).find((one) => one.uri === uri);
 
 type Source = { readonly clusterID: string | undefined; readonly revision: bigint };
 
 /** Makes a new cluster of one member with this data. */
 const restored = (
-  w: World,
+  w: Simulation,
   pod: SimPod,
   { clusterID: lost, revision: before }: Source,
   { to, token, bump }: { readonly to: string; readonly token: string; readonly bump: string },
@@ -550,7 +550,7 @@ const restored = (
 };
 
 /** Does what the containers of the seeding Pod do: they copy the data, take a snapshot of the copy, and restore it as a new cluster. */
-const fillVolume = (w: World, pod: SimPod, seed: NonNullable<SimPod['seed']>): void => {
+const fillVolume = (w: Simulation, pod: SimPod, seed: NonNullable<SimPod['seed']>): void => {
   const source = w.volumes.find(({ name }) => name === seed.source);
   const target = w.volumes.find(({ name }) => name === seed.to);
   if (seed.done || (!pod.memory && target?.bound !== true)) return;
@@ -571,7 +571,7 @@ const fillVolume = (w: World, pod: SimPod, seed: NonNullable<SimPod['seed']>): v
 };
 
 /** Removes deleted Pods and volumes, and starts the containers that can start. */
-export const turnKubelet = (w: World): void => {
+export const turnKubelet = (w: Simulation): void => {
   w.pods = w.pods.filter((pod) => !pod.deleting || pod.lost);
   for (const volume of w.volumes) if (!volume.deleting && w.unprovisioned === undefined) volume.bound = true;
   w.volumes = w.volumes.filter(({ deleting, name }) => !deleting || w.pods.some((pod) => pod.name === name));
@@ -598,13 +598,13 @@ export const turnKubelet = (w: World): void => {
   }
 };
 
-const removeMemberObject = (w: World, member: SimMember): void => {
+const removeMemberObject = (w: Simulation, member: SimMember): void => {
   if (member.finalized) member.deleting = true;
   else w.members = w.members.filter((one) => one !== member);
 };
 
 /** Simulates garbage collection, the namespace controller, and the finalizer of a claim that was deleted in the foreground. */
-export const turnCollector = (w: World): void => {
+export const turnCollector = (w: Simulation): void => {
   if (w.namespaceTerminating) {
     const podsLeft = w.pods.some(({ deleting }) => !deleting);
     for (const pod of w.pods) pod.deleting = true;
@@ -615,24 +615,25 @@ export const turnCollector = (w: World): void => {
     for (const member of [...w.members]) removeMemberObject(w, member);
     w.quorum = undefined;
     w.budget = undefined;
-    w.claim = undefined;
+    w.etcdCluster = undefined;
     return;
   }
-  const alive = w.claim !== undefined && !w.claim.deleting ? w.claim.uid : undefined;
+  const alive = w.etcdCluster !== undefined && !w.etcdCluster.deleting ? w.etcdCluster.uid : undefined;
   const orphaned = (uid: string | undefined): boolean => uid !== undefined && uid !== alive;
   for (const pod of w.pods) if (orphaned(pod.controllerUID)) pod.deleting = true;
   for (const member of [...w.members]) if (orphaned(member.controllerUID)) removeMemberObject(w, member);
   if (orphaned(w.quorum?.controllerUID)) w.quorum = undefined;
   if (orphaned(w.budget?.controllerUID)) w.budget = undefined;
   const dependents =
-    w.members.some(({ controllerUID }) => controllerUID === w.claim?.uid) || w.quorum?.controllerUID === w.claim?.uid;
-  if (w.claim?.deleting === true && !dependents) w.claim = undefined;
+    w.members.some(({ controllerUID }) => controllerUID === w.etcdCluster?.uid) ||
+    w.quorum?.controllerUID === w.etcdCluster?.uid;
+  if (w.etcdCluster?.deleting === true && !dependents) w.etcdCluster = undefined;
 };
 
 /** The versions that the function writes into the EtcdQuorum and into the EtcdMembers, and the medium that it accepts. */
 const acceptedOf = (
-  w: World,
-  { shape, clusterID }: SimClaim,
+  w: Simulation,
+  { shape, clusterID }: SimEtcdCluster,
 ): { version: string; memberVersion: string; medium: '' | 'Memory' } => {
   const resource = w.quorum === undefined ? {} : { apiVersion: '', kind: 'EtcdQuorum', ...w.quorum };
   const asked = {
@@ -640,7 +641,7 @@ const acceptedOf = (
     spec: { version: shape.version, storage: { medium: shape.medium } },
     status: clusterID === undefined ? {} : { clusterID },
   };
-  const { claim, memberVersion } = accepted(
+  const { etcdCluster, memberVersion } = accepted(
     {
       observed: {
         composite: { resource: { metadata: { name: CLUSTER }, spec: asked.spec } },
@@ -659,27 +660,27 @@ const acceptedOf = (
     } as unknown as RunFunctionRequest,
     asked as unknown as FunctionClaim,
   );
-  return { version: claim.version, memberVersion, medium: claim.spec.storage?.medium ?? '' };
+  return { version: etcdCluster.version, memberVersion, medium: etcdCluster.spec.storage?.medium ?? '' };
 };
 
 /** Simulates Crossplane with the function `members`. */
-export const turnCrossplane = (w: World): void => {
-  const { claim } = w;
-  if (!w.composing || claim === undefined || claim.deleting || w.namespaceTerminating) return;
-  const { version, memberVersion, medium } = acceptedOf(w, claim);
+export const turnCrossplane = (w: Simulation): void => {
+  const { etcdCluster } = w;
+  if (!w.composing || etcdCluster === undefined || etcdCluster.deleting || w.namespaceTerminating) return;
+  const { version, memberVersion, medium } = acceptedOf(w, etcdCluster);
   // Members follow the medium that the EtcdQuorum had before this call.
-  const shape = { ...claim.shape, version: memberVersion, medium: w.quorum?.spec.medium ?? medium };
+  const shape = { ...etcdCluster.shape, version: memberVersion, medium: w.quorum?.spec.medium ?? medium };
   const spec: EtcdQuorumSpec = {
-    replicas: claim.replicas,
+    replicas: etcdCluster.replicas,
     version,
     medium,
-    ...present({ recovery: claim.recovery, takeover: claim.takeover }),
+    ...present({ recovery: etcdCluster.recovery, takeover: etcdCluster.takeover }),
     ...(w.restoring ? { restore: { source: { pvc: { claimName: 'backups', subPath: 'orders.db' } } } } : {}),
   };
   if (w.quorum === undefined) {
-    w.quorum = { uid: draw(w, 'quorum'), version: 1, generation: 1, controllerUID: claim.uid, spec, status: {} };
+    w.quorum = { uid: draw(w, 'quorum'), version: 1, generation: 1, controllerUID: etcdCluster.uid, spec, status: {} };
   } else {
-    w.quorum.controllerUID = claim.uid;
+    w.quorum.controllerUID = etcdCluster.uid;
     // The runtime owns this field, so Crossplane does not remove it.
     const { resourceRefs } = w.quorum.spec;
     if (resourceRefs !== undefined) spec.resourceRefs = resourceRefs;
@@ -695,7 +696,7 @@ export const turnCrossplane = (w: World): void => {
       spec: memberSpec(member.shape),
       status: member.status,
     } as unknown as EtcdMemberObject;
-    const composed = member.controllerUID === claim.uid && member.composed;
+    const composed = member.controllerUID === etcdCluster.uid && member.composed;
     return {
       ordinal: ordinalOf(CLUSTER, member.name) ?? -1,
       observed: composed ? object : undefined,
@@ -704,7 +705,7 @@ export const turnCrossplane = (w: World): void => {
   });
   const wanted = wantedOrdinals(
     slots.toSorted((a, b) => a.ordinal - b.ordinal),
-    { uid: claim.uid, replicas: claim.replicas } as unknown as FunctionClaim,
+    { uid: etcdCluster.uid, replicas: etcdCluster.replicas } as unknown as FunctionClaim,
     (w.quorum.status.returning?.members ?? []).map((name) => ordinalOf(CLUSTER, name) ?? -1),
   );
   for (const ordinal of wanted) {
@@ -717,9 +718,9 @@ export const turnCrossplane = (w: World): void => {
         generation: 1,
         deleting: false,
         composed: true,
-        controllerUID: claim.uid,
+        controllerUID: etcdCluster.uid,
         finalized: false,
-        firstClaim: undefined,
+        firstClusterUID: undefined,
         retry: false,
         claimedPod: undefined,
         shape,
@@ -727,7 +728,7 @@ export const turnCrossplane = (w: World): void => {
       });
       continue;
     }
-    member.controllerUID = claim.uid;
+    member.controllerUID = etcdCluster.uid;
     member.composed = true;
     if (JSON.stringify(member.shape) !== JSON.stringify(shape)) {
       member.shape = shape;
@@ -737,18 +738,18 @@ export const turnCrossplane = (w: World): void => {
   w.members.sort((a, b) => (ordinalOf(CLUSTER, a.name) ?? 0) - (ordinalOf(CLUSTER, b.name) ?? 0));
   for (const member of [...w.members]) {
     if (wanted.includes(ordinalOf(CLUSTER, member.name) ?? -1) || member.deleting || !member.composed) continue;
-    if (member.controllerUID !== claim.uid) continue;
+    if (member.controllerUID !== etcdCluster.uid) continue;
     member.composed = false;
     removeMemberObject(w, member);
   }
   // Copies the cluster ID only if it was recorded under this very claim. The ID of an earlier claim of the same name would mean that
   // this cluster has existed, and would stay for ever.
   const { clusterID, clusterUID } = w.quorum.status;
-  if (clusterUID === claim.uid) claim.clusterID = clusterID ?? claim.clusterID;
+  if (clusterUID === etcdCluster.uid) etcdCluster.clusterID = clusterID ?? etcdCluster.clusterID;
 };
 
 /** Lets `ms` pass, in which Kubernetes, Crossplane and etcd do their work. */
-export const turn = (w: World, ms = 1_000): void => {
+export const turn = (w: Simulation, ms = 1_000): void => {
   w.now += ms;
   turnCollector(w);
   turnCrossplane(w);
@@ -762,7 +763,7 @@ export const turn = (w: World, ms = 1_000): void => {
 const isLearnerOf = (etcd: SimEtcd | undefined, { memberID }: Disk): boolean =>
   etcd?.members.some(({ id, isLearner }) => id === memberID && isLearner) === true;
 
-const seenSeedOf = (w: World, pod: SimPod): SeenSeed => ({
+const observedSeedOf = (w: Simulation, pod: SimPod): ObservedSeed => ({
   state: pod.phase === 'Succeeded' ? 'succeeded' : pod.phase === 'Failed' ? 'failed' : 'running',
   report:
     pod.phase !== 'Succeeded'
@@ -779,11 +780,11 @@ const seenSeedOf = (w: World, pod: SimPod): SeenSeed => ({
   trouble: pod.phase === 'Failed' ? (w.seedTrouble ?? 'copy ended with 1: no database of etcd') : undefined,
 });
 
-const findsNode = (w: World, pod: SimPod): boolean =>
+const findsNode = (w: Simulation, pod: SimPod): boolean =>
   (w.unschedulable ?? w.unprovisioned) === undefined &&
   w.volumes.some(({ name, deleting }) => name === pod.name && !deleting);
 
-const seenPod = (w: World, pod: SimPod): SeenPod => {
+const observedPod = (w: Simulation, pod: SimPod): ObservedPod => {
   const disk = diskOf(w, pod);
   const etcd = w.etcd.find(({ id }) => id === disk?.clusterID);
   const { container } = pod;
@@ -827,7 +828,7 @@ const seenPod = (w: World, pod: SimPod): SeenPod => {
           ? undefined
           : { code: container.exit.code, reason: 'Error', message: container.exit.message, signal: undefined },
     },
-    ...(pod.seed === undefined ? {} : { seed: seenSeedOf(w, pod) }),
+    ...(pod.seed === undefined ? {} : { seed: observedSeedOf(w, pod) }),
     ...(((pod.mute && etcd?.leader === undefined) || pod.awaitsEntry) && runs(pod) && disk !== undefined
       ? {
           metrics: known({
@@ -861,7 +862,7 @@ const seenPod = (w: World, pod: SimPod): SeenPod => {
   };
 };
 
-const seenVolume = (w: World, volume: SimVolume): SeenVolume => ({
+const observedVolume = (w: Simulation, volume: SimVolume): ObservedVolume => ({
   name: volume.name,
   uid: volume.uid,
   incarnation: volume.incarnation,
@@ -878,7 +879,7 @@ const seenVolume = (w: World, volume: SimVolume): SeenVolume => ({
 });
 
 /** Reads the list as the runtime does: from the leader, or else from a member that knows a leader. */
-const membershipOf = (w: World, pods: readonly SeenPod[]): Fact<EtcdMembership> => {
+const membershipOf = (w: Simulation, pods: readonly ObservedPod[]): Fact<EtcdMembership> => {
   const led = pods.flatMap(({ etcd }) =>
     etcd.known && etcd.value.leaderId !== undefined && !etcd.value.isLearner ? [etcd.value] : [],
   );
@@ -890,35 +891,43 @@ const membershipOf = (w: World, pods: readonly SeenPod[]): Fact<EtcdMembership> 
 };
 
 /** Adds what the runtime finds out about listed members without an EtcdMember: their objects, and whether one answers. */
-const withStrangers = (w: World, seen: Observed): Observed => {
-  const operation = seen.quorum?.status.operation;
-  if (operation !== undefined && operation.kind !== 'RemoveOrphan') return seen;
-  const strangers = strangersIn(classify(seen)).flatMap((stranger) => {
-    const own = listedIncarnation(seen, stranger);
+const withStrangers = (w: Simulation, observed: Observed): Observed => {
+  const operation = observed.quorum?.status.operation;
+  if (operation !== undefined && operation.kind !== 'RemoveOrphan') return observed;
+  const strangers = unknownMembersIn(classify(observed)).flatMap((unknownMember) => {
+    const own = listedIncarnation(observed, unknownMember);
     if (own === undefined) return [];
     const things = [...w.pods, ...w.volumes, ...w.retained].filter(({ name }) => name === own.name);
     const records = w.members.filter(
       ({ name, status }) =>
-        status.memberID === stranger.id || (name === own.member && (status.incarnation ?? own.token) === own.token),
+        status.memberID === unknownMember.id ||
+        (name === own.member && (status.incarnation ?? own.token) === own.token),
     );
     const found = [...things, ...records].map(({ name }) => name);
     const traces = w.blind.namespace ? unknown<string[]>('the API server timed out') : known(found);
-    return [{ id: stranger.id, traces, answers: w.answering === own.name }];
+    return [{ id: unknownMember.id, traces, answers: w.answering === own.name }];
   });
-  return strangers.length === 0 ? seen : { ...seen, strangers };
+  return strangers.length === 0 ? observed : { ...observed, unknownMembers: strangers };
 };
 
 /** Pods and volumes that another operator made, and our own ones that have lost their EtcdMember. */
-const foreignOf = (w: World): readonly SeenForeign[] => {
+const foreignOf = (w: Simulation): readonly ObservedForeign[] => {
   const slots = new Set(w.members.map(({ name }) => name));
   const isLeft = ({ name, member, deleting }: SimPod | SimVolume): boolean =>
     !slots.has(member) && !deleting && !w.old.includes(name);
-  const ours = (kind: SeenForeign['kind'], things: readonly (SimPod | SimVolume)[]): SeenForeign[] =>
+  const ours = (kind: ObservedForeign['kind'], things: readonly (SimPod | SimVolume)[]): ObservedForeign[] =>
     things.filter(isLeft).map(({ name, member }) => ({ kind, name, slot: member, serving: false }));
   return [...w.foreign, ...ours('Pod', w.pods), ...ours('volume', w.volumes)];
 };
 
-const seenRetained = ({ name, uid, member, until, of, floor }: World['retained'][number]): SeenRetained => ({
+const observedRetained = ({
+  name,
+  uid,
+  member,
+  until,
+  of,
+  floor,
+}: Simulation['retained'][number]): ObservedRetained => ({
   name,
   uid,
   member,
@@ -928,19 +937,24 @@ const seenRetained = ({ name, uid, member, until, of, floor }: World['retained']
   deleting: false,
 });
 
-const seenWorld = (w: World): Observed => {
-  const pods = w.pods.map((pod) => ({ member: pod.member, seen: seenPod(w, pod) }));
+const observedContext = (w: Simulation): Observed => {
+  const pods = w.pods.map((pod) => ({ member: pod.member, observed: observedPod(w, pod) }));
   return {
     namespace: NAMESPACE,
     cluster: CLUSTER,
     now: w.now,
     namespaceTerminating: w.blind.namespace ? unknown('the API server timed out') : known(w.namespaceTerminating),
-    claim: w.blind.claim
+    etcdCluster: w.blind.etcdCluster
       ? unknown('the API server timed out')
       : known(
-          w.claim === undefined
+          w.etcdCluster === undefined
             ? { exists: false }
-            : { exists: true, uid: w.claim.uid, deleting: w.claim.deleting, clusterID: w.claim.clusterID },
+            : {
+                exists: true,
+                uid: w.etcdCluster.uid,
+                deleting: w.etcdCluster.deleting,
+                clusterID: w.etcdCluster.clusterID,
+              },
         ),
     quorum: w.quorum === undefined ? undefined : { ...w.quorum, deleting: false },
     members: w.members.map((member) => ({
@@ -952,58 +966,62 @@ const seenWorld = (w: World): Observed => {
       composed: member.composed,
       controllerUID: member.controllerUID,
       finalized: member.finalized,
-      firstClaim: member.firstClaim ?? member.status.clusterUID,
+      firstClusterUID: member.firstClusterUID ?? member.status.clusterUID,
       retry: member.retry,
       claimedPod: member.claimedPod,
       spec: memberSpec(member.shape) satisfies EtcdMemberSpec,
       status: member.status,
       templateHash: templateHash(member.shape),
       restartHash: restartHash(member.shape),
-      pods: pods.filter((pod) => pod.member === member.name).map(({ seen }) => seen),
-      volumes: w.volumes.filter((volume) => volume.member === member.name).map((volume) => seenVolume(w, volume)),
+      pods: pods.filter((pod) => pod.member === member.name).map(({ observed }) => observed),
+      volumes: w.volumes.filter((volume) => volume.member === member.name).map((volume) => observedVolume(w, volume)),
     })),
     early: { volumes: w.early.map((volume) => ({ ...volume, isPlaced: true })), placeholders: [], failed: [] },
     foreign: foreignOf(w),
-    ...(w.retained.length === 0 ? {} : { retained: known(w.retained.map(seenRetained)) }),
+    ...(w.retained.length === 0 ? {} : { retained: known(w.retained.map(observedRetained)) }),
     budget: w.budget === undefined ? undefined : { ...w.budget, deleting: false, metadata: undefined },
     membership: membershipOf(
       w,
-      pods.map(({ seen }) => seen),
+      pods.map(({ observed }) => observed),
     ),
     ...(w.quorum !== undefined && mayHaveOldMembers({ ...w.quorum, deleting: false })
       ? {
           oldMembers: known(
             pods
-              .filter(({ seen }) => w.old.includes(seen.name))
-              .map(({ seen }) => ({ name: seen.name, ip: '10.0.0.9', etcd: seen.etcd })),
+              .filter(({ observed }) => w.old.includes(observed.name))
+              .map(({ observed }) => ({ name: observed.name, ip: '10.0.0.9', etcd: observed.etcd })),
           ),
           oldOperators: known([]),
           firstSnapshot: w.firstSnapshot,
         }
       : {}),
     agentImage: 'runtime:test',
-    snapshots: w.stored.map(seenSnapshot),
+    snapshots: w.stored.map(observedSnapshot),
     ...lastSeenIn(w),
   };
 };
 
-const lastSeenIn = (w: World): Pick<Observed, 'lastSeen'> => {
+const lastSeenIn = (w: Simulation): Pick<Observed, 'lastSeen'> => {
   const [revision] = Object.values(w.revisions).toSorted((a, b) => (a < b ? 1 : -1));
   const clusterID = w.quorum?.status.clusterID ?? '';
   return revision === undefined ? {} : { lastSeen: { clusterID, revision, at: w.now } };
 };
 
 /** What the runtime sees. In a settled cluster it does not ask for the claim and the namespace, so they are unknown. */
-export const observe = (w: World): Observed => {
-  const seen = withStrangers(w, seenWorld(w));
-  return mustReadClaim(seen)
-    ? seen
-    : { ...seen, claim: unknown('not asked in this pass'), namespaceTerminating: unknown('not asked in this pass') };
+export const observe = (w: Simulation): Observed => {
+  const observed = withStrangers(w, observedContext(w));
+  return mustReadClaim(observed)
+    ? observed
+    : {
+        ...observed,
+        etcdCluster: unknown('not asked in this pass'),
+        namespaceTerminating: unknown('not asked in this pass'),
+      };
 };
 
 // The steps of the runtime
 
-const writeMember = (w: World, uid: string, status: EtcdMemberStatus): void => {
+const writeMember = (w: Simulation, uid: string, status: EtcdMemberStatus): void => {
   const member = w.members.find((one) => one.uid === uid);
   if (member === undefined) return;
   member.status = structuredClone(status);
@@ -1013,10 +1031,10 @@ const writeMember = (w: World, uid: string, status: EtcdMemberStatus): void => {
 /** The passes that have written to the EtcdQuorum. Their next write builds on their own first one. */
 const decisionsWriting = new WeakSet<Decision>();
 
-const writeQuorum = (w: World, decision: Decision, status: EtcdQuorumStatus): void => {
+const writeQuorum = (w: Simulation, decision: Decision, status: EtcdQuorumStatus): void => {
   // The API server refuses a write if the object has changed since the pass read it.
-  if (w.quorum === undefined || w.quorum.uid !== decision.situation.quorum?.uid) return;
-  const { version } = decision.situation.quorum as unknown as { version: number };
+  if (w.quorum === undefined || w.quorum.uid !== decision.clusterState.quorum?.uid) return;
+  const { version } = decision.clusterState.quorum as unknown as { version: number };
   if (w.quorum.version !== version && !decisionsWriting.has(decision)) return;
   decisionsWriting.add(decision);
   w.quorum.version += 1;
@@ -1026,17 +1044,17 @@ const writeQuorum = (w: World, decision: Decision, status: EtcdQuorumStatus): vo
   w.writes.quorum += 1;
 };
 
-const reported = (decision: Decision, s: Situation, change: Partial<EtcdQuorumStatus>): EtcdQuorumStatus => {
+const reported = (decision: Decision, s: ClusterState, change: Partial<EtcdQuorumStatus>): EtcdQuorumStatus => {
   if (s.quorum === undefined) return change;
   const changed = { ...s.quorum.status, ...change };
-  const said = quorumStatus({ ...decision, situation: { ...s, quorum: { ...s.quorum, status: changed } } });
+  const said = quorumStatus({ ...decision, clusterState: { ...s, quorum: { ...s.quorum, status: changed } } });
   return { ...(said?.status ?? changed), ...change };
 };
 
-const changeQuorum = (w: World, decision: Decision, change: Partial<EtcdQuorumStatus>): void =>
-  writeQuorum(w, decision, reported(decision, decision.situation, change));
+const changeQuorum = (w: Simulation, decision: Decision, change: Partial<EtcdQuorumStatus>): void =>
+  writeQuorum(w, decision, reported(decision, decision.clusterState, change));
 
-const begun = (w: World, s: Situation, step: BeginOperation): Partial<EtcdQuorumStatus> => ({
+const begun = (w: Simulation, s: ClusterState, step: BeginOperation): Partial<EtcdQuorumStatus> => ({
   operation: {
     id: draw(w, 'op'),
     kind: step.kind,
@@ -1051,14 +1069,14 @@ const begun = (w: World, s: Situation, step: BeginOperation): Partial<EtcdQuorum
 });
 
 /** Raises the lowest revision that the volume's member may have at its next start. */
-const raiseFloor = (w: World, name: string): void => {
+const raiseFloor = (w: Simulation, name: string): void => {
   const volume = w.volumes.find((one) => one.name === name);
   const highest = w.revisions[name];
   if (volume?.memberID === undefined || highest === undefined) return;
   if (volume.floor === undefined || highest > volume.floor) volume.floor = highest;
 };
 
-const deletePod = (w: World, { uid }: ObjectName): void => {
+const deletePod = (w: Simulation, { uid }: ObjectName): void => {
   const pod = w.pods.find((one) => one.uid === uid);
   if (pod === undefined) return;
   const volume = w.volumes.find(({ name }) => name === pod.name);
@@ -1068,7 +1086,7 @@ const deletePod = (w: World, { uid }: ObjectName): void => {
   pod.deleting = true;
 };
 
-const deleteVolume = (w: World, { uid }: ObjectName): void => {
+const deleteVolume = (w: Simulation, { uid }: ObjectName): void => {
   w.early = w.early.filter((one) => one.uid !== uid);
   const volume = w.volumes.find((one) => one.uid === uid);
   if (volume === undefined) return;
@@ -1076,7 +1094,7 @@ const deleteVolume = (w: World, { uid }: ObjectName): void => {
   volume.deleting = true;
 };
 
-const letGo = (w: World, { uid }: ObjectName, { until, of }: Partial<Retention> = {}): void => {
+const letGo = (w: Simulation, { uid }: ObjectName, { until, of }: Partial<Retention> = {}): void => {
   w.retained.push(...w.volumes.filter((one) => one.uid === uid).map((volume) => ({ ...volume, until, of })));
   w.volumes = w.volumes.filter((one) => one.uid !== uid);
 };
@@ -1085,9 +1103,9 @@ const wasRefused = ({ status }: SimMember): boolean =>
   status.phase === 'Failed' && (status.conditions ?? []).some(({ reason }) => reason === 'ForeignData');
 
 /** Throws if the data of a listed voter would be deleted, unless the claim is deleted as well. */
-const guardData = (w: World, { disk, member: name }: SimPod | SimVolume, what: string): void => {
+const guardData = (w: Simulation, { disk, member: name }: SimPod | SimVolume, what: string): void => {
   const etcd = w.etcd.find(({ id }) => id === disk?.clusterID);
-  if (w.namespaceTerminating || w.claim === undefined || w.claim.deleting) return;
+  if (w.namespaceTerminating || w.etcdCluster === undefined || w.etcdCluster.deleting) return;
   const keeper = w.members.find((member) => member.name === name);
   // The runtime refused this data as another cluster's, and no person has given it up.
   if (etcd?.foreign === true && what.startsWith('volume ') && keeper?.deleting === false && wasRefused(keeper)) {
@@ -1095,11 +1113,11 @@ const guardData = (w: World, { disk, member: name }: SimPod | SimVolume, what: s
   }
   if (etcd === undefined || !etcd.served || etcd.foreign || !w.served.includes(etcd.id)) return;
   const owner = keeper?.controllerUID;
-  const collected = owner !== undefined && owner !== w.claim.uid;
+  const collected = owner !== undefined && owner !== w.etcdCluster.uid;
   // Data of a cluster that a person gave up may go only when the new cluster has all its members.
   if (w.givenUp.includes(etcd.id)) {
     const present = w.etcd.find(({ id }) => id === w.quorum?.status.clusterID);
-    const complete = present !== undefined && runningMembers(w, present).length >= w.claim.replicas;
+    const complete = present !== undefined && runningMembers(w, present).length >= w.etcdCluster.replicas;
     if (!complete || present.id === etcd.id) throw new Violation(`${what} of a lost cluster is deleted too early`);
     return;
   }
@@ -1108,7 +1126,7 @@ const guardData = (w: World, { disk, member: name }: SimPod | SimVolume, what: s
   }
 };
 
-const newVolume = (w: World, { situation }: Decision, member: SimMember, incarnation: string): SimVolume => ({
+const newVolume = (w: Simulation, { clusterState }: Decision, member: SimMember, incarnation: string): SimVolume => ({
   name: incarnationName(member.name, incarnation),
   uid: draw(w, 'volume'),
   member: member.name,
@@ -1116,7 +1134,7 @@ const newVolume = (w: World, { situation }: Decision, member: SimMember, incarna
   deleting: false,
   bound: false,
   createdAt: w.now,
-  clusterUID: situation.quorum?.controllerUID,
+  clusterUID: clusterState.quorum?.controllerUID,
   clusterID: undefined,
   memberID: undefined,
   floor: undefined,
@@ -1124,7 +1142,13 @@ const newVolume = (w: World, { situation }: Decision, member: SimMember, incarna
   disk: undefined,
 });
 
-const newPod = (w: World, { situation }: Decision, member: SimMember, incarnation: string, config: string): SimPod => ({
+const newPod = (
+  w: Simulation,
+  { clusterState }: Decision,
+  member: SimMember,
+  incarnation: string,
+  config: string,
+): SimPod => ({
   name: incarnationName(member.name, incarnation),
   uid: draw(w, 'pod'),
   member: member.name,
@@ -1132,7 +1156,7 @@ const newPod = (w: World, { situation }: Decision, member: SimMember, incarnatio
   deleting: false,
   phase: 'Pending',
   createdAt: w.now,
-  controllerUID: situation.quorum?.controllerUID,
+  controllerUID: clusterState.quorum?.controllerUID,
   voterRole: false,
   ready: false,
   config,
@@ -1151,17 +1175,17 @@ const newPod = (w: World, { situation }: Decision, member: SimMember, incarnatio
   awaitsEntry: false,
 });
 
-function* bringUp(w: World, decision: Decision, place: Placement): Generator<void, Cause | undefined> {
+function* bringUp(w: Simulation, decision: Decision, place: Placement): Generator<void, Cause | undefined> {
   const member = w.members.find(({ uid }) => uid === place.member.uid);
   if (member === undefined) return undefined;
   const name = incarnationName(member.name, place.incarnation);
-  const clusterUID = decision.situation.quorum?.controllerUID;
+  const clusterUID = decision.clusterState.quorum?.controllerUID;
   if (!member.finalized || member.claimedPod !== name) {
     // The API server adds no finalizer to an object that is being deleted.
     if (member.deleting && !member.finalized) return undefined;
     member.finalized = true;
     member.claimedPod = name;
-    member.firstClaim = clusterUID ?? member.firstClaim;
+    member.firstClusterUID = clusterUID ?? member.firstClusterUID;
     w.volumes.push(...w.early.filter((one) => one.name === name));
     w.early = w.early.filter((one) => one.name !== name);
     yield;
@@ -1190,7 +1214,7 @@ function* bringUp(w: World, decision: Decision, place: Placement): Generator<voi
 }
 
 function* seedVolume(
-  w: World,
+  w: Simulation,
   decision: Decision,
   step: Pick<StepOf<'Seed'>, 'member' | 'incarnation' | 'source' | 'clusterToken' | 'bump'>,
 ): Generator<void, Cause | undefined> {
@@ -1223,19 +1247,19 @@ function* seedVolume(
 }
 
 /** The cluster to which the runtime sends its calls, if it can reach etcd. */
-const reachedCluster = (w: World, decision: Decision): SimEtcd | undefined =>
-  w.etcd.find(({ id }) => id === decision.situation.clusterID && !w.blind.etcd);
+const reachedCluster = (w: Simulation, decision: Decision): SimEtcd | undefined =>
+  w.etcd.find(({ id }) => id === decision.clusterState.clusterID && !w.blind.etcd);
 
 /** etcd's own check before it changes its member list: a majority of the new voters must be connected. */
-const keepsQuorum = (w: World, etcd: SimEtcd, members: readonly EtcdMember[]): boolean => {
+const keepsQuorum = (w: Simulation, etcd: SimEtcd, members: readonly EtcdMember[]): boolean => {
   const alive = new Set(runningMembers(w, etcd).map(({ disk }) => disk.memberID));
   const voters = members.filter(({ isLearner }) => !isLearner);
   return voters.filter(({ id }) => alive.has(id)).length > voters.length / 2;
 };
 
 /** Carries out the step, one effect after the other. The runtime may die at any `yield`. */
-function* act(w: World, decision: Decision): Generator<void, Cause | undefined> {
-  const { step, situation } = decision;
+function* act(w: Simulation, decision: Decision): Generator<void, Cause | undefined> {
+  const { step, clusterState } = decision;
   switch (step.do) {
     case 'Wait':
     case 'AskHuman':
@@ -1246,14 +1270,14 @@ function* act(w: World, decision: Decision): Generator<void, Cause | undefined> 
         phase: 'Bootstrapping',
         bootstrap: {
           attempt: step.attempt,
-          token: `${situation.quorum?.controllerUID}-${step.attempt}`,
+          token: `${clusterState.quorum?.controllerUID}-${step.attempt}`,
           startedAt: new Date(w.now).toISOString(),
           members: step.members.map((name) => ({ name, incarnation: drawToken(w) })),
         },
       });
       return undefined;
     case 'AbandonAttempt': {
-      const bootstrap = situation.quorum?.status.bootstrap;
+      const bootstrap = clusterState.quorum?.status.bootstrap;
       if (bootstrap !== undefined) changeQuorum(w, decision, { bootstrap: { ...bootstrap, abandoned: step.why } });
       return undefined;
     }
@@ -1301,13 +1325,13 @@ function* act(w: World, decision: Decision): Generator<void, Cause | undefined> 
       }
       for (const member of w.members) {
         if (member.deleting) continue;
-        const slot = situation.slots.find((one) => one.member.uid === member.uid);
+        const slot = clusterState.slots.find((one) => one.member.uid === member.uid);
         if (!member.finalized) {
           if (slot?.incarnation === undefined || !isStanding(slot)) continue;
           member.claimedPod = incarnationName(member.name, slot.incarnation);
         }
         member.finalized = true;
-        member.firstClaim = step.clusterUID;
+        member.firstClusterUID = step.clusterUID;
         yield;
       }
       for (const volume of w.volumes) volume.clusterUID = step.clusterUID;
@@ -1354,8 +1378,8 @@ function* act(w: World, decision: Decision): Generator<void, Cause | undefined> 
     case 'LabelOldMember':
       return undefined;
     case 'StopWrongData': {
-      const slot = situation.slots.find(({ member }) => member.uid === step.member.uid);
-      const status = slot === undefined ? undefined : memberStatus(situation, slot);
+      const slot = clusterState.slots.find(({ member }) => member.uid === step.member.uid);
+      const status = slot === undefined ? undefined : memberStatus(clusterState, slot);
       if (status !== undefined) writeMember(w, step.member.uid, status);
       yield;
       deletePod(w, step.pod);
@@ -1363,10 +1387,10 @@ function* act(w: World, decision: Decision): Generator<void, Cause | undefined> 
     }
     case 'DeletePods':
       if (step.repair !== undefined) {
-        changeQuorum(w, decision, { repairs: withRepair(situation, step.repair.member, step.repair.cause) });
+        changeQuorum(w, decision, { repairs: withRepair(clusterState, step.repair.member, step.repair.cause) });
         yield;
       }
-      if (step.reason === 'RollingOut' && situation.quorum?.status.phase !== 'Updating') {
+      if (step.reason === 'RollingOut' && clusterState.quorum?.status.phase !== 'Updating') {
         changeQuorum(w, decision, {});
         yield;
       }
@@ -1392,12 +1416,12 @@ function* act(w: World, decision: Decision): Generator<void, Cause | undefined> 
           : {
               uid: w.budget?.uid ?? draw(w, 'budget'),
               minAvailable: step.minAvailable,
-              controllerUID: situation.quorum?.controllerUID,
+              controllerUID: clusterState.quorum?.controllerUID,
               alwaysEvictUnhealthy: step.alwaysEvictUnhealthy,
             };
       return undefined;
     case 'BeginOperation':
-      changeQuorum(w, decision, begun(w, situation, step));
+      changeQuorum(w, decision, begun(w, clusterState, step));
       return undefined;
     case 'MakeVolumeEarly': {
       const member = w.members.find(({ name }) => name === step.member);
@@ -1487,7 +1511,7 @@ function* act(w: World, decision: Decision): Generator<void, Cause | undefined> 
         writeMember(w, member.uid, emptiedStatus(member, step.outcome, w.now));
         yield;
       }
-      const after = classify(afterEnd(situation.seen, step));
+      const after = classify(afterEnd(clusterState.observed, step));
       writeQuorum(w, decision, reported(decision, after, step.next === undefined ? {} : begun(w, after, step.next)));
       return undefined;
     }
@@ -1534,7 +1558,7 @@ function* act(w: World, decision: Decision): Generator<void, Cause | undefined> 
       }
       return undefined;
     case 'AdvanceRecovery': {
-      const operation = situation.quorum?.status.operation;
+      const operation = clusterState.quorum?.status.operation;
       if (operation?.recovery === undefined) return undefined;
       const { revision } = step;
       changeQuorum(w, decision, {
@@ -1553,7 +1577,7 @@ function* act(w: World, decision: Decision): Generator<void, Cause | undefined> 
     case 'Seed':
       return yield* seedVolume(w, decision, step);
     case 'CompleteRecovery': {
-      const { operation, recovered = [], loss, ...status } = situation.quorum?.status ?? {};
+      const { operation, recovered = [], loss, ...status } = clusterState.quorum?.status ?? {};
       const { survivors: _, snapshots: __, furthest: ___, ...rest } = status;
       if (operation?.recovery === undefined) return undefined;
       const entry = recoveryRecord(operation, operation.recovery, step, { now: w.now, lostAt: loss?.since });
@@ -1570,7 +1594,7 @@ function* act(w: World, decision: Decision): Generator<void, Cause | undefined> 
         deleteVolume(w, volume);
         yield;
       }
-      const { operation, ...rest } = quorumStatus(decision)?.status ?? situation.quorum?.status ?? {};
+      const { operation, ...rest } = quorumStatus(decision)?.status ?? clusterState.quorum?.status ?? {};
       const member = w.members.find(({ name }) => name === operation?.target);
       if (member !== undefined && operation !== undefined) {
         const token = replacedIncarnation(operation);
@@ -1601,14 +1625,14 @@ function* act(w: World, decision: Decision): Generator<void, Cause | undefined> 
         bump: REVISION_BUMP,
       });
     case 'AdvanceRestore': {
-      const operation = situation.quorum?.status.operation;
+      const operation = clusterState.quorum?.status.operation;
       if (operation?.recovery === undefined) return undefined;
       const recovery = { ...operation.recovery, revision: String(step.revision) };
       changeQuorum(w, decision, { operation: { ...operation, step: 'starting', recovery } });
       return undefined;
     }
     case 'CompleteRestore': {
-      const { operation, ...rest } = situation.quorum?.status ?? {};
+      const { operation, ...rest } = clusterState.quorum?.status ?? {};
       if (operation?.recovery === undefined) return undefined;
       const { source: uri, revision: revisionBefore } = operation.recovery;
       const at = new Date(w.now).toISOString();
@@ -1617,7 +1641,7 @@ function* act(w: World, decision: Decision): Generator<void, Cause | undefined> 
       return undefined;
     }
     case 'AbandonRestore': {
-      const operation = situation.quorum?.status.operation;
+      const operation = clusterState.quorum?.status.operation;
       if (operation !== undefined && operation.step !== 'abandoned' && !step.done) {
         changeQuorum(w, decision, { operation: { ...operation, step: 'abandoned' } });
         yield;
@@ -1635,7 +1659,7 @@ function* act(w: World, decision: Decision): Generator<void, Cause | undefined> 
       const member = w.members.find(({ name }) => name === operation?.target);
       if (member !== undefined) member.claimedPod = undefined;
       yield;
-      const { operation: _gone, ...rest } = situation.quorum?.status ?? {};
+      const { operation: _gone, ...rest } = clusterState.quorum?.status ?? {};
       writeQuorum(w, decision, rest);
       return undefined;
     }
@@ -1672,7 +1696,7 @@ function* act(w: World, decision: Decision): Generator<void, Cause | undefined> 
           (one) => one.member === member.name && step.volumes.some(({ uid }) => uid === one.uid),
         );
         if (volume === undefined || member.deleting) continue;
-        Object.assign(member, { finalized: true, claimedPod: volume.name, firstClaim: w.quorum?.controllerUID });
+        Object.assign(member, { finalized: true, claimedPod: volume.name, firstClusterUID: w.quorum?.controllerUID });
         yield;
       }
       for (const { uid } of step.volumes) {
@@ -1735,10 +1759,10 @@ function* act(w: World, decision: Decision): Generator<void, Cause | undefined> 
 const GATHER_MS = 5_000;
 const isIdle = (step: Step): boolean => step.do === 'Wait' || step.do === 'AskHuman' || step.do === 'Settled';
 
-function* record(w: World, decision: Decision, fault: Cause | undefined): Generator<void, void> {
-  const { situation } = decision;
-  for (const slot of situation.slots) {
-    const status = memberStatus(situation, slot);
+function* record(w: Simulation, decision: Decision, fault: Cause | undefined): Generator<void, void> {
+  const { clusterState } = decision;
+  for (const slot of clusterState.slots) {
+    const status = memberStatus(clusterState, slot);
     if (status === undefined) continue;
     writeMember(w, slot.member.uid, status);
     yield;
@@ -1752,24 +1776,24 @@ export type Pass = { readonly decision: Decision; readonly fault: Cause | undefi
 
 /** Decides and checks the steps. Only the model uses another planner than the real one, to prove that it finds wrong rules. */
 export type Planner = {
-  readonly decide: (seen: Observed) => Decision;
+  readonly decide: (observed: Observed) => Decision;
   readonly veto: (...of: Parameters<typeof brokenInvariant>) => string | undefined;
 };
 export const REAL_PLANNER: Planner = { decide: plan, veto: brokenInvariant };
 
 /** One pass of the runtime, which dies after `life` effects. `seen` may be an old state, as slow caches or a former leader have. */
 export const pass = (
-  w: World,
+  w: Simulation,
   life = Number.POSITIVE_INFINITY,
-  seen: Observed = observe(w),
+  observed: Observed = observe(w),
   planner: Planner = REAL_PLANNER,
 ): Pass => {
-  const decision = planner.decide(seen);
-  for (const { pod, identity } of decision.situation.occupied) {
+  const decision = planner.decide(observed);
+  for (const { pod, identity } of decision.clusterState.occupied) {
     if (pod?.etcd.known === true && identity.is === 'proven') w.revisions[pod.name] = pod.etcd.value.revision;
   }
-  const veto = planner.veto(decision.situation, decision.step);
-  if (veto !== undefined) throw new Violation(`veto on ${decision.step.do}: ${veto}`);
+  const violation = planner.veto(decision.clusterState, decision.step);
+  if (violation !== undefined) throw new Violation(`veto on ${decision.step.do}: ${violation}`);
   let left = life;
   const drain = <T>(effects: Generator<void, T>): { done: boolean; value: T | undefined } => {
     for (;;) {
@@ -1793,7 +1817,7 @@ export const pass = (
 
 // States that must never exist
 
-export const check = (w: World): void => {
+export const check = (w: Simulation): void => {
   const ours = w.etcd.filter(({ foreign }) => !foreign);
   const led = ours.filter((etcd) => hasQuorum(w, etcd));
   if (led.length > 1 && !w.slow)
@@ -1819,7 +1843,7 @@ export const check = (w: World): void => {
 };
 
 /** Throws if clients can reach a member with foreign data or an unlocked configuration after the runtime has finished its work. */
-const checkServing = (w: World): void => {
+const checkServing = (w: Simulation): void => {
   for (const pod of w.pods) {
     if (!pod.voterRole || !runs(pod) || pod.verified !== pod.container.id) continue;
     const disk = diskOf(w, pod);
@@ -1832,7 +1856,7 @@ const checkServing = (w: World): void => {
 // Stories
 
 /** The whole state without clocks and counters. Two simulations with the same fingerprint continue in the same way. */
-export const fingerprint = (w: World): string =>
+export const fingerprint = (w: Simulation): string =>
   JSON.stringify(
     {
       ...w,
@@ -1860,7 +1884,7 @@ export type Line = { readonly rule: string; readonly step: Step; readonly fault:
  * Throws a {@link Violation} if the runtime repeats a step that changes nothing, or if the run does not end.
  */
 export const run = (
-  w: World,
+  w: Simulation,
   options: { passes?: number; each?: (line: Line) => void; until?: (step: Step) => boolean } = {},
 ): Decision => {
   let quiet = 0;
@@ -1887,13 +1911,13 @@ export const run = (
 
 // Events of a story
 
-export const applyClaim = (w: World, replicas = 3, shape: Partial<Shape> = {}): void => {
-  if (w.claim !== undefined) {
-    w.claim.replicas = replicas;
-    w.claim.shape = { ...w.claim.shape, ...shape };
+export const applyCluster = (w: Simulation, replicas = 3, shape: Partial<Shape> = {}): void => {
+  if (w.etcdCluster !== undefined) {
+    w.etcdCluster.replicas = replicas;
+    w.etcdCluster.shape = { ...w.etcdCluster.shape, ...shape };
     return;
   }
-  w.claim = {
+  w.etcdCluster = {
     uid: draw(w, 'claim'),
     deleting: false,
     clusterID: undefined,
@@ -1906,21 +1930,21 @@ export const applyClaim = (w: World, replicas = 3, shape: Partial<Shape> = {}): 
 };
 
 /** `swept`: the claim is orphaned, but a late reconcile of Crossplane writes the old owner back to the objects that it composes. */
-export const deleteClaim = (w: World, how: 'background' | 'foreground' | 'orphan' | 'swept'): void => {
-  if (w.claim === undefined) return;
-  if (how === 'foreground') w.claim.deleting = true;
-  if (how === 'background') w.claim = undefined;
+export const deleteEtcdCluster = (w: Simulation, how: 'background' | 'foreground' | 'orphan' | 'swept'): void => {
+  if (w.etcdCluster === undefined) return;
+  if (how === 'foreground') w.etcdCluster.deleting = true;
+  if (how === 'background') w.etcdCluster = undefined;
   if (how !== 'orphan' && how !== 'swept') return;
-  const { uid } = w.claim ?? { uid: '' };
+  const { uid } = w.etcdCluster ?? { uid: '' };
   const composed = how === 'swept' ? [] : [...w.members, ...(w.quorum === undefined ? [] : [w.quorum])];
   for (const thing of [...w.pods, ...composed, ...(w.budget === undefined ? [] : [w.budget])]) {
     if (thing.controllerUID === uid) thing.controllerUID = undefined;
   }
-  w.claim = undefined;
+  w.etcdCluster = undefined;
 };
 
 /** Starts a cluster that this operator has not made: a StatefulSet `mydb` of this size. */
-export const startOldCluster = (w: World, size: number, version: string): void => {
+export const startOldCluster = (w: Simulation, size: number, version: string): void => {
   const id = hash(`old|${version}`);
   w.old = Array.from({ length: size }, (_, i) => `mydb-${i}`);
   const members = w.old.map(
@@ -1981,16 +2005,16 @@ export const startOldCluster = (w: World, size: number, version: string): void =
   turnEtcd(w);
 };
 
-export const podOf = (w: World, member: string): SimPod | undefined =>
+export const podOf = (w: Simulation, member: string): SimPod | undefined =>
   w.pods.filter((pod) => pod.member === member && !pod.deleting).at(-1);
-export const volumeOf = (w: World, member: string): SimVolume | undefined =>
+export const volumeOf = (w: Simulation, member: string): SimVolume | undefined =>
   w.volumes.filter((volume) => volume.member === member && !volume.deleting).at(-1);
 
 /** Ends the container, which then starts again. The caller may change its disk before that. */
-export const restartContainer = (w: World, member: string): void => endContainer(podOf(w, member));
+export const restartContainer = (w: Simulation, member: string): void => endContainer(podOf(w, member));
 
 /** Ends the container that uses the member's volume, even in a deleted Pod. Nothing changes data under a running etcd. */
-export const endOnVolume = (w: World, member: string): void => {
+export const endOnVolume = (w: Simulation, member: string): void => {
   const volume = volumeOf(w, member);
   endContainer(volume === undefined ? podOf(w, member) : w.pods.find(({ name }) => name === volume.name));
 };
@@ -2003,7 +2027,7 @@ const endContainer = (pod: SimPod | undefined): void => {
 };
 
 /** Puts another cluster's data into the member's directory, as if a person had exchanged the volume. */
-export const foreignDisk = (w: World, member: string): void => {
+export const foreignDisk = (w: Simulation, member: string): void => {
   const volume = volumeOf(w, member);
   if (volume === undefined) return;
   const id = 'f00d';

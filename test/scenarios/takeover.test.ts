@@ -5,8 +5,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { randomFrom } from '../random.ts';
-import { emptyWorld } from './simulate.ts';
-import { play } from './story.ts';
+import { play } from './runner.ts';
+import { emptySimulation } from './simulate.ts';
 
 const SEEDS = 30;
 const EVENTS = 40;
@@ -15,7 +15,7 @@ const playDay = (seed: number): string => {
   const random = randomFrom(seed);
   const upTo = (most: number): number => Math.floor(random() * (most + 1));
   const oneOf = (choices: readonly string[]): string => choices[upTo(choices.length - 1)] ?? '';
-  const w = emptyWorld();
+  const w = emptySimulation();
   const told: string[] = [];
   const tell = (line: string): void => void told.push(`${line}: ${play(w, line)}`);
   const size = 1 + upTo(4);

@@ -20,13 +20,13 @@ before(async () => {
   server = await startApiServer();
   await server.define(await convertXrd(join(root, 'xrds/etcdcluster.yaml')));
   await server.kubectl('apply', '-f', join(root, 'deploy/runtime/claim-policy.yaml'));
-  const claim = {
+  const etcdCluster = {
     apiVersion: API_VERSION,
     kind: 'EtcdCluster',
     metadata: { name: 'demo', finalizers: [THEIRS] },
     spec: { version: '3.6.16', replicas: 1 },
   };
-  const created = await server.request('POST', CLUSTERS, claim);
+  const created = await server.request('POST', CLUSTERS, etcdCluster);
   assert.equal(created.code, 201, created.body.message);
   // The API server uses a new policy only after a moment.
   const deadline = performance.now() + 60_000;

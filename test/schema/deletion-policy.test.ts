@@ -17,15 +17,15 @@ let server: ApiServer;
 let numbered = 0;
 
 /** Creates a claim that has a condition with this reason, and returns its name. */
-const claimWith = async (reason: Reason, annotations: Record<string, string> = {}): Promise<string> => {
+const clusterWith = async (reason: Reason, annotations: Record<string, string> = {}): Promise<string> => {
   const name = `d${++numbered}`;
-  const claim = {
+  const etcdCluster = {
     apiVersion: API_VERSION,
     kind: 'EtcdCluster',
     metadata: { name, annotations },
     spec: { version: '3.6.16' },
   };
-  const created = await server.request('POST', CLUSTERS, claim);
+  const created = await server.request('POST', CLUSTERS, etcdCluster);
   assert.equal(created.code, 201, created.body.message);
   const condition = { type: 'Stalled', status: 'True', reason, lastTransitionTime: '2026-01-01T00:00:00Z' };
   const patched = await server.request('PATCH', `${CLUSTERS}/${name}/status`, { status: { conditions: [condition] } });
@@ -55,7 +55,7 @@ after(async () => {
 });
 
 test('a claim with members of another operator cannot be deleted, because their volumes would be deleted too', async () => {
-  const name = await claimWith('ForeignMembers');
+  const name = await clusterWith('ForeignMembers');
   for (const how of [undefined, 'Background', 'Foreground']) {
     const { code, body } = await remove(name, how);
     assert.equal(code, 422, `${how} ${body.message}`);
@@ -65,14 +65,14 @@ test('a claim with members of another operator cannot be deleted, because their 
 });
 
 test('such a claim can be deleted with --cascade=orphan, or with the annotation that allows to delete the members', async () => {
-  assert.equal((await remove(await claimWith('ForeignMembers'), 'Orphan')).code, 200);
-  const annotated = await claimWith('ForeignMembers', { [ANNOTATIONS.deleteForeign]: '' });
+  assert.equal((await remove(await clusterWith('ForeignMembers'), 'Orphan')).code, 200);
+  const annotated = await clusterWith('ForeignMembers', { [ANNOTATIONS.deleteForeign]: '' });
   assert.equal((await remove(annotated)).code, 200);
 });
 
 test('a claim cannot be deleted while its members vote with those of the cluster that it takes over', async () => {
   const takingOver = async (status: object): Promise<string> => {
-    const name = await claimWith('TakingOver');
+    const name = await clusterWith('TakingOver');
     const patched = await server.request('PATCH', `${CLUSTERS}/${name}/status`, { status });
     assert.equal(patched.code, 200, patched.body.message);
     return name;
@@ -96,11 +96,11 @@ test('a claim cannot be deleted while its members vote with those of the cluster
 });
 
 test('any other claim can be deleted', async () => {
-  assert.equal((await remove(await claimWith('Settled'))).code, 200);
+  assert.equal((await remove(await clusterWith('Settled'))).code, 200);
 });
 
 test('a protected claim cannot be deleted before its annotation is removed', async () => {
-  const name = await claimWith('Settled', { [ANNOTATIONS.protect]: 'true' });
+  const name = await clusterWith('Settled', { [ANNOTATIONS.protect]: 'true' });
   for (const how of [undefined, 'Background', 'Foreground', 'Orphan']) {
     const { code, body } = await remove(name, how);
     assert.equal(code, 422, `${how} ${body.message}`);
@@ -109,7 +109,7 @@ test('a protected claim cannot be deleted before its annotation is removed', asy
   const removed = { metadata: { annotations: { [ANNOTATIONS.protect]: null } } };
   assert.equal((await server.request('PATCH', `${CLUSTERS}/${name}`, removed)).code, 200);
   assert.equal((await remove(name)).code, 200);
-  assert.equal((await remove(await claimWith('Settled', { [ANNOTATIONS.protect]: 'false' }))).code, 200);
+  assert.equal((await remove(await clusterWith('Settled', { [ANNOTATIONS.protect]: 'false' }))).code, 200);
 });
 
 test('a protected namespace cannot be deleted, and other objects in it can', async () => {
@@ -134,8 +134,8 @@ for (const [storage, warning] of [
   test(`the deletion of a claim with storage ${what} ${warning === undefined ? 'needs no warning' : 'warns that its data cannot come back'}`, async () => {
     const name = `w${++numbered}`;
     const spec = { version: '3.6.16', ...(storage === undefined ? {} : { storage }) };
-    const claim = { apiVersion: API_VERSION, kind: 'EtcdCluster', metadata: { name }, spec };
-    assert.equal((await server.request('POST', CLUSTERS, claim)).code, 201);
+    const etcdCluster = { apiVersion: API_VERSION, kind: 'EtcdCluster', metadata: { name }, spec };
+    assert.equal((await server.request('POST', CLUSTERS, etcdCluster)).code, 201);
     const { code, warnings } = await remove(name);
     assert.equal(code, 200);
     assert.match(warnings, warning ?? /^$/);
@@ -159,7 +159,7 @@ test('the deletion of a claim that waits for a last snapshot warns only if none 
 });
 
 test('the policy does not stop the deletion of a namespace', async () => {
-  const name = await claimWith('ForeignMembers');
+  const name = await clusterWith('ForeignMembers');
   // No controller runs here, so this namespace stays in deletion and keeps its objects. `default` cannot be deleted.
   const namespace = '/api/v1/namespaces/going';
   assert.equal((await server.request('POST', '/api/v1/namespaces', { metadata: { name: 'going' } })).code, 201);

@@ -23,7 +23,7 @@ const composition = parse(readFileSync(join(root, 'compositions/etcdcluster.yaml
 };
 const STEPS = composition.spec.pipeline.map(({ input }) => input);
 
-const claim = (spec: object) => ({
+const etcdCluster = (spec: object) => ({
   apiVersion: API_VERSION,
   kind: 'EtcdCluster',
   metadata: { name: 'foretold' },
@@ -42,8 +42,8 @@ const report = async (path: string, object: KubeObject, status: object): Promise
 /** Stores the objects of a cluster as Crossplane does, with the status that the runtime writes. */
 const form = async (): Promise<void> => {
   const clusterID = 'cdf818194e3a8c32';
-  const formed = claim({ storage: { size: '2Gi' } });
-  await report(CLUSTERS, formed, { clusterID });
+  const bootstrapped = etcdCluster({ storage: { size: '2Gi' } });
+  await report(CLUSTERS, bootstrapped, { clusterID });
   const { spec } = (await server.request('GET', `${CLUSTERS}/foretold`)).body as EtcdCluster;
   const place = { name: 'foretold', namespace: 'default', namespaceLabels: {}, spec };
   const conditions = [
@@ -108,13 +108,13 @@ it('tells in the words of the API server why an edit is refused', async () => {
 });
 
 it('tells the same of an edited file', async () => {
-  const { code, said } = await plan(['-f', '-'], JSON.stringify(claim({ replicas: 10 })));
+  const { code, said } = await plan(['-f', '-'], JSON.stringify(etcdCluster({ replicas: 10 })));
   assert.match(said, /^This edit of foretold is refused\. No member changes\.\n\nRefused {5}.*spec\.replicas/);
   assert.equal(code, 2, said);
 });
 
 it('changes nothing, and says what a new claim makes', async () => {
-  const other = { ...claim({}), metadata: { name: 'unborn' } };
+  const other = { ...etcdCluster({}), metadata: { name: 'unborn' } };
   const { code, said } = await plan(['-f', '-'], JSON.stringify(other));
   assert.match(said, /^This makes a new cluster unborn with etcd 3\.6\.16 and 3 members, each with a volume of 1Gi\./);
   assert.equal(code, 0, said);
@@ -122,6 +122,6 @@ it('changes nothing, and says what a new claim makes', async () => {
 });
 
 it('names a field that the API server does not know', async () => {
-  const { said } = await plan(['-f', '-'], JSON.stringify(claim({ replica: 5 })));
+  const { said } = await plan(['-f', '-'], JSON.stringify(etcdCluster({ replica: 5 })));
   assert.match(said, /^Refused {5}unknown field "spec\.replica"$/m);
 });

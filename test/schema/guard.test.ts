@@ -23,7 +23,7 @@ const object = (kind: string, spec: object): object => ({
   metadata: { name: `x-${++numbered}` },
   spec,
 });
-const claim = (crossplane?: object): object =>
+const etcdCluster = (crossplane?: object): object =>
   object('EtcdCluster', { version: '3.6.16', ...(crossplane === undefined ? {} : { crossplane }) });
 const member = (): object =>
   object('EtcdMember', {
@@ -81,7 +81,7 @@ test('a user cannot write an EtcdQuorum or an EtcdCertificateSet', async () => {
 });
 
 test('a user cannot forge the status of a claim', async () => {
-  const name = allowed(await create('etcdclusters', claim()));
+  const name = allowed(await create('etcdclusters', etcdCluster()));
   const path = `etcdclusters/${name}/status`;
   refused(await patch(path, { status: { clusterID: 'abc' } }), /only Crossplane writes this status/);
   allowed(await patch(path, { status: { clusterID: 'abc' } }, CROSSPLANE));
@@ -99,10 +99,10 @@ const ways: readonly (readonly [string, object])[] = [
 ];
 for (const [what, crossplane] of ways) {
   test(`a user cannot choose ${what}, and so get around policies`, async () => {
-    refused(await create('etcdclusters', claim(crossplane)), /remove spec\.crossplane/);
-    const name = allowed(await create('etcdclusters', claim()));
+    refused(await create('etcdclusters', etcdCluster(crossplane)), /remove spec\.crossplane/);
+    const name = allowed(await create('etcdclusters', etcdCluster()));
     refused(await patch(`etcdclusters/${name}`, { spec: { crossplane } }), /remove spec\.crossplane/);
-    const chosen = allowed(await create('etcdclusters', claim(crossplane), CROSSPLANE));
+    const chosen = allowed(await create('etcdclusters', etcdCluster(crossplane), CROSSPLANE));
     allowed(await patch(`etcdclusters/${chosen}`, { spec: { replicas: 1 } }));
   });
 }
@@ -113,5 +113,5 @@ test('a claim that was read from the API server can be applied again', async () 
     compositionRevisionRef: { name: 'etcd-operator-abc' },
     compositionUpdatePolicy: 'Automatic',
   };
-  allowed(await create('etcdclusters', claim(crossplane)));
+  allowed(await create('etcdclusters', etcdCluster(crossplane)));
 });

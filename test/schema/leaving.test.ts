@@ -11,7 +11,7 @@ import { join } from 'node:path';
 import { after, before, it } from 'node:test';
 import type { Pod } from 'kubernetes-types/core/v1.js';
 import { manifests } from '../../kubectl/commands/manifests/command.ts';
-import { runAs } from '../../kubectl/commands/person.fixture.ts';
+import { runAs } from '../../kubectl/commands/user.fixture.ts';
 import type { Stored } from '../../runtime/ports/kube.ts';
 import { NAMESPACE, openStage } from '../controllers/stage.ts';
 import { eventually, notYet } from '../e2e/eventually.ts';

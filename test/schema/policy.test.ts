@@ -28,7 +28,7 @@ const PERSON = 'jane';
 let server: ApiServer;
 let numbered = 0;
 
-const claim = (spec: object): object => ({
+const etcdCluster = (spec: object): object => ({
   apiVersion: API_VERSION,
   kind: 'EtcdCluster',
   metadata: { name: `c${++numbered}` },
@@ -50,13 +50,13 @@ const enforce = async (...policies: EtcdPolicy[]): Promise<void> => {
   }
   const deadline = performance.now() + 60_000;
   for (;;) {
-    const { body } = await ask(claim({ priorityClassName: 'x' }));
+    const { body } = await ask(etcdCluster({ priorityClassName: 'x' }));
     if (String(body.message).includes(`(allowed: ${mark})`)) break;
     assert.ok(performance.now() < deadline, `the API server uses the policy: ${body.message}`);
     await pause(20);
   }
   await server.request('DELETE', `${POLICIES}/probe`);
-  while ((await ask(claim({ priorityClassName: 'x' }))).body.message?.includes(mark)) {
+  while ((await ask(etcdCluster({ priorityClassName: 'x' }))).body.message?.includes(mark)) {
     assert.ok(performance.now() < deadline, 'the API server drops the policy');
     await pause(20);
   }
@@ -88,16 +88,16 @@ after(async () => {
 test('the policy that comes with the operator is valid, and only warns', async () => {
   const baseline = parse(await readFile(join(root, 'deploy/policy/baseline.yaml'), 'utf8')) as EtcdPolicy;
   await enforce(baseline);
-  const theirs = claim({ image: { repository: 'example.com/etcd' } });
+  const theirs = etcdCluster({ image: { repository: 'example.com/etcd' } });
   assert.equal((await ask(theirs)).code, 201);
   await enforce({ ...baseline, spec: { ...baseline.spec, mode: 'Enforce' } });
   assert.equal((await ask(theirs)).code, 403);
-  assert.equal((await ask(claim({}))).code, 201);
+  assert.equal((await ask(etcdCluster({}))).code, 201);
 });
 
 test('a refusal names policy, field, value and what is allowed', async () => {
   await enforce(policy('free', { limits: { replicas: [0, 1], imageRepositories: [] } }));
-  const { code, body } = await ask(claim({ image: { repository: 'evil/etcd' } }));
+  const { code, body } = await ask(etcdCluster({ image: { repository: 'evil/etcd' } }));
   assert.equal(code, 403);
   assert.match(
     body.message,
@@ -114,7 +114,7 @@ test('the policies in examples/ and in docs/guides/policies.md are valid, and us
   }
   await enforce(...tenants);
   await server.kubectl('label', 'namespace', 'default', 'plan=free');
-  const demo = { ...claim({}), metadata: { name: 'demo' } };
+  const demo = { ...etcdCluster({}), metadata: { name: 'demo' } };
   const answer = await refusal(() => ask(demo));
   assert.ok(page.includes(`${answer.body.message}\n`), answer.body.message);
   await server.request('POST', `${OBJECTS}/etcdclusters`, demo, CROSSPLANE);
@@ -162,10 +162,10 @@ describe('function and API server judge alike', () => {
       const limits = Object.fromEntries(chosen.map((name) => [name, pick(SETTINGS[name as LimitName])]));
       await enforce(policy('random', { limits }));
       for (let each = 0; each < 10; each++) {
-        const before = await server.request('POST', `${OBJECTS}/etcdclusters`, claim(randomSpec()), CROSSPLANE);
+        const before = await server.request('POST', `${OBJECTS}/etcdclusters`, etcdCluster(randomSpec()), CROSSPLANE);
         if (before.code !== 201) continue;
         const { metadata, spec: was } = before.body;
-        await compare(limits, 'EtcdCluster', was, {}, await ask(claim(was)));
+        await compare(limits, 'EtcdCluster', was, {}, await ask(etcdCluster(was)));
         const path = `${OBJECTS}/etcdclusters/${metadata.name}`;
         const changed = { ...before.body, spec: { ...was, ...randomSpec() } };
         const possible = await server.request('PUT', `${path}?dryRun=All`, changed, CROSSPLANE);

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
-import { LONGEST_CLUSTER_NAME } from '../../api/names.ts';
+import { MAX_CLUSTER_NAME_LENGTH } from '../../api/names.ts';
 import { CROSSPLANE_CONDITIONS, CROSSPLANE_SPEC, fieldsOf, kinds, type Schema } from '../../scripts/schema.ts';
 import { convertXrd } from './definitions.ts';
 
@@ -96,11 +96,11 @@ for (const kind of all) {
 }
 
 describe('the XRD', () => {
-  const claim = all.find(({ kind }) => kind === 'EtcdCluster');
-  assert.ok(claim);
+  const etcdCluster = all.find(({ kind }) => kind === 'EtcdCluster');
+  assert.ok(etcdCluster);
 
   it('has exactly the status fields that the functions write', () => {
-    assert.deepEqual(Object.keys(claim.schema.properties?.status?.properties ?? {}).sort(), [
+    assert.deepEqual(Object.keys(etcdCluster.schema.properties?.status?.properties ?? {}).sort(), [
       'authEnabled',
       'backups',
       'caChange',
@@ -124,7 +124,7 @@ describe('the XRD', () => {
   });
 
   it('limits no value in the status, because the API server would refuse the whole status for one wrong value', () => {
-    for (const { path, schema } of fieldsOf(claim.schema.properties?.status ?? {}, 'status')) {
+    for (const { path, schema } of fieldsOf(etcdCluster.schema.properties?.status ?? {}, 'status')) {
       const allowed = ['type', 'format', 'description', 'properties', 'items', 'additionalProperties'];
       assert.deepEqual(
         Object.keys(schema).filter((key) => !allowed.includes(key)),
@@ -135,7 +135,7 @@ describe('the XRD', () => {
   });
 
   it('begins every message of a rule with the field and then says what to do', () => {
-    for (const { path, schema } of fieldsOf(claim.schema)) {
+    for (const { path, schema } of fieldsOf(etcdCluster.schema)) {
       for (const { message } of schema['x-kubernetes-validations'] ?? []) {
         assert.match(message ?? '', /^(spec\.|replicas=0 with spec\.).*; /s, path);
       }
@@ -145,28 +145,28 @@ describe('the XRD', () => {
   it('has no column that Crossplane adds too, because kubectl would show both', () => {
     const added = ['SYNCED', 'READY', 'COMPOSITION', 'COMPOSITIONREVISION', 'AGE'];
     assert.deepEqual(
-      claim.columns.filter(({ name }) => added.includes(name.toUpperCase())),
+      etcdCluster.columns.filter(({ name }) => added.includes(name.toUpperCase())),
       [],
     );
   });
 });
 
 describe('the CRD that Crossplane makes of the XRD', async () => {
-  const claim = all.find(({ kind }) => kind === 'EtcdCluster');
+  const etcdCluster = all.find(({ kind }) => kind === 'EtcdCluster');
   const definition = await convertXrd(join(root, 'xrds/etcdcluster.yaml'));
   const served = definition.spec.versions[0]?.schema.openAPIV3Schema;
-  assert.ok(claim && served);
+  assert.ok(etcdCluster && served);
   const parts = (schema: Schema): [Schema, Schema] => [schema.properties?.spec ?? {}, schema.properties?.status ?? {}];
   const [spec, status] = parts(served);
 
   it('has everything from the XRD, because Crossplane drops unknown parts without an error', () => {
-    const [writtenSpec, writtenStatus] = parts(claim.schema);
+    const [writtenSpec, writtenStatus] = parts(etcdCluster.schema);
     const { crossplane: _, ...ownSpec } = spec.properties ?? {};
     const { conditions: __, ...ownStatus } = status.properties ?? {};
     assert.deepEqual({ ...spec, properties: ownSpec }, writtenSpec);
     assert.deepEqual({ ...status, properties: ownStatus }, writtenStatus);
-    assert.deepEqual(served['x-kubernetes-validations'], claim.schema['x-kubernetes-validations']);
-    assert.equal(served.properties?.metadata?.properties?.name?.maxLength, LONGEST_CLUSTER_NAME);
+    assert.deepEqual(served['x-kubernetes-validations'], etcdCluster.schema['x-kubernetes-validations']);
+    assert.equal(served.properties?.metadata?.properties?.name?.maxLength, MAX_CLUSTER_NAME_LENGTH);
   });
 
   it('has the additional fields of Crossplane as our types describe them', () => {

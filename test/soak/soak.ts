@@ -19,7 +19,7 @@ type Failure = { readonly name: string; readonly why: string };
 type Played = { readonly soak: string; readonly cases: number; readonly failures: readonly Failure[] };
 
 /** If every case fails for the same reason, more of them would only fill the summary. */
-const MOST_FAILURES = 5;
+const MAX_FAILURES = 5;
 
 const playUntil = async (soak: string, { cases, play }: Soak, seed: number, end: number, say: Say): Promise<Played> => {
   const failures: Failure[] = [];
@@ -33,7 +33,7 @@ const playUntil = async (soak: string, { cases, play }: Soak, seed: number, end:
       say(`✖ ${name}: ${why}`);
       failures.push({ name, why });
     }
-    if (performance.now() >= end || failures.length === MOST_FAILURES) break;
+    if (performance.now() >= end || failures.length === MAX_FAILURES) break;
   }
   return { soak, cases: count, failures };
 };

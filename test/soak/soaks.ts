@@ -8,10 +8,10 @@ import { text } from 'node:stream/consumers';
 import { connect } from '../cluster/cluster.ts';
 import { installOperator } from '../cluster/install.ts';
 import { playBadDay, WHERES } from '../controllers/bad-days.ts';
-import { everyDeathOf, type Played, playStory } from '../controllers/deaths.ts';
+import { everyDeathOf, type Played, runScenario } from '../controllers/deaths.ts';
 import { playEdits, WHERES as STORAGES } from '../controllers/foretold.ts';
-import type { Story } from '../controllers/scenario.ts';
-import { stories } from '../controllers/stories.ts';
+import type { Scenario } from '../controllers/scenario.ts';
+import { scenarios } from '../controllers/scenarios.ts';
 import { VARIANTS } from '../e2e/variants.ts';
 import { explore as exploreModel, type Sweep } from '../model/explorer.ts';
 import { sweeps } from '../model/sweeps.ts';
@@ -68,15 +68,15 @@ const walks: Soak = {
 };
 
 const storiesWithDeaths = new Map(
-  stories.filter(({ immortal }) => immortal !== true).map((story) => [story.name, story]),
+  scenarios.filter(({ immortal }) => immortal !== true).map((scenario) => [scenario.name, scenario]),
 );
 const undisturbed = new Map<string, Promise<Played>>();
 
-const storyOf = (name: string): { readonly story: Story; readonly told: Promise<Played> } => {
-  const story = storiesWithDeaths.get(partsOf(name, [...storiesWithDeaths.keys()]).what) as Story;
-  const told = undisturbed.get(story.name) ?? playStory(story);
-  undisturbed.set(story.name, told);
-  return { story, told };
+const storyOf = (name: string): { readonly story: Scenario; readonly told: Promise<Played> } => {
+  const scenario = storiesWithDeaths.get(partsOf(name, [...storiesWithDeaths.keys()]).what) as Scenario;
+  const told = undisturbed.get(scenario.name) ?? runScenario(scenario);
+  undisturbed.set(scenario.name, told);
+  return { story: scenario, told };
 };
 
 const deaths: Soak = {
@@ -95,11 +95,11 @@ const deaths: Soak = {
     }
   },
   play: async (name) => {
-    const { story, told } = storyOf(name);
+    const { story: scenario, told } = storyOf(name);
     const { ending, writes } = await told;
-    const death = everyDeathOf(writes).find((one) => name === `${story.name}${SEPARATOR}${one}`);
+    const death = everyDeathOf(writes).find((one) => name === `${scenario.name}${SEPARATOR}${one}`);
     assert.ok(death, `the story has no such death: ${name}`);
-    const { ending: found, died } = await playStory(story, new Set([death]));
+    const { ending: found, died } = await runScenario(scenario, new Set([death]));
     assert.deepEqual(died, [death]);
     assert.deepEqual(found, ending);
   },

@@ -60,8 +60,8 @@ export const running = (objects: Composed, status: EtcdQuorum['status'] = {}): C
   const { quorum } = objects;
   if (quorum === undefined) return objects;
   const bootstrap = { attempt: 1, token: 'uid-1', startedAt: '2026-01-01T00:00:00Z', members: [] };
-  const formed = { phase: 'Running', clusterID: 'c1', version: quorum.spec.version, bootstrap } as const;
-  return { ...objects, quorum: { ...quorum, status: { ...formed, ...status } } };
+  const bootstrapped = { phase: 'Running', clusterID: 'c1', version: quorum.spec.version, bootstrap } as const;
+  return { ...objects, quorum: { ...quorum, status: { ...bootstrapped, ...status } } };
 };
 
 /** One line of a release's file: what its function rendered, and the hashes that its runtime wrote on the Pods. */

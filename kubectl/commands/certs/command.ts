@@ -26,11 +26,11 @@ Exit codes:
   1  The state could not be determined
   2  A certificate has expired, is invalid or could not be renewed`,
   run: reporting<ClusterCertificates>({
-    report: async (around, { name = '' }) => {
-      const connection = await around.connect();
-      const reader = readerOf(connection, around);
-      const seen = await readCluster(reader, connection.namespace, name, around.now);
-      return certificatesOf(seen, await readIssued(reader, connection.namespace));
+    report: async (ctx, { name = '' }) => {
+      const connection = await ctx.connect();
+      const reader = readerOf(connection, ctx);
+      const observed = await readCluster(reader, connection.namespace, name, ctx.now);
+      return certificatesOf(observed, await readIssued(reader, connection.namespace));
     },
     text: certificatesText,
     exitCode: certificatesCode,

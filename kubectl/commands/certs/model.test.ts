@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { EtcdQuorum } from '../../../api/generated/etcdquorum.gen.ts';
-import { known, type Read, type SeenCluster } from '../../cluster/observed.ts';
+import { known, type ObservedCluster, type Read } from '../../cluster/observed.ts';
 import { certificatesCode, certificatesOf, type IssuedCertificate } from './model.ts';
 import { certificatesText } from './text.ts';
 
@@ -10,8 +10,8 @@ const page = { width: Number.POSITIVE_INFINITY, colours: false };
 const shown = (tls: object, issued: Read<readonly IssuedCertificate[]>, status: object = {}) => {
   const quorum = known({ spec: { tls }, status } as unknown as EtcdQuorum);
   const now = Date.parse('2026-01-01T00:00:00Z');
-  const seen = { name: 'demo', namespace: 'a', now, claim: known(undefined), quorum } as SeenCluster;
-  const report = certificatesOf(seen, issued);
+  const observed = { name: 'demo', namespace: 'a', now, etcdCluster: known(undefined), quorum } as ObservedCluster;
+  const report = certificatesOf(observed, issued);
   return { code: certificatesCode(report), text: certificatesText(page, report) };
 };
 

@@ -2,7 +2,7 @@
 import type { EtcdQuorumTls } from '../../../api/generated/etcdquorum.gen.ts';
 import { present } from '../../../api/present.ts';
 import { type Cause, causeOf, conditionsOf, type ExitCode } from '../../cluster/health.ts';
-import { ifKnown, missingIn, type NotShown, type Read, type SeenCluster } from '../../cluster/observed.ts';
+import { ifKnown, missingIn, type NotShown, type ObservedCluster, type Read } from '../../cluster/observed.ts';
 import { OUTPUT_VERSION } from '../../cluster/status.ts';
 
 /** The part of a Certificate of cert-manager that is read here. */
@@ -84,24 +84,27 @@ const infoOf = (issued: readonly IssuedCertificate[], { purpose, secret, source 
   ];
 };
 
-export const certificatesOf = (seen: SeenCluster, issued: Read<readonly IssuedCertificate[]>): ClusterCertificates => {
-  const quorum = ifKnown(seen.quorum);
+export const certificatesOf = (
+  observed: ObservedCluster,
+  issued: Read<readonly IssuedCertificate[]>,
+): ClusterCertificates => {
+  const quorum = ifKnown(observed.quorum);
   const used = usedIn(quorum?.spec.tls ?? {});
   const isIssued = used.some(({ source }) => source === 'CertManager');
-  const valid = conditionsOf(ifKnown(seen.claim), quorum).get('CertificatesValid');
+  const valid = conditionsOf(ifKnown(observed.etcdCluster), quorum).get('CertificatesValid');
   return {
     apiVersion: OUTPUT_VERSION,
     kind: 'ClusterCertificates',
-    name: seen.name,
-    namespace: seen.namespace,
-    at: new Date(seen.now).toISOString(),
+    name: observed.name,
+    namespace: observed.namespace,
+    at: new Date(observed.now).toISOString(),
     items: used.flatMap((one) => infoOf(ifKnown(issued) ?? [], one)),
     ...present({
       firstEndsAt: quorum?.status?.certificatesExpireAt,
       problem: valid?.status === 'False' ? causeOf(valid) : undefined,
     }),
     // A Kubernetes cluster without cert-manager lacks nothing if a person makes the Secrets.
-    notShown: missingIn([seen.quorum, ...(isIssued ? [issued] : [])]),
+    notShown: missingIn([observed.quorum, ...(isIssued ? [issued] : [])]),
   };
 };
 

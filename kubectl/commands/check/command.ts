@@ -18,10 +18,10 @@ Exit codes:
   1  A check could not run, for example for lack of permission
   2  A check failed`,
   run: reporting<InstallationCheck>({
-    report: async (around, { options }) => {
-      const connection = await around.connect();
-      const reader = readerOf(connection, around);
-      const ground = await readGround(connection, reader, `v${release.version}`, around.now());
+    report: async (ctx, { options }) => {
+      const connection = await ctx.connect();
+      const reader = readerOf(connection, ctx);
+      const ground = await readGround(connection, reader, `v${release.version}`, ctx.now());
       return checksOf(
         ground,
         options.beforeInstall === true ? undefined : await readOperator(connection, reader, ground),

@@ -4,7 +4,7 @@ import type { Condition } from '../../cluster/health.ts';
 import type { Read } from '../../cluster/observed.ts';
 
 /** A Deployment: who it runs as, and from which image. */
-export type SeenDeployment = {
+export type ObservedDeployment = {
   readonly namespace: string;
   readonly account: string;
   readonly image: string;
@@ -13,7 +13,7 @@ export type SeenDeployment = {
 };
 
 /** What every installation needs. */
-export type SeenGround = {
+export type ObservedGround = {
   readonly now: number;
   /** The version of this program. */
   readonly client: string;
@@ -21,7 +21,7 @@ export type SeenGround = {
   /** Groups of the API with their versions, such as `cert-manager.io/v1`. */
   readonly served: Read<ReadonlySet<string>>;
   /** Deployments of Crossplane itself. */
-  readonly crossplane: Read<readonly SeenDeployment[]>;
+  readonly crossplane: Read<readonly ObservedDeployment[]>;
   readonly storageClasses: Read<readonly StorageClass[]>;
   /** Undefined if nodes could not be read. */
   readonly zones: number | undefined;
@@ -32,24 +32,24 @@ export type SeenGround = {
 };
 
 /** The package with the composition functions. */
-export type SeenFunction = { readonly package: string; readonly conditions: readonly Condition[] };
+export type ObservedFunction = { readonly package: string; readonly conditions: readonly Condition[] };
 
 /** `to` is a verb with a resource. */
-export type SeenRight = { readonly account: string; readonly to: string; readonly allowed: boolean };
+export type ObservedPermission = { readonly account: string; readonly to: string; readonly allowed: boolean };
 
 /** What the installation of the operator has brought. */
-export type SeenOperator = {
+export type ObservedOperator = {
   /** Kinds of the operator that the API server does not know. */
   readonly missingKinds: Read<readonly string[]>;
   /** The domain that certificates are made for. Undefined inside a known value: there is no Composition for EtcdClusters. */
   readonly composition: Read<{ readonly clusterDomain: string } | undefined>;
-  readonly function: Read<SeenFunction | undefined>;
-  readonly runtime: Read<SeenDeployment | undefined>;
+  readonly function: Read<ObservedFunction | undefined>;
+  readonly runtime: Read<ObservedDeployment | undefined>;
   readonly runtimeSeenAt: Read<string | undefined>;
   /** Accounts that may write members, by the admission policy. Undefined inside a known value: the policy is gone. */
   readonly guardFor: Read<readonly string[] | undefined>;
   /** Whether Crossplane may make members, and the runtime Pods. */
-  readonly rights: Read<readonly SeenRight[]>;
+  readonly rights: Read<readonly ObservedPermission[]>;
   readonly policies: Read<number>;
   /** How many clusters get their certificates from cert-manager. */
   readonly certificateSets: Read<number>;

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import { known } from '../../cluster/observed.ts';
 import { isOlder, NEEDED } from '../version/model.ts';
-import type { SeenGround, SeenOperator } from './installation.ts';
+import type { ObservedGround, ObservedOperator } from './installation.ts';
 import { CHECK_CODES, type Check, checksOf } from './model.ts';
 import { checkText } from './text.ts';
 
@@ -18,7 +18,7 @@ const standard = {
   ...{ provisioner: 'x', volumeBindingMode: 'WaitForFirstConsumer', allowVolumeExpansion: true },
 };
 
-const ground: SeenGround = {
+const ground: ObservedGround = {
   now: NOW,
   client: 'v0.1.0',
   kubernetes: known('v1.35.4'),
@@ -29,7 +29,7 @@ const ground: SeenGround = {
   domain: known('cluster.local'),
   isAdmin: known(true),
 };
-const operator: SeenOperator = {
+const operator: ObservedOperator = {
   missingKinds: known([]),
   composition: known({ clusterDomain: 'cluster.local' }),
   function: known({
@@ -46,7 +46,7 @@ const operator: SeenOperator = {
 
 const missing = { known: false, missing: { what: '', why: 'you lack the right to look' } } as const;
 
-const without = (result: Check['result'], given: SeenGround, installed: SeenOperator | undefined): string[] =>
+const without = (result: Check['result'], given: ObservedGround, installed: ObservedOperator | undefined): string[] =>
   checksOf(given, installed).groups.flatMap(({ checks }) =>
     checks.flatMap((one) => (one.result === result ? [one.name] : [])),
   );
@@ -64,7 +64,7 @@ describe('kubectl etcd check', () => {
   it('finds each thing that keeps the operator from working, and says what to do', () => {
     const { value: found } = operator.function as { value: { package: string } };
     const ill = [{ type: 'Installed', status: 'False', reason: 'UnpackFailed', message: 'no such image' }];
-    const cases: readonly [string, Partial<SeenGround>, Partial<SeenOperator>][] = [
+    const cases: readonly [string, Partial<ObservedGround>, Partial<ObservedOperator>][] = [
       ['version', { kubernetes: known('v1.29.9') }, {}],
       ['API', { served: known(new Set(['etcd-operator.cozystack.io/v1alpha2'])) }, {}],
       ['version', { crossplane: known([{ ...crossplane, image: 'crossplane:v2.3.4' }]) }, {}],
@@ -96,7 +96,7 @@ describe('kubectl etcd check', () => {
 
   it('warns of what works, but not well', () => {
     const early = { ...standard, volumeBindingMode: 'Immediate' };
-    const cases: readonly [string, Partial<SeenGround>, Partial<SeenOperator>][] = [
+    const cases: readonly [string, Partial<ObservedGround>, Partial<ObservedOperator>][] = [
       ['binding', { storageClasses: known([early]) }, {}],
       ['binding', { storageClasses: known([early]), zones: undefined }, {}],
       ['growth', { storageClasses: known([{ ...standard, allowVolumeExpansion: false }]) }, {}],

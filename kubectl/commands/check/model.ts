@@ -6,7 +6,7 @@ import type { ExitCode } from '../../cluster/health.ts';
 import { ifKnown, known, type Read } from '../../cluster/observed.ts';
 import { OUTPUT_VERSION } from '../../cluster/status.ts';
 import { isOlder, minorOf, NEEDED, tagOf } from '../version/model.ts';
-import type { SeenDeployment, SeenFunction, SeenGround, SeenOperator } from './installation.ts';
+import type { ObservedDeployment, ObservedFunction, ObservedGround, ObservedOperator } from './installation.ts';
 
 /** `Warning`: the operator works, but not as well as it could. `Unknown`: a right is missing, or there was no answer. */
 export type Result = 'Good' | 'Warning' | 'Bad' | 'Unknown';
@@ -52,7 +52,8 @@ const version = (what: string, found: string, needed: string): Verdict => {
   return older ? bad(`${found} is too old`, `upgrade ${what} to ${needed} or later`) : good(found);
 };
 
-const accountOf = ({ namespace, account }: SeenDeployment): string => `system:serviceaccount:${namespace}:${account}`;
+const accountOf = ({ namespace, account }: ObservedDeployment): string =>
+  `system:serviceaccount:${namespace}:${account}`;
 
 const USUAL_ACCOUNT = 'system:serviceaccount:crossplane-system:crossplane';
 const ACCOUNT_TODO =
@@ -60,8 +61,8 @@ const ACCOUNT_TODO =
 
 /** Admission policies let only one account of Crossplane write members. Undefined if one of the two is not known. */
 const accountCheck = (
-  crossplane: SeenDeployment | undefined,
-  operator: SeenOperator | undefined,
+  crossplane: ObservedDeployment | undefined,
+  operator: ObservedOperator | undefined,
 ): Check | undefined => {
   const allowed = operator === undefined ? [USUAL_ACCOUNT] : ifKnown(operator.guardFor);
   if (crossplane === undefined || allowed === undefined) return undefined;
@@ -72,7 +73,7 @@ const accountCheck = (
   return { name: 'account', ...judge(`Crossplane runs as ${account}, which may not write members`, ACCOUNT_TODO) };
 };
 
-const crossplaneChecks = ({ served, crossplane }: SeenGround, operator: SeenOperator | undefined): Check[] => {
+const crossplaneChecks = ({ served, crossplane }: ObservedGround, operator: ObservedOperator | undefined): Check[] => {
   const needed = `${NEEDED.crossplane} or later`;
   const api = check('API', served, (groups) =>
     groups.has('apiextensions.crossplane.io/v2')
@@ -105,7 +106,7 @@ const binding = (name: string, mode: string | undefined, zones: number | undefin
       );
 };
 
-const storageChecks = ({ storageClasses, zones }: SeenGround): Check[] => {
+const storageChecks = ({ storageClasses, zones }: ObservedGround): Check[] => {
   const main = ifKnown(storageClasses)?.find(({ metadata }) => metadata?.annotations?.[DEFAULT_CLASS] === 'true');
   const name = main?.metadata?.name ?? '';
   const chosen = check('default class', storageClasses, (all) => {
@@ -127,7 +128,7 @@ const storageChecks = ({ storageClasses, zones }: SeenGround): Check[] => {
 
 const USUAL_DOMAIN = 'cluster.local';
 
-const domainCheck = ({ domain }: SeenGround, operator: SeenOperator | undefined): Check =>
+const domainCheck = ({ domain }: ObservedGround, operator: ObservedOperator | undefined): Check =>
   check('DNS domain', domain, (found) => {
     const set = operator === undefined ? USUAL_DOMAIN : ifKnown(operator.composition)?.clusterDomain;
     if (found === undefined) return good(`not found in the settings of CoreDNS; ${set ?? USUAL_DOMAIN} is assumed`);
@@ -139,7 +140,7 @@ const domainCheck = ({ domain }: SeenGround, operator: SeenOperator | undefined)
         );
   });
 
-const certManagerCheck = ({ served }: SeenGround, operator: SeenOperator | undefined): Check => {
+const certManagerCheck = ({ served }: ObservedGround, operator: ObservedOperator | undefined): Check => {
   const isInstalled = ifKnown(served)?.has('cert-manager.io/v1');
   if (isInstalled !== false) return check('cert-manager', served, () => good('installed'));
   return check('cert-manager', operator?.certificateSets ?? known(0), (users) =>
@@ -153,7 +154,7 @@ const certManagerCheck = ({ served }: SeenGround, operator: SeenOperator | undef
 };
 
 /** Only a warning: fewer rights may be enough, and a tool such as Argo CD installs with its own. */
-const ownRightsCheck = ({ isAdmin }: SeenGround): Check =>
+const ownRightsCheck = ({ isAdmin }: ObservedGround): Check =>
   check('your rights', isAdmin, (hasAll) =>
     hasAll
       ? good('you may install the operator')
@@ -169,7 +170,7 @@ const fitting = (client: string, image: string, says: string): Verdict =>
     ? good(says)
     : warning(`${says}. This program has another version, ${client}`, 'use the same version of both');
 
-const functionVerdict = (client: string, found: SeenFunction | undefined): Verdict => {
+const functionVerdict = (client: string, found: ObservedFunction | undefined): Verdict => {
   if (found === undefined) return bad('there is no Function function-etcd, so no claim is carried out', INSTALL);
   const ill = ['Installed', 'Healthy']
     .map((type) => found.conditions.find((one) => one.type === type) ?? { type, status: 'Unknown', reason: '' })
@@ -184,7 +185,7 @@ const functionVerdict = (client: string, found: SeenFunction | undefined): Verdi
   );
 };
 
-const runtimeVerdict = (client: string, found: SeenDeployment | undefined): Verdict => {
+const runtimeVerdict = (client: string, found: ObservedDeployment | undefined): Verdict => {
   if (found === undefined) {
     return bad(`namespace ${SYSTEM_NAMESPACE} has no runtime, so nothing repairs members`, INSTALL);
   }
@@ -201,7 +202,7 @@ const runtimeVerdict = (client: string, found: SeenDeployment | undefined): Verd
   return ready === 0 ? bad(says, todo) : warning(says, todo);
 };
 
-const operatorChecks = ({ now, client, served }: SeenGround, operator: SeenOperator): Check[] => {
+const operatorChecks = ({ now, client, served }: ObservedGround, operator: ObservedOperator): Check[] => {
   if (ifKnown(served)?.has(API_VERSION) === false) {
     return [
       {
@@ -252,7 +253,7 @@ const operatorChecks = ({ now, client, served }: SeenGround, operator: SeenOpera
 const WORST_FIRST = ['Bad', 'Unknown', 'Warning', 'Good'] as const satisfies readonly Result[];
 
 /** Without `operator`, nothing is said about what an installation brings. */
-export const checksOf = (ground: SeenGround, operator: SeenOperator | undefined): InstallationCheck => {
+export const checksOf = (ground: ObservedGround, operator: ObservedOperator | undefined): InstallationCheck => {
   // Where the operator is not installed, Kubernetes and Crossplane are judged as before an installation.
   const installed = ifKnown(ground.served)?.has(API_VERSION) === false ? undefined : operator;
   const groups: CheckGroup[] = [

@@ -8,7 +8,13 @@ import { attempt, type Reader } from '../../cli/read.ts';
 import { type Composition, compositions, stepsOf } from '../../cli/read-installed.ts';
 import type { Condition } from '../../cluster/health.ts';
 import { ifKnown, known, type Read } from '../../cluster/observed.ts';
-import type { SeenDeployment, SeenFunction, SeenGround, SeenOperator, SeenRight } from './installation.ts';
+import type {
+  ObservedDeployment,
+  ObservedFunction,
+  ObservedGround,
+  ObservedOperator,
+  ObservedPermission,
+} from './installation.ts';
 
 type Package = KubeObject & {
   readonly spec?: { readonly package?: string };
@@ -70,7 +76,7 @@ const raw = async <T>({ read }: Connection, path: string, take: (answer: never) 
   return { known: false, missing: { what: '', why: `kubectl get --raw ${path} has failed` } };
 };
 
-const seenDeployment = ({ metadata, spec, status }: Deployment): SeenDeployment => ({
+const observedDeployment = ({ metadata, spec, status }: Deployment): ObservedDeployment => ({
   namespace: metadata?.namespace ?? '',
   account: spec?.template.spec?.serviceAccountName ?? 'default',
   image: spec?.template.spec?.containers[0]?.image ?? '',
@@ -96,7 +102,7 @@ export const readGround = async (
   reader: Reader,
   client: string,
   now: number,
-): Promise<SeenGround> => {
+): Promise<ObservedGround> => {
   const { one, all } = readsOf(reader);
   const coreDNS = { resource: resources.configmaps, namespace: 'kube-system', name: 'coredns' };
   const [kubernetes, served, crossplane, storageClasses, zones, domain, isAdmin] = await Promise.all([
@@ -105,7 +111,7 @@ export const readGround = async (
       const versions = groups.flatMap((group) => group.versions.map(({ groupVersion }) => groupVersion));
       return new Set(versions);
     }),
-    all(deployments, (found) => found.map(seenDeployment), 'app=crossplane'),
+    all(deployments, (found) => found.map(observedDeployment), 'app=crossplane'),
     all(resources.storageclasses, (found) => found),
     all(
       resources.nodes,
@@ -122,7 +128,7 @@ const mayCreate = async (
   { ask }: Connection,
   account: string,
   { group, plural }: Resource,
-): Promise<Read<SeenRight>> => {
+): Promise<Read<ObservedPermission>> => {
   const review = {
     apiVersion: 'authorization.k8s.io/v1',
     kind: 'SubjectAccessReview',
@@ -136,7 +142,10 @@ const mayCreate = async (
   return known({ account, to: `create ${plural}`, allowed: status?.allowed === true });
 };
 
-const readRights = async (connection: Connection, { crossplane }: SeenGround): Promise<Read<readonly SeenRight[]>> => {
+const readRights = async (
+  connection: Connection,
+  { crossplane }: ObservedGround,
+): Promise<Read<readonly ObservedPermission[]>> => {
   const [found] = ifKnown(crossplane) ?? [];
   const { namespace, account } = found ?? { namespace: 'crossplane-system', account: 'crossplane' };
   const [first, second] = await Promise.all([
@@ -159,7 +168,7 @@ const clusterComposition = (found: readonly Composition[]): { readonly clusterDo
 };
 
 /** As a dependency of the Configuration package, the Function has its path in the registry before its name. */
-const seenFunction = (all: readonly Stored<Package>[]): SeenFunction | undefined => {
+const observedFunction = (all: readonly Stored<Package>[]): ObservedFunction | undefined => {
   const found = all.find(({ metadata }) => metadata.name.endsWith('function-etcd'));
   return found === undefined
     ? undefined
@@ -174,16 +183,16 @@ const accountsIn = (found: AdmissionPolicy | undefined): string[] | undefined =>
 export const readOperator = async (
   connection: Connection,
   reader: Reader,
-  ground: SeenGround,
-): Promise<SeenOperator> => {
+  ground: ObservedGround,
+): Promise<ObservedOperator> => {
   const { one, all } = readsOf(reader);
   const inSystem = { namespace: SYSTEM_NAMESPACE, name: RUNTIME };
   const [kinds, composition, found, runtime, runtimeSeenAt, guardFor, rights, policies, sets] = await Promise.all([
     raw(connection, `/apis/${API_VERSION}`, missingKinds),
     all(compositions, clusterComposition),
-    all(functions, seenFunction),
+    all(functions, observedFunction),
     one({ resource: deployments, ...inSystem }, (object) =>
-      object === undefined ? undefined : seenDeployment(object),
+      object === undefined ? undefined : observedDeployment(object),
     ),
     one({ resource: resources.leases, ...inSystem }, (lease) => lease?.spec?.renewTime),
     one({ resource: admissionPolicies, name: 'etcd-operator-guard' }, accountsIn),

@@ -254,14 +254,14 @@ const takeoverOf = ({ fields, from }: Subject): EtcdClusterSpec['takeover'] => (
   ...(fields.has('spec.security.tls.peerSecret') ? {} : { peerAutoTLS: true }),
 });
 
-const MOST_MEMBERS = 9;
+const MAX_MEMBERS = 9;
 
 /** Values of the old manifest are copied as they are. The API server checks them when a person applies the new one. */
 export const clusterSpec = (subject: Subject): Readonly<Record<string, unknown>> => {
   const { fields, warn } = subject;
   const asked = fields.take('spec.replicas', isNumber) ?? 3;
-  const replicas = Math.min(asked, MOST_MEMBERS);
-  if (asked > replicas) warn('spec.replicas', `is ${asked}, and a cluster has at most ${MOST_MEMBERS} members`);
+  const replicas = Math.min(asked, MAX_MEMBERS);
+  if (asked > replicas) warn('spec.replicas', `is ${asked}, and a cluster has at most ${MAX_MEMBERS} members`);
   const restore = 'spec.bootstrap.restore.source';
   const source = subject.takesOver ? {} : storeOf(fields, restore);
   const restores = Object.keys(source).length > 0;

@@ -35,16 +35,16 @@ export const convert: Command = {
   more: `
 Prints the converted manifests without applying them, and warns about each field
 that was dropped or has a different meaning.`,
-  run: async (around, { options: { filename, ending = '-new', takeover } }) => {
+  run: async (ctx, { options: { filename, ending = '-new', takeover } }) => {
     if (filename === undefined) throw new Problem('No input file. Usage: kubectl etcd convert -f FILE');
     const { manifests, warnings } = convertDocuments(
       await documentsIn(String(filename)),
       String(ending),
       takeover === true,
     );
-    for (const warning of warnings) around.complain(warning);
+    for (const warning of warnings) ctx.complain(warning);
     if (manifests.length === 0) throw new Problem(`${filename} contains no manifests to convert.`);
-    await printManifests(around, manifests);
+    await printManifests(ctx, manifests);
     return 0;
   },
 };

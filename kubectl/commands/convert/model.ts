@@ -1,5 +1,5 @@
 /** Converts manifests of `etcd.aenix.io/v1alpha1`, the predecessor of this API, for `kubectl etcd convert`. */
-import { API_VERSION, LONGEST_CLUSTER_NAME, LONGEST_SNAPSHOT_NAME, nameEnding } from '../../../api/names.ts';
+import { API_VERSION, MAX_CLUSTER_NAME_LENGTH, MAX_SNAPSHOT_NAME_LENGTH, nameEnding } from '../../../api/names.ts';
 import { present } from '../../../api/present.ts';
 import { type Fields, fieldsOf, isList, isRecord, isText } from '../../util/fields.ts';
 import { clusterSpec, some, storeOf, type Warn, warnOfRest } from './cluster.ts';
@@ -56,7 +56,7 @@ const backupOf = ({ fields }: Old, rename: Rename) => ({
 
 const convertBackup = (old: Old, rename: Rename): Manifest => {
   old.warn('spec', 'is carried out once more: the EtcdSnapshot takes a new snapshot of the new cluster');
-  const metadata = metadataOf(old.fields, nameEnding(old.name, '', LONGEST_SNAPSHOT_NAME));
+  const metadata = metadataOf(old.fields, nameEnding(old.name, '', MAX_SNAPSHOT_NAME_LENGTH));
   return { apiVersion: API_VERSION, kind: 'EtcdSnapshot', metadata, spec: backupOf(old, rename) };
 };
 
@@ -68,7 +68,7 @@ const convertSchedule = (old: Old, rename: Rename): Manifest => {
     warn(`spec.${limit}`, 'was about finished Jobs, and was left out; retention says which stored snapshots are kept');
   }
   const schedule = fields.take('spec.schedule', isText);
-  const metadata = metadataOf(fields, nameEnding(name, '', LONGEST_CLUSTER_NAME));
+  const metadata = metadataOf(fields, nameEnding(name, '', MAX_CLUSTER_NAME_LENGTH));
   const spec = present({ ...backupOf(old, rename), schedule });
   return { apiVersion: API_VERSION, kind: 'EtcdSnapshotSchedule', metadata, spec };
 };
@@ -108,7 +108,7 @@ const objectsIn = (document: unknown): readonly unknown[] =>
 export const convert = (documents: readonly unknown[], ending: string, takesOver = false): Conversion => {
   const warnings: string[] = [];
   const others: string[] = [];
-  const rename: Rename = (cluster) => nameEnding(cluster, ending, LONGEST_CLUSTER_NAME);
+  const rename: Rename = (cluster) => nameEnding(cluster, ending, MAX_CLUSTER_NAME_LENGTH);
   const manifests = documents.flatMap(objectsIn).flatMap((document): Manifest[] => {
     if (document === null) return [];
     const fields = fieldsOf(document);

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { resources } from '../../../runtime/ports/kube.ts';
 import { type FakeKube, startFakeKube } from '../../../test/fakes/fake-kube.ts';
-import type { Surroundings } from '../../cli/command.ts';
+import type { CommandContext } from '../../cli/command.ts';
 import { ctl } from './command.ts';
 
 let fake: FakeKube;
@@ -39,7 +39,7 @@ const pods = async (): Promise<string[]> =>
 /** `run` replaces kubectl. */
 const call = (line: string, run: (args: readonly string[]) => Promise<number>, options = {}): Promise<number> => {
   const [name, ...rest] = line.split(' ');
-  const around: Partial<Surroundings> = {
+  const ctx: Partial<CommandContext> = {
     canAsk: false,
     signal: new AbortController().signal,
     now: Date.now,
@@ -57,7 +57,7 @@ const call = (line: string, run: (args: readonly string[]) => Promise<number>, o
       ask: () => assert.fail('nothing is read by kubectl'),
     }),
   };
-  return ctl.run(around as Surroundings, { name, rest, options });
+  return ctl.run(ctx as CommandContext, { name, rest, options });
 };
 
 /** Acts as the kubelet: marks the temporary etcdctl Pod as running. */

@@ -3,7 +3,7 @@
 import { randomBytes } from 'node:crypto';
 import type { EtcdQuorum } from '../../../api/generated/etcdquorum.gen.ts';
 import { CONTAINER, nameEnding } from '../../../api/names.ts';
-import type { Command, Connection, Surroundings } from '../../cli/command.ts';
+import type { Command, CommandContext, Connection } from '../../cli/command.ts';
 import { execIn, runInOwnPod } from '../../cli/own-pod.ts';
 import { Problem } from '../../cli/problem.ts';
 import { readCluster, readerOf } from '../../cli/read.ts';
@@ -23,14 +23,14 @@ const needsPassword = (quorum: EtcdQuorum, name: string): boolean => {
 
 type Place = { readonly quorum: EtcdQuorum; readonly members: Members };
 
-const placeOf = async (around: Surroundings, connection: Connection, name: string): Promise<Place> => {
+const placeOf = async (ctx: CommandContext, connection: Connection, name: string): Promise<Place> => {
   const { namespace } = connection;
-  const seen = await readCluster(readerOf(connection, around), namespace, name, around.now);
-  for (const part of [seen.quorum, seen.pods]) {
+  const observed = await readCluster(readerOf(connection, ctx), namespace, name, ctx.now);
+  for (const part of [observed.quorum, observed.pods]) {
     if (!part.known) throw new Problem(`Cannot run etcdctl: ${part.missing.why}.`);
   }
-  const quorum = ifKnown(seen.quorum);
-  const members = membersIn(name, namespace, ifKnown(seen.pods) ?? []);
+  const quorum = ifKnown(observed.quorum);
+  const members = membersIn(name, namespace, ifKnown(observed.pods) ?? []);
   if (quorum !== undefined && members !== undefined) return { quorum, members };
   throw new Problem(`No member of ${name} is running. For details: ${connection.kubectl(`etcd explain ${name}`)}`);
 };
@@ -39,12 +39,12 @@ const placeOf = async (around: Surroundings, connection: Connection, name: strin
  * The ID of the unknown member that the operator reports, if it is safe to remove. While another member is down, the
  * unknown member's vote may be needed for quorum.
  */
-const removableIn = async (around: Surroundings, name: string): Promise<string | undefined> => {
-  const connection = await around.connect();
-  const seen = await readCluster(readerOf(connection, around), connection.namespace, name, around.now);
+const removableIn = async (ctx: CommandContext, name: string): Promise<string | undefined> => {
+  const connection = await ctx.connect();
+  const observed = await readCluster(readerOf(connection, ctx), connection.namespace, name, ctx.now);
   // The old members of a takeover have no EtcdMember, so their health is unknown.
-  if ((ifKnown(seen.quorum)?.status?.takingOver?.oldMembers.length ?? 0) > 0) return undefined;
-  const { waitsFor, members } = statusOf(seen);
+  if ((ifKnown(observed.quorum)?.status?.takingOver?.oldMembers.length ?? 0) > 0) return undefined;
+  const { waitsFor, members } = statusOf(observed);
   const isSafe = members?.every(({ role, serving }) => serving || role === 'None') === true;
   return isSafe && waitsFor?.reason === 'MemberListUnknownMember' ? removableMemberID(waitsFor.details) : undefined;
 };
@@ -62,15 +62,15 @@ Examples:
   kubectl etcd ctl demo --write -- put /app/greeting hello
 
 Exits with etcdctl's exit code.`,
-  run: async (around, { name = '', rest, options }) => {
-    const removable = rest[1] === 'remove' ? await removableIn(around, name) : undefined;
+  run: async (ctx, { name = '', rest, options }) => {
+    const removable = rest[1] === 'remove' ? await removableIn(ctx, name) : undefined;
     const call = callOf(rest, options.write === true, name, removable);
     if ('refused' in call) throw new Problem(call.refused);
-    if (call.readsPassword && around.canAsk) {
+    if (call.readsPassword && ctx.canAsk) {
       throw new Problem('Pass the password on stdin, because the terminal would echo it: … < FILE');
     }
-    const connection = await around.connect();
-    const { quorum, members } = await placeOf(around, connection, name);
+    const connection = await ctx.connect();
+    const { quorum, members } = await placeOf(ctx, connection, name);
     const { args, isEndless, readsInput } = call;
     // Kubernetes does not terminate an exec'd process when the connection closes, so a long-running command would stay
     // in the member's Pod forever.
@@ -82,7 +82,7 @@ Exits with etcdctl's exit code.`,
     }
     const pod = podFor(quorum, members, nameEnding(name, `-${ETCDCTL}-${randomBytes(3).toString('hex')}`));
     const why = 'etcdctl needs a temporary Pod for password authentication and for long-running commands.';
-    return await runInOwnPod(around, pod, why, (own) =>
+    return await runInOwnPod(ctx, pod, why, (own) =>
       connection.run(execIn(own, ETCDCTL, readsInput, inOwnPod(args)), readsInput),
     );
   },

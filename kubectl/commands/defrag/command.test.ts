@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { EtcdDefrag, EtcdDefragStatus } from '../../../api/generated/etcddefrag.gen.ts';
 import { resources } from '../../../runtime/ports/kube.ts';
-import { NAMESPACE, openPlace, type Place, runAs } from '../person.fixture.ts';
+import { NAMESPACE, openPlace, type Place, runAs } from '../user.fixture.ts';
 import { defrag } from './command.ts';
 
 const withCluster = (): Place => {

@@ -26,12 +26,12 @@ seconds per gigabyte. The leader is defragmented last.
 If the EtcdDefrag already exists, the command only waits for it.
 ${TASK_CODES_TEXT}`,
   run: task<DefragTask>({
-    prepare: async (around, { name: cluster = '', rest, options }) => {
-      const connection = await around.connect();
+    prepare: async (ctx, { name: cluster = '', rest, options }) => {
+      const connection = await ctx.connect();
       const { kube, namespace } = connection;
-      const reader = readerOf(connection, around);
-      await readCluster(reader, namespace, cluster, around.now);
-      const name = rest[0] ?? newName(cluster, around.now());
+      const reader = readerOf(connection, ctx);
+      await readCluster(reader, namespace, cluster, ctx.now);
+      const name = rest[0] ?? newName(cluster, ctx.now());
       const found = () => kube.get({ resource: kind, namespace, name }, reader);
       const existing = await found();
       const rule = options.all === true ? { all: true } : undefined;

@@ -13,17 +13,17 @@ export const lead: Command = {
 Not needed before a drain or restart, when the operator transfers leadership automatically.
 ${TASK_CODES_TEXT}`,
   run: task<LeaderChange>({
-    prepare: async (around, { name = '' }) => {
-      const { kubectl } = await around.connect();
+    prepare: async (ctx, { name = '' }) => {
+      const { kubectl } = await ctx.connect();
       let askedAt: number | undefined;
       const look = async (): Promise<LeaderChange> => {
-        const { member, seen } = await memberNamed(around, name);
-        if (isAskedToLead(member)) askedAt = seen.now;
-        return leaderChange(seen, member, askedAt, kubectl);
+        const { member, observed } = await memberNamed(ctx, name);
+        if (isAskedToLead(member)) askedAt = observed.now;
+        return leaderChange(observed, member, askedAt, kubectl);
       };
       const begin = async (): Promise<void> => {
-        await askOfMember(around, name, 'lead');
-        askedAt = around.now();
+        await askOfMember(ctx, name, 'lead');
+        askedAt = ctx.now();
       };
       return { report: await look(), begin, look };
     },

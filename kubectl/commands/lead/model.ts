@@ -3,7 +3,7 @@ import type { EtcdMember } from '../../../api/generated/etcdmember.gen.ts';
 import { ANNOTATIONS } from '../../../api/names.ts';
 import type { Action, Kubectl } from '../../advice/actions.ts';
 import type { Stage, Staged } from '../../advice/progress.ts';
-import { ifKnown, type SeenCluster } from '../../cluster/observed.ts';
+import { ifKnown, type ObservedCluster } from '../../cluster/observed.ts';
 import { OUTPUT_VERSION, statusOf } from '../../cluster/status.ts';
 
 export type LeaderChange = Staged & {
@@ -22,13 +22,13 @@ export const isAskedToLead = ({ metadata }: EtcdMember): boolean =>
 
 /** `askedAt`: when the request was last known to be there. Undefined before there is one. */
 export const leaderChange = (
-  seen: SeenCluster,
+  observed: ObservedCluster,
   member: EtcdMember,
   askedAt: number | undefined,
   kubectl: Kubectl,
 ): LeaderChange => {
   const name = member.metadata.name ?? '';
-  const { name: cluster, namespace } = seen;
+  const { name: cluster, namespace } = observed;
   const report = (stage: Stage, says: string, ...actions: Action[]): LeaderChange => ({
     apiVersion: OUTPUT_VERSION,
     kind: 'LeaderChange',
@@ -50,13 +50,14 @@ export const leaderChange = (
       },
     );
   }
-  const serves = statusOf(seen).members?.some((one) => one.name === name && one.serving) === true;
+  const serves = statusOf(observed).members?.some((one) => one.name === name && one.serving) === true;
   if (!serves)
     return report(askedAt === undefined ? 'Refused' : 'Failed', `${name} does not serve, so it cannot lead.`, why);
-  if (ifKnown(seen.quorum)?.status?.leader === name) return report('Done', `${name} leads, until the next election.`);
+  if (ifKnown(observed.quorum)?.status?.leader === name)
+    return report('Done', `${name} leads, until the next election.`);
   if (askedAt === undefined)
     return report('Ready', `Asks the operator to let ${name} lead. Writes pause for a moment.`);
-  return seen.now - askedAt < REPORTED_WITHIN_MS
+  return observed.now - askedAt < REPORTED_WITHIN_MS
     ? report('Running', 'Waits until the operator reports the new leader.')
     : report(
         'Failed',

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { resources } from '../../../runtime/ports/kube.ts';
-import { NAMESPACE, openPlace, type Place, runAs } from '../person.fixture.ts';
+import { NAMESPACE, openPlace, type Place, runAs } from '../user.fixture.ts';
 import { logs } from './command.ts';
 
 const withMember = (): Place => {

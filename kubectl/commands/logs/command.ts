@@ -2,23 +2,23 @@
 import { ageMs } from '../../../api/age.ts';
 import { CONTAINER, LABELS } from '../../../api/names.ts';
 import { RUNTIME_LABEL, SYSTEM_NAMESPACE } from '../../advice/actions.ts';
-import { type Command, type Connection, formatted, lookAgain, type Surroundings } from '../../cli/command.ts';
+import { type Command, type CommandContext, type Connection, formatted, lookAgain } from '../../cli/command.ts';
 import { Problem } from '../../cli/problem.ts';
 import { readCluster, readerOf } from '../../cli/read.ts';
-import type { SeenCluster } from '../../cluster/observed.ts';
+import type { ObservedCluster } from '../../cluster/observed.ts';
 import { OUTPUT_VERSION } from '../../cluster/status.ts';
 import { plain } from '../../util/terminal.ts';
 import { inOrder, isAbout, type LogLine, logText, readLog } from './model.ts';
 
 const OPERATOR = 'operator';
 /** Limit per log, so that the output stays readable. */
-const MOST_LINES = 500;
+const MAX_LINES = 500;
 /** Longer than one poll takes, so that no line is missed between two polls. */
 const OVERLAP = '15s';
 
 type Source = { readonly from: string; readonly args: readonly string[] };
 
-const options = (since: string): string[] => ['--timestamps', `--since=${since}`, `--tail=${MOST_LINES}`];
+const options = (since: string): string[] => ['--timestamps', `--since=${since}`, `--tail=${MAX_LINES}`];
 
 /** Selects both operator replicas, because either may be the leader. */
 const operator: Source = {
@@ -37,7 +37,7 @@ type News = {
   readonly missing: readonly string[];
 };
 
-const sourcesOf = ({ pods }: SeenCluster): Source[] => {
+const sourcesOf = ({ pods }: ObservedCluster): Source[] => {
   if (!pods.known) throw new Problem(`Cannot list the member Pods: ${pods.missing.why}.`);
   const members = pods.value.flatMap(({ metadata: { name, labels } = {} }): Source[] =>
     name === undefined ? [] : [{ from: labels?.[LABELS.member] ?? name, args: [name, `--container=${CONTAINER}`] }],
@@ -49,14 +49,14 @@ const sourcesOf = ({ pods }: SeenCluster): Source[] => {
  * Creates a function that returns the lines it has not yet returned. Each call lists the Pods again, because members
  * may have been replaced.
  */
-const createTail = (around: Surroundings, connection: Connection, name: string) => {
+const createTail = (ctx: CommandContext, connection: Connection, name: string) => {
   const { namespace } = connection;
   /** Timestamp of the last line returned, by source. */
   const shown = new Map<string, string>();
   const isOurs = isAbout(namespace, name);
   return async (since: string): Promise<News> => {
-    const seen = await readCluster(readerOf(connection, around), namespace, name, around.now);
-    const read = sourcesOf(seen).map(async (source) => ({ source, all: await linesOf(connection, source, since) }));
+    const observed = await readCluster(readerOf(connection, ctx), namespace, name, ctx.now);
+    const read = sourcesOf(observed).map(async (source) => ({ source, all: await linesOf(connection, source, since) }));
     const found = await Promise.all(read);
     const lines = found.flatMap(({ source, all = [] }) => {
       const key = source.args.join();
@@ -70,7 +70,7 @@ const createTail = (around: Surroundings, connection: Connection, name: string) 
   };
 };
 
-const printLines = ({ page, print }: Surroundings, lines: readonly LogLine[]): void => {
+const printLines = ({ page, print }: CommandContext, lines: readonly LogLine[]): void => {
   const width = Math.max(OPERATOR.length, ...lines.map(({ from }) => from.length));
   for (const line of lines) print(logText(page, line, width));
 };
@@ -84,29 +84,29 @@ export const logs: Command = {
     { flags: '--since <age>', what: 'Only show lines newer than this, such as 30m or 12h (defaults to 10m)' },
   ],
   more: `
-Shows at most the last ${MOST_LINES} lines of each log. Times are in UTC.
+Shows at most the last ${MAX_LINES} lines of each log. Times are in UTC.
 Exits with 1 if a log could not be read.`,
-  run: async (around, { name = '', options: { since = '10m', follow } }) => {
+  run: async (ctx, { name = '', options: { since = '10m', follow } }) => {
     const age = ageMs(String(since));
     if (age === undefined) throw new Problem(`Invalid --since value ${since}: expected a duration such as 30m or 12h.`);
-    if (follow === true && around.output !== 'text') throw new Problem('Use --follow or -o, not both.');
-    const connection = await around.connect();
-    const news = createTail(around, connection, name);
+    if (follow === true && ctx.output !== 'text') throw new Problem('Use --follow or -o, not both.');
+    const connection = await ctx.connect();
+    const news = createTail(ctx, connection, name);
     const first = await news(`${age / 1_000}s`);
     const { missing } = first;
-    if (around.output === 'text') printLines(around, first.lines);
+    if (ctx.output === 'text') printLines(ctx, first.lines);
     else {
       const { namespace } = connection;
       const report = { apiVersion: OUTPUT_VERSION, kind: 'ClusterLogs', name, namespace, ...first };
-      around.print(await formatted(around.output, report));
+      ctx.print(await formatted(ctx.output, report));
     }
     if (missing.length > 0) {
       const why = 'You may lack permission to get pods/log, or the container has not started.';
-      around.complain(`Not shown: the logs of ${missing.join(', ')}. ${why}`);
+      ctx.complain(`Not shown: the logs of ${missing.join(', ')}. ${why}`);
     }
-    while (follow === true && !around.signal.aborted) {
-      const { lines } = await lookAgain(around, () => news(OVERLAP), { lines: [], missing });
-      printLines(around, lines);
+    while (follow === true && !ctx.signal.aborted) {
+      const { lines } = await lookAgain(ctx, () => news(OVERLAP), { lines: [], missing });
+      printLines(ctx, lines);
     }
     return missing.length === 0 ? 0 : 1;
   },

@@ -5,8 +5,8 @@ import type { ReplicaSet } from 'kubernetes-types/apps/v1.js';
 import { parseAllDocuments } from 'yaml';
 import { resources } from '../../../runtime/ports/kube.ts';
 import { openStage, type Stage } from '../../../test/controllers/stage.ts';
-import { both, formedWithTls } from '../../../test/controllers/tls-secrets.ts';
-import { runAs } from '../person.fixture.ts';
+import { bootstrappedWithTls, both } from '../../../test/controllers/tls-secrets.ts';
+import { runAs } from '../user.fixture.ts';
 import { manifests } from './command.ts';
 
 const withMembers = async (spec: Record<string, unknown> = {}): Promise<Stage> => {
@@ -54,7 +54,7 @@ describe('kubectl etcd manifests', () => {
 
   it("mounts the Secrets named in the spec, because the operator's copies would not be renewed", async () => {
     const stage = openStage();
-    await formedWithTls(stage);
+    await bootstrappedWithTls(stage);
     const [first] = await printed(stage);
     const { spec, metadata } = first?.spec?.template ?? {};
     const secrets = spec?.volumes?.flatMap(({ secret }) => secret?.secretName ?? []);
@@ -87,13 +87,13 @@ const makeAgain = (stage: Stage, { metadata, spec }: ReplicaSet): void => {
   } as never);
 };
 
-const formed: Readonly<Record<string, (stage: Stage) => Promise<void>>> = {
+const bootstrapped: Readonly<Record<string, (stage: Stage) => Promise<void>>> = {
   'without TLS': async (stage) => {
     stage.apply({ replicas: 3 });
     await stage.settled();
     await stage.put('canary', 'alive');
   },
-  'with TLS': formedWithTls,
+  'with TLS': bootstrappedWithTls,
 };
 
 /** The user may pause between the steps, so the operator reconciles after each one. */
@@ -109,7 +109,7 @@ const leave = async (stage: Stage): Promise<void> => {
 };
 
 describe('the steps of docs/guides/migrating-away.md', () => {
-  for (const [how, form] of Object.entries(formed)) {
+  for (const [how, form] of Object.entries(bootstrapped)) {
     it(`preserve Pods and volumes, which a new EtcdCluster adopts, ${how}`, async () => {
       const stage = openStage();
       await form(stage);

@@ -14,17 +14,17 @@ export const manifests: Command = {
   more: `
 Prints the manifests without applying them. Do not apply them while the operator
 still manages the cluster. See docs/guides/migrating-away.md`,
-  run: async (around, { name = '' }) => {
-    const connection = await around.connect();
+  run: async (ctx, { name = '' }) => {
+    const connection = await ctx.connect();
     const { kube, namespace } = connection;
-    const reader = readerOf(connection, around);
-    const seen = await readCluster(reader, namespace, name, around.now);
+    const reader = readerOf(connection, ctx);
+    const observed = await readCluster(reader, namespace, name, ctx.now);
     const { signal, deadlineMs } = reader;
     const labelSelector = `${LABELS.cluster}=${name}`;
     const services = await kube.list(resources.services, { namespace, labelSelector, signal, deadlineMs });
-    const found = plainManifests(seen, services.items);
+    const found = plainManifests(observed, services.items);
     if ('refused' in found) throw new Problem(found.refused);
-    await printManifests(around, found);
+    await printManifests(ctx, found);
     return 0;
   },
 };

@@ -8,7 +8,7 @@ import type { Pod, Service, Volume } from 'kubernetes-types/core/v1.js';
 import type { EtcdMember } from '../../../api/generated/etcdmember.gen.ts';
 import { ANNOTATIONS, GROUP, LABELS, ROLE_VOTER } from '../../../api/names.ts';
 import { present } from '../../../api/present.ts';
-import { ifKnown, type SeenCluster } from '../../cluster/observed.ts';
+import { ifKnown, type ObservedCluster } from '../../cluster/observed.ts';
 import { statusOf } from '../../cluster/status.ts';
 
 /** etcd's configuration and the CAs that it trusts. The container reads them from these annotations. */
@@ -72,18 +72,18 @@ const serviceOf = ({ metadata = {}, spec = {} }: Service): Service => {
 
 /** The manifests, or why there cannot be any now. */
 export const plainManifests = (
-  seen: SeenCluster,
+  observed: ObservedCluster,
   services: readonly Service[],
 ): readonly (ReplicaSet | Service)[] | { readonly refused: string } => {
-  const { name } = seen;
-  const [members, pods] = [ifKnown(seen.members), ifKnown(seen.pods)];
+  const { name } = observed;
+  const [members, pods] = [ifKnown(observed.members), ifKnown(observed.pods)];
   if (members === undefined || pods === undefined) return { refused: `The members of ${name} cannot be read.` };
   if (members.some(({ spec }) => spec.storage.medium === 'Memory')) {
     return {
       refused: `${name} has its data in memory, so it would be lost with the Pods. Move it by a snapshot: see docs/guides/migrating-away.md`,
     };
   }
-  const status = statusOf(seen);
+  const status = statusOf(observed);
   const sets = members.flatMap((member) => {
     const one = status.members?.find(({ name }) => name === member.metadata.name);
     const pod = pods.find(({ metadata }) => metadata?.name === one?.pod);

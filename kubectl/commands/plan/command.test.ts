@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import type { EtcdCluster } from '../../../api/generated/etcdcluster.gen.ts';
-import { KubeFault, resources } from '../../../runtime/ports/kube.ts';
+import { KubeError, resources } from '../../../runtime/ports/kube.ts';
 import { CLUSTER, openStage, type Stage } from '../../../test/controllers/stage.ts';
-import { type Person, runAs } from '../person.fixture.ts';
+import { type Person, runAs } from '../user.fixture.ts';
 import { plan } from './command.ts';
 import { merged, type Patch } from './edit.ts';
 
@@ -19,8 +19,8 @@ after(() => stage.close());
 /** Responds as kubectl does to a server-side dry run. */
 const dryRun: Person['asked'] = (args, input) => {
   const patch = / -p (\{.*\}) --dry-run=server /.exec(args)?.[1];
-  const claim = patch === undefined ? JSON.parse(input) : merged(stage.claim, JSON.parse(patch) as Patch);
-  return { said: JSON.stringify(claim), complaint: '' };
+  const etcdCluster = patch === undefined ? JSON.parse(input) : merged(stage.etcdCluster, JSON.parse(patch) as Patch);
+  return { said: JSON.stringify(etcdCluster), complaint: '' };
 };
 
 const ask = (words: string, person: Person = {}) => {
@@ -119,7 +119,7 @@ describe('kubectl etcd plan', () => {
   it('needs permission to read policies for a new cluster, but not for an existing one', async () => {
     const { kube } = stage.server;
     const list: typeof kube.list = (resource, options) =>
-      resource.kind === 'EtcdPolicy' ? Promise.reject(new KubeFault('Forbidden', 'no')) : kube.list(resource, options);
+      resource.kind === 'EtcdPolicy' ? Promise.reject(new KubeError('Forbidden', 'no')) : kube.list(resource, options);
     const tenant = { server: { ...stage.server, kube: { ...kube, list } } };
     const file = fileWith('other', { version: '3.6.16' });
     await assert.rejects(

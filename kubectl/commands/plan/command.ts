@@ -9,26 +9,26 @@ import type { EtcdMember } from '../../../api/generated/etcdmember.gen.ts';
 import type { EtcdQuorum } from '../../../api/generated/etcdquorum.gen.ts';
 import { CONTAINER } from '../../../api/names.ts';
 import { present } from '../../../api/present.ts';
-import { isFault, resources, type Stored } from '../../../runtime/ports/kube.ts';
+import { isKubeError, resources, type Stored } from '../../../runtime/ports/kube.ts';
 import { keeperOf } from '../../advice/explain.ts';
-import { type Command, type Given, reporting, type Surroundings } from '../../cli/command.ts';
+import { type Command, type CommandContext, type Given, reporting } from '../../cli/command.ts';
 import { Problem } from '../../cli/problem.ts';
 import { attempt, type Reader, readCluster, readerOf } from '../../cli/read.ts';
 import { readCordoned, readInstalled } from '../../cli/read-installed.ts';
 import {
   type ClusterForecast,
   FORECAST_CODES,
-  type Foreseen,
   INTERRUPTING,
   type Installed,
+  type Simulated,
 } from '../../cluster/forecast.ts';
-import { ifKnown, missingIn, type NotShown, type SeenCluster } from '../../cluster/observed.ts';
+import { ifKnown, missingIn, type NotShown, type ObservedCluster } from '../../cluster/observed.ts';
 import { OUTPUT_VERSION } from '../../cluster/status.ts';
 import type { Successors } from '../../lazy.ts';
 import { editOf, judge } from './dry-run.ts';
 import { forecastText } from './text.ts';
 
-const outcomeOf = ({ refusal, stops, waitsFor, steps, objects }: Foreseen): ClusterForecast['outcome'] => {
+const outcomeOf = ({ refusal, stops, waitsFor, steps, objects }: Simulated): ClusterForecast['outcome'] => {
   if (refusal !== undefined) return 'Refused';
   if (stops !== undefined) return 'Stops';
   return steps.length + objects.length + waitsFor.length === 0 ? 'Nothing' : 'Changes';
@@ -44,32 +44,32 @@ const written = ({ spec }: { readonly spec: EtcdClusterSpec }): EtcdClusterSpec 
 
 /** A cluster that has been bootstrapped. */
 type Running = {
-  readonly claim: Stored<EtcdCluster>;
-  readonly seen: SeenCluster;
+  readonly etcdCluster: Stored<EtcdCluster>;
+  readonly observed: ObservedCluster;
   readonly quorum: EtcdQuorum;
   readonly members: readonly EtcdMember[];
 };
 
-const runningIn = (claim: Stored<EtcdCluster>, seen: SeenCluster): Running | undefined => {
-  const [missing] = missingIn([seen.quorum, seen.members]);
-  if (missing !== undefined) throw new Problem(`Cannot determine the state of ${seen.name}: ${missing.why}.`);
-  if (claim.metadata.deletionTimestamp !== undefined) throw new Problem(`${seen.name} is being deleted.`);
-  const [quorum, members = []] = [ifKnown(seen.quorum), ifKnown(seen.members)];
-  if (quorum?.status?.clusterID !== undefined) return { claim, seen, quorum, members };
+const runningIn = (etcdCluster: Stored<EtcdCluster>, observed: ObservedCluster): Running | undefined => {
+  const [missing] = missingIn([observed.quorum, observed.members]);
+  if (missing !== undefined) throw new Problem(`Cannot determine the state of ${observed.name}: ${missing.why}.`);
+  if (etcdCluster.metadata.deletionTimestamp !== undefined) throw new Problem(`${observed.name} is being deleted.`);
+  const [quorum, members = []] = [ifKnown(observed.quorum), ifKnown(observed.members)];
+  if (quorum?.status?.clusterID !== undefined) return { etcdCluster, observed, quorum, members };
   // The operator rebuilds the EtcdQuorum within seconds. Until then, the cluster would be mistaken for a new one.
-  if (claim.status?.clusterID !== undefined)
-    throw new Problem(`The operator is rebuilding the EtcdQuorum of ${seen.name}. Try again in a minute.`);
+  if (etcdCluster.status?.clusterID !== undefined)
+    throw new Problem(`The operator is rebuilding the EtcdQuorum of ${observed.name}. Try again in a minute.`);
   return undefined;
 };
 
-const NOTHING: Foreseen = { waitsFor: [], steps: [], objects: [] };
+const NOTHING: Simulated = { waitsFor: [], steps: [], objects: [] };
 
 /** Certificates are not validated, because most users cannot read Secrets and a new one may not exist yet. */
 const CERTIFICATES =
   'certificates are not checked. Members wait for valid ones, and restart two more times if the CA changes: see docs/guides/rotation.md#another-ca';
 
 const remarksOn = (
-  { steps }: Foreseen,
+  { steps }: Simulated,
   { metadata, spec }: EtcdCluster,
   asked: EtcdClusterSpec,
   members: number,
@@ -95,15 +95,15 @@ const aboutNew = async (
   installed: Installed,
   isKnown: boolean,
 ): Promise<Answer> => {
-  const { foreseeNew } = await import('../../lazy.ts');
-  const { members, ...foreseen } = foreseeNew(installed, place.name, place.namespace, asked);
+  const { simulateNew } = await import('../../lazy.ts');
+  const { members, ...simulated } = simulateNew(installed, place.name, place.namespace, asked);
   const [first] = members;
   const volume = first?.spec.volumeClaimTemplate?.spec.resources?.requests?.storage;
   const makes = first && { members: members.length, version: first.spec.version, ...present({ volume }) };
   return {
-    outcome: foreseen.refusal === undefined ? 'New' : 'Refused',
+    outcome: simulated.refusal === undefined ? 'New' : 'Refused',
     ...present({ makes }),
-    ...foreseen,
+    ...simulated,
     remarks: isKnown
       ? ['the cluster is not bootstrapped yet, so the operator restarts the bootstrap with the new spec']
       : [],
@@ -113,10 +113,10 @@ const aboutNew = async (
 
 /** Runs the operator's preflight checks, and truncates the steps at the first member whose new Pod could not start. */
 const withPreflight = async (
-  foreseen: Foreseen,
+  simulated: Simulated,
   all: readonly Successors[],
   { kube, signal }: Reader,
-): Promise<Foreseen & Pick<Answer, 'notShown'>> => {
+): Promise<Simulated & Pick<Answer, 'notShown'>> => {
   const { checkAdmission, checkPlacement, heldMessage } = await import('../../lazy.ts');
   const notShown = new Map<string, NotShown>();
   const ask = async <T>(what: string, permission: string, check: () => Promise<T>): Promise<T | undefined> => {
@@ -136,36 +136,36 @@ const withPreflight = async (
       ));
     if (refusal === undefined) continue;
     const { member } = successors;
-    const stopped = foreseen.steps.findIndex((step) => step.member === member && INTERRUPTING.includes(step.do));
+    const stopped = simulated.steps.findIndex((step) => step.member === member && INTERRUPTING.includes(step.do));
     const stops = { reason: refusal.reason, message: heldMessage(member, refusal) };
-    return { ...foreseen, steps: foreseen.steps.slice(0, stopped), stops, notShown: [...notShown.values()] };
+    return { ...simulated, steps: simulated.steps.slice(0, stopped), stops, notShown: [...notShown.values()] };
   }
-  return { ...foreseen, notShown: [...notShown.values()] };
+  return { ...simulated, notShown: [...notShown.values()] };
 };
 
 const aboutEdit = async (
-  { claim, seen, quorum, members }: Running,
+  { etcdCluster, observed, quorum, members }: Running,
   asked: EtcdClusterSpec,
   installed: Installed,
   reader: Reader,
 ): Promise<Answer> => {
-  const { foresee, Misfit, hashes } = await import('../../lazy.ts');
-  const { name, namespace, now } = seen;
+  const { simulate, Misfit, hashes } = await import('../../lazy.ts');
+  const { name, namespace, now } = observed;
   const cordoned = await readCordoned(reader);
   const live = {
-    ...{ name, namespace, now, quorum, members, claimUID: claim.metadata.uid },
-    pods: ifKnown(seen.pods),
+    ...{ name, namespace, now, quorum, members, claimUID: etcdCluster.metadata.uid },
+    pods: ifKnown(observed.pods),
     cordoned: ifKnown(cordoned) ?? new Set<string>(),
   };
   try {
-    const { successors, ...simulated } = foresee(live, installed, written(claim), asked, hashes);
-    const foreseen = await withPreflight(simulated, successors, reader);
-    const isLeft = foreseen.steps.some((step) => step.do === 'RemoveMember');
+    const { successors, ...simulated } = simulate(live, installed, written(etcdCluster), asked, hashes);
+    const simulation = await withPreflight(simulated, successors, reader);
+    const isLeft = simulation.steps.some((step) => step.do === 'RemoveMember');
     return {
-      outcome: outcomeOf(foreseen),
-      ...foreseen,
-      remarks: remarksOn(foreseen, claim, asked, members.length),
-      notShown: [...missingIn([seen.pods, ...(isLeft ? [cordoned] : [])]), ...foreseen.notShown],
+      outcome: outcomeOf(simulation),
+      ...simulation,
+      remarks: remarksOn(simulation, etcdCluster, asked, members.length),
+      notShown: [...missingIn([observed.pods, ...(isLeft ? [cordoned] : [])]), ...simulation.notShown],
     };
   } catch (error) {
     if (!(error instanceof Misfit)) throw error;
@@ -184,25 +184,27 @@ const isTakingOver = (running: Running | undefined, asked: EtcdClusterSpec): boo
     ? asked.takeover !== undefined
     : (running.quorum.status?.takingOver?.oldMembers ?? []).length > 0;
 
-const foretell = async (around: Surroundings, given: Given): Promise<ClusterForecast> => {
-  const connection = await around.connect();
-  const reader = readerOf(connection, around);
-  const edit = await editOf(around, given, connection.namespace);
+const foretell = async (ctx: CommandContext, given: Given): Promise<ClusterForecast> => {
+  const connection = await ctx.connect();
+  const reader = readerOf(connection, ctx);
+  const edit = await editOf(ctx, given, connection.namespace);
   const { name, namespace } = edit;
-  const claim = await readClaim(reader, namespace, name);
+  const etcdCluster = await readClaim(reader, namespace, name);
   // If the EtcdCluster does not exist, this fails with a list of those that do.
-  const seen =
-    claim === undefined && 'claim' in edit ? undefined : await readCluster(reader, namespace, name, around.now);
-  const at = new Date(around.now()).toISOString();
+  const observed =
+    etcdCluster === undefined && 'etcdCluster' in edit
+      ? undefined
+      : await readCluster(reader, namespace, name, ctx.now);
+  const at = new Date(ctx.now()).toISOString();
   const head = { apiVersion: OUTPUT_VERSION, kind: 'ClusterForecast', name, namespace, at } as const;
-  const judged = await judge(connection, edit, claim);
+  const judged = await judge(connection, edit, etcdCluster);
   if ('refusal' in judged) {
     const refusal = { reason: 'ApiServer', message: judged.refusal };
     return { ...head, outcome: 'Refused', ...NOTHING, refusal, remarks: [], notShown: [] };
   }
-  const running = claim === undefined || seen === undefined ? undefined : runningIn(claim, seen);
+  const running = etcdCluster === undefined || observed === undefined ? undefined : runningIn(etcdCluster, observed);
   const image = running?.members[0]?.spec.template.spec.containers.find((one) => one.name === CONTAINER)?.image;
-  const { installed, notShown } = await readInstalled(reader, namespace, claim, image);
+  const { installed, notShown } = await readInstalled(reader, namespace, etcdCluster, image);
   const asked = written(judged);
   if (isTakingOver(running, asked)) {
     throw new Problem(
@@ -211,7 +213,7 @@ const foretell = async (around: Surroundings, given: Given): Promise<ClusterFore
   }
   const answer =
     running === undefined
-      ? await aboutNew(edit, asked, installed, claim !== undefined)
+      ? await aboutNew(edit, asked, installed, etcdCluster !== undefined)
       : await aboutEdit(running, asked, installed, reader);
   const remarks = [...judged.warnings, ...answer.remarks];
   return { ...head, ...answer, remarks, notShown: [...judged.notShown, ...notShown, ...answer.notShown] };
@@ -225,7 +227,7 @@ const readClaim = async (
   try {
     return await kube.get({ resource: resources.etcdclusters, namespace, name }, { signal, deadlineMs });
   } catch (error) {
-    if (!isFault(error, 'Forbidden')) throw error;
+    if (!isKubeError(error, 'Forbidden')) throw error;
     throw new Problem(`You lack permission to get etcdclusters in namespace ${namespace}.`);
   }
 };

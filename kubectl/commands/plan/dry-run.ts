@@ -1,33 +1,33 @@
 /** Finds out which edit of a claim a person means, and lets the API server judge it in a dry run. */
 import type { EtcdCluster, EtcdClusterSpec } from '../../../api/generated/etcdcluster.gen.ts';
-import type { Connection, Given, Surroundings } from '../../cli/command.ts';
+import type { CommandContext, Connection, Given } from '../../cli/command.ts';
 import { Problem } from '../../cli/problem.ts';
 import type { NotShown } from '../../cluster/observed.ts';
 import { claimsIn, complaintOf, managerOf, merged, type Patch, patchFrom, warningsIn } from './edit.ts';
 
 export type Edit = { readonly name: string; readonly namespace: string } & (
-  | { readonly claim: EtcdCluster }
+  | { readonly etcdCluster: EtcdCluster }
   | { readonly patch: Patch }
 );
 
 const HOW = 'Name a file with -f, or a cluster and its new values: kubectl etcd plan demo replicas=5';
 
-export const editOf = async (around: Surroundings, given: Given, namespace: string): Promise<Edit> => {
+export const editOf = async (ctx: CommandContext, given: Given, namespace: string): Promise<Edit> => {
   const { name, rest, options } = given;
   const path = options.filename;
   if (typeof path === 'string') {
     if (name !== undefined) throw new Problem(`With -f, the file names the cluster. Leave out ${name}.`);
-    const source = await around.readText(path).catch((error: Error) => {
+    const source = await ctx.readText(path).catch((error: Error) => {
       throw new Problem(`${path} cannot be read: ${error.message}`);
     });
     const documents = (await import('yaml')).parseAllDocuments(source).map((one) => {
       if (one.errors[0] !== undefined) throw new Problem(`${path} is no valid YAML: ${one.errors[0].message}`);
       return one.toJS() as unknown;
     });
-    const [claim, second] = claimsIn(documents);
-    if (claim?.metadata.name === undefined) throw new Problem(`${path} has no EtcdCluster with a name.`);
+    const [etcdCluster, second] = claimsIn(documents);
+    if (etcdCluster?.metadata.name === undefined) throw new Problem(`${path} has no EtcdCluster with a name.`);
     if (second !== undefined) throw new Problem(`${path} has more than one EtcdCluster. Give one at a time.`);
-    return { name: claim.metadata.name, namespace: claim.metadata.namespace ?? namespace, claim };
+    return { name: etcdCluster.metadata.name, namespace: etcdCluster.metadata.namespace ?? namespace, etcdCluster };
   }
   if (name === undefined || rest.length === 0) throw new Problem(HOW);
   const edit = patchFrom(rest);
@@ -49,8 +49,8 @@ export const judge = async (connection: Connection, edit: Edit, live: EtcdCluste
   const manager = managerOf(live);
   const onServer = manager === undefined ? [] : ['--server-side', '--force-conflicts', `--field-manager=${manager}`];
   const { said, complaint } =
-    'claim' in edit
-      ? await connection.ask(['apply', '-f', '-', ...onServer, ...dryRun], JSON.stringify(edit.claim))
+    'etcdCluster' in edit
+      ? await connection.ask(['apply', '-f', '-', ...onServer, ...dryRun], JSON.stringify(edit.etcdCluster))
       : await connection.ask(
           ['patch', 'etcdcluster', edit.name, '--type=merge', '-p', JSON.stringify({ spec: edit.patch }), ...dryRun],
           '',
@@ -61,7 +61,8 @@ export const judge = async (connection: Connection, edit: Edit, live: EtcdCluste
   const why = complaintOf(complaint);
   if (why.is === 'refusal') return { refusal: why.message };
   if (why.is === 'failure') throw new Problem(`kubectl cannot try this edit: ${why.message}`);
-  const spec = 'claim' in edit ? edit.claim.spec : (merged(live?.spec, edit.patch) as unknown as EtcdClusterSpec);
+  const spec =
+    'etcdCluster' in edit ? edit.etcdCluster.spec : (merged(live?.spec, edit.patch) as unknown as EtcdClusterSpec);
   const right = `you lack the right to ${why.verb} etcdclusters in namespace ${edit.namespace}`;
   return { spec, warnings: [], notShown: [{ what: 'whether the API server accepts this edit', why: right }] };
 };

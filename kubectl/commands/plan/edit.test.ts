@@ -32,8 +32,11 @@ describe('new values of a claim', () => {
 });
 
 it('finds EtcdClusters among other objects, and in lists', () => {
-  const claim = { kind: 'EtcdCluster', metadata: { name: 'demo' } };
-  assert.deepEqual(claimsIn([null, { kind: 'Secret' }, claim, { kind: 'List', items: [claim, {}] }]), [claim, claim]);
+  const etcdCluster = { kind: 'EtcdCluster', metadata: { name: 'demo' } };
+  assert.deepEqual(claimsIn([null, { kind: 'Secret' }, etcdCluster, { kind: 'List', items: [etcdCluster, {}] }]), [
+    etcdCluster,
+    etcdCluster,
+  ]);
 });
 
 describe('the field manager of a dry run', () => {

@@ -93,8 +93,8 @@ export const complaintOf = (text: string): Complaint => {
  * The field manager by which a tool applies this claim on the server. Only a dry run with the same manager removes the fields that the
  * tool does not apply any more. Undefined if people use `kubectl apply` as it is.
  */
-export const managerOf = (claim: EtcdCluster | undefined): string | undefined =>
-  claim?.metadata.managedFields?.find(({ operation, subresource, fieldsV1, manager = '' }) => {
+export const managerOf = (etcdCluster: EtcdCluster | undefined): string | undefined =>
+  etcdCluster?.metadata.managedFields?.find(({ operation, subresource, fieldsV1, manager = '' }) => {
     const spec = (fieldsV1 as Patch | undefined)?.['f:spec'];
     return (
       operation === 'Apply' &&

@@ -1,12 +1,12 @@
 /** Writes the answer of `plan` for people. */
 
 import { indented } from '../../advice/explain-text.ts';
-import { type ClusterForecast, type ForeseenStep, INTERRUPTING } from '../../cluster/forecast.ts';
+import { type ClusterForecast, INTERRUPTING, type SimulatedStep } from '../../cluster/forecast.ts';
 import type { Cause } from '../../cluster/health.ts';
 import { notShownText } from '../../cluster/status-text.ts';
 import { labelled, type Page, paint, sections, wrap } from '../../util/terminal.ts';
 
-const WORDS: Readonly<Record<ForeseenStep['do'], (member: string) => string>> = {
+const WORDS: Readonly<Record<SimulatedStep['do'], (member: string) => string>> = {
   RestartMember: (member) => `${member} restarts on its data`,
   AddMember: (member) => `${member} joins, and copies all data from the others`,
   RemoveMember: (member) => `${member} leaves, and its data is deleted`,
@@ -22,7 +22,7 @@ const WORDS: Readonly<Record<ForeseenStep['do'], (member: string) => string>> = 
   DisableAuth: () => 'etcd asks no client for a password any more',
 };
 
-const stepText = ({ do: what, member = '', leads, unsure }: ForeseenStep): string =>
+const stepText = ({ do: what, member = '', leads, unsure }: SimulatedStep): string =>
   `${WORDS[what](unsure === true ? `${member}, or another member,` : member)}${leads === true ? '. It leads, so it comes last' : ''}${unsure === true ? '. etcd elects another leader before this, and the leader comes last' : ''}`;
 
 const headOf = ({ name, outcome, steps, makes, refusal }: ClusterForecast): string => {

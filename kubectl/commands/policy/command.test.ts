@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { KubeFault, resources } from '../../../runtime/ports/kube.ts';
-import { NAMESPACE, openPlace, type Place, runAs } from '../person.fixture.ts';
+import { KubeError, resources } from '../../../runtime/ports/kube.ts';
+import { NAMESPACE, openPlace, type Place, runAs } from '../user.fixture.ts';
 import { policy } from './command.ts';
 
 const compliant = (status: string, reason: string) => [{ type: 'PolicyCompliant', status, reason, message: '' }];
@@ -89,7 +89,7 @@ describe('kubectl etcd policy', () => {
     const { kube } = server;
     const forbidden: typeof kube.list = (resource, options) =>
       resource.plural === 'etcdpolicies'
-        ? Promise.reject(new KubeFault('Forbidden', 'no'))
+        ? Promise.reject(new KubeError('Forbidden', 'no'))
         : kube.list(resource, options);
     const { code, said } = await runAs({ server: { ...server, kube: { ...kube, list: forbidden } } }, policy, {
       name: 'demo',

@@ -15,22 +15,22 @@ Exit codes:
   1  The state could not be determined
   2  A policy rejects the spec, or the cluster violates a limit`,
   run: reporting<ClusterPolicies>({
-    report: async (around, { name = '' }) => {
-      const connection = await around.connect();
-      const reader = readerOf(connection, around);
+    report: async (ctx, { name = '' }) => {
+      const connection = await ctx.connect();
+      const reader = readerOf(connection, ctx);
       const { kube, ...options } = reader;
-      const [seen, found] = await Promise.all([
-        readCluster(reader, connection.namespace, name, around.now),
+      const [observed, found] = await Promise.all([
+        readCluster(reader, connection.namespace, name, ctx.now),
         attempt(
           'modes and limits of the policies',
           'list etcdpolicies',
           kube.list(resources.etcdpolicies, options).then(({ items }) => items),
         ),
       ]);
-      const accepted = acceptedIn(seen);
+      const accepted = acceptedIn(observed);
       const { effectiveSpec } = await import('../../lazy.ts');
       const effective = accepted === undefined ? undefined : effectiveSpec(accepted.claim, accepted.given);
-      return policiesOf(seen, found, accepted, effective);
+      return policiesOf(observed, found, accepted, effective);
     },
     text: policyText,
     exitCode: ({ state }) => POLICY_CODES[state],

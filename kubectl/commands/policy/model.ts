@@ -4,7 +4,7 @@ import type { EtcdPolicy, EtcdPolicyLimits } from '../../../api/generated/etcdpo
 import { present } from '../../../api/present.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import { type Cause, type Condition, causeOf, conditionsOf, type ExitCode } from '../../cluster/health.ts';
-import { ifKnown, missingIn, type NotShown, type Read, type SeenCluster } from '../../cluster/observed.ts';
+import { ifKnown, missingIn, type NotShown, type ObservedCluster, type Read } from '../../cluster/observed.ts';
 import { OUTPUT_VERSION } from '../../cluster/status.ts';
 import { isRecord } from '../../util/fields.ts';
 import { objectWithoutSecrets } from '../../util/redact.ts';
@@ -66,11 +66,11 @@ export type Effective = {
 };
 
 /** Without the record of the operator, the cluster has what its claim says. */
-export const acceptedIn = ({ claim, quorum }: SeenCluster): Accepted | undefined => {
+export const acceptedIn = ({ etcdCluster, quorum }: ObservedCluster): Accepted | undefined => {
   const policy = ifKnown(quorum)?.spec.policy;
   if (policy !== undefined) return { claim: policy.claim as EtcdClusterSpec, given: (policy.given ?? []) as Gift[] };
-  const { crossplane: _, ...spec } = (ifKnown(claim)?.spec ?? {}) as EtcdClusterSpec & { crossplane?: unknown };
-  return ifKnown(claim) === undefined ? undefined : { claim: spec, given: [] };
+  const { crossplane: _, ...spec } = (ifKnown(etcdCluster)?.spec ?? {}) as EtcdClusterSpec & { crossplane?: unknown };
+  return ifKnown(etcdCluster) === undefined ? undefined : { claim: spec, given: [] };
 };
 
 /** Each value with its path. A list is one value. An annotation can have a password, which a terminal should not show. */
@@ -133,16 +133,16 @@ const matchedPolicy = (
 };
 
 export const policiesOf = (
-  seen: SeenCluster,
+  observed: ObservedCluster,
   found: Read<readonly EtcdPolicy[]>,
   accepted: Accepted | undefined,
   effective: Effective | undefined,
 ): ClusterPolicies => {
-  const { name, namespace, now } = seen;
-  const claim = ifKnown(seen.claim);
-  const status = claim?.status?.policy ?? {};
+  const { name, namespace, now } = observed;
+  const etcdCluster = ifKnown(observed.etcdCluster);
+  const status = etcdCluster?.status?.policy ?? {};
   const gifts = accepted?.given ?? [];
-  const conditions = conditionsOf(claim, undefined);
+  const conditions = conditionsOf(etcdCluster, undefined);
   const judged = conditions.get('Accepted');
   const refusal = judged?.status === 'False' && REFUSALS.has(judged.reason) ? causeOf(judged) : undefined;
   // A policy that was deleted or does not match any more may still have given something.
@@ -162,7 +162,7 @@ export const policiesOf = (
     ...present({ refusal }),
     policies: policies.sort(winnerFirst),
     fields: accepted === undefined || effective === undefined ? [] : fieldsOf(accepted, effective),
-    notShown: missingIn([seen.claim, seen.quorum, ...(names.length === 0 ? [] : [found])]),
+    notShown: missingIn([observed.etcdCluster, observed.quorum, ...(names.length === 0 ? [] : [found])]),
   };
 };
 

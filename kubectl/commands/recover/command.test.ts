@@ -4,7 +4,7 @@ import { describe, it } from 'node:test';
 import type { EtcdQuorum } from '../../../api/generated/etcdquorum.gen.ts';
 import { type Kube, resources } from '../../../runtime/ports/kube.ts';
 import { openStage, type Stage } from '../../../test/controllers/stage.ts';
-import type { Surroundings } from '../../cli/command.ts';
+import type { CommandContext } from '../../cli/command.ts';
 import { recover } from './command.ts';
 
 const lose = (stage: Stage, ordinal: number): void => {
@@ -51,7 +51,7 @@ const run = async (stage: Stage, { answer, options = {}, leavesAt, atFirst }: Pe
   const ended = new AbortController();
   let said = '';
   let pauses = 0;
-  const around: Partial<Surroundings> = {
+  const ctx: Partial<CommandContext> = {
     page: { width: 200, colours: false },
     output: 'text',
     canAsk: answer !== undefined,
@@ -81,12 +81,12 @@ const run = async (stage: Stage, { answer, options = {}, leavesAt, atFirst }: Pe
       ask: () => assert.fail('kubectl is not needed'),
     }),
   };
-  const code = await recover.run(around as Surroundings, { name: 'demo', rest: [], options });
+  const code = await recover.run(ctx as CommandContext, { name: 'demo', rest: [], options });
   return { code, said };
 };
 
 const clusterID = ({ quorum }: Stage): string => quorum?.status?.clusterID ?? '';
-const consent = ({ claim }: Stage) => claim?.spec.recovery;
+const consent = ({ etcdCluster }: Stage) => etcdCluster?.spec.recovery;
 
 describe('kubectl etcd recover', () => {
   it('recovers the cluster after the user types the cluster ID', async () => {

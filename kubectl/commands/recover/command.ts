@@ -3,7 +3,7 @@
  * EtcdCluster, which confirms the data loss. The operator does the rest, even if the plugin exits.
  */
 import { resources } from '../../../runtime/ports/kube.ts';
-import { type Command, type Given, lookAgain, reporting, type Surroundings } from '../../cli/command.ts';
+import { type Command, type CommandContext, type Given, lookAgain, reporting } from '../../cli/command.ts';
 import { Problem } from '../../cli/problem.ts';
 import type { Consent } from '../../cluster/details.ts';
 import { EXIT_CODES } from '../../cluster/health.ts';
@@ -13,9 +13,9 @@ import { EXIT_CODES_TEXT } from '../status/command.ts';
 import { type ClusterRecovery, REFUSED, recoveryOf } from './model.ts';
 import { progressText, recoveryText } from './text.ts';
 
-const look = async (around: Surroundings, { name = '', options }: Given): Promise<ClusterRecovery> => {
-  const { seen, explanation } = await explained(around, name);
-  const found = plain(recoveryOf(seen, explanation, (await around.connect()).kubectl));
+const look = async (ctx: CommandContext, { name = '', options }: Given): Promise<ClusterRecovery> => {
+  const { observed, explanation } = await explained(ctx, name);
+  const found = plain(recoveryOf(observed, explanation, (await ctx.connect()).kubectl));
   // Choosing a source with --from means that the user does not want to wait for unreachable members.
   return options.from === undefined ? found : { ...found, unheard: [] };
 };
@@ -33,12 +33,12 @@ const fieldsOf = async ({ line }: Consent): Promise<NonNullable<Fields['recovery
   );
 };
 
-const write = async (around: Surroundings, { name }: ClusterRecovery, consent: Consent): Promise<void> => {
-  const { kube, namespace } = await around.connect();
+const write = async (ctx: CommandContext, { name }: ClusterRecovery, consent: Consent): Promise<void> => {
+  const { kube, namespace } = await ctx.connect();
   // Clear the source of any earlier recovery, because the API server rejects more than one.
   const recovery = { survivor: null, snapshot: null, source: null, ...(await fieldsOf(consent)) };
-  await kube.mergePatch({ resource: resources.etcdclusters, namespace, name }, { spec: { recovery } }, around);
-  around.print(`\nUpdated the EtcdCluster's spec: ${consent.line}\nYou can exit with Ctrl-C and resume at any time.`);
+  await kube.mergePatch({ resource: resources.etcdclusters, namespace, name }, { spec: { recovery } }, ctx);
+  ctx.print(`\nUpdated the EtcdCluster's spec: ${consent.line}\nYou can exit with Ctrl-C and resume at any time.`);
 };
 
 const chosen = ({ consents }: ClusterRecovery, from: unknown): Consent | undefined => {
@@ -49,8 +49,8 @@ const chosen = ({ consents }: ClusterRecovery, from: unknown): Consent | undefin
   throw new Problem(`Cannot recover from ${from}. The available options are: ${offered}`);
 };
 
-const agrees = async (around: Surroundings, { clusterID }: ClusterRecovery, consent: Consent): Promise<boolean> => {
-  const answer = await around.ask(
+const agrees = async (ctx: CommandContext, { clusterID }: ClusterRecovery, consent: Consent): Promise<boolean> => {
+  const answer = await ctx.ask(
     `\nThis will set ${consent.line}\nIf the other members' data is permanently lost, type the cluster ID ${clusterID} to confirm (Enter cancels): `,
   );
   return answer?.trim() === clusterID;
@@ -59,27 +59,27 @@ const agrees = async (around: Surroundings, { clusterID }: ClusterRecovery, cons
 /** The outcome of the prompt. `again` means that the user has to review a newer cluster state first. */
 type Decision = 'leave' | 'follow' | 'again';
 
-const decide = async (around: Surroundings, given: Given, found: ClusterRecovery): Promise<Decision> => {
+const decide = async (ctx: CommandContext, given: Given, found: ClusterRecovery): Promise<Decision> => {
   const consent = chosen(found, given.options.from);
   if (consent === undefined) return 'leave';
   if (found.unheard.length > 0) return 'again';
   // A GitOps tool manages this EtcdCluster, so the user must commit the change. On a terminal, wait for it and show
   // progress.
-  if (found.keptBy !== undefined) return around.canAsk ? 'follow' : 'leave';
+  if (found.keptBy !== undefined) return ctx.canAsk ? 'follow' : 'leave';
   if (given.options.yes !== true) {
-    if (!around.canAsk) return 'leave';
-    if (!(await agrees(around, found, consent))) {
-      around.print('\nNothing was changed.');
+    if (!ctx.canAsk) return 'leave';
+    if (!(await agrees(ctx, found, consent))) {
+      ctx.print('\nNothing was changed.');
       return 'leave';
     }
     // Members may have come back during the prompt, in which case a recovery would discard data needlessly.
-    const { consents } = await look(around, given);
+    const { consents } = await look(ctx, given);
     if (!consents.some(({ line }) => line === consent.line)) {
-      around.print('The cluster state changed during the prompt, so nothing was written.');
+      ctx.print('The cluster state changed during the prompt, so nothing was written.');
       return 'again';
     }
   }
-  await write(around, found, consent);
+  await write(ctx, found, consent);
   return 'follow';
 };
 
@@ -88,27 +88,27 @@ const gistOf = (found: ClusterRecovery): string =>
   progressText(found) ??
   [found.stage, found.waitsFor?.reason, ...found.unheard, ...found.consents.map(({ line }) => line)].join();
 
-const guide = async (around: Surroundings, given: Given): Promise<number> => {
-  const mayWait = around.canAsk || given.options.yes === true;
-  let found = await look(around, given);
+const guide = async (ctx: CommandContext, given: Given): Promise<number> => {
+  const mayWait = ctx.canAsk || given.options.yes === true;
+  let found = await look(ctx, given);
   let shown: string | undefined;
   /** The state that the user saw when deciding. */
   let decided: string | undefined;
   for (;;) {
     const gist = gistOf(found);
     const isStep = shown !== undefined && progressText(found) !== undefined;
-    if (gist !== shown) around.print(isStep ? gist : recoveryText(around.page, found));
+    if (gist !== shown) ctx.print(isStep ? gist : recoveryText(ctx.page, found));
     shown = gist;
     if (found.stage === 'NotLost' || !mayWait) break;
     if (found.stage === 'Undecided') {
       // The operator rejected the recovery request, and the output already shows why.
       if (decided !== undefined && decided !== gist && found.waitsFor?.reason === REFUSED) break;
-      const decision = decided === undefined ? await decide(around, given, found) : 'follow';
+      const decision = decided === undefined ? await decide(ctx, given, found) : 'follow';
       if (decision === 'leave') break;
       if (decision === 'follow') decided ??= gist;
     }
-    found = await lookAgain(around, () => look(around, given), found);
-    if (around.signal.aborted) break;
+    found = await lookAgain(ctx, () => look(ctx, given), found);
+    if (ctx.signal.aborted) break;
   }
   return EXIT_CODES[found.state];
 };
@@ -125,12 +125,12 @@ export const recover: Command = {
 Nothing is changed until you type the cluster ID or pass --yes.
 If you interrupt the command, the recovery continues. Run it again to resume.
 ${EXIT_CODES_TEXT}`,
-  run: (around, given) =>
-    around.output === 'text'
-      ? guide(around, given)
+  run: (ctx, given) =>
+    ctx.output === 'text'
+      ? guide(ctx, given)
       : reporting<ClusterRecovery>({
           report: look,
           text: recoveryText,
           exitCode: ({ state }) => EXIT_CODES[state],
-        })(around, given),
+        })(ctx, given),
 };

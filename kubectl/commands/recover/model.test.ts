@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import type { Pod } from 'kubernetes-types/core/v1.js';
 import type { EtcdQuorum, EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
 import type { ClusterExplanation } from '../../advice/explain.ts';
-import { known, type SeenCluster } from '../../cluster/observed.ts';
+import { known, type ObservedCluster } from '../../cluster/observed.ts';
 import { recoveryOf } from './model.ts';
 import { recoveryText } from './text.ts';
 
@@ -36,10 +36,10 @@ const found = (
   pods: readonly Pod[] = [],
 ) => {
   const quorum = known({ status: { phase: 'QuorumLost', clusterID: 'c1', ...status } } as unknown as EtcdQuorum);
-  const seen = { quorum, pods: known(pods), claim: known(undefined) } as unknown as SeenCluster;
+  const observed = { quorum, pods: known(pods), etcdCluster: known(undefined) } as unknown as ObservedCluster;
   const rest = { name: 'demo', at: '2026-01-01T00:04:00Z', sentence: 'demo', state: 'NotServing', troubles: [] };
   const whole = { ...rest, actions: [], notShown: [], ...explanation } as unknown as ClusterExplanation;
-  return recoveryOf(seen, whole, (words) => `kubectl ${words}`);
+  return recoveryOf(observed, whole, (words) => `kubectl ${words}`);
 };
 
 describe('the data that is left', () => {

@@ -9,7 +9,7 @@ import type { Action, Kubectl } from '../../advice/actions.ts';
 import type { ClusterExplanation, Trouble } from '../../advice/explain.ts';
 import type { Consent } from '../../cluster/details.ts';
 import type { Cause, State } from '../../cluster/health.ts';
-import type { NotShown, SeenCluster } from '../../cluster/observed.ts';
+import type { NotShown, ObservedCluster } from '../../cluster/observed.ts';
 import { ifKnown } from '../../cluster/observed.ts';
 import { OUTPUT_VERSION } from '../../cluster/status.ts';
 import { silentMembers, unheardMembers } from '../../cluster/unreachable.ts';
@@ -120,11 +120,11 @@ const dataIn = (
 /** The operator cannot follow a consent. */
 export const REFUSED: Reason = 'RecoveryRefused';
 
-const stageOf = (seen: SeenCluster, { state, waitsFor, consents }: ClusterExplanation): RecoveryStage => {
-  const { phase, operation, clusterID, recovered = [] } = ifKnown(seen.quorum)?.status ?? {};
+const stageOf = (observed: ObservedCluster, { state, waitsFor, consents }: ClusterExplanation): RecoveryStage => {
+  const { phase, operation, clusterID, recovered = [] } = ifKnown(observed.quorum)?.status ?? {};
   if (operation?.kind === RECOVERY) return 'Recovering';
   if (phase === 'QuorumLost') {
-    const consent = ifKnown(seen.claim)?.spec.recovery;
+    const consent = ifKnown(observed.etcdCluster)?.spec.recovery;
     const isGiven = consent?.acceptDataLoss === true && consent.clusterID === clusterID;
     if (isGiven && waitsFor?.reason !== REFUSED) return 'Consented';
     return consents.length > 0 || waitsFor?.reason === REFUSED ? 'Undecided' : 'Returning';
@@ -164,12 +164,16 @@ const removal = ({ loss }: Partial<EtcdQuorumStatus>, name: string, kubectl: Kub
 /** `explain` recommends `recover`. So here that line would send a person back to the same page. */
 const isElsewhere = ({ command }: Action): boolean => !command.includes(' etcd recover ');
 
-export const recoveryOf = (seen: SeenCluster, explanation: ClusterExplanation, kubectl: Kubectl): ClusterRecovery => {
+export const recoveryOf = (
+  observed: ObservedCluster,
+  explanation: ClusterExplanation,
+  kubectl: Kubectl,
+): ClusterRecovery => {
   const { name, namespace, at, state, sentence, waitsFor, runtimeProblem, troubles, keptBy, notShown } = explanation;
-  const status = ifKnown(seen.quorum)?.status ?? {};
-  const stage = stageOf(seen, explanation);
+  const status = ifKnown(observed.quorum)?.status ?? {};
+  const stage = stageOf(observed, explanation);
   const isOpen = stage === 'Undecided' || stage === 'Returning';
-  const silent = isOpen ? silentMembers(seen, troubles) : [];
+  const silent = isOpen ? silentMembers(observed, troubles) : [];
   const consents = stage === 'Undecided' ? explanation.consents : [];
   return {
     apiVersion: OUTPUT_VERSION,
@@ -185,7 +189,7 @@ export const recoveryOf = (seen: SeenCluster, explanation: ClusterExplanation, k
     actions: isOpen ? [...removal(status, name, kubectl), ...explanation.actions.filter(isElsewhere)] : [],
     data: isOpen ? dataIn(status, silent) : [],
     consents,
-    unheard: unheardMembers(seen, troubles, consents),
+    unheard: unheardMembers(observed, troubles, consents),
     ...present({
       keptBy,
       clusterID: status.clusterID,

@@ -6,7 +6,7 @@ import { resources } from '../../../runtime/ports/kube.ts';
 import { openStage, type Stage } from '../../../test/controllers/stage.ts';
 import type { Command } from '../../cli/command.ts';
 import { lead } from '../lead/command.ts';
-import { runAs } from '../person.fixture.ts';
+import { runAs } from '../user.fixture.ts';
 import { replace, retry } from './command.ts';
 
 const withMembers = async (replicas = 3): Promise<Stage> => {

@@ -5,27 +5,27 @@
 import type { EtcdMember } from '../../../api/generated/etcdmember.gen.ts';
 import { ANNOTATIONS, LABELS } from '../../../api/names.ts';
 import { type Resource, resources, type Stored } from '../../../runtime/ports/kube.ts';
-import type { Command, Surroundings } from '../../cli/command.ts';
+import type { Command, CommandContext } from '../../cli/command.ts';
 import { Problem } from '../../cli/problem.ts';
 import { type Reader, readAll, readCluster, readerOf } from '../../cli/read.ts';
 import { TASK_CODES_TEXT, task } from '../../cli/task.ts';
-import type { SeenCluster } from '../../cluster/observed.ts';
+import type { ObservedCluster } from '../../cluster/observed.ts';
 import { type Page, paint, wrap } from '../../util/terminal.ts';
 import { followReplacement, type MemberReplacement, planReplacement } from './model.ts';
 import { type MemberRetry, retryOf } from './retry.ts';
 
 const kind = resources.etcdmembers as Resource<EtcdMember>;
 
-const readerFor = async (around: Surroundings): Promise<Reader> => readerOf(await around.connect(), around);
+const readerFor = async (ctx: CommandContext): Promise<Reader> => readerOf(await ctx.connect(), ctx);
 
-type Found = { readonly member: Stored<EtcdMember>; readonly seen: SeenCluster };
+type Found = { readonly member: Stored<EtcdMember>; readonly observed: ObservedCluster };
 
 /**
  * Reads a member and its cluster. Fails if any part is unreadable, because that could hide that another member is down.
  */
-export const memberNamed = async (around: Surroundings, name: string): Promise<Found> => {
-  const { namespace } = await around.connect();
-  const reader = await readerFor(around);
+export const memberNamed = async (ctx: CommandContext, name: string): Promise<Found> => {
+  const { namespace } = await ctx.connect();
+  const reader = await readerFor(ctx);
   const members = await readAll(reader, kind, namespace);
   const member = members.find(({ metadata }) => metadata.name === name);
   const cluster = member?.metadata.labels?.[LABELS.cluster];
@@ -35,19 +35,19 @@ export const memberNamed = async (around: Surroundings, name: string): Promise<F
       `Namespace ${namespace} has no EtcdMember ${name}. ${known.length === 0 ? 'It has no members.' : `It has: ${known.join(', ')}.`}`,
     );
   }
-  const seen = await readCluster(reader, namespace, cluster, around.now);
-  for (const part of [seen.quorum, seen.members, seen.pods]) {
+  const observed = await readCluster(reader, namespace, cluster, ctx.now);
+  for (const part of [observed.quorum, observed.members, observed.pods]) {
     if (!part.known)
       throw new Problem(`Cannot determine the state of ${cluster}, so nothing was changed: ${part.missing.why}.`);
   }
-  return { member, seen };
+  return { member, observed };
 };
 
 /** Sets a request annotation, which the operator removes when it handles the request. */
-export const askOfMember = async (around: Surroundings, name: string, request: 'retry' | 'lead'): Promise<void> => {
-  const { kube, namespace } = await around.connect();
+export const askOfMember = async (ctx: CommandContext, name: string, request: 'retry' | 'lead'): Promise<void> => {
+  const { kube, namespace } = await ctx.connect();
   const metadata = { annotations: { [ANNOTATIONS[request]]: '' } };
-  await kube.mergePatch({ resource: kind, namespace, name }, { metadata }, await readerFor(around));
+  await kube.mergePatch({ resource: kind, namespace, name }, { metadata }, await readerFor(ctx));
 };
 
 const replacementText = (page: Page, { stage, says, name, remarks = [] }: MemberReplacement): string | undefined =>
@@ -72,22 +72,22 @@ export const replace: Command = {
 Refuses to proceed if the remaining members could not maintain quorum.
 ${TASK_CODES_TEXT}`,
   run: task<MemberReplacement>({
-    prepare: async (around, { name = '' }) => {
-      const { kube, namespace, kubectl } = await around.connect();
-      const { member, seen } = await memberNamed(around, name);
-      const report = planReplacement(seen, member, kubectl);
+    prepare: async (ctx, { name = '' }) => {
+      const { kube, namespace, kubectl } = await ctx.connect();
+      const { member, observed } = await memberNamed(ctx, name);
+      const report = planReplacement(observed, member, kubectl);
       const { uid } = member.metadata;
       return {
         report,
         consent: { question: `Type the member name ${name} to confirm`, word: name, about: uid },
         begin: async () => {
-          const done = await kube.delete({ resource: kind, namespace, name }, { uid, ...(await readerFor(around)) });
+          const done = await kube.delete({ resource: kind, namespace, name }, { uid, ...(await readerFor(ctx)) });
           if (done !== 'deleted')
             throw new Problem(`EtcdMember ${name} has just been replaced. Run the command again.`);
         },
         look: async () => {
-          const reader = await readerFor(around);
-          const now = await readCluster(reader, namespace, seen.name, around.now);
+          const reader = await readerFor(ctx);
+          const now = await readCluster(reader, namespace, observed.name, ctx.now);
           return followReplacement(now, name, report.stage === 'Ready' ? report.incarnation : undefined);
         },
       };
@@ -102,14 +102,14 @@ export const retry: Command = {
   argument: { name: '<member>', what: 'Name of the EtcdMember, such as demo-1', names: 'members' },
   more: TASK_CODES_TEXT,
   run: task<MemberRetry>({
-    prepare: async (around, { name = '' }) => {
-      const { member, seen } = await memberNamed(around, name);
+    prepare: async (ctx, { name = '' }) => {
+      const { member, observed } = await memberNamed(ctx, name);
       return {
-        report: retryOf(seen, member, false),
-        begin: () => askOfMember(around, name, 'retry'),
+        report: retryOf(observed, member, false),
+        begin: () => askOfMember(ctx, name, 'retry'),
         look: async () => {
-          const now = await memberNamed(around, name);
-          return retryOf(now.seen, now.member, true);
+          const now = await memberNamed(ctx, name);
+          return retryOf(now.observed, now.member, true);
         },
       };
     },

@@ -5,7 +5,7 @@ import type { Reason } from '../../../api/reasons.ts';
 import { type Action, type Kubectl, recovery } from '../../advice/actions.ts';
 import type { Refusal, Stage, Staged } from '../../advice/progress.ts';
 import type { Cause } from '../../cluster/health.ts';
-import { ifKnown, type SeenCluster } from '../../cluster/observed.ts';
+import { ifKnown, type ObservedCluster } from '../../cluster/observed.ts';
 import { type ClusterStatus, OUTPUT_VERSION, statusOf } from '../../cluster/status.ts';
 
 export type MemberReplacement = Staged & {
@@ -37,10 +37,15 @@ const votesWithout = ({ members = [] }: ClusterStatus, voters: readonly string[]
 const list = (names: readonly string[]): string => names.join(' and ') || 'none';
 
 /** Why the member cannot be replaced now. */
-const hindrance = (seen: SeenCluster, member: EtcdMember, votes: Votes, kubectl: Kubectl): Refusal | undefined => {
-  const { name: cluster } = seen;
+const hindrance = (
+  observed: ObservedCluster,
+  member: EtcdMember,
+  votes: Votes,
+  kubectl: Kubectl,
+): Refusal | undefined => {
+  const { name: cluster } = observed;
   const name = member.metadata.name ?? '';
-  const { phase, operation, restoring, clusterID } = ifKnown(seen.quorum)?.status ?? {};
+  const { phase, operation, restoring, clusterID } = ifKnown(observed.quorum)?.status ?? {};
   const follow = { purpose: 'wait until that is done', command: kubectl(`etcd status ${cluster} --watch`) };
   if (clusterID === undefined)
     return [`${cluster} has not formed yet. Until then, the operator replaces its members by itself.`];
@@ -95,7 +100,7 @@ const reportOn = (about: About, stage: Stage, says: string, ...actions: readonly
   ...(actions.length === 0 ? {} : { actions }),
 });
 
-const aboutOf = ({ name: cluster, namespace }: SeenCluster, member: string): About => ({
+const aboutOf = ({ name: cluster, namespace }: ObservedCluster, member: string): About => ({
   name: member,
   cluster,
   namespace,
@@ -110,16 +115,17 @@ const holds = ({ serving, needed }: Votes): string => {
 const REPLACING = new Set(['ReplaceMember', 'AddMember']);
 
 /** `member` is that of the cluster that was read. */
-export const planReplacement = (seen: SeenCluster, member: EtcdMember, kubectl: Kubectl): MemberReplacement => {
+export const planReplacement = (observed: ObservedCluster, member: EtcdMember, kubectl: Kubectl): MemberReplacement => {
   const name = member.metadata.name ?? '';
-  const about = aboutOf(seen, name);
+  const about = aboutOf(observed, name);
   // A person has asked for it already, perhaps with kubectl delete.
-  const operation = ifKnown(seen.quorum)?.status?.operation;
+  const operation = ifKnown(observed.quorum)?.status?.operation;
   const isUnderWay = operation?.target === name && REPLACING.has(operation.kind);
-  if (isUnderWay || member.metadata.deletionTimestamp !== undefined) return followReplacement(seen, name, undefined);
-  const status = statusOf(seen);
-  const votes = votesWithout(status, ifKnown(seen.quorum)?.status?.voters ?? [], name);
-  const why = hindrance(seen, member, votes, kubectl);
+  if (isUnderWay || member.metadata.deletionTimestamp !== undefined)
+    return followReplacement(observed, name, undefined);
+  const status = statusOf(observed);
+  const votes = votesWithout(status, ifKnown(observed.quorum)?.status?.voters ?? [], name);
+  const why = hindrance(observed, member, votes, kubectl);
   const problem = status.members?.find((one) => one.name === name)?.problem;
   const rest = {
     ...present({ others: votes.serving, incarnation: member.status?.incarnation }),
@@ -132,11 +138,15 @@ export const planReplacement = (seen: SeenCluster, member: EtcdMember, kubectl: 
 };
 
 /** How far it is. `former` is the incarnation that leaves; undefined if it is not known any more. */
-export const followReplacement = (seen: SeenCluster, name: string, former: string | undefined): MemberReplacement => {
-  const about = aboutOf(seen, name);
-  const member = ifKnown(seen.members)?.find(({ metadata }) => metadata.name === name);
-  const operation = ifKnown(seen.quorum)?.status?.operation;
-  const status = statusOf(seen);
+export const followReplacement = (
+  observed: ObservedCluster,
+  name: string,
+  former: string | undefined,
+): MemberReplacement => {
+  const about = aboutOf(observed, name);
+  const member = ifKnown(observed.members)?.find(({ metadata }) => metadata.name === name);
+  const operation = ifKnown(observed.quorum)?.status?.operation;
+  const status = statusOf(observed);
   const { pod, phase = 'Pending', serving, problem } = status.members?.find((one) => one.name === name) ?? {};
   const isLeaving = member === undefined || member.metadata.deletionTimestamp !== undefined;
   const incarnation = member?.status?.incarnation;

@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import type { EtcdMember } from '../../../api/generated/etcdmember.gen.ts';
 import type { EtcdQuorum } from '../../../api/generated/etcdquorum.gen.ts';
 import { ANNOTATIONS, LABELS } from '../../../api/names.ts';
-import { known, type SeenCluster } from '../../cluster/observed.ts';
+import { known, type ObservedCluster } from '../../cluster/observed.ts';
 import { retryOf } from './retry.ts';
 
 const condition = (type: string, status: string, reason: string, message = '') => ({ type, status, reason, message });
@@ -21,12 +21,12 @@ const retried = (
   pods: readonly object[] = [],
 ) => {
   const quorum = { spec: {}, status: { conditions: [condition('Available', 'True', 'Serving'), stalled] } };
-  const seen = {
-    ...{ name: 'demo', namespace: 'a', now: 0, claim: known(undefined), pods: known(pods), snapshots: known([]) },
+  const observed = {
+    ...{ name: 'demo', namespace: 'a', now: 0, etcdCluster: known(undefined), pods: known(pods), snapshots: known([]) },
     restores: known([]),
     ...{ quorum: known(quorum as unknown as EtcdQuorum), members: known([member]) },
-  } as SeenCluster;
-  return retryOf(seen, member, isAsked);
+  } as ObservedCluster;
+  return retryOf(observed, member, isAsked);
 };
 
 describe('one more try for a member', () => {

@@ -5,7 +5,7 @@ import { present } from '../../../api/present.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import type { Stage, Staged } from '../../advice/progress.ts';
 import type { Cause } from '../../cluster/health.ts';
-import { ifKnown, type SeenCluster } from '../../cluster/observed.ts';
+import { ifKnown, type ObservedCluster } from '../../cluster/observed.ts';
 import { OUTPUT_VERSION, statusOf } from '../../cluster/status.ts';
 
 export type MemberRetry = Staged & {
@@ -27,9 +27,9 @@ const TRIED: Readonly<Partial<Record<Reason, string>>> = {
 
 export const isMarked = ({ metadata }: EtcdMember): boolean => metadata.annotations?.[ANNOTATIONS.retry] !== undefined;
 
-export const retryOf = (seen: SeenCluster, member: EtcdMember, isAsked: boolean): MemberRetry => {
+export const retryOf = (observed: ObservedCluster, member: EtcdMember, isAsked: boolean): MemberRetry => {
   const name = member.metadata.name ?? '';
-  const status = statusOf(seen);
+  const status = statusOf(observed);
   const { serving = false, problem: own } = status.members?.find((one) => one.name === name) ?? {};
   // The condition of the cluster tells that repairs have ended. That of the member only repeats its trouble.
   const exhausted =
@@ -40,8 +40,8 @@ export const retryOf = (seen: SeenCluster, member: EtcdMember, isAsked: boolean)
     apiVersion: OUTPUT_VERSION,
     kind: 'MemberRetry',
     name,
-    cluster: seen.name,
-    namespace: seen.namespace,
+    cluster: observed.name,
+    namespace: observed.namespace,
     stage,
     says,
     ...present({ problem }),
@@ -51,7 +51,7 @@ export const retryOf = (seen: SeenCluster, member: EtcdMember, isAsked: boolean)
     return report(isAsked ? 'Done' : 'Refused', `${name} serves.${isAsked ? '' : ' There is nothing to try again.'}`);
   const why = problem === undefined ? '' : ` ${problem.reason}: ${problem.message}`;
   // The operator removes the mark after it has made the Pod. So without mark and Pod, it has stopped the member again.
-  const hasPod = ifKnown(seen.pods)?.some(({ metadata }) => metadata?.labels?.[LABELS.member] === name);
+  const hasPod = ifKnown(observed.pods)?.some(({ metadata }) => metadata?.labels?.[LABELS.member] === name);
   if (isAsked && tried !== undefined && !exhausted && hasPod === false)
     return report('Failed', `The operator has tried ${name}, and has refused its data again.${why}`);
   if (isAsked) return report('Running', `${name} does not serve yet.${why}`);

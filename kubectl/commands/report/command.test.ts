@@ -3,8 +3,8 @@ import { text } from 'node:stream/consumers';
 import { describe, it } from 'node:test';
 import { gunzipSync } from 'node:zlib';
 import { extract } from 'tar-stream';
-import { KubeFault, resources } from '../../../runtime/ports/kube.ts';
-import { NAMESPACE, openPlace, type Place, runAs } from '../person.fixture.ts';
+import { KubeError, resources } from '../../../runtime/ports/kube.ts';
+import { NAMESPACE, openPlace, type Place, runAs } from '../user.fixture.ts';
 import { report } from './command.ts';
 
 const labels = { 'etcd-operator.cozystack.io/cluster': 'demo', 'etcd-operator.cozystack.io/member': 'demo-0' };
@@ -82,7 +82,7 @@ describe('kubectl etcd report', () => {
     const { server } = withCluster();
     const { kube } = server;
     const list: typeof kube.list = (resource, options) =>
-      resource.plural === 'events' ? Promise.reject(new KubeFault('Forbidden', 'no')) : kube.list(resource, options);
+      resource.plural === 'events' ? Promise.reject(new KubeError('Forbidden', 'no')) : kube.list(resource, options);
     const { code, said, files } = await reported({ server: { ...server, kube: { ...kube, list } } });
     assert.equal(code, 0);
     const why = 'events: you lack the right to list events in namespace team-a';

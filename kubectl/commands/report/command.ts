@@ -1,7 +1,7 @@
 /** `kubectl etcd report`: writes a diagnostic archive for a bug report, with secrets redacted. */
-import { isFault, type KubeObject, type Resource, resources } from '../../../runtime/ports/kube.ts';
+import { isKubeError, type KubeObject, type Resource, resources } from '../../../runtime/ports/kube.ts';
 import { RUNTIME_LABEL, SYSTEM_NAMESPACE } from '../../advice/actions.ts';
-import { type Command, type Connection, reporting, type Surroundings } from '../../cli/command.ts';
+import { type Command, type CommandContext, type Connection, reporting } from '../../cli/command.ts';
 import { Problem } from '../../cli/problem.ts';
 import { attempt, type Reader, readCluster, readerOf } from '../../cli/read.ts';
 import { ifKnown, known, type NotShown, type Read } from '../../cluster/observed.ts';
@@ -44,19 +44,16 @@ const cautious = (connection: Connection): Connection => {
 /** Commands whose text output is included in the archive. */
 const ANSWERS: readonly Command[] = [status, explain, policy, certs, snapshotListing, timeline, check, version];
 
-const answerOf = async (around: Surroundings, command: Command, name: string): Promise<Part> => {
+const answerOf = async (ctx: CommandContext, command: Command, name: string): Promise<Part> => {
   const path = `${command.name.replace(' ', '-')}.txt`;
   const said: string[] = [];
   const note = (text: string): void => void said.push(text);
   const page = { width: 120, colours: false };
   try {
-    await command.run(
-      { ...around, page, output: 'text', print: note, complain: note },
-      { name, rest: [], options: {} },
-    );
+    await command.run({ ...ctx, page, output: 'text', print: note, complain: note }, { name, rest: [], options: {} });
     return { path, content: known(`${said.join('\n')}\n`) };
   } catch (error) {
-    if (!(error instanceof Problem || isFault(error)) || isFault(error, 'Cancelled')) throw error;
+    if (!(error instanceof Problem || isKubeError(error)) || isKubeError(error, 'Cancelled')) throw error;
     return { path, content: { known: false, missing: { what: path, why: error.message } } };
   }
 };
@@ -91,7 +88,7 @@ const listed = async (
     ({ items }) => items.filter(isWanted),
     (error: unknown) => {
       // Without cert-manager there are no Certificates.
-      if (isFault(error, 'NotServed')) return [];
+      if (isKubeError(error, 'NotServed')) return [];
       throw error;
     },
   );
@@ -134,9 +131,9 @@ const logsOf = async (connection: Connection, name: string, pods: readonly KubeO
   return [...parts, { path, content: ours }];
 };
 
-const collected = async (around: Surroundings, connection: Connection, name: string): Promise<Part[]> => {
+const collected = async (ctx: CommandContext, connection: Connection, name: string): Promise<Part[]> => {
   const { namespace } = connection;
-  const reader = readerOf(connection, around);
+  const reader = readerOf(connection, ctx);
   const isOurs = belongsTo(name);
   const objects = await Promise.all(
     KINDS.map(async (resource) => ({ resource, found: await listed(reader, resource, namespace, isOurs) })),
@@ -147,7 +144,7 @@ const collected = async (around: Surroundings, connection: Connection, name: str
   });
   const pods = ifKnown(objects.find(({ resource }) => resource === resources.pods)?.found ?? known([])) ?? [];
   const answers: Part[] = [];
-  for (const command of ANSWERS) answers.push(await answerOf(around, command, name));
+  for (const command of ANSWERS) answers.push(await answerOf(ctx, command, name));
   return [
     ...answers,
     ...(await Promise.all(objects.map(({ resource, found }) => manifests(resource, found)))).flat(),
@@ -176,13 +173,13 @@ Writes NAME-report-TIME.tar.gz to the current directory and changes nothing in K
 Anything that you lack permission to read is omitted and listed as missing.
 Exits with 0 if the archive was written.`,
   run: reporting<ClusterReport>({
-    report: async (around, { name = '' }) => {
-      const connection = cautious(await around.connect());
+    report: async (ctx, { name = '' }) => {
+      const connection = cautious(await ctx.connect());
       const { namespace } = connection;
       // If the cluster does not exist, this fails with a list of those that do.
-      const { now } = await readCluster(readerOf(connection, around), namespace, name, around.now);
+      const { now } = await readCluster(readerOf(connection, ctx), namespace, name, ctx.now);
       const at = new Date(now).toISOString();
-      const parts = await collected({ ...around, connect: async () => connection }, connection, name);
+      const parts = await collected({ ...ctx, connect: async () => connection }, connection, name);
       const notShown = parts.flatMap(({ content }) => (content.known ? [] : [content.missing]));
       const files = new Map([
         ['README.txt', readme(name, at, notShown)],
@@ -193,7 +190,7 @@ Exits with 0 if the archive was written.`,
       const folder = `${name}-report-${at.slice(0, 19).replaceAll(/[-:]/g, '').replace('T', '-')}`;
       const { packed } = await import('../../lazy.ts');
       const content = await packed(folder, files, now);
-      const archive = await around.save(`${folder}.tar.gz`, content);
+      const archive = await ctx.save(`${folder}.tar.gz`, content);
       return {
         ...{ apiVersion: OUTPUT_VERSION, kind: 'ClusterReport', name, namespace, at, archive },
         ...{ sizeBytes: content.length, files: [...files.keys()], notShown },

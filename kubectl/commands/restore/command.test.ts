@@ -4,7 +4,7 @@ import { describe, it } from 'node:test';
 import type { EtcdRestore } from '../../../api/generated/etcdrestore.gen.ts';
 import type { EtcdSnapshotStatus } from '../../../api/generated/etcdsnapshot.gen.ts';
 import { resources } from '../../../runtime/ports/kube.ts';
-import { NAMESPACE, openPlace, type Place, runAs } from '../person.fixture.ts';
+import { NAMESPACE, openPlace, type Place, runAs } from '../user.fixture.ts';
 import { restore } from './command.ts';
 
 const json = (value: object) => JSON.parse(JSON.stringify(value));

@@ -11,7 +11,7 @@ import { Problem } from '../../cli/problem.ts';
 import { readAll, readCluster, readerOf } from '../../cli/read.ts';
 import { TASK_CODES_TEXT, task } from '../../cli/task.ts';
 import { inMember, membersIn } from '../../cluster/etcdctl-pod.ts';
-import { ifKnown, type SeenCluster } from '../../cluster/observed.ts';
+import { ifKnown, type ObservedCluster } from '../../cluster/observed.ts';
 import { newName } from '../snapshot/model.ts';
 import { type ClusterRestore, followRestore, lastRevision, planRestore } from './model.ts';
 import { restoreText } from './text.ts';
@@ -24,7 +24,7 @@ const kind = resources.etcdrestores as Resource<EtcdRestore>;
  */
 const revisionNow = async (
   { read }: Connection,
-  { name, namespace, pods }: SeenCluster,
+  { name, namespace, pods }: ObservedCluster,
 ): Promise<string | undefined> => {
   const members = membersIn(name, namespace, ifKnown(pods) ?? []);
   if (members === undefined) return undefined;
@@ -44,28 +44,28 @@ export const restore: Command = {
   options: [{ flags: '--yes', what: 'Accept the data loss without prompting' }],
   more: TASK_CODES_TEXT,
   run: task<ClusterRestore>({
-    prepare: async (around, { name = '', rest }) => {
-      const connection = await around.connect();
+    prepare: async (ctx, { name = '', rest }) => {
+      const connection = await ctx.connect();
       const { kube, namespace, kubectl } = connection;
-      const reader = readerOf(connection, around);
-      const seen = await readCluster(reader, namespace, name, around.now);
-      if (!seen.quorum.known)
-        throw new Problem(`Cannot determine what ${name} would lose: ${seen.quorum.missing.why}.`);
+      const reader = readerOf(connection, ctx);
+      const observed = await readCluster(reader, namespace, name, ctx.now);
+      if (!observed.quorum.known)
+        throw new Problem(`Cannot determine what ${name} would lose: ${observed.quorum.missing.why}.`);
       const [snapshots, restores, revision] = await Promise.all([
         readAll(reader, resources.etcdsnapshots, namespace),
         readAll(reader, kind, namespace),
-        revisionNow(connection, seen),
+        revisionNow(connection, observed),
       ]);
-      const claim = ifKnown(seen.claim);
+      const etcdCluster = ifKnown(observed.etcdCluster);
       const report = planRestore(
-        seen,
+        observed,
         snapshots,
         {
           snapshot: rest[0],
           restores,
           revision,
-          restoreName: newName(name, around.now()),
-          keptBy: claim === undefined ? undefined : keeperOf(claim.metadata),
+          restoreName: newName(name, ctx.now()),
+          keptBy: etcdCluster === undefined ? undefined : keeperOf(etcdCluster.metadata),
         },
         kubectl,
       );
@@ -75,7 +75,7 @@ export const restore: Command = {
         consent: {
           question: `Type the cluster name ${name} to accept this data loss`,
           word: name,
-          about: ifKnown(seen.quorum)?.status?.clusterID ?? '',
+          about: ifKnown(observed.quorum)?.status?.clusterID ?? '',
         },
         begin: async () => {
           if (manifest !== undefined) await kube.create(kind, manifest, reader);
@@ -83,7 +83,7 @@ export const restore: Command = {
         look: async () => {
           const ref = { resource: kind, namespace, name: manifest?.metadata.name ?? '' };
           const found = await kube.get(ref, reader);
-          if (found !== undefined) return followRestore({ name, namespace, now: around.now() }, found, kubectl);
+          if (found !== undefined) return followRestore({ name, namespace, now: ctx.now() }, found, kubectl);
           throw new Problem(
             `EtcdRestore ${ref.name} was deleted. If that happened before the members joined, ${name} is back on its original data.`,
           );

@@ -10,7 +10,7 @@ import { present } from '../../../api/present.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import { type Action, type Kubectl, recovery } from '../../advice/actions.ts';
 import type { Refusal, Stage, Staged } from '../../advice/progress.ts';
-import { ifKnown, type SeenCluster } from '../../cluster/observed.ts';
+import { ifKnown, type ObservedCluster } from '../../cluster/observed.ts';
 import { OUTPUT_VERSION } from '../../cluster/status.ts';
 import { since } from '../../util/terminal.ts';
 
@@ -90,7 +90,7 @@ const PHASES: Readonly<Record<string, string>> = {
 };
 const USUAL = new Set<string>(['RestoreVerifying', 'Restoring', 'RestoreWaiting'] satisfies Reason[]);
 
-type About = Pick<SeenCluster, 'name' | 'namespace' | 'now'>;
+type About = Pick<ObservedCluster, 'name' | 'namespace' | 'now'>;
 
 const reportOn = (
   { name, namespace, now }: About,
@@ -193,20 +193,20 @@ type Wish = {
 
 /** What a restore would do, or why there is none. `snapshots` are those of this namespace: one may be of another cluster. */
 export const planRestore = (
-  seen: SeenCluster,
+  observed: ObservedCluster,
   snapshots: readonly EtcdSnapshot[],
   { snapshot: wanted, restores, revision, restoreName, keptBy }: Wish,
   kubectl: Kubectl,
 ): ClusterRestore => {
-  const { name, now } = seen;
+  const { name, now } = observed;
   const open = openRestore(restores, name);
   if (open !== undefined) {
     const { snapshotRef } = open.spec.source;
-    if (wanted === undefined || snapshotRef?.name === wanted) return followRestore(seen, open, kubectl);
+    if (wanted === undefined || snapshotRef?.name === wanted) return followRestore(observed, open, kubectl);
     const other = `${name} is already being restored, from ${snapshotRef?.name ?? 'a store'}.`;
-    return reportOn(seen, 'Refused', other, { purpose: 'follow that', command: kubectl(`etcd restore ${name}`) });
+    return reportOn(observed, 'Refused', other, { purpose: 'follow that', command: kubectl(`etcd restore ${name}`) });
   }
-  const quorum = ifKnown(seen.quorum);
+  const quorum = ifKnown(observed.quorum);
   const clusterID = quorum?.status?.clusterID;
   const choiceOf = (one: EtcdSnapshot): Choice => ({
     snapshot: one.metadata.name ?? '',
@@ -214,7 +214,7 @@ export const planRestore = (
     loses: lossBy(one, quorum?.status ?? {}, revision, now),
   });
   const refusal = hindrance(name, quorum, kubectl);
-  if (refusal !== undefined || clusterID === undefined) return reportOn(seen, 'Refused', ...(refusal ?? ['']));
+  if (refusal !== undefined || clusterID === undefined) return reportOn(observed, 'Refused', ...(refusal ?? ['']));
   if (wanted === undefined) {
     const choices = snapshots
       .filter((one) => one.spec.clusterRef.name === name && hindranceBy(one) === undefined)
@@ -227,26 +227,26 @@ export const planRestore = (
             'Nothing was changed.',
             { purpose: 'go back to one of them', command: kubectl(`etcd restore ${name} SNAPSHOT`) },
           ];
-    return { ...reportOn(seen, 'Refused', ...says), ...present({ revision }), choices };
+    return { ...reportOn(observed, 'Refused', ...says), ...present({ revision }), choices };
   }
   const chosen = snapshots.find(({ metadata }) => metadata.name === wanted);
   if (chosen === undefined) {
     const see = { purpose: 'see which there are', command: kubectl(`etcd restore ${name}`) };
-    return reportOn(seen, 'Refused', `There is no EtcdSnapshot ${wanted}.`, see);
+    return reportOn(observed, 'Refused', `There is no EtcdSnapshot ${wanted}.`, see);
   }
   const unfit = hindranceBy(chosen);
-  if (unfit !== undefined) return reportOn(seen, 'Refused', ...unfit);
+  if (unfit !== undefined) return reportOn(observed, 'Refused', ...unfit);
   const choice = choiceOf(chosen);
   return {
-    ...reportOn(seen, 'Ready', `${name} would lose ${choice.loses}.`),
+    ...reportOn(observed, 'Ready', `${name} would lose ${choice.loses}.`),
     ...present({ revision }),
     choices: [choice],
     remarks: [
-      ...lastTo(restores, wanted, seen),
+      ...lastTo(restores, wanted, observed),
       ...(keptBy === undefined
         ? []
         : [`${keptBy} keeps the claim. The restore is an object of its own, so nothing has to change in Git.`]),
     ],
-    manifest: manifestOf(seen, wanted, clusterID, restoreName),
+    manifest: manifestOf(observed, wanted, clusterID, restoreName),
   };
 };

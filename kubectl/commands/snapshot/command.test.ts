@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import type { EtcdSnapshot, EtcdSnapshotStatus } from '../../../api/generated/etcdsnapshot.gen.ts';
 import { ANNOTATIONS } from '../../../api/names.ts';
 import { resources } from '../../../runtime/ports/kube.ts';
-import { NAMESPACE, openPlace, type Place, runAs } from '../person.fixture.ts';
+import { NAMESPACE, openPlace, type Place, runAs } from '../user.fixture.ts';
 import { snapshotListing, snapshotProving, snapshotTaking } from './command.ts';
 
 const s3 = { endpoint: 'https://s3.example.org', bucket: 'etcd', credentialsSecretRef: { name: 's3' } };

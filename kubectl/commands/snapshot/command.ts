@@ -2,7 +2,7 @@
 import type { EtcdSnapshot } from '../../../api/generated/etcdsnapshot.gen.ts';
 import { ANNOTATIONS } from '../../../api/names.ts';
 import { type Resource, resources, type Stored } from '../../../runtime/ports/kube.ts';
-import { type Command, reporting, type Surroundings } from '../../cli/command.ts';
+import { type Command, type CommandContext, reporting } from '../../cli/command.ts';
 import { Problem } from '../../cli/problem.ts';
 import { readAll, readCluster, readerOf } from '../../cli/read.ts';
 import { TASK_CODES_TEXT, task } from '../../cli/task.ts';
@@ -25,10 +25,10 @@ import { snapshotsText } from './text.ts';
 
 const kind = resources.etcdsnapshots as Resource<EtcdSnapshot>;
 
-export const snapshotNamed = async (around: Surroundings, name: string): Promise<Stored<EtcdSnapshot>> => {
-  const connection = await around.connect();
+export const snapshotNamed = async (ctx: CommandContext, name: string): Promise<Stored<EtcdSnapshot>> => {
+  const connection = await ctx.connect();
   const { kube, namespace, kubectl } = connection;
-  const found = await kube.get({ resource: kind, namespace, name }, readerOf(connection, around));
+  const found = await kube.get({ resource: kind, namespace, name }, readerOf(connection, ctx));
   if (found !== undefined) return found;
   throw new Problem(
     `Namespace ${namespace} has no EtcdSnapshot ${name}. To list the snapshots: ${kubectl('etcd snapshot list')}`,
@@ -46,16 +46,16 @@ Exit codes:
   1  The state could not be determined
   2  A cluster has no snapshot, or its latest one failed or did not pass its restore test`,
   run: reporting<SnapshotList>({
-    report: async (around, { name }) => {
-      const connection = await around.connect();
+    report: async (ctx, { name }) => {
+      const connection = await ctx.connect();
       const { namespace } = connection;
-      const reader = readerOf(connection, around);
-      const found = snapshotList(await readAll(reader, kind, namespace), namespace, name, around.now());
+      const reader = readerOf(connection, ctx);
+      const found = snapshotList(await readAll(reader, kind, namespace), namespace, name, ctx.now());
       // An empty list may mean a mistyped name, which must not be reported as a cluster without backups.
-      if (name !== undefined && found.items.length === 0) await readCluster(reader, namespace, name, around.now);
+      if (name !== undefined && found.items.length === 0) await readCluster(reader, namespace, name, ctx.now);
       return found;
     },
-    text: async (page, report, around) => snapshotsText(page, report, (await around.connect()).kubectl),
+    text: async (page, report, ctx) => snapshotsText(page, report, (await ctx.connect()).kubectl),
     exitCode: listCode,
   }),
 };
@@ -80,22 +80,22 @@ export const snapshotTaking: Command = {
 If the EtcdSnapshot already exists, the command only waits for it.
 ${TASK_CODES_TEXT}`,
   run: task<SnapshotTask>({
-    prepare: async (around, { name: cluster = '', rest, options }) => {
-      const connection = await around.connect();
+    prepare: async (ctx, { name: cluster = '', rest, options }) => {
+      const connection = await ctx.connect();
       const { kube, namespace } = connection;
-      const reader = readerOf(connection, around);
-      const seen = await readCluster(reader, namespace, cluster, around.now);
-      const name = rest[0] ?? newName(cluster, around.now());
-      const look = async (): Promise<SnapshotTask> => takingOf(namespace, await snapshotNamed(around, name));
-      const existing = ifKnown(seen.snapshots)?.find(({ metadata }) => metadata.name === name);
+      const reader = readerOf(connection, ctx);
+      const observed = await readCluster(reader, namespace, cluster, ctx.now);
+      const name = rest[0] ?? newName(cluster, ctx.now());
+      const look = async (): Promise<SnapshotTask> => takingOf(namespace, await snapshotNamed(ctx, name));
+      const existing = ifKnown(observed.snapshots)?.find(({ metadata }) => metadata.name === name);
       if (existing !== undefined) {
         return { report: takingOf(namespace, existing), look, begin: async () => {} };
       }
       const { pvc, beside } = options as { pvc?: string; beside?: string };
-      const backup = ifKnown(seen.claim)?.spec.backup;
+      const backup = ifKnown(observed.etcdCluster)?.spec.backup;
       const destination = destinationOf(cluster, {
         pvc,
-        beside: beside === undefined ? undefined : await snapshotNamed(around, beside),
+        beside: beside === undefined ? undefined : await snapshotNamed(ctx, beside),
         schedules: await readAll(reader, resources.etcdsnapshotschedules, namespace).catch((error: unknown) => {
           // Without permission to list schedules, fall back to the destination in spec.backup.
           if (error instanceof Problem && backup !== undefined) return [];
@@ -128,12 +128,12 @@ Running clusters are not affected. If a restore test of this snapshot is already
 in progress, the command only waits for it.
 ${TASK_CODES_TEXT}`,
   run: task<SnapshotTask>({
-    prepare: async (around, { name = '' }) => {
-      const connection = await around.connect();
+    prepare: async (ctx, { name = '' }) => {
+      const connection = await ctx.connect();
       const { kube, namespace } = connection;
-      const snapshot = await snapshotNamed(around, name);
+      const snapshot = await snapshotNamed(ctx, name);
       const open = openProof(snapshot);
-      const request = open ?? new Date(around.now()).toISOString();
+      const request = open ?? new Date(ctx.now()).toISOString();
       if (snapshot.status?.phase !== 'Complete') {
         throw new Problem(
           `Snapshot ${name} is not complete, so it cannot be tested. ${takingOf(namespace, snapshot).says}`,
@@ -149,10 +149,10 @@ ${TASK_CODES_TEXT}`,
           await kube.mergePatch(
             { resource: kind, namespace, name },
             { metadata: { annotations } },
-            readerOf(connection, around),
+            readerOf(connection, ctx),
           );
         },
-        look: async () => provingOf(namespace, await snapshotNamed(around, name), request),
+        look: async () => provingOf(namespace, await snapshotNamed(ctx, name), request),
       };
     },
   }),

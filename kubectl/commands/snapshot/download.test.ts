@@ -6,7 +6,7 @@ import { describe, it } from 'node:test';
 import type { Pod } from 'kubernetes-types/core/v1.js';
 import { checkedSnapshot } from '../../../runtime/agent/send-snapshot.ts';
 import { resources } from '../../../runtime/ports/kube.ts';
-import { NAMESPACE, openPlace, runAs } from '../person.fixture.ts';
+import { NAMESPACE, openPlace, runAs } from '../user.fixture.ts';
 import { snapshotDownload } from './download.ts';
 
 const digest = (data: Buffer): Buffer => createHash('sha256').update(data).digest();

@@ -6,7 +6,7 @@ import type { EtcdMember } from '../../../api/generated/etcdmember.gen.ts';
 import { nameEnding } from '../../../api/names.ts';
 import { type Resource, resources } from '../../../runtime/ports/kube.ts';
 import { RUNTIME, SYSTEM_NAMESPACE } from '../../advice/actions.ts';
-import { type Command, reporting, type Surroundings } from '../../cli/command.ts';
+import { type Command, type CommandContext, reporting } from '../../cli/command.ts';
 import { execIn, runInOwnPod } from '../../cli/own-pod.ts';
 import { Problem } from '../../cli/problem.ts';
 import { readAll, readerOf } from '../../cli/read.ts';
@@ -23,15 +23,15 @@ export type SnapshotDownload = Saved & {
 };
 
 const podFor = async (
-  around: Surroundings,
+  ctx: CommandContext,
   name: string,
   given: string | undefined,
   nodeIdentity: boolean,
 ): Promise<Pod> => {
-  const connection = await around.connect();
+  const connection = await ctx.connect();
   const { namespace, kubectl } = connection;
-  const snapshot = await snapshotNamed(around, name);
-  const members = await readAll(readerOf(connection, around), resources.etcdmembers as Resource<EtcdMember>, namespace);
+  const snapshot = await snapshotNamed(ctx, name);
+  const members = await readAll(readerOf(connection, ctx), resources.etcdmembers as Resource<EtcdMember>, namespace);
   const member = members.find(({ spec }) => spec.clusterName === snapshot.spec.clusterRef.name);
   const image = given ?? snapshot.status?.agentImage ?? '';
   const { downloadPod } = await import('../../lazy.ts');
@@ -49,11 +49,11 @@ const podFor = async (
 };
 
 /** Verifies the digest at the end of every etcd snapshot, because kubectl can truncate a stream without an error. */
-const saveFrom = async (around: Surroundings, pod: string, path: string): Promise<Saved> => {
+const saveFrom = async (ctx: CommandContext, pod: string, path: string): Promise<Saved> => {
   const { DatabaseDamaged, SENDING, verifiedDatabase } = await import('../../lazy.ts');
-  const { stream } = await around.connect();
+  const { stream } = await ctx.connect();
   const database = verifiedDatabase(stream(execIn(pod, SENDING.container, false, SENDING.command)));
-  const file = await around.save(path, database.bytes).catch((error: Error) => {
+  const file = await ctx.save(path, database.bytes).catch((error: Error) => {
     const why =
       error instanceof DatabaseDamaged ? 'The download was incomplete. Run the command again.' : error.message;
     throw new Problem(`No file was written. ${why}`);
@@ -76,10 +76,10 @@ export const snapshotDownload: Command = {
 Running clusters are not affected.
 Exits with 0 once the file is written and verified, and with 1 otherwise.`,
   run: reporting<SnapshotDownload>({
-    report: async (around, { name = '', rest, options }) => {
-      const pod = await podFor(around, name, options.image as string | undefined, options.nodeIdentity === true);
+    report: async (ctx, { name = '', rest, options }) => {
+      const pod = await podFor(ctx, name, options.image as string | undefined, options.nodeIdentity === true);
       const why = 'Downloading needs a temporary Pod to read from the store.';
-      const saved = await runInOwnPod(around, pod, why, (own) => saveFrom(around, own, rest[0] ?? `${name}.db`));
+      const saved = await runInOwnPod(ctx, pod, why, (own) => saveFrom(ctx, own, rest[0] ?? `${name}.db`));
       return { apiVersion: OUTPUT_VERSION, kind: 'SnapshotDownload', name, ...saved };
     },
     text: (page, { file, name, sizeBytes, sha256 }) =>

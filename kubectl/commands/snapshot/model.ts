@@ -4,7 +4,7 @@ import { bytes } from '../../../api/bytes.ts';
 import type { EtcdCluster } from '../../../api/generated/etcdcluster.gen.ts';
 import type { EtcdSnapshot, EtcdSnapshotDestination } from '../../../api/generated/etcdsnapshot.gen.ts';
 import type { EtcdSnapshotSchedule } from '../../../api/generated/etcdsnapshotschedule.gen.ts';
-import { ANNOTATIONS, API_VERSION, LONGEST_SNAPSHOT_NAME, nameEnding } from '../../../api/names.ts';
+import { ANNOTATIONS, API_VERSION, MAX_SNAPSHOT_NAME_LENGTH, nameEnding } from '../../../api/names.ts';
 import { present } from '../../../api/present.ts';
 import type { StoreKind, Stores } from '../../../api/stores.ts';
 import { type Stage, type Staged, WAITS } from '../../advice/progress.ts';
@@ -30,8 +30,8 @@ export type SnapshotInfo = {
 };
 
 /** The command that takes a snapshot, without `kubectl`. If the claim does not say where snapshots are stored, a person has to. */
-export const takeCommand = (cluster: string, claim: EtcdCluster | undefined, snapshot = ''): string =>
-  `etcd snapshot take ${cluster}${snapshot === '' ? '' : ` ${snapshot}`}${claim?.spec.backup === undefined ? ' --pvc VOLUMECLAIM' : ''}`;
+export const takeCommand = (cluster: string, etcdCluster: EtcdCluster | undefined, snapshot = ''): string =>
+  `etcd snapshot take ${cluster}${snapshot === '' ? '' : ` ${snapshot}`}${etcdCluster?.spec.backup === undefined ? ' --pvc VOLUMECLAIM' : ''}`;
 
 export type SnapshotList = {
   readonly apiVersion: typeof OUTPUT_VERSION;
@@ -230,7 +230,7 @@ const stamp = (now: number): string =>
   new Date(now).toISOString().slice(0, 19).replaceAll(/[-:]/g, '').replace('T', '-');
 
 export const newName = (cluster: string, now: number): string =>
-  nameEnding(cluster, `-${stamp(now)}`, LONGEST_SNAPSHOT_NAME);
+  nameEnding(cluster, `-${stamp(now)}`, MAX_SNAPSHOT_NAME_LENGTH);
 
 export const newSnapshot = (
   name: string,

@@ -19,12 +19,12 @@ Exit codes:
   0  The usage was printed
   1  No snapshot has been measured, or the snapshots could not be read`,
   run: reporting<ClusterSpace>({
-    report: async (around, { name = '' }) => {
-      const connection = await around.connect();
+    report: async (ctx, { name = '' }) => {
+      const connection = await ctx.connect();
       const { namespace, kubectl } = connection;
-      const { claim, snapshots, now } = await readCluster(readerOf(connection, around), namespace, name, around.now);
+      const { etcdCluster, snapshots, now } = await readCluster(readerOf(connection, ctx), namespace, name, ctx.now);
       if (!snapshots.known) throw new Problem(`The snapshots of ${name} cannot be read: ${snapshots.missing.why}.`);
-      const found = spaceOf({ name, namespace, now }, snapshots.value, ifKnown(claim));
+      const found = spaceOf({ name, namespace, now }, snapshots.value, ifKnown(etcdCluster));
       if (!('missing' in found)) return found;
       throw new Problem(
         `Key usage is measured during restore tests, and no snapshot of ${name} has been measured yet. Run the following, then kubectl etcd space again: ${found.missing.map((rest) => kubectl(rest)).join(' && ')}`,

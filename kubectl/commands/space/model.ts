@@ -31,7 +31,7 @@ const newestFirst = (snapshots: readonly EtcdSnapshot[]): readonly EtcdSnapshot[
 export const spaceOf = (
   { name, namespace, now }: { readonly name: string; readonly namespace: string; readonly now: number },
   snapshots: readonly EtcdSnapshot[],
-  claim: EtcdCluster | undefined,
+  etcdCluster: EtcdCluster | undefined,
 ): ClusterSpace | { readonly missing: readonly string[] } => {
   const complete = newestFirst(snapshots);
   for (const snapshot of complete) {
@@ -45,5 +45,5 @@ export const spaceOf = (
   const [newest] = complete;
   if (newest !== undefined) return { missing: [`etcd snapshot prove ${newest.metadata.name}`] };
   const snapshot = `${name}-space`;
-  return { missing: [takeCommand(name, claim, snapshot), `etcd snapshot prove ${snapshot}`] };
+  return { missing: [takeCommand(name, etcdCluster, snapshot), `etcd snapshot prove ${snapshot}`] };
 };

@@ -29,25 +29,25 @@ export const status: Command = {
   ],
   more: EXIT_CODES_TEXT,
   run: reporting<ClusterStatus | ClusterStatusList>({
-    report: async (around, { name, options }) => {
-      const connection = await around.connect();
+    report: async (ctx, { name, options }) => {
+      const connection = await ctx.connect();
       const { namespace } = connection;
-      const reader = readerOf(connection, around);
+      const reader = readerOf(connection, ctx);
       const isAll = options.allNamespaces === true;
       if (name !== undefined && isAll) {
         throw new Problem(
           `Name a cluster or use -A, not both. To find ${name} in all namespaces: kubectl etcd status -A`,
         );
       }
-      if (name !== undefined) return statusOf(await readCluster(reader, namespace, name, around.now));
+      if (name !== undefined) return statusOf(await readCluster(reader, namespace, name, ctx.now));
       const from = isAll ? undefined : namespace;
       const [claims, deleted] = await Promise.all([readClaims(reader, from), readDeleted(reader, from)]);
-      return overviewOf(claims, around.now(), from, deleted);
+      return overviewOf(claims, ctx.now(), from, deleted);
     },
-    text: async (page, report, around) =>
+    text: async (page, report, ctx) =>
       isList(report)
         ? overviewText(page, report)
-        : statusText(page, report, (await around.connect()).kubectl(`etcd explain ${report.name}`)),
+        : statusText(page, report, (await ctx.connect()).kubectl(`etcd explain ${report.name}`)),
     exitCode: (report) => {
       // The list is sorted with the least healthy cluster first.
       const state: State | undefined = isList(report) ? report.items[0]?.state : report.state;

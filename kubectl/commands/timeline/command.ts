@@ -24,16 +24,16 @@ export const timeline: Command = {
     { flags: '-w, --watch', what: 'Refresh every two seconds until interrupted' },
   ],
   run: reporting<ClusterTimeline>({
-    report: async (around, { name = '', options }) => {
-      const from = beginOf(options.since, around.now());
-      const connection = await around.connect();
+    report: async (ctx, { name = '', options }) => {
+      const from = beginOf(options.since, ctx.now());
+      const connection = await ctx.connect();
       const { namespace } = connection;
-      const reader = readerOf(connection, around);
-      const seen = await readCluster(reader, namespace, name, around.now);
+      const reader = readerOf(connection, ctx);
+      const observed = await readCluster(reader, namespace, name, ctx.now);
       // The operator records member problems on the EtcdCluster too. Only Pod events show that Kubernetes stopped a
       // Pod.
-      const { events } = await readCauses(reader, seen, []);
-      return timelineOf(seen, await withStops(reader, seen, events), from);
+      const { events } = await readCauses(reader, observed, []);
+      return timelineOf(observed, await withStops(reader, observed, events), from);
     },
     text: timelineText,
     exitCode: () => 0,

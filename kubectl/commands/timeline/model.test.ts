@@ -4,7 +4,7 @@ import type { Event } from 'kubernetes-types/core/v1.js';
 import { toAnnotations } from '../../../api/event-details.ts';
 import type { Step } from '../../../runtime/core/cluster/steps.ts';
 import { eventDetails } from '../../../runtime/core/report/step-events.ts';
-import { known, type SeenCluster } from '../../cluster/observed.ts';
+import { known, type ObservedCluster } from '../../cluster/observed.ts';
 import { timelineOf } from './model.ts';
 import { timelineText } from './text.ts';
 
@@ -18,17 +18,17 @@ const event = (reason: string, message: string, last: string, first = last, type
   }) as Event;
 
 const bare = {
-  ...{ name: 'demo', namespace: 'a', now: NOW, claim: known(undefined), quorum: known(undefined) },
+  ...{ name: 'demo', namespace: 'a', now: NOW, etcdCluster: known(undefined), quorum: known(undefined) },
   ...{ snapshots: known([]), restores: known([]), members: known([]), pods: known([]) },
 };
 
 const lines = (
   events: readonly Event[],
-  more: Partial<Record<keyof SeenCluster, unknown>> = {},
+  more: Partial<Record<keyof ObservedCluster, unknown>> = {},
   from = 0,
 ): string[] => {
-  const seen = { ...bare, ...more } as SeenCluster;
-  return timelineText(page, timelineOf(seen, known(events), from))
+  const observed = { ...bare, ...more } as ObservedCluster;
+  return timelineText(page, timelineOf(observed, known(events), from))
     .split('\n')
     .filter((line) => /^\d\d:/.test(line));
 };
@@ -126,7 +126,10 @@ describe('the timeline', () => {
 
   it('says since when it knows of changes', () => {
     const text = (status: object): string =>
-      timelineText(page, timelineOf({ ...bare, quorum: known({ status }) } as unknown as SeenCluster, known([]), 0));
+      timelineText(
+        page,
+        timelineOf({ ...bare, quorum: known({ status }) } as unknown as ObservedCluster, known([]), 0),
+      );
     const past = { id: 'a', kind: 'AddMember', outcome: 'joined', since: '2026-01-01T03:08:13.700Z', at: '' };
     assert.match(text({ pastChanges: [past] }), /every change of members since 2026-01-01 03:08:13\./);
     assert.match(text({}), /no record of a change of members/);
@@ -157,7 +160,7 @@ describe('the timeline', () => {
       { manager: 'argocd', time: '2026-01-01T03:00:00Z', fieldsV1: { 'f:spec': { 'f:version': {} } } },
       { manager: 'crossplane', time: '2026-01-01T03:00:01Z', fieldsV1: { 'f:spec': { 'f:crossplane': {} } } },
     ];
-    assert.deepEqual(lines([], { claim: known({ metadata: { managedFields } }) }), [
+    assert.deepEqual(lines([], { etcdCluster: known({ metadata: { managedFields } }) }), [
       '03:00:00            argocd last edited the claim: it sets version',
     ]);
   });

@@ -12,7 +12,7 @@ import type { EtcdSnapshot } from '../../../api/generated/etcdsnapshot.gen.ts';
 import { present } from '../../../api/present.ts';
 import { REASONS, type Reason } from '../../../api/reasons.ts';
 import { legacyEventDetails } from '../../cluster/legacy-messages.ts';
-import { ifKnown, missingIn, type NotShown, type Read, type SeenCluster } from '../../cluster/observed.ts';
+import { ifKnown, missingIn, type NotShown, type ObservedCluster, type Read } from '../../cluster/observed.ts';
 import { OUTPUT_VERSION } from '../../cluster/status.ts';
 
 export type Entry = {
@@ -231,9 +231,13 @@ const editsOf = ({ metadata }: EtcdCluster): Entry[] =>
         ];
   });
 
-export const timelineOf = (seen: SeenCluster, events: Read<readonly Event[]>, from: number): ClusterTimeline => {
-  const claim = ifKnown(seen.claim);
-  const status = ifKnown(seen.quorum)?.status ?? {};
+export const timelineOf = (
+  observed: ObservedCluster,
+  events: Read<readonly Event[]>,
+  from: number,
+): ClusterTimeline => {
+  const etcdCluster = ifKnown(observed.etcdCluster);
+  const status = ifKnown(observed.quorum)?.status ?? {};
   const changes = changesIn(status);
   const [first] = status.pastChanges ?? [];
   const told = [
@@ -243,23 +247,23 @@ export const timelineOf = (seen: SeenCluster, events: Read<readonly Event[]>, fr
     ),
   ];
   const entries = [
-    ...(claim === undefined ? [] : editsOf(claim)),
+    ...(etcdCluster === undefined ? [] : editsOf(etcdCluster)),
     ...restoresIn(status),
     ...changes,
-    ...(ifKnown(seen.snapshots) ?? []).flatMap(ofSnapshot),
+    ...(ifKnown(observed.snapshots) ?? []).flatMap(ofSnapshot),
     ...entriesOf(ifKnown(events) ?? [], changes, told),
     ...stopsIn(ifKnown(events) ?? []),
   ];
   return {
     apiVersion: OUTPUT_VERSION,
     kind: 'ClusterTimeline',
-    name: seen.name,
-    namespace: seen.namespace,
-    at: new Date(seen.now).toISOString(),
+    name: observed.name,
+    namespace: observed.namespace,
+    at: new Date(observed.now).toISOString(),
     ...present({ changesSince: first?.since }),
     entries: entries
       .filter(({ at, until = at }) => Date.parse(until) >= from)
       .toSorted((a, b) => Date.parse(a.at) - Date.parse(b.at)),
-    notShown: missingIn([seen.claim, seen.quorum, seen.snapshots, events]),
+    notShown: missingIn([observed.etcdCluster, observed.quorum, observed.snapshots, events]),
   };
 };

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { Event } from 'kubernetes-types/core/v1.js';
-import { type Kube, KubeFault, resources } from '../../../runtime/ports/kube.ts';
-import type { Surroundings } from '../../cli/command.ts';
-import { NAMESPACE, NOW, openPlace } from '../person.fixture.ts';
+import { type Kube, KubeError, resources } from '../../../runtime/ports/kube.ts';
+import type { CommandContext } from '../../cli/command.ts';
+import { NAMESPACE, NOW, openPlace } from '../user.fixture.ts';
 import { lookAt, overview } from './command.ts';
 import type { Memory } from './metrics.ts';
 
@@ -40,11 +40,11 @@ const place = () => {
 };
 
 const forbidden = (): never => {
-  throw new KubeFault('Forbidden', 'get pods/proxy: Forbidden');
+  throw new KubeError('Forbidden', 'get pods/proxy: Forbidden');
 };
 
-const person = (kube: Kube, metrics: () => string = forbidden): Surroundings => {
-  const around: Partial<Surroundings> = {
+const person = (kube: Kube, metrics: () => string = forbidden): CommandContext => {
+  const ctx: Partial<CommandContext> = {
     signal: new AbortController().signal,
     now: () => NOW,
     connect: async () => ({
@@ -57,20 +57,20 @@ const person = (kube: Kube, metrics: () => string = forbidden): Surroundings => 
       ask: () => assert.fail('kubectl is not needed'),
     }),
   };
-  return around as Surroundings;
+  return ctx as CommandContext;
 };
 
 describe('what the page gets', () => {
   it('has the size that the volume holds, if the quota is larger', async () => {
-    const around = person(place(), () => 'etcd_mvcc_db_total_size_in_bytes 2000\netcd_server_quota_backend_bytes 2e9');
-    const { database } = await lookAt(around, new Map(), NAMESPACE, 'demo');
+    const ctx = person(place(), () => 'etcd_mvcc_db_total_size_in_bytes 2000\netcd_server_quota_backend_bytes 2e9');
+    const { database } = await lookAt(ctx, new Map(), NAMESPACE, 'demo');
     assert.deepEqual([database.quotaBytes, database.volumeLimitBytes], [2e9, 344_870_912]);
   });
 
   it('is what the other commands answer, and the sizes of the database from before and from now', async () => {
-    const around = person(place(), () => 'etcd_mvcc_db_total_size_in_bytes 2000\netcd_server_quota_backend_bytes 9000');
+    const ctx = person(place(), () => 'etcd_mvcc_db_total_size_in_bytes 2000\netcd_server_quota_backend_bytes 9000');
     const memories = new Map<string, Memory>();
-    const page = await lookAt(around, memories, NAMESPACE, 'demo');
+    const page = await lookAt(ctx, memories, NAMESPACE, 'demo');
     assert.equal(page.status.state, 'Healthy');
     assert.deepEqual(page.database, {
       sizes: [
@@ -85,7 +85,7 @@ describe('what the page gets', () => {
     );
     assert.deepEqual(page.notShown, []);
     assert.doesNotMatch(JSON.stringify(page), new RegExp(PASSWORD));
-    assert.equal((await lookAt(around, memories, NAMESPACE, 'demo')).database.sizes.length, 3);
+    assert.equal((await lookAt(ctx, memories, NAMESPACE, 'demo')).database.sizes.length, 3);
   });
 
   it('tells that Kubernetes stopped a member, and asks for a volume if the claim names no store for snapshots', async () => {
@@ -122,7 +122,7 @@ describe('what the page gets', () => {
     assert.equal((await overview(person(kube))).namespace, undefined);
     const list: Kube['list'] = (resource, options) =>
       options?.namespace === undefined
-        ? Promise.reject(new KubeFault('Forbidden', 'list: Forbidden'))
+        ? Promise.reject(new KubeError('Forbidden', 'list: Forbidden'))
         : kube.list(resource, options);
     const { namespace, items } = await overview(person({ ...kube, list }));
     assert.deepEqual([namespace, items.map(({ name }) => name)], [NAMESPACE, ['demo']]);
@@ -132,7 +132,7 @@ describe('what the page gets', () => {
     const kube = place();
     const list: Kube['list'] = (resource, options) =>
       resource.plural === 'persistentvolumeclaims'
-        ? Promise.reject(new KubeFault('Timeout', 'no answer in 10000 ms'))
+        ? Promise.reject(new KubeError('Timeout', 'no answer in 10000 ms'))
         : kube.list(resource, options);
     const { items, notShown } = await overview(person({ ...kube, list }));
     assert.deepEqual([items.length, notShown?.map(({ why }) => why)], [1, ['no answer in 10000 ms']]);

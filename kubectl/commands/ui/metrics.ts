@@ -24,7 +24,7 @@ const BOUND = /\ble="([^"]+)"/;
 const LOG_SYNC = 'etcd_disk_wal_fsync_duration_seconds_bucket';
 const COMMIT = 'etcd_disk_backend_commit_duration_seconds_bucket';
 /** etcd has 15. A Pod in the hands of a stranger may send any number, and they are all remembered for minutes. */
-const MOST_BOUNDS = 50;
+const MAX_BOUNDS = 50;
 
 /** A bound or a value, as Prometheus writes it. */
 const numberIn = (text: string): number => (text === '+Inf' ? Number.POSITIVE_INFINITY : Number(text));
@@ -37,7 +37,7 @@ export const gaugesIn = (text: string): Gauges => {
   for (const [, name = '', labels = '', value = ''] of text.matchAll(LINE)) {
     const buckets = name === LOG_SYNC ? logSync : name === COMMIT ? commit : undefined;
     if (buckets === undefined) values.set(name, numberIn(value));
-    else if (buckets.length < MOST_BOUNDS) {
+    else if (buckets.length < MAX_BOUNDS) {
       buckets.push({ atMost: numberIn(BOUND.exec(labels)?.[1] ?? ''), count: Number(value) });
     }
   }
@@ -71,7 +71,7 @@ export const NOTHING: Memory = { sizes: [], samples: [] };
 /** Disk times are about these last minutes. An older slow disk may have been replaced. */
 const WINDOW_MS = 5 * 60_000;
 /** A picture shows no more. Beyond that, every second size is forgotten, so that days fit, too. */
-const MOST_SIZES = 400;
+const MAX_SIZES = 400;
 
 /** Members have nearly the same data. The largest database reaches the quota first. */
 const largestIn = (pods: ReadonlyMap<string, Gauges>): number | undefined => {
@@ -83,7 +83,7 @@ export const remember = (memory: Memory, now: number, pods: ReadonlyMap<string, 
   const bytes = largestIn(pods);
   const sizes = bytes === undefined ? memory.sizes : [...memory.sizes, { at: new Date(now).toISOString(), bytes }];
   return {
-    sizes: sizes.length > MOST_SIZES ? sizes.filter((_, at) => at % 2 === 0 || at === sizes.length - 1) : sizes,
+    sizes: sizes.length > MAX_SIZES ? sizes.filter((_, at) => at % 2 === 0 || at === sizes.length - 1) : sizes,
     samples: [...memory.samples.filter(({ at }) => at > now - WINDOW_MS), { at: now, pods }],
   };
 };

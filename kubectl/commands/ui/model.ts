@@ -8,7 +8,13 @@ import { present } from '../../../api/present.ts';
 import { amountOf } from '../../../api/quantity.ts';
 import type { Action, Kubectl } from '../../advice/actions.ts';
 import type { ClusterExplanation } from '../../advice/explain.ts';
-import { ifKnown, type NotShown, type Read, type SeenCauses, type SeenCluster } from '../../cluster/observed.ts';
+import {
+  ifKnown,
+  type NotShown,
+  type ObservedCauses,
+  type ObservedCluster,
+  type Read,
+} from '../../cluster/observed.ts';
 import { type ClusterStatus, statusOf } from '../../cluster/status.ts';
 import { type ClusterCertificates, certificatesOf, type IssuedCertificate } from '../certs/model.ts';
 import { isGood, type SnapshotList, snapshotList, takeCommand } from '../snapshot/model.ts';
@@ -41,8 +47,8 @@ export type ClusterPage = {
 };
 
 export type PageFacts = {
-  readonly seen: SeenCluster;
-  readonly events: SeenCauses['events'];
+  readonly observed: ObservedCluster;
+  readonly events: ObservedCauses['events'];
   readonly explanation: ClusterExplanation;
   readonly issued: Read<readonly IssuedCertificate[]>;
   readonly memory: Memory;
@@ -58,18 +64,22 @@ const sizesIn = (snapshots: SnapshotList | undefined, { sizes }: Memory): Databa
     ...sizes,
   ].sort((a, b) => Date.parse(a.at) - Date.parse(b.at));
 
-const forBackups = ({ name, claim }: SeenCluster, snapshots: SnapshotList | undefined, kubectl: Kubectl): Action[] => {
+const forBackups = (
+  { name, etcdCluster }: ObservedCluster,
+  snapshots: SnapshotList | undefined,
+  kubectl: Kubectl,
+): Action[] => {
   if (snapshots === undefined) return [];
   const good = snapshots.items.find(isGood);
   if (good === undefined)
-    return [{ purpose: 'take a snapshot now', command: kubectl(takeCommand(name, ifKnown(claim))) }];
+    return [{ purpose: 'take a snapshot now', command: kubectl(takeCommand(name, ifKnown(etcdCluster))) }];
   return good.proof === undefined
     ? [{ purpose: 'prove that it can be restored', command: kubectl(`etcd snapshot prove ${good.name}`) }]
     : [];
 };
 
 /** Reads the EtcdMembers, because a policy may have set the size. Those of the Go operator have no template. */
-const volumeLimitBelow = ({ members }: SeenCluster, quotaBytes: number | undefined): number | undefined => {
+const volumeLimitBelow = ({ members }: ObservedCluster, quotaBytes: number | undefined): number | undefined => {
   const limits = (ifKnown(members) ?? []).flatMap(({ spec: { volumeClaimTemplate, template } }) => {
     const size =
       volumeClaimTemplate?.spec.resources?.requests?.storage ??
@@ -82,28 +92,28 @@ const volumeLimitBelow = ({ members }: SeenCluster, quotaBytes: number | undefin
 };
 
 export const clusterPage = (facts: PageFacts, kubectl: Kubectl): ClusterPage => {
-  const { seen, events, explanation, issued, memory, unmeasured } = facts;
-  const { name, namespace, now } = seen;
-  const items = ifKnown(seen.snapshots);
+  const { observed, events, explanation, issued, memory, unmeasured } = facts;
+  const { name, namespace, now } = observed;
+  const items = ifKnown(observed.snapshots);
   const snapshots = items === undefined ? undefined : snapshotList(items, namespace, name, now);
-  const timeline = timelineOf(seen, events, 0);
-  const certificates = certificatesOf(seen, issued);
+  const timeline = timelineOf(observed, events, 0);
+  const certificates = certificatesOf(observed, issued);
   const measures = measuresOf(memory);
   const quotas = measures.flatMap(({ quotaBytes }) => quotaBytes ?? []);
   // While members restart with another quota, the smallest one is reached first.
   const quotaBytes = quotas.length === 0 ? undefined : Math.min(...quotas);
   const missing = [...explanation.notShown, ...timeline.notShown, ...certificates.notShown, ...unmeasured];
   return {
-    status: statusOf(seen),
+    status: statusOf(observed),
     explanation,
     timeline,
     certificates,
     ...present({ snapshots }),
-    backupActions: forBackups(seen, snapshots, kubectl),
+    backupActions: forBackups(observed, snapshots, kubectl),
     measures,
     database: {
       sizes: sizesIn(snapshots, memory),
-      ...present({ quotaBytes, volumeLimitBytes: volumeLimitBelow(seen, quotaBytes) }),
+      ...present({ quotaBytes, volumeLimitBytes: volumeLimitBelow(observed, quotaBytes) }),
     },
     notShown: [...new Map(missing.map((one) => [one.what, one])).values()],
   };

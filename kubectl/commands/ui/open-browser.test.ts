@@ -21,16 +21,20 @@ it('tells the browser the address in a file, since all users can see the argumen
     }
     await rm(home, { recursive: true });
   });
-  const seen = join(home, 'seen');
-  await writeFile(join(home, 'xdg-open'), `#!/bin/sh\necho "$@" >${seen}.part && mv ${seen}.part ${seen}\n`, {
-    mode: 0o700,
-  });
+  const observed = join(home, 'seen');
+  await writeFile(
+    join(home, 'xdg-open'),
+    `#!/bin/sh\necho "$@" >${observed}.part && mv ${observed}.part ${observed}\n`,
+    {
+      mode: 0o700,
+    },
+  );
   Object.assign(process.env, { HOME: home, PATH: `${home}:${PATH}`, DISPLAY: ':0' });
   const ended = new AbortController();
   assert.ok(await openBrowser(ADDRESS, ended.signal));
-  while (!existsSync(seen)) await pause(10);
+  while (!existsSync(observed)) await pause(10);
 
-  const file = (await readFile(seen, 'utf8')).trim();
+  const file = (await readFile(observed, 'utf8')).trim();
   assert.doesNotMatch(file, /geheim/);
   assert.match(await readFile(file, 'utf8'), new RegExp(ADDRESS));
   assert.equal((await stat(dirname(file))).mode & 0o077, 0, 'other users cannot read it');

@@ -1,6 +1,6 @@
 /** `kubectl etcd version`: prints the plugin and operator versions, and warns if they do not match. */
 import release from '../../../package.json' with { type: 'json' };
-import { isFault, resources } from '../../../runtime/ports/kube.ts';
+import { isKubeError, resources } from '../../../runtime/ports/kube.ts';
 import { RUNTIME_LABEL, SYSTEM_NAMESPACE } from '../../advice/actions.ts';
 import { type Command, reporting } from '../../cli/command.ts';
 import { OUTPUT_VERSION } from '../../cluster/status.ts';
@@ -20,18 +20,18 @@ export const version: Command = {
   summary: 'Print the plugin and operator versions',
   options: [{ flags: '--client', what: 'Print only the plugin version, without contacting the API server' }],
   run: reporting<Versions>({
-    report: async (around, { options }) => {
+    report: async (ctx, { options }) => {
       const own = { apiVersion: OUTPUT_VERSION, kind: 'Versions', client: `v${release.version}` } as const;
       if (options.client === true) return own;
-      const { kube, deadlineMs } = await around.connect();
-      const query = { namespace: SYSTEM_NAMESPACE, labelSelector: RUNTIME_LABEL, signal: around.signal, deadlineMs };
+      const { kube, deadlineMs } = await ctx.connect();
+      const query = { namespace: SYSTEM_NAMESPACE, labelSelector: RUNTIME_LABEL, signal: ctx.signal, deadlineMs };
       try {
         const { items } = await kube.list(resources.pods, query);
         const images = items.flatMap(({ spec }) => spec?.containers.slice(0, 1).map(({ image = '' }) => image) ?? []);
         if (images.length === 0) return { ...own, notShown: `namespace ${SYSTEM_NAMESPACE} has no operator Pod` };
         return { ...own, runtime: [...new Set(images.map(tagOf))] };
       } catch (error) {
-        if (!isFault(error, 'Forbidden')) throw error;
+        if (!isKubeError(error, 'Forbidden')) throw error;
         return { ...own, notShown: `you lack permission to list pods in namespace ${SYSTEM_NAMESPACE}` };
       }
     },

@@ -16,14 +16,14 @@ const DOWNGRADE_ENABLED = 1;
 const DOWNGRADE_TARGET = 2;
 
 /** A cluster has nine members at most, and one more while it replaces one. Members of another operator may be listed too. */
-const MOST_MEMBERS = 50;
-const MOST_URLS = 20;
+const MAX_MEMBERS = 50;
+const MAX_URLS = 20;
 /** Twice the length of the longest DNS name. */
-const LONGEST_URL = 512;
-const LONGEST_NAME = 253;
-export const LONGEST_VERSION = 50;
+const MAX_URL_LENGTH = 512;
+const MAX_NAME_LENGTH = 253;
+export const MAX_VERSION_LENGTH = 50;
 /** etcd's messages about alarms have fewer than a hundred characters. */
-const LONGEST_ERROR = 300;
+const MAX_ERROR_LENGTH = 300;
 
 /** IDs of members and clusters are unsigned 64-bit numbers, and etcd3 returns them in decimal. */
 export const hex = (decimal: string): string => BigInt(decimal).toString(16);
@@ -35,19 +35,19 @@ export const amount = (decimal: string): bigint => {
   return value;
 };
 
-const version = (text: string): string => plainText(text, LONGEST_VERSION);
+const version = (text: string): string => plainText(text, MAX_VERSION_LENGTH);
 
 /** Never shortened: the runtime may write a URL back to etcd as it is. */
 const checkedURLs = (urls: readonly string[]): readonly string[] => {
-  if (urls.length > MOST_URLS) throw new RangeError(`a member with ${urls.length} URLs`);
-  const odd = urls.find((url) => plainText(url, LONGEST_URL) !== url);
+  if (urls.length > MAX_URLS) throw new RangeError(`a member with ${urls.length} URLs`);
+  const odd = urls.find((url) => plainText(url, MAX_URL_LENGTH) !== url);
   if (odd !== undefined) throw new RangeError(`a member with the URL ${plainText(odd, 100)}`);
   return urls;
 };
 
 const toMember = (member: IMember): EtcdMember => ({
   id: hex(member.ID),
-  name: plainText(member.name, LONGEST_NAME),
+  name: plainText(member.name, MAX_NAME_LENGTH),
   peerURLs: checkedURLs(member.peerURLs),
   clientURLs: checkedURLs(member.clientURLs),
   isLearner: member.isLearner,
@@ -55,7 +55,7 @@ const toMember = (member: IMember): EtcdMember => ({
 
 export const toMembership = (answer: { header: IResponseHeader; members: IMember[] }): EtcdMembership => {
   const { header, members } = answer;
-  if (members.length > MOST_MEMBERS) throw new RangeError(`a list of ${members.length} members`);
+  if (members.length > MAX_MEMBERS) throw new RangeError(`a list of ${members.length} members`);
   return {
     clusterId: hex(header.cluster_id),
     members: members.map(toMember).toSorted((a, b) => (a.id.padStart(16, '0') < b.id.padStart(16, '0') ? -1 : 1)),
@@ -81,6 +81,6 @@ export const toStatus = (answer: IStatusResponse, fields: MessageFields): EtcdMe
     raftTerm: amount(answer.raftTerm),
     isLearner: answer.isLearner,
     revision: amount(answer.header.revision),
-    errors: answer.errors.map((error) => plainText(error, LONGEST_ERROR)),
+    errors: answer.errors.map((error) => plainText(error, MAX_ERROR_LENGTH)),
   };
 };

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { createServer, type RequestListener } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { describe, test } from 'node:test';
-import { EtcdFault, type EtcdFaultReason } from '../../ports/etcd.ts';
+import { EtcdError, type EtcdErrorReason } from '../../ports/etcd.ts';
 import { createEtcdHealthProbe } from './health-probe.ts';
 import { readEtcdMetrics } from './metrics-text.ts';
 
@@ -24,9 +24,9 @@ const serving = async (listener: RequestListener, host = '127.0.0.1') => {
 /** For an answer that comes at once, unless the machine is busy. */
 const PATIENT = { deadlineMs: 20_000 };
 
-const refuses = async (call: Promise<unknown>, reason: EtcdFaultReason): Promise<void> => {
+const refuses = async (call: Promise<unknown>, reason: EtcdErrorReason): Promise<void> => {
   await assert.rejects(call, (fault) => {
-    assert.ok(fault instanceof EtcdFault);
+    assert.ok(fault instanceof EtcdError);
     assert.equal(fault.reason, reason, fault.message);
     assert.equal(fault.mayHaveHappened, false);
     return true;

@@ -1,14 +1,14 @@
 import { plainText } from '../../../api/plain-text.ts';
-import { type EtcdCall, EtcdFault, type EtcdHealthProbe, type EtcdProbe } from '../../ports/etcd.ts';
+import { type EtcdCall, EtcdError, type EtcdHealthProbe, type EtcdProbe } from '../../ports/etcd.ts';
 import { AnswerTooLong, type ShortAnswer, shortAnswer } from '../short-answer.ts';
 import { readEtcdMetrics } from './metrics-text.ts';
 
 const READ_MS = 2_000;
 /** The /metrics of an idle member have 170 kB. A much longer answer is not from etcd, and must not fill the memory. */
-const MOST_METRICS_BYTES = 1024 * 1024;
+const MAX_METRICS_BYTES = 1024 * 1024;
 /** A line for each check of etcd. */
-const MOST_HEALTH_BYTES = 16 * 1024;
-const LONGEST_REMARK = 512;
+const MAX_HEALTH_BYTES = 16 * 1024;
+const MAX_REMARK_LENGTH = 512;
 
 const ask = async (
   operation: 'livez' | 'readyz' | 'metrics',
@@ -19,8 +19,8 @@ const ask = async (
   const deadlineMs = call?.deadlineMs ?? READ_MS;
   const deadline = AbortSignal.timeout(deadlineMs);
   const signal = call?.signal === undefined ? deadline : AbortSignal.any([call.signal, deadline]);
-  const fault = (reason: EtcdFault['reason'], detail: string, cause: unknown) =>
-    new EtcdFault({ reason, operation, url, detail, mayHaveHappened: false, cause });
+  const fault = (reason: EtcdError['reason'], detail: string, cause: unknown) =>
+    new EtcdError({ reason, operation, url, detail, mayHaveHappened: false, cause });
   try {
     return await shortAnswer(new URL(`/${operation}`, url), mostBytes, signal);
   } catch (cause) {
@@ -32,12 +32,12 @@ const ask = async (
 };
 
 const probe = async (operation: 'livez' | 'readyz', url: string, call: EtcdCall | undefined): Promise<EtcdProbe> => {
-  const { status, body } = await ask(operation, url, MOST_HEALTH_BYTES, call);
+  const { status, body } = await ask(operation, url, MAX_HEALTH_BYTES, call);
   if (status === 200) return { ok: true };
   const text = body.toString('utf8');
   // etcd lists each check on a line: [+] passed, [-] failed.
   const failed = text.split('\n').filter((line) => line.startsWith('[-]'));
-  return { ok: false, why: plainText(`${status} ${failed.length > 0 ? failed.join('; ') : text}`, LONGEST_REMARK) };
+  return { ok: false, why: plainText(`${status} ${failed.length > 0 ? failed.join('; ') : text}`, MAX_REMARK_LENGTH) };
 };
 
 /** Reads the plain HTTP port of members. It opens a new connection for each question. */
@@ -45,9 +45,9 @@ export const createEtcdHealthProbe = (): EtcdHealthProbe => ({
   livez: (url, call) => probe('livez', url, call),
   readyz: (url, call) => probe('readyz', url, call),
   metrics: async (url, call) => {
-    const { status, body } = await ask('metrics', url, MOST_METRICS_BYTES, call);
-    const broken = (detail: string): EtcdFault =>
-      new EtcdFault({ reason: 'BrokenAnswer', operation: 'metrics', url, detail, mayHaveHappened: false });
+    const { status, body } = await ask('metrics', url, MAX_METRICS_BYTES, call);
+    const broken = (detail: string): EtcdError =>
+      new EtcdError({ reason: 'BrokenAnswer', operation: 'metrics', url, detail, mayHaveHappened: false });
     if (status !== 200) throw broken(`status ${status}: ${plainText(body.toString('utf8', 0, 1_000), 200)}`);
     try {
       return readEtcdMetrics(body.toString('latin1'));

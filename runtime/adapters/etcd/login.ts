@@ -4,7 +4,7 @@
  */
 
 import type { EtcdAuth, EtcdEndpoint } from '../../ports/etcd.ts';
-import { meaningOf } from './faults.ts';
+import { meaningOf } from './errors.ts';
 import { GrpcError, Wire } from './wire.ts';
 
 const AUTHENTICATE_MS = 5_000;

@@ -9,7 +9,7 @@ import { after, before, describe, test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { freePorts } from '../../../test/free-ports.ts';
-import type { EtcdFaultReason } from '../../ports/etcd.ts';
+import type { EtcdErrorReason } from '../../ports/etcd.ts';
 import { createEtcdClients } from './clients.ts';
 import { createMemberClient } from './member-client.ts';
 import { faultOf, frame, header, type Reply, Stub, tokenAnswer } from './stub-member.fixture.ts';
@@ -39,7 +39,7 @@ describe('a membership change', () => {
   const badDays: readonly (readonly [
     string,
     (stream: http2.ServerHttp2Stream) => Reply | undefined,
-    EtcdFaultReason,
+    EtcdErrorReason,
   ])[] = [
     ['the server is stopping', () => ({ grpcStatus: 14, message: 'etcdserver: server stopped' }), 'Unavailable'],
     [
@@ -281,12 +281,12 @@ describe('a snapshot', () => {
       stream.write(piece(10, Buffer.alloc(10)));
       stream.end(piece(0, Buffer.alloc(10)));
     });
-    let seen = 0;
+    let observed = 0;
     for await (const _ of client.snapshot({ deadlineMs: 100 })) {
-      seen += 1;
+      observed += 1;
       await delay(150);
     }
-    assert.equal(seen, 2);
+    assert.equal(observed, 2);
     client.close();
   });
 
@@ -326,16 +326,16 @@ describe('a snapshot', () => {
       };
       send();
     });
-    let seen = 0;
+    let observed = 0;
     for await (const { blob } of client.snapshot()) {
-      seen += 1;
+      observed += 1;
       assert.equal(blob.length, size);
-      if (seen === 1) {
+      if (observed === 1) {
         await delay(200);
         assert.ok(sent < 64, `${sent} of ${pieces} pieces were sent to a reader that took one`);
       }
     }
-    assert.equal(seen, pieces);
+    assert.equal(observed, pieces);
     client.close();
   });
 

@@ -18,11 +18,11 @@ import {
   type EtcdAlarm,
   type EtcdCall,
   type EtcdEndpoint,
-  EtcdFault,
+  EtcdError,
   type EtcdMemberClient,
   type EtcdSnapshotChunk,
 } from '../../ports/etcd.ts';
-import { amount, hex, LONGEST_VERSION, toMembership, toStatus } from './answers.ts';
+import { amount, hex, MAX_VERSION_LENGTH, toMembership, toStatus } from './answers.ts';
 import { Login } from './login.ts';
 import type { MessageFields } from './message-fields.ts';
 import { type Method, type Operation, requestStream, type Session, sendRequest } from './request.ts';
@@ -91,7 +91,7 @@ export const createMemberClient = (endpoint: EtcdEndpoint, options: MemberClient
 
   const toDecimal = (operation: Operation, id: string): string => {
     if (/^[0-9a-f]{1,16}$/.test(id)) return BigInt(`0x${id}`).toString();
-    throw new EtcdFault({
+    throw new EtcdError({
       reason: 'InvalidRequest',
       operation: operation.name,
       url,
@@ -154,7 +154,7 @@ export const createMemberClient = (endpoint: EtcdEndpoint, options: MemberClient
         return await ask(operation, ['Auth', 'UserGet'], { name: 'root' }, () => 'onForRoot' as const);
       } catch (failure) {
         // etcd refuses these requests only if authentication is on and the client is not root.
-        if (failure instanceof EtcdFault && ['AuthRequired', 'PermissionDenied'].includes(failure.reason)) {
+        if (failure instanceof EtcdError && ['AuthRequired', 'PermissionDenied'].includes(failure.reason)) {
           return 'onForOthers';
         }
         throw failure;
@@ -253,7 +253,7 @@ export const createMemberClient = (endpoint: EtcdEndpoint, options: MemberClient
         { ...change('downgrade', call), writes: action !== 'validate' },
         ['Maintenance', 'Downgrade'],
         { action: DOWNGRADE[action], version: target },
-        (answer: IDowngradeResponse) => plainText(answer.version, LONGEST_VERSION),
+        (answer: IDowngradeResponse) => plainText(answer.version, MAX_VERSION_LENGTH),
       ),
 
     snapshot: (call) =>

@@ -20,11 +20,11 @@ export type MessageFields = {
  * More fields than an honest answer has, with hundreds of alarms. An empty member takes two bytes of an answer, but an object of
  * several hundred bytes once it is decoded.
  */
-const MOST_FIELDS = 1_000;
+const MAX_FIELDS = 1_000;
 
 /**
  * Reads numbers as unsigned 64 bits. Of a repeated field it keeps the last value. Throws a RangeError if the bytes are no message,
- * or have more than {@link MOST_FIELDS}.
+ * or have more than {@link MAX_FIELDS}.
  */
 export const messageFields = (message: Uint8Array): MessageFields => {
   const numbers = new Map<number, bigint>();
@@ -53,7 +53,7 @@ export const messageFields = (message: Uint8Array): MessageFields => {
 
   while (at < message.length) {
     count += 1;
-    if (count > MOST_FIELDS) throw new RangeError(`the message has more than ${MOST_FIELDS} fields`);
+    if (count > MAX_FIELDS) throw new RangeError(`the message has more than ${MAX_FIELDS} fields`);
     const tag = varint();
     const field = Number(tag >> 3n);
     const kind = Number(tag & 7n);

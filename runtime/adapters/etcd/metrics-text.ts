@@ -5,10 +5,10 @@
 import type { EtcdMetrics } from '../../ports/etcd.ts';
 
 /** No line that is read here has a tenth of this. A longer one is skipped. */
-const LONGEST_LINE = 1_000;
+const MAX_LINE_LENGTH = 1_000;
 
 /** A member has 450 metrics of etcd, and a few for each other member. To read a MiB of short lines took 50 ms. */
-const MOST_METRICS = 5_000;
+const MAX_METRICS = 5_000;
 
 const VALUES = [
   'etcd_server_has_leader',
@@ -62,10 +62,10 @@ const samplesIn = (text: string): ReadonlyMap<Name, string> => {
   let count = 0;
   for (let at = text.startsWith(PREFIX) ? 0 : nextLine(text, 0); at < text.length; at = nextLine(text, at)) {
     count += 1;
-    if (count > MOST_METRICS) throw new RangeError(`the answer has more than ${MOST_METRICS} metrics`);
+    if (count > MAX_METRICS) throw new RangeError(`the answer has more than ${MAX_METRICS} metrics`);
     const newline = text.indexOf('\n', at);
     const end = newline < 0 ? text.length : newline;
-    const sample = end - at > LONGEST_LINE ? undefined : sampleOf(text.slice(at, end));
+    const sample = end - at > MAX_LINE_LENGTH ? undefined : sampleOf(text.slice(at, end));
     if (sample === undefined || found.has(sample.name)) continue;
     const label = sample.name in LABELS ? LABELS[sample.name as keyof typeof LABELS] : undefined;
     // After a change of version, the metric also has a line with the old label and the value 0. Only the line with 1 counts.

@@ -3,8 +3,8 @@
  * up, and when the client is closed. Each failure becomes an EtcdFault.
  */
 
-import { EtcdFault } from '../../ports/etcd.ts';
-import { meaningOf, tlsCause } from './faults.ts';
+import { EtcdError } from '../../ports/etcd.ts';
+import { meaningOf, tlsCause } from './errors.ts';
 import type { Login, Token } from './login.ts';
 import type { MessageFields } from './message-fields.ts';
 import type { SharedWire } from './shared-wire.ts';
@@ -138,7 +138,7 @@ class Call {
     const { url, closed, sharedWire } = session;
     const { name, deadlineMs, signal } = operation;
     const refuse = (reason: 'Closed' | 'Cancelled', detail: string) =>
-      new EtcdFault({ reason, operation: name, url, detail, mayHaveHappened: false });
+      new EtcdError({ reason, operation: name, url, detail, mayHaveHappened: false });
     if (closed.aborted) throw refuse('Closed', 'the client was closed before this call');
     if (signal?.aborted === true) throw refuse('Cancelled', 'the caller gave up before the request was sent');
     this.#session = session;
@@ -174,7 +174,7 @@ class Call {
     }
   }
 
-  failed(cause: unknown): EtcdFault {
+  failed(cause: unknown): EtcdError {
     const fault = faultOf(this.#session, this.#operation, cause, this.deadline);
     this.#broken = ['Unreachable', 'TlsRefused', 'Timeout'].includes(fault.reason);
     return fault;
@@ -187,11 +187,11 @@ class Call {
 }
 
 /** What the failure of a request that was begun means to the caller. */
-const faultOf = ({ url, closed }: Session, operation: Operation, cause: unknown, deadline: Date): EtcdFault => {
-  if (cause instanceof EtcdFault) return cause;
+const faultOf = ({ url, closed }: Session, operation: Operation, cause: unknown, deadline: Date): EtcdError => {
+  if (cause instanceof EtcdError) return cause;
   const { name, writes, signal } = operation;
-  const make = (reason: EtcdFault['reason'], detail: string, mayHaveHappened: boolean) =>
-    new EtcdFault({ reason, operation: name, url, detail, mayHaveHappened: writes && mayHaveHappened, cause });
+  const make = (reason: EtcdError['reason'], detail: string, mayHaveHappened: boolean) =>
+    new EtcdError({ reason, operation: name, url, detail, mayHaveHappened: writes && mayHaveHappened, cause });
 
   if (closed.aborted) return make('Closed', 'the client was closed', true);
   if (signal?.aborted === true) return make('Cancelled', 'the caller gave up', true);

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { EventEmitter, once } from 'node:events';
 import http2 from 'node:http2';
 import type { AddressInfo, Server, Socket } from 'node:net';
-import { EtcdFault } from '../../ports/etcd.ts';
+import { EtcdError } from '../../ports/etcd.ts';
 
 /** One gRPC request that the stub has received. */
 export type Request = { readonly path: string; readonly token: string | undefined };
@@ -97,11 +97,11 @@ export const header = Buffer.from([0x0a, 0x06, 0x08, 0xbc, 0x15, 0x10, 0xef, 0x1
 export const tokenAnswer = (token: string): Buffer =>
   Buffer.concat([header, Buffer.from([0x12, token.length]), Buffer.from(token)]);
 
-export const faultOf = async (call: Promise<unknown>): Promise<EtcdFault> => {
+export const faultOf = async (call: Promise<unknown>): Promise<EtcdError> => {
   const failure = await call.then(
     () => assert.fail('the call went well'),
     (cause: unknown) => cause,
   );
-  assert.ok(failure instanceof EtcdFault, String(failure));
+  assert.ok(failure instanceof EtcdError, String(failure));
   return failure;
 };

@@ -20,7 +20,7 @@ import { Etcd3 } from 'etcd3';
 import { plainText } from '../../../api/plain-text.ts';
 import type { EtcdEndpoint, EtcdTls } from '../../ports/etcd.ts';
 import { contextOptions } from '../tls-context.ts';
-import type { GrpcFailure } from './faults.ts';
+import type { GrpcFailure } from './errors.ts';
 import { type MessageFields, messageFields } from './message-fields.ts';
 
 export type ServiceName = 'KV' | 'Cluster' | 'Maintenance' | 'Auth';
@@ -48,7 +48,7 @@ const channelOptions = {
  * The largest answer to a question about members, users or alarms. Fifty members with the longest possible names need a fifth of
  * this. Only answers about keys and pieces of snapshots may be larger.
  */
-const MOST_BYTES = 256 * 1024;
+const MAX_BYTES = 256 * 1024;
 
 const onceOnly = { global: passThrough(), host: () => passThrough() };
 
@@ -107,8 +107,8 @@ export class Wire extends Etcd3 {
             path,
             requestSerialize,
             (bytes: Buffer) => {
-              if (service !== 'KV' && bytes.length > MOST_BYTES) {
-                throw new RangeError(`the answer has ${bytes.length} bytes, and at most ${MOST_BYTES} are read`);
+              if (service !== 'KV' && bytes.length > MAX_BYTES) {
+                throw new RangeError(`the answer has ${bytes.length} bytes, and at most ${MAX_BYTES} are read`);
               }
               // Before the answer is decoded, because this refuses one that would become too many objects.
               const fields = messageFields(bytes);
@@ -148,7 +148,7 @@ export class Wire extends Etcd3 {
 export type Sent = { cancel(): void };
 
 /** etcd's own sentences are much shorter. The text may be a stranger's, and is part of logs. */
-const LONGEST_DETAILS = 1_000;
+const MAX_DETAILS_LENGTH = 1_000;
 
 /** A gRPC failure that etcd3 leaves as it is. etcd3 would replace a plain Error by another one without the code. */
 export class GrpcError extends Error {
@@ -156,7 +156,7 @@ export class GrpcError extends Error {
   readonly details: string;
   constructor({ code, details }: GrpcFailure) {
     // grpc-js ends its text with this label, also if nothing follows it.
-    const words = plainText(details.replace(/\.? Resolution note: *$/, ''), LONGEST_DETAILS);
+    const words = plainText(details.replace(/\.? Resolution note: *$/, ''), MAX_DETAILS_LENGTH);
     super(words);
     this.code = code;
     this.details = words;

@@ -10,8 +10,8 @@ import {
   type SnapshotStore,
   type StoreCall,
   type StoredObject,
-  StoreFault,
-  type StoreFaultReason,
+  StoreError,
+  type StoreErrorReason,
 } from '../../ports/snapshot-store.ts';
 import { inPieces } from '../in-pieces.ts';
 
@@ -22,7 +22,7 @@ const WRITE_BYTES = 1024 * 1024;
 const OWNER = '.owner';
 const PART = '.part';
 
-const reasons: Record<string, StoreFaultReason> = {
+const reasons: Record<string, StoreErrorReason> = {
   ENOENT: 'NotFound',
   EACCES: 'AccessDenied',
   EPERM: 'AccessDenied',
@@ -35,10 +35,10 @@ const reasons: Record<string, StoreFaultReason> = {
 };
 
 const faultOf = (error: unknown, doing: string): unknown => {
-  if (error instanceof StoreFault) return error;
+  if (error instanceof StoreError) return error;
   const code = error instanceof Error && 'code' in error && typeof error.code === 'string' ? error.code : undefined;
   if (code === undefined) return error;
-  return new StoreFault(reasons[code] ?? 'Refused', doing, (error as Error).message, error);
+  return new StoreError(reasons[code] ?? 'Refused', doing, (error as Error).message, error);
 };
 
 const inTime = async <T>(doing: string, work: () => Promise<T>): Promise<T> => {
@@ -59,7 +59,7 @@ export const createFileStore = ({ root, name }: { readonly root: string; readonl
   const place = (key: string): string => {
     const path = join(root, key);
     if (relative(root, path).startsWith('..'))
-      throw new StoreFault('Refused', `use ${key}`, 'the path leads outside the volume');
+      throw new StoreError('Refused', `use ${key}`, 'the path leads outside the volume');
     return path;
   };
 
@@ -133,7 +133,7 @@ export const createFileStore = ({ root, name }: { readonly root: string; readonl
     const doing = `read ${key}`;
     const path = place(key);
     if ((await inTime(doing, () => fileAt(path))) === undefined) {
-      throw new StoreFault('NotFound', doing, 'there is no such file');
+      throw new StoreError('NotFound', doing, 'there is no such file');
     }
     const file = await inTime(doing, () => open(path, 'r'));
     try {
@@ -165,11 +165,11 @@ export const createFileStore = ({ root, name }: { readonly root: string; readonl
         const path = place(key);
         const folder = dirname(path);
         if ((await infoOf(root)) === undefined)
-          throw new StoreFault('BucketMissing', `store ${key}`, `${root} is not mounted`);
+          throw new StoreError('BucketMissing', `store ${key}`, `${root} is not mounted`);
         await makeFolder(folder);
         const stored = await find(key);
         if (stored !== undefined && stored.owner !== owner) {
-          throw new StoreFault('TakenByOther', `store ${key}`, `it belongs to ${stored.owner ?? 'an unknown owner'}`);
+          throw new StoreError('TakenByOther', `store ${key}`, `it belongs to ${stored.owner ?? 'an unknown owner'}`);
         }
         const part = `${path}.${owner}${PART}`;
         try {

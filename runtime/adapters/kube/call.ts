@@ -1,9 +1,9 @@
 /** Describes one call to the API server: its path, its name in messages, and which fault an answer to it becomes. */
 import type { Status } from 'kubernetes-types/meta/v1.js';
 import {
-  KubeFault,
-  type KubeFaultDetail,
-  type KubeFaultReason,
+  KubeError,
+  type KubeErrorDetail,
+  type KubeErrorReason,
   type KubeObject,
   type Resource,
   type Stored,
@@ -46,16 +46,16 @@ const nameOf = (call: Call): string => {
   return where === '' ? `${call.verb} ${kindOf(call)}` : `${call.verb} ${kindOf(call)} ${where}`;
 };
 
-export const faultOf = (call: Call, reason: KubeFaultReason, words: string, detail?: KubeFaultDetail): KubeFault =>
-  new KubeFault(reason, `${nameOf(call)}: ${reason}: ${words}`, detail);
+export const faultOf = (call: Call, reason: KubeErrorReason, words: string, detail?: KubeErrorDetail): KubeError =>
+  new KubeError(reason, `${nameOf(call)}: ${reason}: ${words}`, detail);
 
-export const cancelled = (call: Call): KubeFault =>
-  new KubeFault('Cancelled', `${nameOf(call)}: Cancelled by the caller`);
+export const cancelled = (call: Call): KubeError =>
+  new KubeError('Cancelled', `${nameOf(call)}: Cancelled by the caller`);
 
 /** For errors of Node.js and of the credentials. A KubeFault stays itself. */
-export const faultFrom = (call: Call, error: unknown): KubeFault => KubeFault.from(error, nameOf(call));
+export const faultFrom = (call: Call, error: unknown): KubeError => KubeError.from(error, nameOf(call));
 
-const reasonByStatus: Record<number, KubeFaultReason> = {
+const reasonByStatus: Record<number, KubeErrorReason> = {
   400: 'BadRequest',
   401: 'Unauthorized',
   403: 'Forbidden',
@@ -72,7 +72,7 @@ const reasonByStatus: Record<number, KubeFaultReason> = {
   504: 'Timeout',
 };
 
-const reasonOf = (status: number, { reason, details }: Status): KubeFaultReason => {
+const reasonOf = (status: number, { reason, details }: Status): KubeErrorReason => {
   const isCause = (word: string): boolean => details?.causes?.some((cause) => cause.reason === word) === true;
   if (status === 409 && reason === 'AlreadyExists') return 'AlreadyExists';
   if (status === 409 && isCause('FieldManagerConflict')) return 'FieldConflict';
@@ -84,13 +84,13 @@ const reasonOf = (status: number, { reason, details }: Status): KubeFaultReason 
 };
 
 /** `body` is the parsed answer, or undefined if it was not JSON. */
-export const faultOfStatus = (call: Call, status: number, body: unknown, retryAfterMs?: number): KubeFault => {
+export const faultOfStatus = (call: Call, status: number, body: unknown, retryAfterMs?: number): KubeError => {
   const said = (typeof body === 'object' && body !== null ? body : {}) as Status;
   const reason = reasonOf(status, said);
   // The server's message quotes the value that it refuses. In a Secret that may be a password.
   const words = call.resource.plural === 'secrets' ? '' : (said.message ?? '').replaceAll(/\s+/g, ' ').slice(0, 500);
   const wish = said.details?.retryAfterSeconds;
-  return new KubeFault(reason, `${nameOf(call)}: ${reason} (${status})${words === '' ? '' : `: ${words}`}`, {
+  return new KubeError(reason, `${nameOf(call)}: ${reason} (${status})${words === '' ? '' : `: ${words}`}`, {
     status,
     retryAfterMs: retryAfterMs ?? (wish === undefined ? undefined : wish * 1000),
   });

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { afterEach, describe, test } from 'node:test';
 import { fakeClock } from '../../../test/fakes/fake-clock.ts';
 import { startFakeKube } from '../../../test/fakes/fake-kube.ts';
-import { KubeFault, resources } from '../../ports/kube.ts';
+import { KubeError, resources } from '../../ports/kube.ts';
 import { createEventRecorder } from './events.ts';
 
 const about = {
@@ -28,7 +28,7 @@ describe('the event recorder', () => {
       component: 'etcd-operator',
       instance: 'runtime-0',
       clock,
-      onDropped: (why) => dropped.push(why instanceof KubeFault ? why.reason : why),
+      onDropped: (why) => dropped.push(why instanceof KubeError ? why.reason : why),
     });
     return { fake, clock, events, dropped, list: () => fake.state.list(resources.events) };
   };

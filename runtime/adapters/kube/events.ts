@@ -9,10 +9,10 @@ import { present } from '../../../api/present.ts';
 import type { Clock } from '../../ports/clock.ts';
 import {
   type EventNote,
-  isFault,
+  isKubeError,
   type Kube,
+  KubeError,
   type KubeEvents,
-  KubeFault,
   type KubeObject,
   resources,
 } from '../../ports/kube.ts';
@@ -25,7 +25,7 @@ export type EventRecorderOptions = {
   /** The process that writes them: the name of its Pod. */
   instance: string;
   /** Called for each Event that was not written: because of the limit, a full queue, or the API server's answer. */
-  onDropped?: ((why: 'limited' | 'full' | KubeFault) => void) | undefined;
+  onDropped?: ((why: 'limited' | 'full' | KubeError) => void) | undefined;
   clock?: Clock | undefined;
 };
 
@@ -39,11 +39,11 @@ const REPEAT_MS = 60_000;
 /** Different Events that one object may have at once, as in client-go. After that it gets one more every half minute. */
 const BURST = 25;
 const REFILL_MS = 30_000;
-const LARGEST_QUEUE = 200;
-const LARGEST_MEMORY = 2000;
+const MAX_QUEUE = 200;
+const MAX_MEMORY = 2000;
 /** The API server deletes Events after an hour. If a repeat comes after this shorter time, it becomes a new Event. */
 const FORGET_MS = 3_000_000;
-const LONGEST_MESSAGE = 1024;
+const MAX_MESSAGE_LENGTH = 1024;
 
 type Remembered = {
   name: string;
@@ -58,7 +58,7 @@ type Remembered = {
 
 /** Removes the oldest entry of a full map, which would otherwise keep an entry for every object that ever existed. */
 const bound = <V>(map: Map<string, V>): void => {
-  if (map.size <= LARGEST_MEMORY) return;
+  if (map.size <= MAX_MEMORY) return;
   for (const oldest of map.keys()) {
     map.delete(oldest);
     return;
@@ -68,7 +68,7 @@ const bound = <V>(map: Map<string, V>): void => {
 export const createEventRecorder = (options: EventRecorderOptions): EventRecorder => {
   const { kube, component, instance } = options;
   const clock = options.clock ?? systemClock;
-  const dropped = (why: 'limited' | 'full' | KubeFault): void => options.onDropped?.(why);
+  const dropped = (why: 'limited' | 'full' | KubeError): void => options.onDropped?.(why);
   const remembered = new Map<string, Remembered>();
   const budgets = new Map<string, { tokens: number; at: number }>();
   let pending = 0;
@@ -88,7 +88,7 @@ export const createEventRecorder = (options: EventRecorderOptions): EventRecorde
   };
 
   const later = (write: () => Promise<unknown>): void => {
-    if (pending >= LARGEST_QUEUE) {
+    if (pending >= MAX_QUEUE) {
       dropped('full');
       return;
     }
@@ -97,7 +97,7 @@ export const createEventRecorder = (options: EventRecorderOptions): EventRecorde
       try {
         await write();
       } catch (error) {
-        dropped(KubeFault.from(error, 'write an Event'));
+        dropped(KubeError.from(error, 'write an Event'));
       } finally {
         pending -= 1;
       }
@@ -132,7 +132,7 @@ export const createEventRecorder = (options: EventRecorderOptions): EventRecorde
   const record = (about: KubeObject, note: EventNote): void => {
     const meta = about.metadata;
     const uid = meta?.uid ?? '';
-    const message = note.message.slice(0, LONGEST_MESSAGE);
+    const message = note.message.slice(0, MAX_MESSAGE_LENGTH);
     const key = [uid, note.type, note.reason, note.action ?? '', message].join('\n');
     const known = remembered.get(key);
     if (known !== undefined && clock.elapsed() - known.lastElapsed < FORGET_MS) {
@@ -187,7 +187,7 @@ export const createEventRecorder = (options: EventRecorderOptions): EventRecorde
         // The Event does not exist, so its count cannot be raised. The next one like it must be created.
         remembered.delete(key);
         // The API server accepts no Events in a namespace that is being deleted. That is no failure.
-        if (!isFault(error, 'NamespaceTerminating')) throw error;
+        if (!isKubeError(error, 'NamespaceTerminating')) throw error;
       }
     });
   };

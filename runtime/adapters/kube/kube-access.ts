@@ -6,7 +6,7 @@ import { type AgentOptions, Agent as HttpsAgent } from 'node:https';
 import { isIPv6 } from 'node:net';
 import path from 'node:path';
 import type { Clock } from '../../ports/clock.ts';
-import { KubeFault } from '../../ports/kube.ts';
+import { KubeError } from '../../ports/kube.ts';
 import { systemClock } from '../system-clock.ts';
 import { createSharedConnections, type SharedConnections } from './shared-connections.ts';
 
@@ -92,10 +92,10 @@ const renewing = (
   const renew = async (): Promise<KubeCredentials> => {
     const identity = await read();
     if (identity.agent !== undefined) return { headers: identity.headers, agent: identity.agent };
-    const seen = fingerprint(identity.tls);
-    if (agent === undefined || seen !== certificates) {
+    const observed = fingerprint(identity.tls);
+    if (agent === undefined || observed !== certificates) {
       closeIdle(agent);
-      certificates = seen;
+      certificates = observed;
       agent =
         server.protocol === 'https:'
           ? new HttpsAgent({ ...KEEP_ALIVE, ...TRUST, ...identity.tls })
@@ -110,7 +110,7 @@ const renewing = (
   const bounded = (work: Promise<KubeCredentials>): Promise<KubeCredentials> =>
     new Promise((resolve, reject) => {
       const cancel = clock.after(IDENTITY_DEADLINE_MS, () =>
-        reject(new KubeFault('Timeout', `credentials: Timeout: not read in ${IDENTITY_DEADLINE_MS} ms`)),
+        reject(new KubeError('Timeout', `credentials: Timeout: not read in ${IDENTITY_DEADLINE_MS} ms`)),
       );
       work.then(resolve, reject).finally(cancel);
     });

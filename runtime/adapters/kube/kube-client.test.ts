@@ -10,18 +10,18 @@ import path from 'node:path';
 import { afterEach, describe, test } from 'node:test';
 import { fakeClock } from '../../../test/fakes/fake-clock.ts';
 import { type FakeKube, startFakeKube } from '../../../test/fakes/fake-kube.ts';
-import { KubeFault, type KubeFaultReason, resources } from '../../ports/kube.ts';
+import { KubeError, type KubeErrorReason, resources } from '../../ports/kube.ts';
 import { kubeAccess, kubeconfigAccess, plainAccess, podAccess } from './kube-access.ts';
 import { createKube } from './kube-client.ts';
 import type { KubeRequestSeen } from './request.ts';
 
 const { configmaps, pods } = resources;
 
-const faultOf = async (call: Promise<unknown>): Promise<KubeFault> => {
+const faultOf = async (call: Promise<unknown>): Promise<KubeError> => {
   try {
     await call;
   } catch (error) {
-    assert.ok(error instanceof KubeFault, String(error));
+    assert.ok(error instanceof KubeError, String(error));
     return error;
   }
   return assert.fail('the call succeeded');
@@ -83,7 +83,7 @@ describe('the client', () => {
     [503, 'ServiceUnavailable', 'Unavailable', 'backoff'],
     [504, 'Timeout', 'Timeout', 'backoff'],
     [418, '', 'Unknown', 'backoff'],
-  ] as const satisfies readonly (readonly [number, string, KubeFaultReason, string])[]) {
+  ] as const satisfies readonly (readonly [number, string, KubeErrorReason, string])[]) {
     test(`turns ${status} ${reason} into ${expected}, with one line that names what failed`, async () => {
       const fake = await fakeServer();
       fake.inject.fault({ verb: 'create', status, reason, message: 'two\nlines' });
@@ -190,15 +190,15 @@ describe('the client', () => {
 
   test('reports each request once, with its part of the object and its status', async () => {
     const fake = await fakeServer();
-    const seen: KubeRequestSeen[] = [];
-    const kube = createKube({ access: plainAccess(fake.url), onRequest: (request) => seen.push(request) });
+    const observed: KubeRequestSeen[] = [];
+    const kube = createKube({ access: plainAccess(fake.url), onRequest: (request) => observed.push(request) });
     const ref = { resource: pods, namespace: 'default', name: 'p' };
     await kube.get(ref);
     await faultOf(kube.mergePatch(ref, {}, { subresource: 'status' }));
     fake.inject.fault({ how: 'hang' });
     await faultOf(kube.get(ref, { deadlineMs: 10 }));
     assert.deepEqual(
-      seen.map(({ verb, resource, status }) => [verb, resource, status]),
+      observed.map(({ verb, resource, status }) => [verb, resource, status]),
       [
         ['get', 'pods', 404],
         ['patch', 'pods/status', 404],

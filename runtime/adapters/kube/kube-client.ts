@@ -2,7 +2,7 @@
 import {
   apiVersionOf,
   type CallOptions,
-  isFault,
+  isKubeError,
   type Kube,
   type KubeObject,
   type PatchOptions,
@@ -69,7 +69,7 @@ export const createKube = (config: KubeClientConfig): Kube => {
       try {
         return await sendForObject<T>({ ...ref, verb: 'get', method: 'GET' }, options);
       } catch (error) {
-        if (isFault(error, 'NotFound')) return undefined;
+        if (isKubeError(error, 'NotFound')) return undefined;
         throw error;
       }
     },
@@ -123,8 +123,8 @@ export const createKube = (config: KubeClientConfig): Kube => {
         );
         return 'deleted';
       } catch (error) {
-        if (isFault(error, 'NotFound')) return 'absent';
-        if (isFault(error, 'Conflict')) return 'conflict';
+        if (isKubeError(error, 'NotFound')) return 'absent';
+        if (isKubeError(error, 'Conflict')) return 'conflict';
         throw error;
       }
     },

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { afterEach, describe, test } from 'node:test';
 import { type FakeClock, fakeClock } from '../../../test/fakes/fake-clock.ts';
 import { type FakeKube, startFakeKube } from '../../../test/fakes/fake-kube.ts';
-import { type Kube, KubeFault, resources } from '../../ports/kube.ts';
+import { type Kube, KubeError, resources } from '../../ports/kube.ts';
 import { contendForLease, type LeaderLease, type LeaseIncident } from './leader-lease.ts';
 
 const { leases } = resources;
@@ -109,7 +109,7 @@ describe('the leader lease', () => {
     await clock.advance(10_000 - clock.elapsed());
     assert.equal(a.lease.leads(), false);
     assert.equal(a.lease.signal.aborted, true);
-    assert.ok(a.lease.signal.reason instanceof KubeFault);
+    assert.ok(a.lease.signal.reason instanceof KubeError);
     assert.deepEqual(a.incidents.at(-1), { what: 'lost', why: 'not renewed for 10000 ms' });
   });
 
@@ -244,7 +244,7 @@ describe('the leader lease', () => {
     const b = contend(fake, clock, 'b');
     await b.told('waiting');
     await b.lease.release();
-    await assert.rejects(b.lease.acquired, (error) => error instanceof KubeFault && error.reason === 'Cancelled');
+    await assert.rejects(b.lease.acquired, (error) => error instanceof KubeError && error.reason === 'Cancelled');
     assert.equal(holder(fake), 'a');
   });
 });

@@ -6,13 +6,13 @@
  */
 import type { Lease } from 'kubernetes-types/coordination/v1.js';
 import { type Clock, pause } from '../../ports/clock.ts';
-import { isFault, type Kube, KubeFault, resources, type Stored } from '../../ports/kube.ts';
+import { isKubeError, type Kube, KubeError, resources, type Stored } from '../../ports/kube.ts';
 import { systemClock } from '../system-clock.ts';
 
 export type LeaseIncident =
   | { what: 'waiting'; holder: string }
   | { what: 'acquired' }
-  | { what: 'failed'; fault: KubeFault }
+  | { what: 'failed'; fault: KubeError }
   | { what: 'lost'; why: string }
   | { what: 'released' };
 
@@ -67,9 +67,9 @@ export const contendForLease = (options: LeaderLeaseOptions): LeaderLease => {
   acquired.promise.catch(() => {});
 
   /** The lease as it was seen last, and the time of the last change in it. */
-  let seen: Stored<Lease> | undefined;
+  let observed: Stored<Lease> | undefined;
   let seenAt = 0;
-  let seenRenewal: string | undefined;
+  let observedRenewal: string | undefined;
   /** When the last successful renewal was sent. The time of the answer would be too late. */
   let renewedAt: number | undefined;
   let cancelDeadline = (): void => {};
@@ -77,16 +77,16 @@ export const contendForLease = (options: LeaderLeaseOptions): LeaderLease => {
 
   const look = (lease: Stored<Lease>): void => {
     const renewal = `${lease.metadata.uid} ${lease.spec?.holderIdentity} ${lease.spec?.renewTime}`;
-    if (renewal !== seenRenewal) seenAt = clock.elapsed();
-    seenRenewal = renewal;
-    seen = lease;
+    if (renewal !== observedRenewal) seenAt = clock.elapsed();
+    observedRenewal = renewal;
+    observed = lease;
   };
 
   const lose = (why: string): void => {
     if (lead.signal.aborted) return;
     cancelDeadline();
     renewedAt = undefined;
-    lead.abort(new KubeFault('Cancelled', `lease ${namespace}/${name}: Cancelled: ${why}`));
+    lead.abort(new KubeError('Cancelled', `lease ${namespace}/${name}: Cancelled: ${why}`));
     report({ what: 'lost', why });
     stopping.abort();
   };
@@ -124,7 +124,7 @@ export const contendForLease = (options: LeaderLeaseOptions): LeaderLease => {
     const call = { deadlineMs: Math.max(1000, renewDeadlineMs / 2) };
     const leading = renewedAt !== undefined;
     // The leader knows the version that it wrote last. Every other process reads the lease first.
-    if (!leading || seen === undefined) {
+    if (!leading || observed === undefined) {
       const found = await kube.get(ref, call);
       if (found === undefined) {
         noteRenewal(
@@ -135,7 +135,7 @@ export const contendForLease = (options: LeaderLeaseOptions): LeaderLease => {
       }
       look(found);
     }
-    const current = seen as Stored<Lease>;
+    const current = observed as Stored<Lease>;
     const holder = current.spec?.holderIdentity ?? '';
     const fresh = clock.elapsed() - seenAt < (current.spec?.leaseDurationSeconds ?? 0) * 1000;
     if (holder !== identity && holder !== '') {
@@ -156,17 +156,17 @@ export const contendForLease = (options: LeaderLeaseOptions): LeaderLease => {
       try {
         await attempt();
       } catch (error) {
-        const fault = KubeFault.from(error, `lease ${namespace}/${name}`);
+        const fault = KubeError.from(error, `lease ${namespace}/${name}`);
         report({ what: 'failed', fault });
         // Another process has written or deleted the lease, and may be the leader already. So this one reads it again at once.
-        if (isFault(fault, 'Conflict', 'NotFound', 'Invalid', 'AlreadyExists') && seen !== undefined) {
-          seen = undefined;
+        if (isKubeError(fault, 'Conflict', 'NotFound', 'Invalid', 'AlreadyExists') && observed !== undefined) {
+          observed = undefined;
           continue;
         }
       }
       await pause(clock, retryMs * (0.9 + 0.2 * random()), stopping.signal);
     }
-    acquired.reject(new KubeFault('Cancelled', `lease ${namespace}/${name}: Cancelled: candidacy ended`));
+    acquired.reject(new KubeError('Cancelled', `lease ${namespace}/${name}: Cancelled: candidacy ended`));
   };
   const running = run();
 
@@ -177,19 +177,19 @@ export const contendForLease = (options: LeaderLeaseOptions): LeaderLease => {
     release: async () => {
       cancelDeadline();
       renewedAt = undefined;
-      lead.abort(new KubeFault('Cancelled', `lease ${namespace}/${name}: Cancelled: released`));
+      lead.abort(new KubeError('Cancelled', `lease ${namespace}/${name}: Cancelled: released`));
       stopping.abort();
       // Waits for a renewal that is still running. Otherwise it could reach the API server after the release and undo it.
       await running;
-      if (seen?.spec?.holderIdentity !== identity) return;
-      const { resourceVersion, uid } = seen.metadata;
+      if (observed?.spec?.holderIdentity !== identity) return;
+      const { resourceVersion, uid } = observed.metadata;
       const spec = { holderIdentity: '', leaseDurationSeconds: 1, renewTime: microTime(clock.now()) };
       try {
         await kube.mergePatch(ref, { metadata: { resourceVersion, uid }, spec }, { deadlineMs: 2000 });
         report({ what: 'released' });
       } catch (error) {
         // The lease then expires by itself.
-        report({ what: 'failed', fault: KubeFault.from(error, `lease ${namespace}/${name}`) });
+        report({ what: 'failed', fault: KubeError.from(error, `lease ${namespace}/${name}`) });
       }
     },
   };

@@ -4,7 +4,7 @@ import { setImmediate as turn } from 'node:timers/promises';
 import { fakeClock } from '../../../test/fakes/fake-clock.ts';
 import { kubeInProcess } from '../../../test/fakes/fake-kube-in-process.ts';
 import { fakeKubeStore } from '../../../test/fakes/fake-kube-store.ts';
-import { type Kube, KubeFault, resources } from '../../ports/kube.ts';
+import { type Kube, KubeError, resources } from '../../ports/kube.ts';
 import { createNamedSecrets } from './named-secrets.ts';
 
 const secret = (name: string, text: string, namespace = 'ns') => ({
@@ -89,7 +89,7 @@ test('a Secret that may not be read is unread with the reason, which is not the 
     random: () => 0.5,
     kube: {
       ...kube,
-      list: () => Promise.reject(new KubeFault('Forbidden', 'list secrets ns: Forbidden (403): no right')),
+      list: () => Promise.reject(new KubeError('Forbidden', 'list secrets ns: Forbidden (403): no right')),
     },
   });
   const reading = secrets.follow('ns/demo', 'ns', ['mine']);

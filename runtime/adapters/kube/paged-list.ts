@@ -1,7 +1,7 @@
 /** Reads a list from the API server in pages. */
 import {
   apiVersionOf,
-  isFault,
+  isKubeError,
   type KubeObject,
   type ListOptions,
   type Resource,
@@ -69,7 +69,7 @@ export const list = async <T extends KubeObject>(
       next = page.next;
       if (next === undefined) return { items: pages.flat(), resourceVersion: page.resourceVersion };
     } catch (error) {
-      if (next === undefined || restarted || !isFault(error, 'Gone')) throw error;
+      if (next === undefined || restarted || !isKubeError(error, 'Gone')) throw error;
       // The server compacted the version of these pages before the last one was read.
       restarted = true;
       pages = [];

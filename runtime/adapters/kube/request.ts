@@ -1,7 +1,7 @@
 /** Sends one request to the API server and reads its whole answer. Every failure becomes a KubeFault. */
 import { type ClientRequest, request as httpRequest, type IncomingMessage } from 'node:http';
 import { request as httpsRequest } from 'node:https';
-import { type CallOptions, type KubeFault, resources } from '../../ports/kube.ts';
+import { type CallOptions, type KubeError, resources } from '../../ports/kube.ts';
 import {
   type Call,
   cancelled,
@@ -30,7 +30,7 @@ export type KubeClientConfig = {
   access: KubeAccess;
   /** For `User-Agent`, which audit logs show. */
   userAgent?: string;
-  onRequest?: (seen: KubeRequestSeen) => void;
+  onRequest?: (observed: KubeRequestSeen) => void;
   /** Called with the server's `Warning` headers, about deprecated versions or unknown fields that it dropped. */
   onWarning?: (warning: string) => void;
 };
@@ -39,7 +39,7 @@ type Answer = { status: number; text: string; retryAfterMs: number | undefined }
 
 const DEADLINE_MS = 10_000;
 /** No object and no page is nearly so large. A body without an end must fail instead of using up the memory. */
-const LARGEST_BODY = 256 * 1024 * 1024;
+const MAX_BODY = 256 * 1024 * 1024;
 
 /** Some management planes serve the API under a path of their own. */
 const fullPath = ({ access: { server } }: KubeClientConfig, call: Call): string =>
@@ -89,7 +89,7 @@ export const passWarnings = (
 };
 
 /** The fault for an answer that refuses the call. Proxies and load balancers answer in HTML, so the text may not be JSON. */
-export const refusalOf = (call: Call, { status, text, retryAfterMs }: Answer): KubeFault => {
+export const refusalOf = (call: Call, { status, text, retryAfterMs }: Answer): KubeError => {
   let body: unknown;
   try {
     body = JSON.parse(text);
@@ -114,12 +114,12 @@ const exchange = (
   new Promise((resolve, reject) => {
     const started = performance.now();
     const payload = call.body === undefined ? undefined : JSON.stringify(call.body);
-    const { largestAnswer: largest = LARGEST_BODY } = call;
+    const { largestAnswer: largest = MAX_BODY } = call;
     const request = open(config, call, credentials, payload);
     let status = 0;
 
     // Node also reports a reset for a request that we destroy, before or after our own reason. Only our reason counts, once.
-    let why: KubeFault | undefined;
+    let why: KubeError | undefined;
     let finished = false;
     const finish = (settle: () => void): void => {
       if (finished) return;
@@ -130,7 +130,7 @@ const exchange = (
       settle();
     };
     const fail = (error: Error): void => finish(() => reject(why ?? error));
-    const end = (fault: KubeFault): void => {
+    const end = (fault: KubeError): void => {
       why ??= fault;
       request.destroy(fault);
     };
@@ -192,7 +192,7 @@ export const send = async (config: KubeClientConfig, call: Call, options: CallOp
 };
 
 /** No port of a member says nearly so much. A Pod may be in the hands of a stranger. */
-const LARGEST_OF_POD = 4 * 1024 * 1024;
+const MAX_POD_BYTES = 4 * 1024 * 1024;
 
 /** What a Pod answers to a GET. The API server passes the request on, for which the user needs the right to get `pods/proxy`. */
 export const askPod = async (
@@ -203,7 +203,7 @@ export const askPod = async (
   const { namespace, name, port, path } = pod;
   const call: Call = {
     ...{ verb: 'get', method: 'GET', resource: resources.pods, namespace, name: `${name}:${port}` },
-    ...{ subresource: `proxy/${path}`, largestAnswer: LARGEST_OF_POD },
+    ...{ subresource: `proxy/${path}`, largestAnswer: MAX_POD_BYTES },
   };
   return (await answered(config, call, options)).text;
 };

@@ -9,7 +9,7 @@ import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import type { Server } from 'node:tls';
 import { authority, serverIdentity } from '../../../test/e2e/own-secrets.ts';
-import { type Kube, KubeFault, resources, type WatchEvent } from '../../ports/kube.ts';
+import { type Kube, KubeError, resources, type WatchEvent } from '../../ports/kube.ts';
 import { podAccess } from './kube-access.ts';
 import { createKube } from './kube-client.ts';
 
@@ -104,7 +104,7 @@ test('many watches share as few connections as the server allows, and end with t
   assert.deepEqual([...new Set(asked)], ['HTTP/2.0 Bearer word']);
   stop.abort();
   const ends = await Promise.allSettled(watches.map((one) => one.next()));
-  assert.ok(ends.every((end) => end.status === 'rejected' && (end.reason as KubeFault).reason === 'Cancelled'));
+  assert.ok(ends.every((end) => end.status === 'rejected' && (end.reason as KubeError).reason === 'Cancelled'));
   await until(() => open() === 0 && sessions.size === 0);
 });
 
@@ -118,7 +118,7 @@ test('a broken connection ends its watches with a fault, and the next watch gets
   assert.equal(sockets.length, 1);
   for (const socket of sockets) socket.resetAndDestroy();
   for (const one of watches) {
-    await assert.rejects(one.next(), (error) => error instanceof KubeFault && error.reason === 'Unavailable');
+    await assert.rejects(one.next(), (error) => error instanceof KubeError && error.reason === 'Unavailable');
   }
   const again = watchOne(t, kube, 's3');
   assert.deepEqual((await again.next()).value, { type: 'BOOKMARK', resourceVersion: '3' });
@@ -127,8 +127,8 @@ test('a broken connection ends its watches with a fault, and the next watch gets
 test('a server without HTTP/2 gets a connection for each watch', async (t) => {
   const server = createServer({ cert, key }, (_, response) => response.end(bookmark('7')));
   const kube = await clientOf(t, server);
-  const seen = await watchOne(t, kube, 's7').next();
-  assert.deepEqual(seen.value, { type: 'BOOKMARK', resourceVersion: '7' });
+  const observed = await watchOne(t, kube, 's7').next();
+  assert.deepEqual(observed.value, { type: 'BOOKMARK', resourceVersion: '7' });
 });
 
 test('a server that closes each connection is a fault that says so', async (t) => {
@@ -136,5 +136,5 @@ test('a server that closes each connection is a fault that says so', async (t) =
   server.on('session', (session) => session.destroy());
   const kube = await clientOf(t, server);
   const watch = watchOne(t, kube, 's1');
-  await assert.rejects(watch.next(), (error) => error instanceof KubeFault && error.reason === 'Unavailable');
+  await assert.rejects(watch.next(), (error) => error instanceof KubeError && error.reason === 'Unavailable');
 });

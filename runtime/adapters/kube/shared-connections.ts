@@ -12,10 +12,10 @@ import {
 } from 'node:http2';
 import { isIP } from 'node:net';
 import { type ConnectionOptions, connect as connectTls } from 'node:tls';
-import { KubeFault } from '../../ports/kube.ts';
+import { KubeError } from '../../ports/kube.ts';
 
 /** kube-apiserver accepts a hundred requests at the same time on a connection. Node.js would keep more of them back without an error. */
-const MOST_REQUESTS = 100;
+const MAX_REQUESTS = 100;
 const CONNECT_MS = 10_000;
 /** A dead node or proxy does not even reset a connection. Without pings, a hundred watches would wait on it for minutes. */
 const PING_MS = 20_000;
@@ -27,7 +27,7 @@ export type Answer = AsyncIterable<Buffer> & {
 };
 
 /** A request that was sent. */
-export type Asked = { readonly answer: Promise<Answer>; destroy(fault?: KubeFault): void };
+export type Asked = { readonly answer: Promise<Answer>; destroy(fault?: KubeError): void };
 
 export type SharedConnections = {
   /** Returns undefined if the server does not speak HTTP/2. Then the caller needs a connection of its own. */
@@ -36,7 +36,7 @@ export type SharedConnections = {
 
 type Connection = { readonly session: ClientHttp2Session; readonly most: number; requests: number };
 
-const unavailable = (why: string): KubeFault => new KubeFault('Unavailable', `shared connection: Unavailable: ${why}`);
+const unavailable = (why: string): KubeError => new KubeError('Unavailable', `shared connection: Unavailable: ${why}`);
 
 const keepAlive = (session: ClientHttp2Session): void => {
   let answered = true;
@@ -78,8 +78,8 @@ const dial = async (server: URL, tls: ConnectionOptions): Promise<Connection | u
     // Each request gets the error, too. Without a listener here it would end the process.
     session.on('error', () => {});
     keepAlive(session);
-    const { maxConcurrentStreams = MOST_REQUESTS } = session.remoteSettings;
-    return { session, most: Math.max(1, Math.min(MOST_REQUESTS, maxConcurrentStreams)), requests: 0 };
+    const { maxConcurrentStreams = MAX_REQUESTS } = session.remoteSettings;
+    return { session, most: Math.max(1, Math.min(MAX_REQUESTS, maxConcurrentStreams)), requests: 0 };
   } finally {
     clearTimeout(timer);
   }

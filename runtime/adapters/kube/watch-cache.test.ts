@@ -3,7 +3,7 @@ import { afterEach, describe, test } from 'node:test';
 import type { ConfigMap } from 'kubernetes-types/core/v1.js';
 import { type FakeClock, fakeClock } from '../../../test/fakes/fake-clock.ts';
 import { type FakeKube, startFakeKube } from '../../../test/fakes/fake-kube.ts';
-import { type Kube, KubeFault, resources, type Stored, type WatchEvent } from '../../ports/kube.ts';
+import { type Kube, KubeError, resources, type Stored, type WatchEvent } from '../../ports/kube.ts';
 import { startWatchCache, type WatchCache, type WatchCacheOptions } from './watch-cache.ts';
 import type { WatchIncident } from './watch-loop.ts';
 
@@ -508,7 +508,7 @@ describe('the watch cache', () => {
       fake.inject.fault({ verb: 'list', how: 'hang' });
       const early = watching(fake.kube);
       await early.cache.stop();
-      await assert.rejects(early.cache.synced, (error) => error instanceof KubeFault && error.reason === 'Cancelled');
+      await assert.rejects(early.cache.synced, (error) => error instanceof KubeError && error.reason === 'Cancelled');
     });
   });
 });

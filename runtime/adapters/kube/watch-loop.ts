@@ -5,7 +5,7 @@
 import { type Clock, pause } from '../../ports/clock.ts';
 import {
   type Kube,
-  KubeFault,
+  KubeError,
   type KubeObject,
   type Resource,
   type Stored,
@@ -38,7 +38,7 @@ export type WatchIncident =
   /** The server ended the stream after the requested time. */
   | { what: 'ended'; resource: string }
   /** The stream or a list failed; `fault.reason` says how (Gone, Timeout = silence, Malformed, Unavailable…). */
-  | { what: 'failed'; resource: string; fault: KubeFault }
+  | { what: 'failed'; resource: string; fault: KubeError }
   /** The regular new list had changes that the watch did not report. That is a bug in the API server or on the way to it. */
   | { what: 'missed'; resource: string; count: number }
   /** A listener threw an error. The cache continues. */
@@ -186,7 +186,7 @@ const stream = async <T extends KubeObject>(watch: Watch<T>, from: string): Prom
 /** Notes that a stream or a list failed. Returns how many milliseconds to wait before the next try. */
 const afterFailure = <T extends KubeObject>(watch: Watch<T>, error: unknown): number => {
   const { plural } = watch.options.resource;
-  const fault = KubeFault.from(error, `watch ${plural}`);
+  const fault = KubeError.from(error, `watch ${plural}`);
   watch.report({ what: 'failed', resource: plural, fault });
   // These need a full list. Gone: the server has deleted the old versions. Malformed: a line was lost. Cancelled: `audit` has
   // ended the stream after a missed change.
@@ -226,7 +226,7 @@ export const follow = async <T extends KubeObject>(watch: Watch<T>): Promise<voi
     }
   }
   if (!watch.synced) {
-    first.reject(new KubeFault('Cancelled', `watch ${plural}: Cancelled: stopped before the first list`));
+    first.reject(new KubeError('Cancelled', `watch ${plural}: Cancelled: stopped before the first list`));
   }
 };
 
@@ -247,7 +247,7 @@ export const relist = async <T extends KubeObject>(watch: Watch<T>): Promise<voi
     } catch (error) {
       if (stopping.aborted) return;
       const { plural } = watch.options.resource;
-      report({ what: 'failed', resource: plural, fault: KubeFault.from(error, `list ${plural}`) });
+      report({ what: 'failed', resource: plural, fault: KubeError.from(error, `list ${plural}`) });
     }
   }
 };

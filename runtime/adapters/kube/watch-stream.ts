@@ -1,6 +1,6 @@
 /** Opens a watch and turns its stream into events. A stream can end, break or fall silent at any byte. */
 import type { Status } from 'kubernetes-types/meta/v1.js';
-import type { KubeFault, KubeObject, Resource, WatchEvent, WatchOptions } from '../../ports/kube.ts';
+import type { KubeError, KubeObject, Resource, WatchEvent, WatchOptions } from '../../ports/kube.ts';
 import { type Call, cancelled, faultFrom, faultOf, faultOfStatus, parse, stored } from './call.ts';
 import type { KubeCredentials } from './kube-access.ts';
 import { type KubeClientConfig, open, openShared, passWarnings, refusalOf, retryAfterOf } from './request.ts';
@@ -8,7 +8,7 @@ import type { Answer, Asked } from './shared-connections.ts';
 
 /** The server answers a watch at once. After the answer, the longer `idleTimeoutMs` applies. */
 const ANSWER_MS = 30_000;
-const LARGEST_REFUSAL = 65_536;
+const MAX_REFUSAL = 65_536;
 
 const callOf = (of: Resource, options: WatchOptions): Call => ({
   verb: 'watch',
@@ -71,9 +71,9 @@ const askAlone = (config: KubeClientConfig, call: Call, credentials: KubeCredent
   return { answer, destroy: (fault) => request.destroy(fault) };
 };
 
-const refusedWith = async (call: Call, status: number, answer: Answer): Promise<KubeFault> => {
+const refusedWith = async (call: Call, status: number, answer: Answer): Promise<KubeError> => {
   let text = '';
-  for await (const chunk of answer) text = (text + chunk).slice(0, LARGEST_REFUSAL);
+  for await (const chunk of answer) text = (text + chunk).slice(0, MAX_REFUSAL);
   return refusalOf(call, { status, text, retryAfterMs: retryAfterOf(answer) });
 };
 
@@ -87,13 +87,13 @@ export async function* watch<T extends KubeObject>(
   if (signal.aborted) throw cancelled(call);
   const started = performance.now();
   let status = 0;
-  const seen = (): void =>
+  const observed = (): void =>
     config.onRequest?.({ verb: 'watch', resource: of.plural, status, ms: performance.now() - started });
   let asked: Asked | undefined;
   let timer: NodeJS.Timeout | undefined;
   // Node.js reports a stream that we destroy as "aborted", so our own reason is kept beside it.
-  let why: KubeFault | undefined;
-  const end = (fault: KubeFault): void => {
+  let why: KubeError | undefined;
+  const end = (fault: KubeError): void => {
     why ??= fault;
     asked?.destroy(fault);
   };
@@ -108,7 +108,7 @@ export async function* watch<T extends KubeObject>(
     if (signal.aborted) abort();
     const answer = await asked.answer;
     status = answer.statusCode ?? 0;
-    seen();
+    observed();
     clearTimeout(timer);
     timer = setTimeout(() => end(faultOf(call, 'Timeout', `silent for ${idleTimeoutMs} ms`)), idleTimeoutMs);
     if (status !== 200) {
@@ -124,7 +124,7 @@ export async function* watch<T extends KubeObject>(
     };
     for await (const line of linesOf(call, answer, heard)) yield eventOf<T>(call, line);
   } catch (error) {
-    if (status === 0) seen();
+    if (status === 0) observed();
     throw why ?? faultFrom(call, error);
   } finally {
     clearTimeout(timer);

@@ -1,7 +1,7 @@
 /** The connection to one bucket, and the way in which every request to it fails. */
 import type { CreateMultipartUploadCommandInput, S3Client } from '@aws-sdk/client-s3';
 import type { StoreCall } from '../../ports/snapshot-store.ts';
-import { faultOf } from './faults.ts';
+import { faultOf } from './errors.ts';
 
 export type Bucket = {
   readonly name: string;

@@ -3,12 +3,12 @@ import type { Readable } from 'node:stream';
 import { setTimeout as pause } from 'node:timers/promises';
 import { GetObjectCommand } from '@aws-sdk/client-s3';
 import { present } from '../../../api/present.ts';
-import { type StoreCall, StoreFault } from '../../ports/snapshot-store.ts';
+import { type StoreCall, StoreError } from '../../ports/snapshot-store.ts';
 import { ask, type Bucket, faultAt } from './bucket.ts';
 
 /** Pause before an interrupted transfer continues. It doubles after each try that brought no bytes. */
 const READ_AGAIN_MS = 250;
-const LONGEST_PAUSE_MS = 10_000;
+const MAX_PAUSE_MS = 10_000;
 
 async function* bodyOf(
   bucket: Bucket,
@@ -16,7 +16,7 @@ async function* bodyOf(
   doing: string,
   signal: AbortSignal | undefined,
 ): AsyncGenerator<Uint8Array, void, undefined> {
-  if (body === undefined) throw new StoreFault('Refused', doing, 'the answer has no body');
+  if (body === undefined) throw new StoreError('Refused', doing, 'the answer has no body');
   const stop = (): void => void body.destroy(signal?.reason as Error | undefined);
   signal?.addEventListener('abort', stop, { once: true });
   try {
@@ -55,14 +55,14 @@ export async function* readObject(
         yield bytes;
       }
       if (whole.size === undefined || received === whole.size) return;
-      throw new StoreFault('Unavailable', doing, `only ${received} of ${whole.size} bytes arrived`);
+      throw new StoreError('Unavailable', doing, `only ${received} of ${whole.size} bytes arrived`);
     } catch (error) {
       // Before the first byte, the SDK has already retried the request.
-      const cut = error instanceof StoreFault && ['Unavailable', 'Unreachable'].includes(error.reason);
+      const cut = error instanceof StoreError && ['Unavailable', 'Unreachable'].includes(error.reason);
       if (!cut || received === 0n || whole?.tag === undefined) throw error;
       vain = received > before ? 0 : vain + 1;
       if (vain >= bucket.maxAttempts) throw error;
-      await pause(Math.min(READ_AGAIN_MS * 2 ** vain, LONGEST_PAUSE_MS), undefined, { ...call });
+      await pause(Math.min(READ_AGAIN_MS * 2 ** vain, MAX_PAUSE_MS), undefined, { ...call });
     }
   }
 }

@@ -9,7 +9,7 @@ import {
   type S3ClientConfig,
 } from '@aws-sdk/client-s3';
 import { present } from '../../../api/present.ts';
-import { type SnapshotStore, type StoreCall, StoreFault, type StoreFaultReason } from '../../ports/snapshot-store.ts';
+import { type SnapshotStore, type StoreCall, StoreError, type StoreErrorReason } from '../../ports/snapshot-store.ts';
 import { ask, type Bucket } from './bucket.ts';
 import { readObject } from './read-object.ts';
 import { storeObject } from './upload.ts';
@@ -39,7 +39,7 @@ const SILENCE_MS = 30_000;
 const COMPLETE_SILENCE_MS = 600_000;
 const COMPLETE_ATTEMPTS = 3;
 /** Reasons that a refused HEAD request can have. Its answer has no body with details. */
-const WORDLESS: readonly StoreFaultReason[] = ['AccessDenied', 'Refused'];
+const WORDLESS: readonly StoreErrorReason[] = ['AccessDenied', 'Refused'];
 
 const requestHandler = (to: S3Destination, socketTimeout: number): NonNullable<S3ClientConfig['requestHandler']> => ({
   // By default the SDK waits for ever. Its option `requestTimeout` would only log a warning.
@@ -113,18 +113,18 @@ export const createS3Store = (
         owner: head.Metadata?.[OWNER],
       };
     } catch (error) {
-      if (error instanceof StoreFault && error.reason === 'NotFound') return undefined;
+      if (error instanceof StoreError && error.reason === 'NotFound') return undefined;
       throw await withReason(error, key, call);
     }
   };
 
   /** A HEAD request gets a bare status 400 for a wrong region and for an expired token. A GET request also gets the reason. */
   const withReason = async (error: unknown, key: string, call: StoreCall | undefined): Promise<unknown> => {
-    if (!(error instanceof StoreFault) || !WORDLESS.includes(error.reason)) return error;
+    if (!(error instanceof StoreError) || !WORDLESS.includes(error.reason)) return error;
     try {
       for await (const _ of readObject(bucket, key, call)) break;
     } catch (said) {
-      if (said instanceof StoreFault && [...WORDLESS, 'ClockSkew', 'BucketMissing'].includes(said.reason)) return said;
+      if (said instanceof StoreError && [...WORDLESS, 'ClockSkew', 'BucketMissing'].includes(said.reason)) return said;
     }
     return error;
   };
@@ -135,7 +135,7 @@ export const createS3Store = (
     put: async (key, body, { owner, expectedBytes }, call) => {
       const stored = await find(key, call);
       if (stored !== undefined && stored.owner !== owner) {
-        throw new StoreFault('TakenByOther', `store ${key}`, `it belongs to ${stored.owner ?? 'an unknown owner'}`);
+        throw new StoreError('TakenByOther', `store ${key}`, `it belongs to ${stored.owner ?? 'an unknown owner'}`);
       }
       await storeObject(bucket, key, body, { Metadata: { [OWNER]: owner }, expectedBytes }, call);
     },
@@ -171,7 +171,7 @@ export const createS3Store = (
         (http) => client.send(new DeleteObjectCommand({ Bucket, Key: key }), http),
         call,
       ).catch((error: unknown) => {
-        if (!(error instanceof StoreFault && error.reason === 'NotFound')) throw error;
+        if (!(error instanceof StoreError && error.reason === 'NotFound')) throw error;
       });
     },
     close: () => {

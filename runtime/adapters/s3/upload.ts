@@ -16,7 +16,7 @@ import { ask, type Bucket, faultAt, httpOptions } from './bucket.ts';
 const MIB = 1024 * 1024;
 const MIN_PART = 8 * MIB;
 /** S3 accepts ten thousand parts. The rest is for a database that grows while it is sent. */
-const MOST_PARTS = 9_000n;
+const MAX_PARTS = 9_000n;
 /** Parts that are sent at the same time, while the next one is filled. So the memory needed is one part more than this. */
 const AT_A_TIME = 2;
 /** Shorter than a Pod's grace period, so that it can still clean up. */
@@ -24,7 +24,7 @@ const CLEAN_UP_MS = 10_000;
 
 /** Size of the parts for a database of this size. */
 export const partBytes = (expected: bigint | undefined): number => {
-  const needed = Number((expected ?? 0n) / MOST_PARTS) + 1;
+  const needed = Number((expected ?? 0n) / MAX_PARTS) + 1;
   return needed <= MIN_PART ? MIN_PART : Math.ceil(needed / MIB) * MIB;
 };
 

@@ -5,18 +5,18 @@ import { present } from '../../../api/present.ts';
 import { PURPOSES } from '../../core/certificates/ca-change.ts';
 import {
   formerPasswords,
-  LONGEST_PASSWORD,
   MAX_NEW_PASSWORD_BYTES,
+  MAX_PASSWORD_LENGTH,
   type RootPasswords,
 } from '../../core/certificates/in-use-secret.ts';
 import { known, unknown } from '../../core/cluster/fact.ts';
-import type { SeenAuth } from '../../core/cluster/observed.ts';
-import { type CertificateRole, inUseOf, type SeenCertificate } from '../../core/cluster/trust.ts';
+import type { ObservedAuth } from '../../core/cluster/observed.ts';
+import { type CertificateRole, inUseOf, type ObservedCertificate } from '../../core/cluster/trust.ts';
 import type { EtcdTls } from '../../ports/etcd.ts';
 import { type SecretView, secretBytes } from '../../ports/secrets.ts';
 import type { ClusterName, Prepared } from '../context.ts';
 import { issuedSecretNames } from './issued-secrets.ts';
-import type { ReadSecret } from './seen-certificates.ts';
+import type { ReadSecret } from './observed-certificates.ts';
 
 type Kept = RootPasswords & { readonly unread?: string };
 
@@ -26,7 +26,7 @@ type Login = { readonly by: 'password' | 'earlier' | 'certificate'; readonly pas
 export type Access = {
   /** In the order in which the runtime tries them. */
   readonly logins: readonly Login[];
-  readonly password: { readonly value: string | undefined; readonly seen: SeenAuth['password'] };
+  readonly password: { readonly value: string | undefined; readonly observed: ObservedAuth['password'] };
   readonly kept: Kept;
   readonly tls: Omit<EtcdTls, 'serverName'> | undefined;
   /** Why `tls` is undefined although the cluster uses TLS. */
@@ -69,9 +69,9 @@ const text = (view: SecretView | undefined, key: string): string | undefined => 
 
 const passwordIn = (name: string | undefined, view: SecretView | undefined): Access['password'] => {
   const lacking = (
-    reason: Extract<SeenAuth['password'], { known: false }>['reason'],
+    reason: Extract<ObservedAuth['password'], { known: false }>['reason'],
     why: string,
-  ): Access['password'] => ({ value: undefined, seen: { known: false, reason, why } });
+  ): Access['password'] => ({ value: undefined, observed: { known: false, reason, why } });
   if (name === undefined) return lacking('SecretMissing', 'the claim names no Secret with the password of root');
   if (view === undefined || view.is === 'unread') {
     return lacking(
@@ -90,8 +90,8 @@ const passwordIn = (name: string | undefined, view: SecretView | undefined): Acc
   }
   const length = Buffer.byteLength(value);
   const tooLong = `root's password in Secret ${name} has ${length} bytes, and etcd accepts at most ${MAX_NEW_PASSWORD_BYTES}`;
-  if (length > LONGEST_PASSWORD) return lacking('SecretTooLarge', tooLong);
-  return { value, seen: { known: true, ...(length > MAX_NEW_PASSWORD_BYTES ? { tooLong } : {}) } };
+  if (length > MAX_PASSWORD_LENGTH) return lacking('SecretTooLarge', tooLong);
+  return { value, observed: { known: true, ...(length > MAX_NEW_PASSWORD_BYTES ? { tooLong } : {}) } };
 };
 
 const keptIn = (view: SecretView | undefined): Kept => {
@@ -108,7 +108,7 @@ const keptIn = (view: SecretView | undefined): Kept => {
   };
 };
 
-export const keptSeen = (wanted: string | undefined, { password, next, unread }: Kept): SeenAuth['kept'] => {
+export const keptSeen = (wanted: string | undefined, { password, next, unread }: Kept): ObservedAuth['kept'] => {
   if (unread !== undefined) return unknown(unread);
   if (wanted === undefined || (password !== wanted && next !== wanted)) return known('missing');
   return known(password === wanted && next === undefined ? 'alone' : 'among');
@@ -141,7 +141,7 @@ const inUseView = (
  * Why a Secret that the runtime needs to connect is not used. OpenSSL would read all of it, and check signatures with its keys for
  * each connection, whatever that costs.
  */
-const refusalIn = (certificates: readonly SeenCertificate[]): string | undefined => {
+const refusalIn = (certificates: readonly ObservedCertificate[]): string | undefined => {
   for (const certificate of certificates) {
     const { role, secretName, secret } = certificate;
     if (role !== 'server' && role !== 'client') continue;
@@ -168,7 +168,7 @@ const transportOf = (
   cluster: string,
   client: NonNullable<EtcdQuorumSpec['tls']>['client'],
   views: ReadonlyMap<string, SecretView>,
-  certificates: readonly SeenCertificate[],
+  certificates: readonly ObservedCertificate[],
   read: ReadSecret,
 ): Pick<Access, 'tls' | 'lacking'> => {
   if (client === undefined) return { tls: undefined, lacking: undefined };
@@ -193,7 +193,7 @@ export const accessOf = (
   cluster: string,
   spec: EtcdQuorumSpec | undefined,
   views: ReadonlyMap<string, SecretView>,
-  certificates: readonly SeenCertificate[],
+  certificates: readonly ObservedCertificate[],
   read: ReadSecret,
 ): Access => {
   const secret = spec?.auth?.rootCredentialsSecretName;

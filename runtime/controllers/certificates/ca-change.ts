@@ -3,7 +3,7 @@ import { ANNOTATIONS, inUseName } from '../../../api/names.ts';
 import { normalizedKeyPair } from '../../adapters/tls-secret.ts';
 import { PURPOSES } from '../../core/certificates/ca-change.ts';
 import type { StepOf } from '../../core/cluster/steps.ts';
-import { DONE, type Outcome, patchPod, type Scene } from '../writes.ts';
+import { DONE, type Outcome, patchPod, type StepContext } from '../writes.ts';
 import { writeInUse } from './in-use-secrets.ts';
 
 const CHANGED: Outcome = {
@@ -14,28 +14,28 @@ const CHANGED: Outcome = {
 
 /** Puts a certificate into use, or changes which authorities members and clients trust. */
 export const useCertificate = async (
-  scene: Scene,
+  stepCtx: StepContext,
   { role, what, from, authorities, versions, authority }: StepOf<'UseCertificate'>,
 ): Promise<Outcome> => {
-  const { world, seen } = scene;
+  const { ctx, observed } = stepCtx;
   const purpose = PURPOSES[role];
-  const inUse = world.secrets.get(seen.namespace, inUseName(seen.cluster, purpose));
-  const offered = world.secrets.get(seen.namespace, from);
+  const inUse = ctx.secrets.get(observed.namespace, inUseName(observed.cluster, purpose));
+  const offered = ctx.secrets.get(observed.namespace, from);
   if (versions.inUse !== (inUse.is === 'there' ? inUse.secret.metadata.resourceVersion : undefined)) return CHANGED;
   const source = what === 'widen' ? inUse : offered;
   if (source.is !== 'there') return CHANGED;
   if (what !== 'widen' && versions.from?.split(',')[0] !== source.secret.metadata.resourceVersion) return CHANGED;
   const changes = what === 'widen' || (what === 'pass on' && authority !== undefined);
-  await writeInUse(scene, {
+  await writeInUse(stepCtx, {
     purpose,
     data: { ...normalizedKeyPair(source.secret), 'ca.crt': Buffer.from(authorities).toString('base64') },
-    ...(changes ? { annotations: { [ANNOTATIONS.changedAt]: new Date(seen.now).toISOString() } } : {}),
+    ...(changes ? { annotations: { [ANNOTATIONS.changedAt]: new Date(observed.now).toISOString() } } : {}),
   });
   return DONE;
 };
 
-export const fetchCertificates = async (scene: Scene, step: StepOf<'FetchCertificates'>): Promise<Outcome> => {
+export const fetchCertificates = async (stepCtx: StepContext, step: StepOf<'FetchCertificates'>): Promise<Outcome> => {
   const annotations = { [ANNOTATIONS.certificates]: step.certificates };
-  await Promise.all(step.pods.map((pod) => patchPod(scene, pod, { annotations })));
+  await Promise.all(step.pods.map((pod) => patchPod(stepCtx, pod, { annotations })));
   return DONE;
 };

@@ -5,7 +5,7 @@ import { authority, serverIdentity, tlsSecret } from '../../../test/e2e/own-secr
 import { readTlsSecret } from '../../adapters/tls-secret.ts';
 import type { EtcdClients, EtcdEndpoint } from '../../ports/etcd.ts';
 import type { NamedSecrets, SecretView } from '../../ports/secrets.ts';
-import { createDialler } from './dialler.ts';
+import { createEtcdClientFactory } from './client-factory.ts';
 
 const CLUSTER = { namespace: 'ns', name: 'demo' };
 const POD = { name: 'demo-0-aaaaa', ip: '10.0.0.1', config: 'advertise-client-urls: "https://x"' };
@@ -47,11 +47,11 @@ const tried = async (...subjects: readonly [string, string]): Promise<string[]> 
     },
     forget: () => {},
   } as unknown as EtcdClients;
-  const dialler = createDialler({ secrets, etcd, read: readTlsSecret });
+  const clientFactory = createEtcdClientFactory({ secrets, etcd, read: readTlsSecret });
   const tls = { client: { source: 'Secret' as const, serverSecretName: 'mine', mutual: false } };
-  await dialler.prepare(CLUSTER, { spec: { replicas: 3, version: '3.6.16', tls }, status: {} } as never);
-  dialler.client(CLUSTER, POD);
-  for (let n = 0; dialler.tryNextAuthorities(CLUSTER, POD, n); n++) dialler.client(CLUSTER, POD);
+  await clientFactory.prepare(CLUSTER, { spec: { replicas: 3, version: '3.6.16', tls }, status: {} } as never);
+  clientFactory.client(CLUSTER, POD);
+  for (let n = 0; clientFactory.tryNextAuthorities(CLUSTER, POD, n); n++) clientFactory.client(CLUSTER, POD);
   return dialled;
 };
 

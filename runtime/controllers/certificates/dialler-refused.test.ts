@@ -4,9 +4,9 @@ import { IN_USE_TYPE } from '../../../api/names.ts';
 import { issue } from '../../../functions/server/certificates.fixture.ts';
 import { authority, serverIdentity, tlsSecret } from '../../../test/e2e/own-secrets.ts';
 import { readTlsSecret } from '../../adapters/tls-secret.ts';
-import { type EtcdClients, EtcdFault } from '../../ports/etcd.ts';
+import { type EtcdClients, EtcdError } from '../../ports/etcd.ts';
 import type { NamedSecrets, SecretView } from '../../ports/secrets.ts';
-import { createDialler } from './dialler.ts';
+import { createEtcdClientFactory } from './client-factory.ts';
 
 const CLUSTER = { namespace: 'ns', name: 'demo' };
 const POD = { name: 'demo-0-aaaaa', ip: '10.0.0.1', config: 'advertise-client-urls: "https://x"' };
@@ -28,10 +28,10 @@ const dial = async (name: string, type: string, authorities: string): Promise<nu
   } as unknown as NamedSecrets;
   let clients = 0;
   const etcd = { at: () => (clients += 1), forget: () => {} } as unknown as EtcdClients;
-  const dialler = createDialler({ secrets, etcd, read: readTlsSecret });
+  const clientFactory = createEtcdClientFactory({ secrets, etcd, read: readTlsSecret });
   const tls = { client: { source: 'Secret' as const, serverSecretName: 'mine', mutual: false } };
-  await dialler.prepare(CLUSTER, { spec: { replicas: 3, version: '3.6.16', tls }, status: {} } as never);
-  dialler.client(CLUSTER, POD);
+  await clientFactory.prepare(CLUSTER, { spec: { replicas: 3, version: '3.6.16', tls }, status: {} } as never);
+  clientFactory.client(CLUSTER, POD);
   return clients;
 };
 
@@ -48,7 +48,7 @@ test('authorities that the runtime has refused to read are not given to OpenSSL 
       [broken + slow.certificate, /TlsRefused.*Secret mine: ca.crt: /],
     ] as const) {
       await assert.rejects(dial(name, type, authorities), (fault) => {
-        assert.ok(fault instanceof EtcdFault);
+        assert.ok(fault instanceof EtcdError);
         assert.match(fault.message, words);
         return true;
       });
@@ -57,24 +57,24 @@ test('authorities that the runtime has refused to read are not given to OpenSSL 
 });
 
 test("root's password has a largest length", async () => {
-  const dialler = (bytes: number) => {
+  const clientFactory = (bytes: number) => {
     const data = { password: Buffer.alloc(bytes, 'x').toString('base64') };
     const secret = { type: 'Opaque', data, metadata: { name: 'root', uid: 'u', resourceVersion: '1' } };
     const follow = async () => new Map([['root', { is: 'there', secret }]]);
     const secrets = { follow, forget: () => {} } as unknown as NamedSecrets;
-    return createDialler({ secrets, etcd: {} as EtcdClients, read: readTlsSecret });
+    return createEtcdClientFactory({ secrets, etcd: {} as EtcdClients, read: readTlsSecret });
   };
-  const seen = async (bytes: number) => {
-    const one = dialler(bytes);
+  const observed = async (bytes: number) => {
+    const one = clientFactory(bytes);
     const auth = { enabled: true, rootCredentialsSecretName: 'root' };
     await one.prepare(CLUSTER, { spec: { replicas: 3, version: '3.6.16', auth }, status: {} } as never);
     return one.login(CLUSTER).password;
   };
-  assert.deepEqual(await seen(72), { known: true });
+  assert.deepEqual(await observed(72), { known: true });
   for (const bytes of [73, 1_024]) {
     const tooLong = `root's password in Secret root has ${bytes} bytes, and etcd accepts at most 72`;
-    assert.deepEqual(await seen(bytes), { known: true, tooLong });
+    assert.deepEqual(await observed(bytes), { known: true, tooLong });
   }
   const why = "root's password in Secret root has 1025 bytes, and etcd accepts at most 72";
-  assert.deepEqual(await seen(1_025), { known: false, reason: 'SecretTooLarge', why });
+  assert.deepEqual(await observed(1_025), { known: false, reason: 'SecretTooLarge', why });
 });

@@ -5,8 +5,8 @@ import { kubeInProcess } from '../../../test/fakes/fake-kube-in-process.ts';
 import { fakeKubeStore } from '../../../test/fakes/fake-kube-store.ts';
 import { createNamedSecrets } from '../../adapters/kube/named-secrets.ts';
 import type { Observed } from '../../core/cluster/observed.ts';
-import { isFault, resources } from '../../ports/kube.ts';
-import type { World } from '../context.ts';
+import { isKubeError, resources } from '../../ports/kube.ts';
+import type { ControllerContext } from '../context.ts';
 import { rootSecretOf, writeInUse } from './in-use-secrets.ts';
 
 const NAME = 'demo-root-in-use';
@@ -18,12 +18,12 @@ const opened = (t: TestContext) => {
   const { kube } = kubeInProcess(store);
   const secrets = createNamedSecrets({ kube });
   const follow = () => secrets.follow('ns/demo', 'ns', [NAME]);
-  const scene = {
-    world: { kube, secrets } as unknown as World,
-    seen: { namespace: 'ns', cluster: 'demo', quorum: { uid: 'q1', controllerUID: 'c1' } } as Observed,
+  const stepCtx = {
+    ctx: { kube, secrets } as unknown as ControllerContext,
+    observed: { namespace: 'ns', cluster: 'demo', quorum: { uid: 'q1', controllerUID: 'c1' } } as Observed,
     signal: new AbortController().signal,
   };
-  const write = (data: Record<string, string>) => writeInUse(scene, { purpose: 'root', data });
+  const write = (data: Record<string, string>) => writeInUse(stepCtx, { purpose: 'root', data });
   const stored = () => kube.get({ resource: resources.secrets, namespace: 'ns', name: NAME });
   t.after(() => secrets.stop());
   return { secrets, store, follow, write, stored };
@@ -56,7 +56,7 @@ test('a write is refused if the Secret has changed since the decision', async (t
     type: IN_USE_TYPE,
     data: { password: text('b') },
   });
-  await assert.rejects(write({ password: text('c') }), (error) => isFault(error, 'Conflict'));
+  await assert.rejects(write({ password: text('c') }), (error) => isKubeError(error, 'Conflict'));
 });
 
 test('a Secret of that name that the runtime did not create stays unchanged', async (t) => {
@@ -67,13 +67,13 @@ test('a Secret of that name that the runtime did not create stays unchanged', as
     data: { password: text('theirs') },
   });
   await follow();
-  await assert.rejects(write({ password: text('c') }), (error) => isFault(error, 'Forbidden'));
+  await assert.rejects(write({ password: text('c') }), (error) => isKubeError(error, 'Forbidden'));
   assert.deepEqual((await stored())?.data, { password: text('theirs') });
 });
 
 test('nothing is written while the Secret cannot be read', async (t) => {
   const { write, stored } = opened(t);
-  await assert.rejects(write({ password: text('c') }), (error) => isFault(error, 'Unavailable'));
+  await assert.rejects(write({ password: text('c') }), (error) => isKubeError(error, 'Unavailable'));
   assert.equal(await stored(), undefined);
 });
 

@@ -9,9 +9,9 @@ import { IN_USE_TYPE, inUseName } from '../../../api/names.ts';
 import { present } from '../../../api/present.ts';
 import { type InUse, inUseSecret } from '../../core/certificates/in-use-secret.ts';
 import type { Observed } from '../../core/cluster/observed.ts';
-import { KubeFault, resources } from '../../ports/kube.ts';
+import { KubeError, resources } from '../../ports/kube.ts';
 import { type NamedSecrets, secretBytes } from '../../ports/secrets.ts';
-import { type ClusterName, FIELD_MANAGER, type World } from '../context.ts';
+import { type ClusterName, type ControllerContext, FIELD_MANAGER } from '../context.ts';
 
 /**
  * The Secret from which a Pod of the runtime takes root's password. That is the runtime's own copy of the password in force,
@@ -34,29 +34,33 @@ export const rootSecretOf = (
  * refuses with `Conflict` or `AlreadyExists`, and the next pass decides again. The Secret must be one that `world.secrets` watches.
  */
 export const writeInUse = async (
-  { world, seen, signal }: { readonly world: World; readonly seen: Observed; readonly signal: AbortSignal },
+  {
+    ctx,
+    observed,
+    signal,
+  }: { readonly ctx: ControllerContext; readonly observed: Observed; readonly signal: AbortSignal },
   of: Pick<InUse, 'purpose' | 'data' | 'annotations'>,
 ): Promise<void> => {
-  const { namespace, cluster, quorum } = seen;
+  const { namespace, cluster, quorum } = observed;
   if (quorum === undefined) return;
   const wanted = inUseSecret({ namespace, cluster, quorum, ...of });
   const { name } = wanted.metadata;
-  const view = world.secrets.get(namespace, name);
-  if (view.is === 'unread') throw new KubeFault('Unavailable', `Secret ${namespace}/${name}: ${view.why}`);
+  const view = ctx.secrets.get(namespace, name);
+  if (view.is === 'unread') throw new KubeError('Unavailable', `Secret ${namespace}/${name}: ${view.why}`);
   const options = { signal, fieldManager: FIELD_MANAGER };
   if (view.is === 'absent') {
-    world.secrets.keep(await world.kube.create(resources.secrets, wanted, options));
+    ctx.secrets.keep(await ctx.kube.create(resources.secrets, wanted, options));
     return;
   }
   const { metadata, type, data } = view.secret;
   // The admission policy of the operator forbids this write too, but it may not be installed.
   if (type !== IN_USE_TYPE) {
-    throw new KubeFault('Forbidden', `Secret ${namespace}/${name} has type ${type}, so the runtime did not create it`);
+    throw new KubeError('Forbidden', `Secret ${namespace}/${name} has type ${type}, so the runtime did not create it`);
   }
   const gone = Object.fromEntries(Object.keys(data ?? {}).map((key) => [key, null]));
   const { labels, ownerReferences } = wanted.metadata;
-  world.secrets.keep(
-    await world.kube.mergePatch<Secret>(
+  ctx.secrets.keep(
+    await ctx.kube.mergePatch<Secret>(
       { resource: resources.secrets, namespace, name },
       {
         metadata: {

@@ -8,8 +8,8 @@ import { kubeInProcess } from '../../../test/fakes/fake-kube-in-process.ts';
 import { fakeKubeStore } from '../../../test/fakes/fake-kube-store.ts';
 import { createNamedSecrets } from '../../adapters/kube/named-secrets.ts';
 import type { Observed } from '../../core/cluster/observed.ts';
-import { type Kube, KubeFault, type Resource, resources } from '../../ports/kube.ts';
-import type { World } from '../context.ts';
+import { type Kube, KubeError, type Resource, resources } from '../../ports/kube.ts';
+import type { ControllerContext } from '../context.ts';
 import { createSecretOwnership, issuedSecretNames } from './issued-secrets.ts';
 
 const AT = { namespace: 'ns', name: 'demo' };
@@ -33,8 +33,8 @@ const opened = async (t: TestContext, secret: object = issued()) => {
   const store = fakeKubeStore({ now: () => 0 });
   store.put(resources.namespaces, { metadata: { name: 'ns' } });
   const { kube } = kubeInProcess(store);
-  const claim = await kube.create(resources.etcdclusters, { metadata: AT } as never);
-  const owner = { apiVersion: API_VERSION, kind: 'EtcdCluster', name: 'demo', uid: claim.metadata.uid };
+  const etcdCluster = await kube.create(resources.etcdclusters, { metadata: AT } as never);
+  const owner = { apiVersion: API_VERSION, kind: 'EtcdCluster', name: 'demo', uid: etcdCluster.metadata.uid };
   const certificate = {
     ...AT,
     name: 'demo-server',
@@ -53,21 +53,21 @@ const opened = async (t: TestContext, secret: object = issued()) => {
     ...kube,
     apply: (...call) => {
       writes += 1;
-      if (refused) throw new KubeFault('Forbidden', 'no right to');
+      if (refused) throw new KubeError('Forbidden', 'no right to');
       return kube.apply(...call);
     },
   };
   const log = { warn: (_: object, message: string) => warnings.push(message) };
-  const ownership = createSecretOwnership({ kube: counting, secrets, clock, log } as unknown as World);
+  const ownership = createSecretOwnership({ kube: counting, secrets, clock, log } as unknown as ControllerContext);
   const ensure = async (quorum: object = {}): Promise<void> => {
     // Until the watch has reported the change.
     await turn();
     await turn();
-    const seen = {
+    const observed = {
       ...{ namespace: 'ns', cluster: 'demo' },
-      quorum: { deleting: false, controllerUID: claim.metadata.uid, spec: { tls: TLS }, ...quorum },
+      quorum: { deleting: false, controllerUID: etcdCluster.metadata.uid, spec: { tls: TLS }, ...quorum },
     };
-    await ownership.ensure(seen as unknown as Observed, new AbortController().signal);
+    await ownership.ensure(observed as unknown as Observed, new AbortController().signal);
   };
   return {
     kube,

@@ -12,8 +12,8 @@ import type { OwnerReference } from 'kubernetes-types/meta/v1.js';
 import type { EtcdQuorumTls } from '../../../api/generated/etcdquorum.gen.ts';
 import { ANNOTATIONS, type CertificatePurpose, certificateSecretName, LABELS } from '../../../api/names.ts';
 import type { Observed } from '../../core/cluster/observed.ts';
-import { apiVersionOf, isFault, type KubeObject, type Resource, resources, type Stored } from '../../ports/kube.ts';
-import { type ClusterName, clusterKey, FIELD_MANAGER, type World } from '../context.ts';
+import { apiVersionOf, isKubeError, type KubeObject, type Resource, resources, type Stored } from '../../ports/kube.ts';
+import { type ClusterName, type ControllerContext, clusterKey, FIELD_MANAGER } from '../context.ts';
 
 /** After a refusal, which is most often a missing permission, and while a Certificate is missing. Asking every second would not help. */
 const AGAIN_MS = 60_000;
@@ -44,11 +44,13 @@ const ownerIn = ({ metadata }: Stored<Secret>, resource: Resource): string | und
 
 const isKept = ({ metadata }: Stored<Secret>): boolean => metadata.annotations?.[ANNOTATIONS.keep] !== undefined;
 
-const isRight = (secret: Stored<Secret>, claimUID: string): boolean => {
-  const [claim, certificate] = [resources.etcdclusters, resources.certificates].map((owner) => ownerIn(secret, owner));
+const isRight = (secret: Stored<Secret>, clusterUID: string): boolean => {
+  const [etcdCluster, certificate] = [resources.etcdclusters, resources.certificates].map((owner) =>
+    ownerIn(secret, owner),
+  );
   return isKept(secret)
-    ? claim === undefined && certificate === undefined
-    : claim === claimUID && certificate !== undefined;
+    ? etcdCluster === undefined && certificate === undefined
+    : etcdCluster === clusterUID && certificate !== undefined;
 };
 
 const referenceTo = (resource: Resource, { metadata: { name, uid } }: Stored<KubeObject>): OwnerReference => ({
@@ -61,11 +63,11 @@ const referenceTo = (resource: Resource, { metadata: { name, uid } }: Stored<Kub
 
 export type SecretOwnership = {
   /** Logs a refusal instead of throwing it. A Secret without an owner must not delay the care for members. */
-  ensure(seen: Observed, signal: AbortSignal): Promise<void>;
+  ensure(observed: Observed, signal: AbortSignal): Promise<void>;
   forget(cluster: ClusterName): void;
 };
 
-export const createSecretOwnership = ({ kube, secrets, clock, log }: World): SecretOwnership => {
+export const createSecretOwnership = ({ kube, secrets, clock, log }: ControllerContext): SecretOwnership => {
   const notBefore = new Map<string, number>();
 
   const certificateOf = async (secret: Stored<Secret>, namespace: string, signal: AbortSignal) => {
@@ -74,7 +76,7 @@ export const createSecretOwnership = ({ kube, secrets, clock, log }: World): Sec
       return await kube.get({ resource: resources.certificates, namespace, name }, { signal });
     } catch (error) {
       // cert-manager was uninstalled, with all its Certificates.
-      if (isFault(error, 'NotServed')) return undefined;
+      if (isKubeError(error, 'NotServed')) return undefined;
       throw error;
     }
   };
@@ -85,25 +87,25 @@ export const createSecretOwnership = ({ kube, secrets, clock, log }: World): Sec
     quorum: NonNullable<Observed['quorum']>,
     signal: AbortSignal,
   ): Promise<boolean> => {
-    const { controllerUID: claimUID } = quorum;
-    if (quorum.deleting || claimUID === undefined) return true;
+    const { controllerUID: clusterUID } = quorum;
+    if (quorum.deleting || clusterUID === undefined) return true;
     const wrong = issuedSecretNames(cluster.name, quorum.spec.tls).flatMap((name) => {
       const view = secrets.get(cluster.namespace, name);
-      return view.is === 'there' && isIssued(view.secret, cluster.name) && !isRight(view.secret, claimUID)
+      return view.is === 'there' && isIssued(view.secret, cluster.name) && !isRight(view.secret, clusterUID)
         ? [view.secret]
         : [];
     });
     if (wrong.length === 0) return true;
     // Asks the API server and no cache. If the claim was orphaned a moment ago, a reference to it would make Kubernetes
     // delete the Secret of a running cluster.
-    const claim = await kube.get({ resource: resources.etcdclusters, ...cluster }, { signal });
-    if (claim?.metadata.uid !== claimUID || claim.metadata.deletionTimestamp !== undefined) return true;
+    const etcdCluster = await kube.get({ resource: resources.etcdclusters, ...cluster }, { signal });
+    if (etcdCluster?.metadata.uid !== clusterUID || etcdCluster.metadata.deletionTimestamp !== undefined) return true;
     let complete = true;
     for (const secret of wrong) {
       const ownerReferences: OwnerReference[] = [];
       if (!isKept(secret)) {
         const certificate = await certificateOf(secret, cluster.namespace, signal);
-        ownerReferences.push(referenceTo(resources.etcdclusters, claim));
+        ownerReferences.push(referenceTo(resources.etcdclusters, etcdCluster));
         if (certificate === undefined) complete = false;
         else ownerReferences.push(referenceTo(resources.certificates, certificate));
       }
@@ -128,8 +130,8 @@ export const createSecretOwnership = ({ kube, secrets, clock, log }: World): Sec
         if (!(await ensure({ name, namespace }, quorum, signal))) notBefore.set(key, clock.elapsed() + AGAIN_MS);
       } catch (error) {
         // The Secret changed after it was read. That change starts the next pass.
-        if (isFault(error, 'Conflict', 'NotFound', 'AlreadyExists', 'Cancelled')) return;
-        if (!isFault(error)) throw error;
+        if (isKubeError(error, 'Conflict', 'NotFound', 'AlreadyExists', 'Cancelled')) return;
+        if (!isKubeError(error)) throw error;
         notBefore.set(key, clock.elapsed() + AGAIN_MS);
         log.warn(
           { cluster: key, message: error.message },

@@ -6,34 +6,34 @@
 import { PORTS, peerHost } from '../../../api/names.ts';
 import { present } from '../../../api/present.ts';
 import { type Fact, known, unknown, unknownBy } from '../../core/cluster/fact.ts';
-import type { Observed, SeenMember, SeenPod } from '../../core/cluster/observed.ts';
-import type { World } from '../context.ts';
+import type { Observed, ObservedMember, ObservedPod } from '../../core/cluster/observed.ts';
+import type { ControllerContext } from '../context.ts';
 
 const DEADLINE_MS = 1_000;
 
 const shown = async (
-  world: World,
+  ctx: ControllerContext,
   { cluster, namespace }: Observed,
-  pod: SeenPod,
+  pod: ObservedPod,
   port: number,
   signal: AbortSignal,
 ): Promise<Fact<string>> => {
   if (pod.ip === undefined || pod.deleting || pod.container.state !== 'running') return unknown('etcd is not running');
   const address = { host: pod.ip, port, serverName: peerHost(cluster, namespace, pod.name) };
   try {
-    return known(await world.handshake(address, { signal, deadlineMs: DEADLINE_MS }));
+    return known(await ctx.handshake(address, { signal, deadlineMs: DEADLINE_MS }));
   } catch (error) {
     return unknownBy(error);
   }
 };
 
-export const withShown = async (world: World, seen: Observed, signal: AbortSignal): Promise<Observed> => {
-  const ofMember = async (member: SeenMember): Promise<SeenMember> => {
+export const withShown = async (ctx: ControllerContext, observed: Observed, signal: AbortSignal): Promise<Observed> => {
+  const ofMember = async (member: ObservedMember): Promise<ObservedMember> => {
     const { client, peer } = member.spec.tls ?? {};
-    const pods = member.pods.map(async (pod): Promise<SeenPod> => {
+    const pods = member.pods.map(async (pod): Promise<ObservedPod> => {
       const [server, peers] = await Promise.all([
-        client === undefined ? undefined : shown(world, seen, pod, PORTS.client, signal),
-        peer === undefined ? undefined : shown(world, seen, pod, PORTS.peer, signal),
+        client === undefined ? undefined : shown(ctx, observed, pod, PORTS.client, signal),
+        peer === undefined ? undefined : shown(ctx, observed, pod, PORTS.peer, signal),
       ]);
       return {
         ...pod,
@@ -42,5 +42,5 @@ export const withShown = async (world: World, seen: Observed, signal: AbortSigna
     });
     return { ...member, pods: await Promise.all(pods) };
   };
-  return { ...seen, members: await Promise.all(seen.members.map(ofMember)) };
+  return { ...observed, members: await Promise.all(observed.members.map(ofMember)) };
 };

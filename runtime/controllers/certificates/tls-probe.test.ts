@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { EtcdFault, type EtcdFaultReason } from '../../ports/etcd.ts';
+import { EtcdError, type EtcdErrorReason } from '../../ports/etcd.ts';
 import { createTlsProbe } from './tls-probe.ts';
 
-const fault = (reason: EtcdFaultReason, operation = 'status'): EtcdFault =>
-  new EtcdFault({ reason, operation, url: 'https://10.0.0.1:2379', detail: 'bad certificate', mayHaveHappened: false });
+const fault = (reason: EtcdErrorReason, operation = 'status'): EtcdError =>
+  new EtcdError({ reason, operation, url: 'https://10.0.0.1:2379', detail: 'bad certificate', mayHaveHappened: false });
 
 /** One member. Each call is a pass at the given second. */
 const member = () => {
@@ -12,7 +12,7 @@ const member = () => {
   const connections: number[] = [];
   const pass = (
     second: number,
-    { open, fresh, version = '1' }: { open?: EtcdFault; fresh?: EtcdFault; version?: string } = {},
+    { open, fresh, version = '1' }: { open?: EtcdError; fresh?: EtcdError; version?: string } = {},
   ) =>
     probe({ container: 'a', now: second * 1_000, error: open }, version, async () => {
       connections.push(second);

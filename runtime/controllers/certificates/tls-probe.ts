@@ -3,7 +3,7 @@
  * keeps working while every new client is refused.
  */
 import { present } from '../../../api/present.ts';
-import { EtcdFault, type EtcdFaultReason } from '../../ports/etcd.ts';
+import { EtcdError, type EtcdErrorReason } from '../../ports/etcd.ts';
 import type { TlsCheck } from '../context.ts';
 
 /** Between two probes of a healthy member. */
@@ -16,7 +16,7 @@ const DELIVERY_MS = 180_000;
 const UNCONFIRMED_MS = 60_000;
 
 /** After these faults it is unknown whether the handshake works. After all others etcd has answered. */
-const INCONCLUSIVE: readonly EtcdFaultReason[] = ['Unreachable', 'Timeout', 'Cancelled', 'Closed'];
+const INCONCLUSIVE: readonly EtcdErrorReason[] = ['Unreachable', 'Timeout', 'Cancelled', 'Closed'];
 
 /** Returns why a new connection to the member fails. `request` sends one request on a new connection. */
 export type TlsProbe = (
@@ -36,10 +36,10 @@ const UNANSWERED = 'new connections have timed out or been reset for a minute, w
 
 const failureIn = (error: unknown): string | undefined =>
   // With the operation `dial`, the runtime lacks a Secret and has not tried a handshake.
-  error instanceof EtcdFault && error.reason === 'TlsRefused' && error.operation !== 'dial' ? error.detail : undefined;
+  error instanceof EtcdError && error.reason === 'TlsRefused' && error.operation !== 'dial' ? error.detail : undefined;
 
 const isConclusive = (error: unknown): boolean =>
-  error === undefined || (error instanceof EtcdFault && !INCONCLUSIVE.includes(error.reason));
+  error === undefined || (error instanceof EtcdError && !INCONCLUSIVE.includes(error.reason));
 
 /** Keeps the results for the members of one cluster. */
 export const createTlsProbe = (): TlsProbe => {

@@ -5,30 +5,30 @@
 
 import { nextDefrag } from '../../core/defragmentation/run.ts';
 import { dueAt, isOver, waitingStatus } from '../../core/defragmentation/waiting.ts';
-import { isFault } from '../../ports/kube.ts';
-import type { World } from '../context.ts';
-import { seenDefrag, seenDefrags } from '../observe/defrags.ts';
+import { isKubeError } from '../../ports/kube.ts';
+import type { ControllerContext } from '../context.ts';
+import { observedDefrag, observedDefrags } from '../observe/defrags.ts';
 import { defragKind, writeDefrag } from './status.ts';
 
 const RETRY_MS = 200;
 /** A timer cannot wait for longer than 24 days. */
-const LONGEST_WAIT_MS = 86_400_000;
+const MAX_WAIT_MS = 86_400_000;
 
 /** One pass. Returns after how many milliseconds the EtcdDefrag needs another one, or undefined. */
-export const passOverDefrag = async (
-  world: World,
+export const reconcileDefrag = async (
+  ctx: ControllerContext,
   namespace: string,
   name: string,
   signal: AbortSignal,
 ): Promise<number | undefined> => {
-  const { caches, clock, kube } = world;
+  const { caches, clock, kube } = ctx;
   const stored = caches.defrags.get(namespace, name);
   if (stored === undefined || stored.metadata.deletionTimestamp !== undefined) return undefined;
   const { clusterRef, ttlSecondsAfterFinished } = stored.spec;
   const cluster = { namespace, name: clusterRef.name };
-  const defrag = seenDefrag(stored);
+  const defrag = observedDefrag(stored);
   const quorum = caches.quorums.get(namespace, clusterRef.name);
-  const { defrags = [], snapshotting } = seenDefrags(world, cluster);
+  const { defrags = [], snapshotting } = observedDefrags(ctx, cluster);
   const first = nextDefrag(defrags);
   const status = waitingStatus({
     now: clock.now(),
@@ -39,17 +39,17 @@ export const passOverDefrag = async (
   });
   try {
     if (status !== undefined) {
-      await writeDefrag(world, namespace, defrag, status, signal);
+      await writeDefrag(ctx, namespace, defrag, status, signal);
       return undefined;
     }
     const due = dueAt(defrag.status, ttlSecondsAfterFinished);
     if (due === undefined) return undefined;
-    if (due > clock.now()) return Math.min(due - clock.now(), LONGEST_WAIT_MS);
+    if (due > clock.now()) return Math.min(due - clock.now(), MAX_WAIT_MS);
     if (isOver(defrag.status))
       await kube.delete({ resource: defragKind, namespace, name }, { uid: defrag.uid, signal });
     return undefined;
   } catch (error) {
-    if (isFault(error, 'NotFound', 'Conflict')) return RETRY_MS;
+    if (isKubeError(error, 'NotFound', 'Conflict')) return RETRY_MS;
     throw error;
   }
 };

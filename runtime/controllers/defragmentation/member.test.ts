@@ -1,31 +1,31 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Scene } from '../writes.ts';
+import type { StepContext } from '../writes.ts';
+import { createTurns } from './concurrency-limit.ts';
 import { defragmentAsked } from './member.ts';
-import { createTurns } from './turns.ts';
 
 test('defragments only as many clusters at a time as allowed, since each of them holds a worker', async () => {
   const answer = Promise.withResolvers<void>();
   const silent = (): void => {};
-  const scene = {
-    world: {
+  const stepCtx = {
+    ctx: {
       takeDefragTurn: createTurns(1),
-      dialler: { client: () => ({ defragment: () => answer.promise, status: async () => ({ dbSize: 1n }) }) },
+      clientFactory: { client: () => ({ defragment: () => answer.promise, status: async () => ({ dbSize: 1n }) }) },
       kube: { mergePatch: async () => ({}) },
       caches: { defrags: { observe: silent } },
       clock: { now: () => 0 },
       log: { info: silent },
       announce: silent,
     },
-    seen: {
+    observed: {
       namespace: 'team-a',
       cluster: 'demo',
       members: [{ pods: [{ uid: 'a', name: 'demo-0-aaaaa', ip: '10.0.0.1' }] }],
     },
     signal: new AbortController().signal,
-  } as unknown as Scene;
+  } as unknown as StepContext;
   const defragment = () =>
-    defragmentAsked(scene, {
+    defragmentAsked(stepCtx, {
       do: 'DefragmentAsked',
       defrag: { name: 'weekly', uid: 'd', resourceVersion: '1', generation: 1, createdAt: 0, rule: {}, status: {} },
       target: 'demo-0',

@@ -2,17 +2,17 @@
 import type { EtcdDefragStatus } from '../../../api/generated/etcddefrag.gen.ts';
 import type { StepOf } from '../../core/cluster/steps.ts';
 import { defragmented, failed, isAtWork, progress } from '../../core/defragmentation/progress.ts';
-import { EtcdFault, type EtcdMemberClient } from '../../ports/etcd.ts';
+import { EtcdError, type EtcdMemberClient } from '../../ports/etcd.ts';
 import { clientsOf } from '../member-calls.ts';
 import { defragmentationMs } from '../members/space.ts';
-import { DONE, type Outcome, type Scene } from '../writes.ts';
+import { DONE, type Outcome, type StepContext } from '../writes.ts';
 import { writeDefrag } from './status.ts';
 
 export const recordDefrag = async (
-  { world, seen, signal }: Scene,
+  { ctx, observed, signal }: StepContext,
   { defrag, status }: StepOf<'RecordDefrag'>,
 ): Promise<Outcome> => {
-  await writeDefrag(world, seen.namespace, defrag, status, signal);
+  await writeDefrag(ctx, observed.namespace, defrag, status, signal);
   return DONE;
 };
 
@@ -24,43 +24,44 @@ const sizeOf = async (client: EtcdMemberClient, signal: AbortSignal): Promise<bi
   try {
     return (await client.status({ signal })).dbSize;
   } catch (error) {
-    if (error instanceof EtcdFault) return undefined;
+    if (error instanceof EtcdError) return undefined;
     throw error;
   }
 };
 
-const wayOut = ({ reason }: EtcdFault): string =>
+const wayOut = ({ reason }: EtcdError): string =>
   reason === 'Timeout'
     ? 'etcd may still be at work, and serves again when it is done. Look at the disk, then make another EtcdDefrag'
     : 'Look at the log of the member, and whether its volume has room for a copy of the data. Then make another EtcdDefrag';
 
-export const defragmentAsked = async (scene: Scene, step: StepOf<'DefragmentAsked'>): Promise<Outcome> => {
-  const { world, seen, signal } = scene;
+export const defragmentAsked = async (stepCtx: StepContext, step: StepOf<'DefragmentAsked'>): Promise<Outcome> => {
+  const { ctx, observed, signal } = stepCtx;
   const { defrag, target } = step;
-  const pod = seen.members.flatMap(({ pods }) => pods).find(({ uid }) => uid === step.pod.uid);
-  const [client] = clientsOf(scene, pod);
+  const pod = observed.members.flatMap(({ pods }) => pods).find(({ uid }) => uid === step.pod.uid);
+  const [client] = clientsOf(stepCtx, pod);
   if (client === undefined) return { was: 'early', recheckMs: AGAIN_MS, why: `${target} has no address` };
-  const giveBack = world.takeDefragTurn === undefined ? () => {} : world.takeDefragTurn();
+  const giveBack = ctx.takeDefragTurn === undefined ? () => {} : ctx.takeDefragTurn();
   if (giveBack === undefined) {
     return { was: 'early', recheckMs: TURN_MS, why: 'enough other clusters are being defragmented' };
   }
-  const write = (status: EtcdDefragStatus): Promise<void> => writeDefrag(world, seen.namespace, defrag, status, signal);
+  const write = (status: EtcdDefragStatus): Promise<void> =>
+    writeDefrag(ctx, observed.namespace, defrag, status, signal);
   try {
     await client.defragment({ signal, deadlineMs: defragmentationMs(step.inUse) });
   } catch (error) {
     // This process is ending or leads no more. The next one continues the run.
-    if (!(error instanceof EtcdFault) || signal.aborted) throw error;
+    if (!(error instanceof EtcdError) || signal.aborted) throw error;
     if (!error.mayHaveHappened && error.retry === 'soon') {
       return { was: 'early', recheckMs: AGAIN_MS, why: error.message };
     }
     const message = `${target} was not defragmented: ${error.message}. The runtime has left the members after it as they are. ${wayOut(error)}`;
-    await write(failed(defrag, world.clock.now(), error.reason, message));
+    await write(failed(defrag, ctx.clock.now(), error.reason, message));
     return DONE;
   } finally {
     giveBack();
   }
   const after = await sizeOf(client, signal);
-  const now = world.clock.now();
+  const now = ctx.clock.now();
   const members = defrag.status.members ?? [];
   await write(
     progress(

@@ -5,16 +5,16 @@ import { API_VERSION } from '../../../api/names.ts';
 import { present } from '../../../api/present.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import { type PolicyObserved, planPolicy, zoneIn } from '../../core/defragmentation/policy.ts';
-import { isFault, type Resource, resources, type Stored } from '../../ports/kube.ts';
-import { type Cache, clusterKey, FIELD_MANAGER, type World } from '../context.ts';
+import { isKubeError, type Resource, resources, type Stored } from '../../ports/kube.ts';
+import { type Cache, type ControllerContext, clusterKey, FIELD_MANAGER } from '../context.ts';
 import { milliseconds } from '../observe/metadata.ts';
 import { patchStatus } from '../status-patch.ts';
 import { defragKind } from './status.ts';
 
 export const defragPolicyKind = resources.etcddefragpolicies as Resource<EtcdDefragPolicy>;
 
-export type DefragPolicyWorld = Pick<World, 'kube' | 'clock' | 'announce'> & {
-  readonly caches: Pick<World['caches'], 'defrags'> & { readonly defragPolicies: Cache<EtcdDefragPolicy> };
+export type DefragPolicyContext = Pick<ControllerContext, 'kube' | 'clock' | 'announce'> & {
+  readonly caches: Pick<ControllerContext['caches'], 'defrags'> & { readonly defragPolicies: Cache<EtcdDefragPolicy> };
   readonly timesOf: (schedule: string, timeZone: string | undefined, now: number) => PolicyObserved['times'];
 };
 
@@ -24,9 +24,9 @@ export const policyOf = ({ metadata }: Stored<EtcdDefrag>) =>
 
 const TAKEN_MS = 60_000;
 
-const observe = (world: DefragPolicyWorld, policy: Stored<EtcdDefragPolicy>): PolicyObserved => {
+const observe = (ctx: DefragPolicyContext, policy: Stored<EtcdDefragPolicy>): PolicyObserved => {
   const { metadata, spec, status = {} } = policy;
-  const now = world.clock.now();
+  const now = ctx.clock.now();
   const { schedule, timeZone } = zoneIn(spec.schedule);
   return {
     now,
@@ -35,8 +35,8 @@ const observe = (world: DefragPolicyWorld, policy: Stored<EtcdDefragPolicy>): Po
     createdAt: milliseconds(metadata.creationTimestamp) ?? now,
     spec,
     status,
-    times: world.timesOf(schedule, timeZone, now),
-    runs: world.caches.defrags
+    times: ctx.timesOf(schedule, timeZone, now),
+    runs: ctx.caches.defrags
       .byIndex(clusterKey({ namespace: metadata.namespace ?? '', name: spec.clusterRef.name }))
       .filter((one) => policyOf(one)?.uid === metadata.uid && one.metadata.deletionTimestamp === undefined)
       .map((one) => ({
@@ -65,17 +65,17 @@ const runOf = ({ metadata, spec }: Stored<EtcdDefragPolicy>, name: string): Etcd
 });
 
 const record = async (
-  world: DefragPolicyWorld,
+  ctx: DefragPolicyContext,
   policy: Stored<EtcdDefragPolicy>,
   status: EtcdDefragPolicyStatus,
   signal: AbortSignal,
 ): Promise<void> => {
   const { name, uid, namespace = '' } = policy.metadata;
-  await patchStatus(world.kube, defragPolicyKind, world.caches.defragPolicies, policy, status, signal);
+  await patchStatus(ctx.kube, defragPolicyKind, ctx.caches.defragPolicies, policy, status, signal);
   const isActive = ({ type }: { readonly type: string }): boolean => type === 'Active';
   const active = status.conditions?.find(isActive);
   if (active === undefined || active.reason === policy.status?.conditions?.find(isActive)?.reason) return;
-  world.announce(
+  ctx.announce(
     { kind: 'EtcdDefragPolicy', name, namespace, uid },
     {
       type: active.reason === 'ScheduleInvalid' ? 'Warning' : 'Normal',
@@ -87,16 +87,16 @@ const record = async (
 };
 
 /** One pass. Returns after how many milliseconds the policy needs another one, or undefined. */
-export const passOverDefragPolicy = async (
-  world: DefragPolicyWorld,
+export const reconcileDefragPolicy = async (
+  ctx: DefragPolicyContext,
   namespace: string,
   name: string,
   signal: AbortSignal,
 ): Promise<number | undefined> => {
-  const { kube, caches } = world;
+  const { kube, caches } = ctx;
   const policy = caches.defragPolicies.get(namespace, name);
   if (policy === undefined || policy.metadata.deletionTimestamp !== undefined) return undefined;
-  const { step, status } = planPolicy(observe(world, policy));
+  const { step, status } = planPolicy(observe(ctx, policy));
   try {
     if (step.do === 'Begin') {
       try {
@@ -104,7 +104,7 @@ export const passOverDefragPolicy = async (
           await kube.create(defragKind, runOf(policy, step.name), { signal, fieldManager: FIELD_MANAGER }),
         );
       } catch (error) {
-        if (!isFault(error, 'AlreadyExists')) throw error;
+        if (!isKubeError(error, 'AlreadyExists')) throw error;
         // The cache does not have it yet, and its change starts the next pass. Or a person has made one of this name.
         return TAKEN_MS;
       }
@@ -116,9 +116,9 @@ export const passOverDefragPolicy = async (
       }
       return 1_000;
     }
-    if (status !== undefined) await record(world, policy, status, signal);
+    if (status !== undefined) await record(ctx, policy, status, signal);
   } catch (error) {
-    if (isFault(error, 'NotFound', 'Conflict')) return 200;
+    if (isKubeError(error, 'NotFound', 'Conflict')) return 200;
     throw error;
   }
   return step.recheckMs;

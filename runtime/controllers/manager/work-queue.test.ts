@@ -34,8 +34,8 @@ const begin = (options: { workers?: number; backOffMs?: (failures: number) => nu
     started,
     outcomes,
     settle,
-    finish: async (key: string, againMs?: number) => {
-      running(key).resolve(againMs);
+    finish: async (key: string, requeueAfterMs?: number) => {
+      running(key).resolve(requeueAfterMs);
       await settle();
     },
     fail: async (key: string) => {

@@ -58,7 +58,7 @@ export type WorkQueue = {
  * After a failed pass a key waits at least this long, even if its cluster changes. The failing pass itself may have caused
  * the change, and would then repeat without a pause.
  */
-const LEAST_REST_MS = 1000;
+const MIN_REST_MS = 1000;
 const CAP_MS = 60_000;
 
 type Item = {
@@ -112,9 +112,9 @@ export const createWorkQueue = (options: WorkQueueOptions): WorkQueue => {
   const run = async (item: Item, waitedMs: number, started: number): Promise<void> => {
     let error: unknown;
     let failed = false;
-    let againMs: number | undefined;
+    let requeueAfterMs: number | undefined;
     try {
-      againMs = await work(item.key, stopping.signal);
+      requeueAfterMs = await work(item.key, stopping.signal);
     } catch (thrown) {
       failed = true;
       error = thrown;
@@ -127,15 +127,15 @@ export const createWorkQueue = (options: WorkQueueOptions): WorkQueue => {
     if (item.dueAt !== undefined) item.dueAt = Math.max(item.dueAt, ended);
     if (failed && !item.forgotten) {
       item.failures += 1;
-      againMs = backOffMs(item.failures, error);
-      item.restUntil = ended + Math.min(againMs, LEAST_REST_MS);
+      requeueAfterMs = backOffMs(item.failures, error);
+      item.restUntil = ended + Math.min(requeueAfterMs, MIN_REST_MS);
       if (item.dueAt !== undefined) item.dueAt = Math.max(item.dueAt, item.restUntil);
     } else {
       item.failures = 0;
       item.restUntil = 0;
     }
-    if (againMs !== undefined && !item.forgotten) {
-      const dueAt = ended + againMs;
+    if (requeueAfterMs !== undefined && !item.forgotten) {
+      const dueAt = ended + requeueAfterMs;
       item.dueAt = item.dueAt === undefined ? dueAt : Math.min(item.dueAt, dueAt);
     }
     if (item.dueAt === undefined) items.delete(item.key);

@@ -18,74 +18,74 @@ import {
   patchPod,
   patchVolume,
   raiseFloor,
-  type Scene,
+  type StepContext,
   writeMember,
   writeQuorum,
 } from '../writes.ts';
 
-export const adopt = async (scene: Scene, { clusterUID }: StepOf<'Adopt'>): Promise<Outcome> => {
-  const { world, seen, signal } = scene;
-  const owner = [controlledBy(seen.cluster, clusterUID)];
-  const pods = seen.members
+export const adopt = async (stepCtx: StepContext, { clusterUID }: StepOf<'Adopt'>): Promise<Outcome> => {
+  const { ctx, observed, signal } = stepCtx;
+  const owner = [controlledBy(observed.cluster, clusterUID)];
+  const pods = observed.members
     .flatMap((member) => member.pods)
     .filter((pod) => !pod.deleting && pod.controllerUID !== clusterUID);
-  await Promise.all(pods.map((pod) => patchPod(scene, pod, { ownerReferences: owner })));
-  for (const slot of scene.decision.situation.slots) {
+  await Promise.all(pods.map((pod) => patchPod(stepCtx, pod, { ownerReferences: owner })));
+  for (const slot of stepCtx.decision.clusterState.slots) {
     const { member, incarnation } = slot;
     if (member.deleting) continue;
-    if (member.finalized) await claimSlot(scene, member, member.spec.resourceRefs ?? []);
+    if (member.finalized) await claimSlot(stepCtx, member, member.spec.resourceRefs ?? []);
     else if (incarnation !== undefined && isStanding(slot)) {
-      await claimSlot(scene, member, incarnationRefs({ member: member.name, token: incarnation, spec: member.spec }));
+      await claimSlot(stepCtx, member, incarnationRefs({ member: member.name, token: incarnation, spec: member.spec }));
     }
   }
-  for (const volume of seen.members.flatMap((member) => member.volumes)) {
+  for (const volume of observed.members.flatMap((member) => member.volumes)) {
     if (volume.clusterUID === clusterUID || volume.deleting) continue;
-    await patchVolume(scene, volume, { annotations: { [ANNOTATIONS.clusterUID]: clusterUID } });
+    await patchVolume(stepCtx, volume, { annotations: { [ANNOTATIONS.clusterUID]: clusterUID } });
   }
-  if (seen.budget !== undefined && seen.budget.controllerUID !== clusterUID) {
+  if (observed.budget !== undefined && observed.budget.controllerUID !== clusterUID) {
     keep(
-      world.caches.budgets,
-      await world.kube.mergePatch<PodDisruptionBudget>(
-        { resource: resources.poddisruptionbudgets, namespace: seen.namespace, name: seen.cluster },
-        { metadata: { uid: seen.budget.uid, ownerReferences: owner } },
+      ctx.caches.budgets,
+      await ctx.kube.mergePatch<PodDisruptionBudget>(
+        { resource: resources.poddisruptionbudgets, namespace: observed.namespace, name: observed.cluster },
+        { metadata: { uid: observed.budget.uid, ownerReferences: owner } },
         { signal, fieldManager: FIELD_MANAGER },
       ),
     );
   }
-  await changeQuorum(scene, { clusterUID });
+  await changeQuorum(stepCtx, { clusterUID });
   return DONE;
 };
 
-export const forgetRecord = async (scene: Scene): Promise<Outcome> => {
-  const { world, seen, signal, decision } = scene;
-  if (decision.situation.quorum?.status.returning !== undefined) {
+export const forgetRecord = async (stepCtx: StepContext): Promise<Outcome> => {
+  const { ctx, observed, signal, decision } = stepCtx;
+  if (decision.clusterState.quorum?.status.returning !== undefined) {
     // A former leader may have given the volumes back already. If this process does not know that yet, another cluster would form.
-    const labelSelector = `${LABELS.cluster}=${seen.cluster}`;
-    const { namespace } = seen;
-    const { items } = await world.kube.list(resources.persistentvolumeclaims, { namespace, labelSelector, signal });
+    const labelSelector = `${LABELS.cluster}=${observed.cluster}`;
+    const { namespace } = observed;
+    const { items } = await ctx.kube.list(resources.persistentvolumeclaims, { namespace, labelSelector, signal });
     if (items.length > 0)
       return { was: 'early', recheckMs: 1_000, why: 'the cache lacks volumes that are back already' };
   }
-  await writeQuorum(scene, {});
+  await writeQuorum(stepCtx, {});
   return DONE;
 };
 
-export const configure = async (scene: Scene, step: StepOf<'Configure'>): Promise<Outcome> => {
+export const configure = async (stepCtx: StepContext, step: StepOf<'Configure'>): Promise<Outcome> => {
   await Promise.all(
-    step.pods.map((pod) => patchPod(scene, pod, { annotations: { [ANNOTATIONS.config]: pod.config } })),
+    step.pods.map((pod) => patchPod(stepCtx, pod, { annotations: { [ANNOTATIONS.config]: pod.config } })),
   );
   return DONE;
 };
 
-const openPod = async (scene: Scene, pod: StepOf<'OpenToClients'>['pods'][number]): Promise<void> => {
-  const { decision, seen } = scene;
-  const clusterUID = decision.situation.quorum?.controllerUID;
+const openPod = async (stepCtx: StepContext, pod: StepOf<'OpenToClients'>['pods'][number]): Promise<void> => {
+  const { decision, observed } = stepCtx;
+  const clusterUID = decision.clusterState.quorum?.controllerUID;
   if (pod.volume !== undefined) {
-    const volume = seen.members.flatMap(({ volumes }) => volumes).find(({ name }) => name === pod.volume);
+    const volume = observed.members.flatMap(({ volumes }) => volumes).find(({ name }) => name === pod.volume);
     if (volume === undefined) return;
     const floor = volume.revisionFloor ?? 0n;
     // A member that serves without its identity on its volume could later be started on an empty one.
-    const noted = await patchVolume(scene, volume, {
+    const noted = await patchVolume(stepCtx, volume, {
       annotations: {
         [ANNOTATIONS.clusterID]: pod.clusterID,
         [ANNOTATIONS.memberID]: pod.memberID,
@@ -95,43 +95,46 @@ const openPod = async (scene: Scene, pod: StepOf<'OpenToClients'>['pods'][number
     });
     if (!noted) return;
   }
-  await patchPod(scene, pod, {
+  await patchPod(stepCtx, pod, {
     labels: { [LABELS.role]: ROLE_VOTER },
     annotations: { [ANNOTATIONS.verifiedContainer]: pod.container },
   });
 };
 
-export const openToClients = async (scene: Scene, step: StepOf<'OpenToClients'>): Promise<Outcome> => {
-  await Promise.all(step.pods.map((pod) => openPod(scene, pod)));
+export const openToClients = async (stepCtx: StepContext, step: StepOf<'OpenToClients'>): Promise<Outcome> => {
+  await Promise.all(step.pods.map((pod) => openPod(stepCtx, pod)));
   return DONE;
 };
 
-export const closeToClients = async (scene: Scene, step: StepOf<'CloseToClients'>): Promise<Outcome> => {
+export const closeToClients = async (stepCtx: StepContext, step: StepOf<'CloseToClients'>): Promise<Outcome> => {
   const metadata = { labels: { [LABELS.role]: null }, annotations: { [ANNOTATIONS.verifiedContainer]: null } };
-  await Promise.all(step.pods.map((pod) => patchPod(scene, pod, metadata)));
-  await Promise.all(step.pods.map((pod) => raiseFloor(scene, pod.name)));
+  await Promise.all(step.pods.map((pod) => patchPod(stepCtx, pod, metadata)));
+  await Promise.all(step.pods.map((pod) => raiseFloor(stepCtx, pod.name)));
   return DONE;
 };
 
-export const labelOldMember = async (scene: Scene, { pod, leaves }: StepOf<'LabelOldMember'>): Promise<Outcome> => {
-  const { world, seen, signal } = scene;
+export const labelOldMember = async (
+  stepCtx: StepContext,
+  { pod, leaves }: StepOf<'LabelOldMember'>,
+): Promise<Outcome> => {
+  const { ctx, observed, signal } = stepCtx;
   const role = leaves ? ROLE_LEAVING : ROLE_VOTER;
   // Not by `patchPod`: that would put the Pod among those of this operator.
-  await world.kube.mergePatch(
-    { resource: resources.pods, namespace: seen.namespace, name: pod },
+  await ctx.kube.mergePatch(
+    { resource: resources.pods, namespace: observed.namespace, name: pod },
     { metadata: { labels: { [LABELS.role]: role } } },
     { signal, fieldManager: FIELD_MANAGER },
   );
   return DONE;
 };
 
-export const stopWrongData = async (scene: Scene, step: StepOf<'StopWrongData'>): Promise<Outcome> => {
-  const { situation } = scene.decision;
+export const stopWrongData = async (stepCtx: StepContext, step: StepOf<'StopWrongData'>): Promise<Outcome> => {
+  const { clusterState } = stepCtx.decision;
   // The status is written first. After a crash between the two writes, it keeps the next pass from starting another Pod on this
   // volume.
-  const slot = situation.slots.find(({ member }) => member.uid === step.member.uid);
-  const status = slot === undefined ? undefined : memberStatus(situation, slot);
-  if (status !== undefined) await writeMember(scene, step.member, status);
-  await deleteObject(scene, resources.pods, step.pod);
+  const slot = clusterState.slots.find(({ member }) => member.uid === step.member.uid);
+  const status = slot === undefined ? undefined : memberStatus(clusterState, slot);
+  if (status !== undefined) await writeMember(stepCtx, step.member, status);
+  await deleteObject(stepCtx, resources.pods, step.pod);
   return ASKED_TO_GO;
 };

@@ -3,7 +3,7 @@ import { randomUUID } from 'node:crypto';
 import type { EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
 import { ANNOTATIONS } from '../../../api/names.ts';
 import { present } from '../../../api/present.ts';
-import { classify, type Situation } from '../../core/cluster/situation.ts';
+import { type ClusterState, classify } from '../../core/cluster/state.ts';
 import type { BeginOperation, StepOf } from '../../core/cluster/steps.ts';
 import { afterEnd, type EndOperation, emptiedStatus, isEmptied } from '../../core/members/ending.ts';
 import { withRepair } from '../../core/repair/repair-budget.ts';
@@ -17,84 +17,86 @@ import {
   type Outcome,
   patchVolume,
   retain,
-  type Scene,
+  type StepContext,
   writeMember,
 } from '../writes.ts';
 import { forgetRequest } from './repair-budget.ts';
 
-const begun = ({ world, seen }: Scene, s: Situation, step: BeginOperation): Partial<EtcdQuorumStatus> => ({
+const begun = ({ ctx, observed }: StepContext, s: ClusterState, step: BeginOperation): Partial<EtcdQuorumStatus> => ({
   operation: {
     id: randomUUID(),
     kind: step.kind,
     target: step.target,
     step: 'begun',
-    since: new Date(seen.now).toISOString(),
+    since: new Date(observed.now).toISOString(),
     why: step.why,
     ...present({ memberID: step.memberID, cause: step.cause }),
-    ...(step.kind === 'AddMember' ? { incarnation: step.incarnation ?? world.drawToken() } : {}),
+    ...(step.kind === 'AddMember' ? { incarnation: step.incarnation ?? ctx.drawToken() } : {}),
   },
   ...(step.cause === undefined ? {} : { repairs: withRepair(s, step.target, step.cause) }),
 });
 
-export const beginOperation = async (scene: Scene, step: BeginOperation): Promise<Outcome> => {
-  await changeQuorum(scene, begun(scene, scene.decision.situation, step));
+export const beginOperation = async (stepCtx: StepContext, step: BeginOperation): Promise<Outcome> => {
+  await changeQuorum(stepCtx, begun(stepCtx, stepCtx.decision.clusterState, step));
   return DONE;
 };
 
-export const addLearner = async (scene: Scene, step: StepOf<'AddLearner'>): Promise<Outcome> =>
+export const addLearner = async (stepCtx: StepContext, step: StepOf<'AddLearner'>): Promise<Outcome> =>
   callInTurn(
-    provenClients(scene),
+    provenClients(stepCtx),
     // The new member's ID is not written into the operation. After a crash, the next pass finds the member in etcd's list by its
     // URL.
-    (client) => client.memberAddLearner([step.peerURL], { signal: scene.signal }),
+    (client) => client.memberAddLearner([step.peerURL], { signal: stepCtx.signal }),
     'PeerURLExists',
     'MemberExists',
   );
 
-export const promote = async (scene: Scene, { target, memberID }: StepOf<'Promote'>): Promise<Outcome> => {
+export const promote = async (stepCtx: StepContext, { target, memberID }: StepOf<'Promote'>): Promise<Outcome> => {
   const outcome = await callInTurn(
-    provenClients(scene, memberID),
-    (client) => client.memberPromote(memberID, { signal: scene.signal }),
+    provenClients(stepCtx, memberID),
+    (client) => client.memberPromote(memberID, { signal: stepCtx.signal }),
     'NotALearner',
   );
-  const { clusterID, slots } = scene.decision.situation;
+  const { clusterID, slots } = stepCtx.decision.clusterState;
   const volume = slots.find(({ member }) => member.name === target)?.volume;
   // If the EtcdCluster is deleted now, only volumes with these notes stay. Without this vote, the others may have no quorum.
   if (outcome === DONE && volume !== undefined && clusterID !== undefined) {
-    await patchVolume(scene, volume, {
+    await patchVolume(stepCtx, volume, {
       annotations: { [ANNOTATIONS.clusterID]: clusterID, [ANNOTATIONS.memberID]: memberID },
     });
   }
   return outcome;
 };
 
-export const moveLeader = async (scene: Scene, step: StepOf<'MoveLeader'>): Promise<Outcome> => {
+export const moveLeader = async (stepCtx: StepContext, step: StepOf<'MoveLeader'>): Promise<Outcome> => {
   // etcd takes no writes during a handover. So the request goes first: a handover that fails must not be tried without end.
-  if (step.askedBy !== undefined) await forgetRequest(scene, step.askedBy, 'lead');
+  if (step.askedBy !== undefined) await forgetRequest(stepCtx, step.askedBy, 'lead');
   if (step.from === step.to) return DONE;
-  return callInTurn(provenClients(scene).slice(0, 1), (client) => client.moveLeader(step.to, { signal: scene.signal }));
+  return callInTurn(provenClients(stepCtx).slice(0, 1), (client) =>
+    client.moveLeader(step.to, { signal: stepCtx.signal }),
+  );
 };
 
-export const removeMember = async (scene: Scene, { memberID }: StepOf<'RemoveMember'>): Promise<Outcome> =>
+export const removeMember = async (stepCtx: StepContext, { memberID }: StepOf<'RemoveMember'>): Promise<Outcome> =>
   callInTurn(
-    provenClients(scene, memberID),
-    (client) => client.memberRemove(memberID, { signal: scene.signal }),
+    provenClients(stepCtx, memberID),
+    (client) => client.memberRemove(memberID, { signal: stepCtx.signal }),
     'MemberNotFound',
   );
 
-export const commitEntry = async (scene: Scene, step: StepOf<'CommitEntry'>): Promise<Outcome> => {
-  const { world, signal } = scene;
-  const now = world.clock.now();
+export const commitEntry = async (stepCtx: StepContext, step: StepOf<'CommitEntry'>): Promise<Outcome> => {
+  const { ctx, signal } = stepCtx;
+  const now = ctx.clock.now();
   for (const { container } of step.silent) {
-    world.silent.set(container, { written: (world.silent.get(container)?.written ?? 0) + 1, lastAt: now });
+    ctx.silent.set(container, { written: (ctx.silent.get(container)?.written ?? 0) + 1, lastAt: now });
   }
-  return callInTurn(provenClients(scene), (client) => client.memberUpdate(step.memberID, step.peerURLs, { signal }));
+  return callInTurn(provenClients(stepCtx), (client) => client.memberUpdate(step.memberID, step.peerURLs, { signal }));
 };
 
-export const retire = async (scene: Scene, step: StepOf<'Retire'>): Promise<Outcome> => {
-  await deleteAll(scene, resources.pods, step.pods);
-  if (step.keep === true) await Promise.all(step.volumes.map((volume) => retain(scene, volume)));
-  else await deleteAll(scene, resources.persistentvolumeclaims, step.volumes);
+export const retire = async (stepCtx: StepContext, step: StepOf<'Retire'>): Promise<Outcome> => {
+  await deleteAll(stepCtx, resources.pods, step.pods);
+  if (step.keep === true) await Promise.all(step.volumes.map((volume) => retain(stepCtx, volume)));
+  else await deleteAll(stepCtx, resources.persistentvolumeclaims, step.volumes);
   return ASKED_TO_GO;
 };
 
@@ -102,15 +104,15 @@ export const retire = async (scene: Scene, step: StepOf<'Retire'>): Promise<Outc
  * Leaves the names of Pod and volume in the EtcdMember, although both are gone. The slot is dropped or gets new names at
  * once, and each write of the EtcdMember costs the claim tokens (see docs/design/architecture.md).
  */
-export const endOperation = async (scene: Scene, step: EndOperation): Promise<Outcome> => {
-  const { seen } = scene;
-  await deleteAll(scene, resources.pods, step.pods);
-  await deleteAll(scene, resources.persistentvolumeclaims, step.volumes);
-  const member = seen.members.find(({ name }) => name === step.target);
+export const endOperation = async (stepCtx: StepContext, step: EndOperation): Promise<Outcome> => {
+  const { observed } = stepCtx;
+  await deleteAll(stepCtx, resources.pods, step.pods);
+  await deleteAll(stepCtx, resources.persistentvolumeclaims, step.volumes);
+  const member = observed.members.find(({ name }) => name === step.target);
   if (member !== undefined && isEmptied(step)) {
-    await writeMember(scene, member, emptiedStatus(member, step.outcome, seen.now));
+    await writeMember(stepCtx, member, emptiedStatus(member, step.outcome, observed.now));
   }
-  const after = classify(afterEnd(seen, step));
-  await changeQuorum(scene, step.next === undefined ? {} : begun(scene, after, step.next), after);
+  const after = classify(afterEnd(observed, step));
+  await changeQuorum(stepCtx, step.next === undefined ? {} : begun(stepCtx, after, step.next), after);
   return DONE;
 };

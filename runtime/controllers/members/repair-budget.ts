@@ -4,37 +4,37 @@ import { ANNOTATIONS } from '../../../api/names.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import type { ObjectName } from '../../core/cluster/steps.ts';
 import { withRepair } from '../../core/repair/repair-budget.ts';
-import { isFault } from '../../ports/kube.ts';
+import { isKubeError } from '../../ports/kube.ts';
 import { FIELD_MANAGER, kinds } from '../context.ts';
-import { changeQuorum, keep, type Scene } from '../writes.ts';
+import { changeQuorum, keep, type StepContext } from '../writes.ts';
 
 /** Removes the annotation by which a person has asked for something, since each request counts once. */
 export const forgetRequest = async (
-  { world, seen, signal }: Scene,
+  { ctx, observed, signal }: StepContext,
   member: ObjectName,
   request: 'retry' | 'lead',
 ): Promise<void> => {
   try {
     keep(
-      world.caches.members,
-      await world.kube.mergePatch<EtcdMember>(
-        { resource: kinds.members, namespace: seen.namespace, name: member.name },
+      ctx.caches.members,
+      await ctx.kube.mergePatch<EtcdMember>(
+        { resource: kinds.members, namespace: observed.namespace, name: member.name },
         { metadata: { uid: member.uid, annotations: { [ANNOTATIONS[request]]: null } } },
         { signal, fieldManager: FIELD_MANAGER },
       ),
     );
   } catch (error) {
-    if (!isFault(error, 'NotFound')) throw error;
+    if (!isKubeError(error, 'NotFound')) throw error;
   }
 };
 
 export const countRepair = async (
-  scene: Scene,
+  stepCtx: StepContext,
   repair: { readonly member: string; readonly cause: Reason } | undefined,
 ): Promise<void> => {
   if (repair === undefined) return;
-  const member = scene.seen.members.find(({ name }) => name === repair.member);
-  await changeQuorum(scene, { repairs: withRepair(scene.decision.situation, repair.member, repair.cause) });
+  const member = stepCtx.observed.members.find(({ name }) => name === repair.member);
+  await changeQuorum(stepCtx, { repairs: withRepair(stepCtx.decision.clusterState, repair.member, repair.cause) });
   // The annotation allows one repair. Left in place, it would allow any number of them.
-  if (member?.retry === true) await forgetRequest(scene, member, 'retry');
+  if (member?.retry === true) await forgetRequest(stepCtx, member, 'retry');
 };

@@ -3,7 +3,7 @@ import { incarnationName } from '../../../api/names.ts';
 import { present } from '../../../api/present.ts';
 import type { Placement, StepOf } from '../../core/cluster/steps.ts';
 import { type Incarnation, incarnationRefs, memberPod, memberVolume } from '../../core/pods/member-pod.ts';
-import type { Cause } from '../../core/report/picture.ts';
+import type { Cause } from '../../core/report/status-input.ts';
 import { memoryFill } from '../../core/restore/seeding.ts';
 import { agentImageUnknown } from '../../core/store/agent-image.ts';
 import { isRejection, resources } from '../../ports/kube.ts';
@@ -17,72 +17,72 @@ import {
   deletePods,
   type Outcome,
   raiseFloor,
-  type Scene,
+  type StepContext,
 } from '../writes.ts';
 import { takeEarlyVolume } from './early-volume.ts';
 import { countRepair, forgetRequest } from './repair-budget.ts';
 
-const startMember = async (scene: Scene, place: Placement): Promise<Cause | undefined> => {
-  const { world, seen, decision } = scene;
-  const member = seen.members.find(({ uid }) => uid === place.member.uid);
+const startMember = async (stepCtx: StepContext, place: Placement): Promise<Cause | undefined> => {
+  const { ctx, observed, decision } = stepCtx;
+  const member = observed.members.find(({ uid }) => uid === place.member.uid);
   if (member === undefined) return undefined;
   const { fill } = place;
-  if (fill !== undefined && world.agentImage === undefined) return agentImageUnknown;
-  const self = { namespace: seen.namespace, member: member.name, spec: member.spec, token: place.incarnation };
+  if (fill !== undefined && ctx.agentImage === undefined) return agentImageUnknown;
+  const self = { namespace: observed.namespace, member: member.name, spec: member.spec, token: place.incarnation };
   const of: Incarnation = {
     ...self,
     templateHash: templateHash(member.spec),
     restartHash: restartHash(member.spec),
     config: place.config,
     ...present({ trust: place.trust }),
-    clusterUID: decision.situation.quorum?.controllerUID,
+    clusterUID: decision.clusterState.quorum?.controllerUID,
     ...(fill === undefined
       ? {}
       : {
           fill: memoryFill({
             ...self,
             ...fill,
-            agentImage: world.agentImage ?? '',
-            installation: world.installation,
+            agentImage: ctx.agentImage ?? '',
+            installation: ctx.installation,
           }),
         }),
   };
   const name = incarnationName(member.name, place.incarnation);
-  await raiseFloor(scene, name);
-  if (!member.finalized || member.claimedPod !== name) await claimSlot(scene, place.member, incarnationRefs(of));
+  await raiseFloor(stepCtx, name);
+  if (!member.finalized || member.claimedPod !== name) await claimSlot(stepCtx, place.member, incarnationRefs(of));
   let volumeMade = !place.makeVolume;
   try {
     const volume = memberVolume(of);
     if (place.makeVolume && volume !== undefined) {
-      if (!(await takeEarlyVolume(scene, name)))
-        await createOnce(scene, resources.persistentvolumeclaims, world.caches.volumes, volume);
+      if (!(await takeEarlyVolume(stepCtx, name)))
+        await createOnce(stepCtx, resources.persistentvolumeclaims, ctx.caches.volumes, volume);
       volumeMade = true;
     }
-    await createOnce(scene, resources.pods, world.caches.pods, memberPod(of));
+    await createOnce(stepCtx, resources.pods, ctx.caches.pods, memberPod(of));
   } catch (error) {
     if (!isRejection(error)) throw error;
     // The EtcdMember already names a volume that was never created. The next pass would take that volume for lost and give the
     // attempt up, so remove the names.
     const nothingMade = place.makeVolume ? !volumeMade : member.spec.storage.medium === 'Memory';
-    if (nothingMade) await claimSlot(scene, place.member, []);
+    if (nothingMade) await claimSlot(stepCtx, place.member, []);
     return { reason: 'PodRefused', message: error.message };
   }
-  if (member.retry) await forgetRequest(scene, member, 'retry');
+  if (member.retry) await forgetRequest(stepCtx, member, 'retry');
   return undefined;
 };
 
-export const bringUp = async (scene: Scene, step: StepOf<'BringUp'>): Promise<Outcome> => {
-  const faults = await Promise.all(step.places.map((place) => startMember(scene, place)));
+export const bringUp = async (stepCtx: StepContext, step: StepOf<'BringUp'>): Promise<Outcome> => {
+  const faults = await Promise.all(step.places.map((place) => startMember(stepCtx, place)));
   const fault = faults.find((one) => one !== undefined);
   return fault === undefined ? DONE : { was: 'refused', fault };
 };
 
-export const restartPods = async (scene: Scene, step: StepOf<'DeletePods'>): Promise<Outcome> => {
-  await countRepair(scene, step.repair);
+export const restartPods = async (stepCtx: StepContext, step: StepOf<'DeletePods'>): Promise<Outcome> => {
+  await countRepair(stepCtx, step.repair);
   // Written before the Pod ends. Afterwards nothing would show that the member is down as planned.
-  const { quorum } = scene.decision.situation;
+  const { quorum } = stepCtx.decision.clusterState;
   if (step.reason === 'RollingOut' && quorum !== undefined && quorum.status.phase !== 'Updating')
-    await changeQuorum(scene, {});
-  await deletePods(scene, step.pods);
+    await changeQuorum(stepCtx, {});
+  await deletePods(stepCtx, step.pods);
   return ASKED_TO_GO;
 };

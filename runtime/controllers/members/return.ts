@@ -11,32 +11,32 @@ import {
   deleteAll,
   type Outcome,
   patchVolume,
-  type Scene,
+  type StepContext,
 } from '../writes.ts';
 
-export const beginReturn = async (scene: Scene, step: StepOf<'BeginReturn'>): Promise<Outcome> => {
+export const beginReturn = async (stepCtx: StepContext, step: StepOf<'BeginReturn'>): Promise<Outcome> => {
   const { clusterID, clusterUID, members } = step;
   const returning = { members: [...members], deletedAt: new Date(step.deletedAt).toISOString() };
   // `Resuming` is the record that the members are down as planned.
-  await changeQuorum(scene, { phase: 'Resuming', clusterID, clusterUID, returning });
+  await changeQuorum(stepCtx, { phase: 'Resuming', clusterID, clusterUID, returning });
   return DONE;
 };
 
-export const takeBack = async (scene: Scene, { volumes }: StepOf<'TakeBack'>): Promise<Outcome> => {
-  const { seen, decision } = scene;
-  const clusterUID = decision.situation.quorum?.status.clusterUID;
+export const takeBack = async (stepCtx: StepContext, { volumes }: StepOf<'TakeBack'>): Promise<Outcome> => {
+  const { observed, decision } = stepCtx;
+  const clusterUID = decision.clusterState.quorum?.status.clusterUID;
   // Without its finalizer, an EtcdMember that is deleted now would leave its volume without notes for the next return.
-  for (const { member } of decision.situation.slots) {
+  for (const { member } of decision.clusterState.slots) {
     const volume = volumes.find(({ name }) => memberOfIncarnation(name) === member.name);
     if (volume === undefined || member.deleting) continue;
     const token = volume.name.slice(member.name.length + 1);
-    await claimSlot(scene, member, incarnationRefs({ member: member.name, token, spec: member.spec }));
+    await claimSlot(stepCtx, member, incarnationRefs({ member: member.name, token, spec: member.spec }));
   }
   await Promise.all(
     volumes.map((volume) =>
-      patchVolume(scene, volume, {
+      patchVolume(stepCtx, volume, {
         labels: {
-          [LABELS.cluster]: seen.cluster,
+          [LABELS.cluster]: observed.cluster,
           [LABELS.member]: memberOfIncarnation(volume.name),
           [LABELS.retained]: null,
           [LABELS.retainedUntil]: null,
@@ -45,11 +45,11 @@ export const takeBack = async (scene: Scene, { volumes }: StepOf<'TakeBack'>): P
       }),
     ),
   );
-  await changeQuorum(scene, { phase: 'Resuming', returning: undefined });
+  await changeQuorum(stepCtx, { phase: 'Resuming', returning: undefined });
   return DONE;
 };
 
-export const deleteExpired = async (scene: Scene, { volumes }: StepOf<'DeleteExpired'>): Promise<Outcome> => {
-  await deleteAll(scene, resources.persistentvolumeclaims, volumes);
+export const deleteExpired = async (stepCtx: StepContext, { volumes }: StepOf<'DeleteExpired'>): Promise<Outcome> => {
+  await deleteAll(stepCtx, resources.persistentvolumeclaims, volumes);
   return ASKED_TO_GO;
 };

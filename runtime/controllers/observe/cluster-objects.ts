@@ -3,23 +3,23 @@ import type { EtcdMember } from '../../../api/generated/etcdmember.gen.ts';
 import { ANNOTATIONS, LABELS, MEMBER_FINALIZER, ordinalOf } from '../../../api/names.ts';
 import type {
   Observed,
-  SeenBudget,
-  SeenMember,
-  SeenPod,
-  SeenQuorum,
-  SeenRestore,
-  SeenVolume,
+  ObservedBudget,
+  ObservedMember,
+  ObservedPod,
+  ObservedQuorum,
+  ObservedRestore,
+  ObservedVolume,
 } from '../../core/cluster/observed.ts';
 import { sourceOf } from '../../core/restore/restores.ts';
 import { isSeedPod } from '../../core/restore/seeding.ts';
 import type { Stored } from '../../ports/kube.ts';
-import { type ClusterName, clusterKey, type World } from '../context.ts';
+import { type ClusterName, type ControllerContext, clusterKey } from '../context.ts';
 import { restartHash, templateHash } from '../template-hash.ts';
 import { controllerUID, isDeleting, milliseconds } from './metadata.ts';
 
 const byName = (a: { readonly name: string }, b: { readonly name: string }): number => (a.name < b.name ? -1 : 1);
 
-export const seenQuorum = ({ caches }: World, cluster: ClusterName): SeenQuorum | undefined => {
+export const observedQuorum = ({ caches }: ControllerContext, cluster: ClusterName): ObservedQuorum | undefined => {
   const quorum = caches.quorums.get(cluster.namespace, cluster.name);
   if (quorum === undefined) return undefined;
   const { metadata, spec, status } = quorum;
@@ -34,12 +34,12 @@ export const seenQuorum = ({ caches }: World, cluster: ClusterName): SeenQuorum 
   };
 };
 
-const seenMember = (
+const observedMember = (
   member: Stored<EtcdMember>,
   ordinal: number,
-  pods: readonly SeenPod[],
-  volumes: readonly SeenVolume[],
-): SeenMember => {
+  pods: readonly ObservedPod[],
+  volumes: readonly ObservedVolume[],
+): ObservedMember => {
   const { metadata, spec, status } = member;
   return {
     name: metadata.name,
@@ -51,7 +51,7 @@ const seenMember = (
     composed: metadata.labels?.['crossplane.io/composite'] !== undefined,
     controllerUID: controllerUID(member),
     finalized: metadata.finalizers?.includes(MEMBER_FINALIZER) ?? false,
-    firstClaim: metadata.annotations?.[ANNOTATIONS.clusterUID] ?? status?.clusterUID,
+    firstClusterUID: metadata.annotations?.[ANNOTATIONS.clusterUID] ?? status?.clusterUID,
     retry: metadata.annotations?.[ANNOTATIONS.retry] !== undefined,
     askedToLead: metadata.annotations?.[ANNOTATIONS.lead] !== undefined,
     claimedPod: spec.resourceRefs?.find(({ kind, name }) => kind === 'Pod' && !isSeedPod({ name }))?.name,
@@ -65,32 +65,35 @@ const seenMember = (
 };
 
 /** Sorted by ordinal. `memberOf` has the EtcdMember that the label of each Pod and volume names, by UID. */
-export const seenMembers = (
-  { caches }: World,
+export const observedMembers = (
+  { caches }: ControllerContext,
   cluster: ClusterName,
-  pods: readonly SeenPod[],
-  volumes: readonly SeenVolume[],
+  pods: readonly ObservedPod[],
+  volumes: readonly ObservedVolume[],
   memberOf: ReadonlyMap<string, string | undefined>,
-): readonly SeenMember[] =>
+): readonly ObservedMember[] =>
   caches.members
     .byIndex(clusterKey(cluster))
     .flatMap((member) => {
       const { name } = member.metadata;
       const ordinal = ordinalOf(cluster.name, name);
-      const own = <T extends SeenPod | SeenVolume>(things: readonly T[]): readonly T[] =>
+      const own = <T extends ObservedPod | ObservedVolume>(things: readonly T[]): readonly T[] =>
         things.filter(({ uid }) => memberOf.get(uid) === name).toSorted(byName);
-      return ordinal === undefined ? [] : [seenMember(member, ordinal, own(pods), own(volumes))];
+      return ordinal === undefined ? [] : [observedMember(member, ordinal, own(pods), own(volumes))];
     })
     .toSorted((a, b) => a.ordinal - b.ordinal);
 
-export const seenBudget = (world: World, cluster: ClusterName): Pick<Observed, 'budget' | 'budgetTaken'> => {
-  const pdb = world.caches.budgets.get(cluster.namespace, cluster.name);
+export const observedBudget = (
+  ctx: ControllerContext,
+  cluster: ClusterName,
+): Pick<Observed, 'budget' | 'budgetTaken'> => {
+  const pdb = ctx.caches.budgets.get(cluster.namespace, cluster.name);
   if (pdb === undefined) return { budget: undefined };
   const { metadata, spec } = pdb;
   if (metadata.labels?.[LABELS.cluster] !== cluster.name) return { budget: undefined, budgetTaken: true };
-  const budget: SeenBudget = {
+  const budget: ObservedBudget = {
     uid: metadata.uid,
-    deleting: isDeleting(world, pdb),
+    deleting: isDeleting(ctx, pdb),
     controllerUID: controllerUID(pdb),
     minAvailable: typeof spec?.minAvailable === 'number' ? spec.minAvailable : undefined,
     alwaysEvictUnhealthy: spec?.unhealthyPodEvictionPolicy === 'AlwaysAllow',
@@ -99,7 +102,10 @@ export const seenBudget = (world: World, cluster: ClusterName): Pick<Observed, '
   return { budget };
 };
 
-export const seenRestores = ({ caches, clock }: World, cluster: ClusterName): readonly SeenRestore[] =>
+export const observedRestores = (
+  { caches, clock }: ControllerContext,
+  cluster: ClusterName,
+): readonly ObservedRestore[] =>
   caches.restores
     .byIndex(clusterKey(cluster))
     .map(({ metadata, spec, status }) => ({

@@ -2,13 +2,13 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { createFakeEtcd, type FakeEtcd } from '../../../test/fakes/fake-etcd.ts';
 import { known } from '../../core/cluster/fact.ts';
-import type { SeenPod } from '../../core/cluster/observed.ts';
+import type { ObservedPod } from '../../core/cluster/observed.ts';
 import { createDataHashes } from './data-hashes.ts';
 
 const signal = new AbortController().signal;
 
 /** The members as a pass sees them, by client URL. */
-const seen = async (etcd: FakeEtcd, urls: readonly string[]): Promise<SeenPod[]> =>
+const observed = async (etcd: FakeEtcd, urls: readonly string[]): Promise<ObservedPod[]> =>
   Promise.all(
     urls.map(
       async (url) =>
@@ -17,7 +17,7 @@ const seen = async (etcd: FakeEtcd, urls: readonly string[]): Promise<SeenPod[]>
           ip: url,
           container: { id: 'containerd://1', lastExit: undefined },
           etcd: known(await etcd.clients.at({ url }).status()),
-        }) as unknown as SeenPod,
+        }) as unknown as ObservedPod,
     ),
   );
 
@@ -36,8 +36,8 @@ const stage = async () => {
       now += ms;
     },
     alarm: async () => etcd.arm((await etcd.clients.at({ url: first }).status()).memberId, 'CORRUPT'),
-    look: async (change: (pods: SeenPod[]) => SeenPod[] = (pods) => pods): Promise<readonly SeenPod[]> =>
-      hashes('team-a/demo', change(await seen(etcd, urls)), ({ ip }) => etcd.clients.at({ url: ip ?? '' }), signal),
+    look: async (change: (pods: ObservedPod[]) => ObservedPod[] = (pods) => pods): Promise<readonly ObservedPod[]> =>
+      hashes('team-a/demo', change(await observed(etcd, urls)), ({ ip }) => etcd.clients.at({ url: ip ?? '' }), signal),
   };
 };
 

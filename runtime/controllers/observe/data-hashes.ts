@@ -4,20 +4,20 @@
  */
 import { tellsOfCorruption } from '../../core/cluster/alarms.ts';
 import { type Fact, known, unknown, unknownBy } from '../../core/cluster/fact.ts';
-import type { SeenPod } from '../../core/cluster/observed.ts';
+import type { ObservedPod } from '../../core/cluster/observed.ts';
 import { lastExitOf } from '../../core/pods/exit-reasons.ts';
 import type { EtcdHashKv } from '../../ports/etcd.ts';
 import type { DeeperLook } from '../context.ts';
-import { AGAIN_MS, REMEMBERED_MS } from './deeper-look.ts';
+import { AGAIN_MS, REMEMBERED_MS } from './probe-cache.ts';
 
 const HASH_DEADLINE_MS = 30_000;
 
 type Remembered = { readonly until: number; readonly hashes: ReadonlyMap<string, Fact<EtcdHashKv>> };
 
 /** A key for one start of one container, because the data may have changed before the next start. */
-const runOf = ({ uid, container }: SeenPod): string => `${uid}/${container.id}`;
+const runOf = ({ uid, container }: ObservedPod): string => `${uid}/${container.id}`;
 
-const isDoubted = (pods: readonly SeenPod[]): boolean =>
+const isDoubted = (pods: readonly ObservedPod[]): boolean =>
   pods.some((pod) => tellsOfCorruption(pod) || lastExitOf(pod)?.reason === 'DataDiffers');
 
 export const createDataHashes = (elapsed: () => number): DeeperLook => {

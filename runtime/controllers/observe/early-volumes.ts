@@ -1,10 +1,10 @@
 /** Finds volumes that were made before their members, and their placeholder Pods. Neither counts as part of a member. */
 import type { PersistentVolumeClaim, Pod } from 'kubernetes-types/core/v1.js';
 import { ANNOTATIONS, LABELS, PLACEHOLDER_ROLE } from '../../../api/names.ts';
-import type { Observed, SeenPlaceholder } from '../../core/cluster/observed.ts';
+import type { Observed, ObservedPlaceholder } from '../../core/cluster/observed.ts';
 import { UNUSED } from '../../core/pods/placeholder.ts';
 import type { KubeObject, Stored } from '../../ports/kube.ts';
-import { type ClusterName, clusterKey, type World } from '../context.ts';
+import { type ClusterName, type ControllerContext, clusterKey } from '../context.ts';
 import { isDeleting } from './metadata.ts';
 import { SELECTED_NODE } from './nodes.ts';
 
@@ -19,7 +19,7 @@ export const isPlaceholder = ({ metadata: { name, labels } }: Stored<Pod>): bool
  * Whether the volume was made early and no member has started on it. The annotation alone does not prove that. After a crash or a
  * rollback of the runtime, the member may have started without a change of it.
  */
-export const isEarlyVolume = ({ caches }: World, { metadata }: Stored<PersistentVolumeClaim>): boolean => {
+export const isEarlyVolume = ({ caches }: ControllerContext, { metadata }: Stored<PersistentVolumeClaim>): boolean => {
   const { namespace = '', name, labels, annotations } = metadata;
   if (annotations?.[ANNOTATIONS.madeEarly] !== UNUSED || annotations[ANNOTATIONS.memberID] !== undefined) return false;
   if (caches.pods.get(namespace, name) !== undefined) return false;
@@ -27,21 +27,21 @@ export const isEarlyVolume = ({ caches }: World, { metadata }: Stored<Persistent
   return !(member?.spec.resourceRefs ?? []).some((reference) => reference.name === name);
 };
 
-const identified = ({ metadata: { name, uid, labels } }: Stored<KubeObject>): SeenPlaceholder => ({
+const identified = ({ metadata: { name, uid, labels } }: Stored<KubeObject>): ObservedPlaceholder => ({
   name,
   uid,
   incarnation: labels?.[LABELS.incarnation] ?? '',
 });
 
-export const seenEarly = (world: World, cluster: ClusterName): NonNullable<Observed['early']> => {
-  const { pods, volumes, members } = world.caches;
+export const observedEarly = (ctx: ControllerContext, cluster: ClusterName): NonNullable<Observed['early']> => {
+  const { pods, volumes, members } = ctx.caches;
   const key = clusterKey(cluster);
-  const stays = (object: Stored<KubeObject>): boolean => !isDeleting(world, object);
+  const stays = (object: Stored<KubeObject>): boolean => !isDeleting(ctx, object);
   return {
     placeholders: pods.byIndex(key).filter(isPlaceholder).filter(stays).map(identified),
     volumes: volumes
       .byIndex(key)
-      .filter((volume) => isEarlyVolume(world, volume) && stays(volume))
+      .filter((volume) => isEarlyVolume(ctx, volume) && stays(volume))
       .map((volume) => ({
         ...identified(volume),
         madeWith: volume.metadata.annotations?.[ANNOTATIONS.volume],
@@ -50,7 +50,7 @@ export const seenEarly = (world: World, cluster: ClusterName): NonNullable<Obser
       .toSorted((a, b) => (a.name < b.name ? -1 : 1)),
     failed: members
       .byIndex(key)
-      .filter((member) => world.clock.now() - (world.failedEarly.get(member) ?? Number.NEGATIVE_INFINITY) < REST_MS)
+      .filter((member) => ctx.clock.now() - (ctx.failedEarly.get(member) ?? Number.NEGATIVE_INFINITY) < REST_MS)
       .map(({ metadata }) => metadata.name),
   };
 };

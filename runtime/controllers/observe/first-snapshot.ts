@@ -1,11 +1,11 @@
-import type { Observed, SeenQuorum } from '../../core/cluster/observed.ts';
+import type { Observed, ObservedQuorum } from '../../core/cluster/observed.ts';
 import { firstSnapshotName } from '../../core/members/first-snapshot.ts';
-import type { ClusterName, World } from '../context.ts';
+import type { ClusterName, ControllerContext } from '../context.ts';
 
-export const seenFirstSnapshot = (
-  { caches }: World,
+export const observedFirstSnapshot = (
+  { caches }: ControllerContext,
   { namespace, name }: ClusterName,
-  quorum: SeenQuorum | undefined,
+  quorum: ObservedQuorum | undefined,
 ): Pick<Observed, 'firstSnapshot'> => {
   if (quorum?.status.takingOver === undefined) return {};
   const snapshot = caches.snapshots.get(namespace, firstSnapshotName(name, quorum));

@@ -1,22 +1,22 @@
 /** Finds Pods and volumes that have a cluster's label but belong to no EtcdMember of this operator. */
 import type { PersistentVolumeClaim, Pod } from 'kubernetes-types/core/v1.js';
 import { LABELS, ROLE_LEAVING } from '../../../api/names.ts';
-import type { SeenForeign } from '../../core/cluster/observed.ts';
+import type { ObservedForeign } from '../../core/cluster/observed.ts';
 import { readLocation, storeOf } from '../../core/store/stores.ts';
 import type { Stored } from '../../ports/kube.ts';
-import { type ClusterName, clusterKey, type World } from '../context.ts';
+import { type ClusterName, type ControllerContext, clusterKey } from '../context.ts';
 import { isServing } from './pods.ts';
 
 /** A Pod that has ended has no data of its own. Its volume is found separately. */
 const hasEnded = ({ status }: Stored<Pod>): boolean => status?.phase === 'Succeeded' || status?.phase === 'Failed';
 
-const common = ({ metadata }: Stored<Pod | PersistentVolumeClaim>): Pick<SeenForeign, 'name' | 'slot'> => ({
+const common = ({ metadata }: Stored<Pod | PersistentVolumeClaim>): Pick<ObservedForeign, 'name' | 'slot'> => ({
   name: metadata.name,
   slot: metadata.labels?.[LABELS.member],
 });
 
 /** Names of the volumes where the cluster's snapshots are stored. A person may have given them the cluster's label. */
-const storesOf = ({ caches }: World, cluster: ClusterName): ReadonlySet<string | undefined> => {
+const storesOf = ({ caches }: ControllerContext, cluster: ClusterName): ReadonlySet<string | undefined> => {
   const key = clusterKey(cluster);
   const { restore, recovery } = caches.quorums.get(cluster.namespace, cluster.name)?.spec ?? {};
   const places = [
@@ -34,8 +34,12 @@ const storesOf = ({ caches }: World, cluster: ClusterName): ReadonlySet<string |
 };
 
 /** `slots` has the names of all EtcdMembers of the cluster. */
-export const foreignOf = (world: World, cluster: ClusterName, slots: ReadonlySet<string>): readonly SeenForeign[] => {
-  const { caches } = world;
+export const foreignOf = (
+  ctx: ControllerContext,
+  cluster: ClusterName,
+  slots: ReadonlySet<string>,
+): readonly ObservedForeign[] => {
+  const { caches } = ctx;
   const key = clusterKey(cluster);
   // An object that is being deleted counts as our own, also after its EtcdMember is gone. On an unavailable node, its deletion may
   // take long.
@@ -46,7 +50,7 @@ export const foreignOf = (world: World, cluster: ClusterName, slots: ReadonlySet
     (pod) => !isOwn(pod) && !hasEnded(pod),
   );
   const foreign = caches.foreignVolumes.byIndex(key);
-  const stores = foreign.length === 0 ? new Set() : storesOf(world, cluster);
+  const stores = foreign.length === 0 ? new Set() : storesOf(ctx, cluster);
   const volumes = [
     ...caches.volumes.byIndex(key).filter((volume) => !isOwn(volume)),
     ...foreign.filter(({ metadata }) => !stores.has(metadata.name)),

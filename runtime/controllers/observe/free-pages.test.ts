@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { createFakeEtcd } from '../../../test/fakes/fake-etcd.ts';
 import { known } from '../../core/cluster/fact.ts';
-import type { SeenPod } from '../../core/cluster/observed.ts';
+import type { ObservedPod } from '../../core/cluster/observed.ts';
 import { createFreePages } from './free-pages.ts';
 
 const GIB = 1n << 30n;
@@ -28,10 +28,10 @@ const stage = async () => {
     },
     look: async (): Promise<readonly (bigint | undefined)[]> => {
       const pods = await Promise.all(
-        urls.map(async (url) => ({ ip: url, etcd: known(await clientAt(url).status()) }) as unknown as SeenPod),
+        urls.map(async (url) => ({ ip: url, etcd: known(await clientAt(url).status()) }) as unknown as ObservedPod),
       );
-      const seen = await freePages('team-a/demo', pods, ({ ip }) => clientAt(ip ?? ''), signal);
-      return seen.map(({ etcd: said }) => (said.known ? said.value.dbSizeInUse / GIB : undefined));
+      const observed = await freePages('team-a/demo', pods, ({ ip }) => clientAt(ip ?? ''), signal);
+      return observed.map(({ etcd: said }) => (said.known ? said.value.dbSizeInUse / GIB : undefined));
     },
   };
 };

@@ -6,10 +6,10 @@
  */
 import { mayHideFreePages } from '../../core/cluster/alarms.ts';
 import { known } from '../../core/cluster/fact.ts';
-import type { SeenPod } from '../../core/cluster/observed.ts';
+import type { ObservedPod } from '../../core/cluster/observed.ts';
 import type { EtcdMemberClient } from '../../ports/etcd.ts';
 import type { DeeperLook } from '../context.ts';
-import { AGAIN_MS, REMEMBERED_MS } from './deeper-look.ts';
+import { AGAIN_MS, REMEMBERED_MS } from './probe-cache.ts';
 
 /** How long etcd may be silent before the first piece, which normally comes at once. */
 const FIRST_PIECE_MS = 5_000;
@@ -33,8 +33,8 @@ export const createFreePages = (elapsed: () => number): DeeperLook => {
     }
     if (elapsed() < (nextLook.get(cluster) ?? 0)) return pods;
     let complete = true;
-    const seen = await Promise.all(
-      pods.map(async (pod): Promise<SeenPod> => {
+    const observed = await Promise.all(
+      pods.map(async (pod): Promise<ObservedPod> => {
         const client = mayHideFreePages(pod) ? clientOf(pod) : undefined;
         if (client === undefined) return pod;
         try {
@@ -48,6 +48,6 @@ export const createFreePages = (elapsed: () => number): DeeperLook => {
       }),
     );
     nextLook.set(cluster, elapsed() + (complete ? REMEMBERED_MS : AGAIN_MS));
-    return seen;
+    return observed;
   };
 };

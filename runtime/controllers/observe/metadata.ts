@@ -1,6 +1,6 @@
 /** What the runtime reads alike in the metadata of every kind of object. */
 import type { KubeObject, Stored } from '../../ports/kube.ts';
-import type { World } from '../context.ts';
+import type { ControllerContext } from '../context.ts';
 
 export const milliseconds = (time: string | undefined): number | undefined =>
   time === undefined ? undefined : Date.parse(time);
@@ -10,5 +10,5 @@ export const controllerUID = ({ metadata }: Stored<KubeObject>): string | undefi
   metadata.ownerReferences?.find(({ controller, kind }) => controller === true && kind === 'EtcdCluster')?.uid;
 
 /** True as soon as the API server has accepted the deletion, even if the cache does not show it yet. */
-export const isDeleting = ({ deleted }: World, { metadata }: Stored<KubeObject>): boolean =>
+export const isDeleting = ({ deleted }: ControllerContext, { metadata }: Stored<KubeObject>): boolean =>
   metadata.deletionTimestamp !== undefined || deleted.has(metadata.uid);

@@ -3,10 +3,10 @@ import { describe, test } from 'node:test';
 import type { Node, NodeSelectorTerm, PersistentVolumeClaim } from 'kubernetes-types/core/v1.js';
 import { kubeInProcess } from '../../../test/fakes/fake-kube-in-process.ts';
 import { fakeKubeStore, type Obj } from '../../../test/fakes/fake-kube-store.ts';
-import type { SeenNode } from '../../core/cluster/observed.ts';
-import { KubeFault, resources, type Stored } from '../../ports/kube.ts';
-import type { World } from '../context.ts';
-import { homeOf, hostOf, seenNode, trimNode } from './nodes.ts';
+import type { ObservedNode } from '../../core/cluster/observed.ts';
+import { KubeError, resources, type Stored } from '../../ports/kube.ts';
+import type { ControllerContext } from '../context.ts';
+import { homeOf, hostOf, observedNode, trimNode } from './nodes.ts';
 
 const SINCE = '2030-01-01T00:00:00Z';
 const { signal } = new AbortController();
@@ -29,7 +29,7 @@ const away = { is: 'notReady', since: Date.parse(SINCE) } as const;
 const stored = (object: object): Stored<Node> => object as Stored<Node>;
 
 describe('a node', () => {
-  for (const [what, object, seen] of [
+  for (const [what, object, observed] of [
     ['is ready by its condition alone', node('n1', 'True', { taints: [off] }), { is: 'ready' }],
     ['that is silent is away since its transition', node('n1', 'Unknown', { taints: [unreachable] }), away],
     ['is away if its kubelet reports that it is not ready', node('n1', 'False'), away],
@@ -41,19 +41,19 @@ describe('a node', () => {
     ['that has never reported is not judged', node('n1', undefined), undefined],
   ] as const) {
     test(what, () => {
-      assert.deepEqual(seenNode(stored(object)), seen);
+      assert.deepEqual(observedNode(stored(object)), observed);
       const trimmed = stored(
         structuredClone({ ...object, metadata: { ...object.metadata, uid: 'u', resourceVersion: '1' } }),
       );
       trimNode(trimmed);
-      assert.deepEqual(seenNode(trimmed), seen, 'trimming keeps all that the runtime reads');
+      assert.deepEqual(observedNode(trimmed), observed, 'trimming keeps all that the runtime reads');
       assert.equal(JSON.stringify(trimmed).includes('quay.io'), false, 'trimming removes the list of images');
     });
   }
 });
 
 type Options = { nodes?: object[]; terms?: NodeSelectorTerm[] | undefined; pinned?: boolean };
-const worldOf = (options: Options = {}) => {
+const contextFor = (options: Options = {}) => {
   const store = fakeKubeStore();
   for (const one of options.nodes ?? []) store.put(resources.nodes, one as Obj);
   if (options.pinned !== false) {
@@ -64,15 +64,18 @@ const worldOf = (options: Options = {}) => {
   }
   const { kube } = kubeInProcess(store);
   // An empty cache.
-  return { kube, caches: { nodes: { get: () => undefined } } } as unknown as World;
+  return { kube, caches: { nodes: { get: () => undefined } } } as unknown as ControllerContext;
 };
-const claim = { metadata: { name: 'demo-0-aaaaa' }, spec: { volumeName: 'pv-1' } } as Stored<PersistentVolumeClaim>;
+const etcdCluster = {
+  metadata: { name: 'demo-0-aaaaa' },
+  spec: { volumeName: 'pv-1' },
+} as Stored<PersistentVolumeClaim>;
 const on = (...values: string[]): NodeSelectorTerm => ({
   matchExpressions: [{ key: 'kubernetes.io/hostname', operator: 'In', values }],
 });
 
 describe('the nodes that can mount a volume', () => {
-  const homes: [string, Options, string, SeenNode, { nodeName: string }?][] = [
+  const homes: [string, Options, string, ObservedNode, { nodeName: string }?][] = [
     [
       'a local volume is where its node is',
       { nodes: [node('n1', 'Unknown'), node('n2', 'True')], terms: [on('n1')] },
@@ -120,7 +123,7 @@ describe('the nodes that can mount a volume', () => {
   ];
   for (const [what, options, name, home, single] of homes) {
     test(what, async () => {
-      const found = await homeOf(worldOf(options), claim, signal);
+      const found = await homeOf(contextFor(options), etcdCluster, signal);
       assert.deepEqual(found, { known: true, value: { name, node: home, ...single } });
     });
   }
@@ -143,29 +146,29 @@ describe('the nodes that can mount a volume', () => {
   ];
   for (const [what, options] of doubts) {
     test(`are unknown with ${what}, and unknown is not gone`, async () => {
-      const found = await homeOf(worldOf(options), claim, signal);
+      const found = await homeOf(contextFor(options), etcdCluster, signal);
       assert.equal(found?.known, false);
     });
   }
 
   test('are unknown while the API server does not answer', async () => {
-    const world = worldOf({ terms: [on('n1')] });
+    const ctx = contextFor({ terms: [on('n1')] });
     const list = async (): Promise<never> => {
-      throw new KubeFault('Timeout', 'list nodes: Timeout');
+      throw new KubeError('Timeout', 'list nodes: Timeout');
     };
-    const found = await homeOf({ ...world, kube: { ...world.kube, list } }, claim, signal);
+    const found = await homeOf({ ...ctx, kube: { ...ctx.kube, list } }, etcdCluster, signal);
     assert.deepEqual(found, { known: false, why: 'list nodes: Timeout' });
   });
 
   test('are not looked for before the volume is bound', async () => {
-    assert.equal(await homeOf(worldOf(), { ...claim, spec: {} }, signal), undefined);
+    assert.equal(await homeOf(contextFor(), { ...etcdCluster, spec: {} }, signal), undefined);
   });
 
   test('are only the one that the scheduler chose, while the volume is being provisioned there', async () => {
     const annotations = { 'volume.kubernetes.io/selected-node': 'n1' };
-    const unbound = { ...claim, metadata: { ...claim.metadata, annotations }, spec: {} };
-    const world = worldOf({ nodes: [node('n1', 'Unknown'), node('n2', 'True')] });
-    assert.deepEqual(await homeOf(world, unbound, signal), {
+    const unbound = { ...etcdCluster, metadata: { ...etcdCluster.metadata, annotations }, spec: {} };
+    const ctx = contextFor({ nodes: [node('n1', 'Unknown'), node('n2', 'True')] });
+    assert.deepEqual(await homeOf(ctx, unbound, signal), {
       known: true,
       value: { name: 'node n1', nodeName: 'n1', node: away },
     });
@@ -174,12 +177,12 @@ describe('the nodes that can mount a volume', () => {
 
 describe('the node of a Pod', () => {
   test('is gone only if the API server lacks it, since a watch may report a Pod before its new node', async () => {
-    const world = worldOf({ nodes: [node('n1', 'True')] });
-    assert.deepEqual(await hostOf(world, 'n1', signal), { is: 'ready' });
-    assert.deepEqual(await hostOf(world, 'n2', signal), { is: 'gone' });
+    const ctx = contextFor({ nodes: [node('n1', 'True')] });
+    assert.deepEqual(await hostOf(ctx, 'n1', signal), { is: 'ready' });
+    assert.deepEqual(await hostOf(ctx, 'n2', signal), { is: 'gone' });
     const get = async (): Promise<never> => {
-      throw new KubeFault('Timeout', 'get nodes: Timeout');
+      throw new KubeError('Timeout', 'get nodes: Timeout');
     };
-    assert.equal(await hostOf({ ...world, kube: { ...world.kube, get } }, 'n2', signal), undefined);
+    assert.equal(await hostOf({ ...ctx, kube: { ...ctx.kube, get } }, 'n2', signal), undefined);
   });
 });

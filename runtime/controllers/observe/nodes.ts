@@ -9,12 +9,14 @@ import type {
 } from 'kubernetes-types/core/v1.js';
 import { present } from '../../../api/present.ts';
 import { type Fact, known, unknown, unknownBy } from '../../core/cluster/fact.ts';
-import type { SeenHome, SeenNode } from '../../core/cluster/observed.ts';
+import type { ObservedHome, ObservedNode } from '../../core/cluster/observed.ts';
 import { isAreaKey, type VolumeNodes } from '../../core/pods/scheduling.ts';
 import { type Kube, resources, type Stored } from '../../ports/kube.ts';
-import type { World } from '../context.ts';
+import type { ControllerContext } from '../context.ts';
 
-export type NodeWorld = Pick<World, 'kube'> & { readonly caches: Pick<World['caches'], 'nodes'> };
+export type NodeContext = Pick<ControllerContext, 'kube'> & {
+  readonly caches: Pick<ControllerContext['caches'], 'nodes'>;
+};
 
 /** The scheduler writes this annotation on a volume before it is provisioned: it names the node where the Pod must run. */
 export const SELECTED_NODE = 'volume.kubernetes.io/selected-node';
@@ -33,7 +35,7 @@ export const trimNode = (node: Stored<Node>): void => {
 };
 
 /** Returns undefined if the node's kubelet has never reported. */
-export const seenNode = ({ spec, status }: Node): SeenNode | undefined => {
+export const observedNode = ({ spec, status }: Node): ObservedNode | undefined => {
   const ready = status?.conditions?.find(({ type }) => type === 'Ready');
   if (ready === undefined) return undefined;
   if (ready.status === 'True') return spec?.unschedulable === true ? { is: 'ready', cordoned: true } : { is: 'ready' };
@@ -46,12 +48,16 @@ export const seenNode = ({ spec, status }: Node): SeenNode | undefined => {
  * The watch may report a Pod earlier than its new node. So a node that the cache lacks counts as gone only if the API server
  * lacks it, too.
  */
-export const hostOf = async (world: NodeWorld, name: string, signal: AbortSignal): Promise<SeenNode | undefined> => {
-  const cached = world.caches.nodes.get('', name);
-  if (cached !== undefined) return seenNode(cached);
+export const hostOf = async (
+  ctx: NodeContext,
+  name: string,
+  signal: AbortSignal,
+): Promise<ObservedNode | undefined> => {
+  const cached = ctx.caches.nodes.get('', name);
+  if (cached !== undefined) return observedNode(cached);
   try {
-    const found = await world.kube.get({ resource: resources.nodes, name }, { signal });
-    return found === undefined ? { is: 'gone' } : seenNode(found);
+    const found = await ctx.kube.get({ resource: resources.nodes, name }, { signal });
+    return found === undefined ? { is: 'gone' } : observedNode(found);
   } catch {
     return undefined;
   }
@@ -100,7 +106,7 @@ const selectionOf = ({ matchExpressions = [], matchFields = [] }: NodeSelectorTe
 };
 
 /** The node that is most likely to be usable soon. Of nodes that are not ready, it is the one that failed last. */
-const best = (nodes: readonly SeenNode[]): SeenNode =>
+const best = (nodes: readonly ObservedNode[]): ObservedNode =>
   nodes.find(({ is }) => is === 'ready') ??
   nodes
     .filter((node) => node.is === 'notReady')
@@ -137,22 +143,22 @@ export const nodesOfVolume = async (
  * after the answer.
  */
 export const homeOf = async (
-  world: World,
+  ctx: ControllerContext,
   { metadata, spec }: Stored<PersistentVolumeClaim>,
   signal: AbortSignal,
-): Promise<Fact<SeenHome> | undefined> => {
+): Promise<Fact<ObservedHome> | undefined> => {
   const name = spec?.volumeName;
   if (name === undefined || name === '') {
     const selected = metadata.annotations?.[SELECTED_NODE];
-    const node = selected === undefined ? undefined : await hostOf(world, selected, signal);
+    const node = selected === undefined ? undefined : await hostOf(ctx, selected, signal);
     return node === undefined ? undefined : known({ name: `node ${selected}`, nodeName: selected, node });
   }
   try {
-    const found = await nodesOfVolume(world.kube, name, signal);
+    const found = await nodesOfVolume(ctx.kube, name, signal);
     if (!found.known) return found;
     if (found.value === undefined) return known({ name: 'any node', node: { is: 'ready' } });
     const { nodes, isArea, names } = found.value;
-    const silent = nodes.find((node) => seenNode(node) === undefined);
+    const silent = nodes.find((node) => observedNode(node) === undefined);
     if (silent !== undefined) return unknown(`node ${silent.metadata?.name} has not reported yet`);
     // The only node of a zone may be in the middle of an exchange. The volume still exists, and the next node can mount it.
     if (nodes.length === 0 && isArea) {
@@ -162,7 +168,7 @@ export const homeOf = async (
     return known({
       name: `node ${names}`,
       ...present({ nodeName }),
-      node: best(nodes.flatMap((node) => seenNode(node) ?? [])),
+      node: best(nodes.flatMap((node) => observedNode(node) ?? [])),
     });
   } catch (error) {
     return unknownBy(error);

@@ -7,12 +7,12 @@ import { present } from '../../../api/present.ts';
 import { createNamedSecrets } from '../../adapters/kube/named-secrets.ts';
 import { readTlsSecret } from '../../adapters/tls-secret.ts';
 import type { Stored } from '../../ports/kube.ts';
-import { createDialler } from '../certificates/dialler.ts';
-import type { World } from '../context.ts';
+import { createEtcdClientFactory } from '../certificates/client-factory.ts';
+import type { ControllerContext } from '../context.ts';
 import { templateHash } from '../template-hash.ts';
 import { observe } from './observe.ts';
 import { unreadyOther } from './pods.ts';
-import { seenSeed } from './seed-pods.ts';
+import { observedSeed } from './seed-pods.ts';
 
 const spec = (more: Partial<EtcdMemberSpec> = {}): EtcdMemberSpec => ({
   clusterName: 'demo',
@@ -70,7 +70,7 @@ describe('what is observed', () => {
       spec: { initContainers: [{ name: 'restore', resources: { limits: { memory: '256Mi' } } }], containers: [] },
       status: { phase: 'Failed', initContainerStatuses: [{ name: 'restore', state: { terminated } }] },
     } as unknown as Stored<Pod>;
-    assert.equal(seenSeed(pod)?.trouble, 'restore ended with 137: OOMKilled: it needed more memory than 256Mi');
+    assert.equal(observedSeed(pod)?.trouble, 'restore ended with 137: OOMKilled: it needed more memory than 256Mi');
   });
 
   test('is a Pod that is being deleted as soon as the API server has accepted that, although the cache does not show it yet', async () => {
@@ -88,11 +88,11 @@ describe('what is observed', () => {
       spec: spec(),
     } as Stored<EtcdMember>;
     const nothing = { get: () => undefined, byIndex: () => [], observe: () => {} };
-    const kube = { get: async () => undefined } as unknown as World['kube'];
-    const etcd = {} as World['etcd'];
-    const world = {
+    const kube = { get: async () => undefined } as unknown as ControllerContext['kube'];
+    const etcd = {} as ControllerContext['etcd'];
+    const ctx = {
       kube,
-      dialler: createDialler({ secrets: createNamedSecrets({ kube }), etcd, read: readTlsSecret }),
+      clientFactory: createEtcdClientFactory({ secrets: createNamedSecrets({ kube }), etcd, read: readTlsSecret }),
       caches: {
         members: { ...nothing, byIndex: () => [member] },
         quorums: nothing,
@@ -114,12 +114,12 @@ describe('what is observed', () => {
       deeperLooks: [],
       deleted: new Set<string>(),
       failedEarly: new WeakMap(),
-    } as unknown as World;
+    } as unknown as ControllerContext;
     const deleting = async (): Promise<boolean | undefined> =>
-      (await observe(world, { namespace: 'default', name: 'demo' }, new AbortController().signal)).members[0]?.pods[0]
+      (await observe(ctx, { namespace: 'default', name: 'demo' }, new AbortController().signal)).members[0]?.pods[0]
         ?.deleting;
     assert.equal(await deleting(), false);
-    world.deleted.add('u1');
+    ctx.deleted.add('u1');
     assert.equal(await deleting(), true);
   });
 });

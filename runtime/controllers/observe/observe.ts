@@ -6,32 +6,32 @@ import { LABELS } from '../../../api/names.ts';
 import { present } from '../../../api/present.ts';
 import { isShowingAsked } from '../../core/certificates/ca-change.ts';
 import { knownOr } from '../../core/cluster/fact.ts';
-import type { Observed, SeenPod, SeenQuorum } from '../../core/cluster/observed.ts';
+import type { Observed, ObservedPod, ObservedQuorum } from '../../core/cluster/observed.ts';
 import { knownSnapshot } from '../../core/store/known-snapshots.ts';
 import { readLocation } from '../../core/store/stores.ts';
 import { withLimit } from '../../ports/clock.ts';
 import { withShown } from '../certificates/observe-shown.ts';
-import { type ClusterName, clusterKey, type Dialled, type World } from '../context.ts';
-import { claimAndNamespace, mustReadClaim } from './claim.ts';
-import { seenBudget, seenMembers, seenQuorum, seenRestores } from './cluster-objects.ts';
-import { seenDefrags } from './defrags.ts';
-import { isEarlyVolume, isPlaceholder, seenEarly } from './early-volumes.ts';
+import { type ClusterName, type ControllerContext, clusterKey, type Dialled } from '../context.ts';
+import { observedBudget, observedMembers, observedQuorum, observedRestores } from './cluster-objects.ts';
+import { observedDefrags } from './defrags.ts';
+import { isEarlyVolume, isPlaceholder, observedEarly } from './early-volumes.ts';
 import { lookDeeper, memberList, withMetrics } from './etcd-answers.ts';
-import { seenFirstSnapshot } from './first-snapshot.ts';
+import { claimAndNamespace, mustReadClaim } from './etcd-cluster.ts';
+import { observedFirstSnapshot } from './first-snapshot.ts';
 import { foreignOf } from './foreign.ts';
 import { askOldMembers, oldPlaces, speakersFor } from './old-members.ts';
 import { oldOperators } from './old-operators.ts';
 import { withOldPeers } from './old-peers.ts';
-import { seenAuth, servingVoters } from './passwords.ts';
-import { seenPod } from './pods.ts';
+import { observedAuth, servingVoters } from './passwords.ts';
+import { observedPod } from './pods.ts';
 import { retainedOf } from './retained.ts';
-import { strangersOf } from './strangers.ts';
+import { observeUnknownMembers } from './unknown-members.ts';
 import { unlabelledOf } from './unlabelled.ts';
-import { seenVolume } from './volumes.ts';
+import { observedVolume } from './volumes.ts';
 
 /** What a person needs to know to go on after the loss of a quorum. */
 const waysOut = (
-  { caches, lastSeen }: World,
+  { caches, lastSeen }: ControllerContext,
   cluster: ClusterName,
 ): Pick<Observed, 'snapshots' | 'backups' | 'lastSeen'> => {
   const key = clusterKey(cluster);
@@ -47,27 +47,27 @@ const waysOut = (
 
 /** The Pods of the cluster, and its members with their Pods and volumes. */
 const podsAndMembers = async (
-  world: World,
+  ctx: ControllerContext,
   cluster: ClusterName,
-  quorum: SeenQuorum | undefined,
+  quorum: ObservedQuorum | undefined,
   others: readonly Dialled[],
   signal: AbortSignal,
-): Promise<Pick<Required<Observed>, 'members' | 'early'> & { readonly pods: readonly SeenPod[] }> => {
-  const { caches, dialler } = world;
+): Promise<Pick<Required<Observed>, 'members' | 'early'> & { readonly pods: readonly ObservedPod[] }> => {
+  const { caches, clientFactory } = ctx;
   const key = clusterKey(cluster);
   const storedPods = caches.pods.byIndex(key).filter((pod) => !isPlaceholder(pod));
-  dialler.setVoters(cluster, [...servingVoters(storedPods), ...others]);
-  const answered = await Promise.all(storedPods.map((pod) => seenPod(world, cluster, pod, signal)));
-  const storedVolumes = caches.volumes.byIndex(key).filter((volume) => !isEarlyVolume(world, volume));
-  const early = seenEarly(world, cluster);
+  clientFactory.setVoters(cluster, [...servingVoters(storedPods), ...others]);
+  const answered = await Promise.all(storedPods.map((pod) => observedPod(ctx, cluster, pod, signal)));
+  const storedVolumes = caches.volumes.byIndex(key).filter((volume) => !isEarlyVolume(ctx, volume));
+  const early = observedEarly(ctx, cluster);
   const volumes = await Promise.all(
-    storedVolumes.map((volume) => seenVolume(world, volume, answered, quorum?.status.restoring, signal)),
+    storedVolumes.map((volume) => observedVolume(ctx, volume, answered, quorum?.status.restoring, signal)),
   );
-  const pods = await lookDeeper(world, cluster, answered, signal);
+  const pods = await lookDeeper(ctx, cluster, answered, signal);
   const memberOf = new Map(
     [...storedPods, ...storedVolumes].map(({ metadata }) => [metadata.uid, metadata.labels?.[LABELS.member]]),
   );
-  return { pods, early, members: seenMembers(world, cluster, pods, volumes, memberOf) };
+  return { pods, early, members: observedMembers(ctx, cluster, pods, volumes, memberOf) };
 };
 
 /**
@@ -77,53 +77,53 @@ const podsAndMembers = async (
  */
 const LOOK_MS = 60_000;
 
-export const observe = (world: World, cluster: ClusterName, signal: AbortSignal): Promise<Observed> =>
-  withLimit(world.clock, LOOK_MS, signal, (limited) => look(world, cluster, limited));
+export const observe = (ctx: ControllerContext, cluster: ClusterName, signal: AbortSignal): Promise<Observed> =>
+  withLimit(ctx.clock, LOOK_MS, signal, (limited) => look(ctx, cluster, limited));
 
-const look = async (world: World, cluster: ClusterName, signal: AbortSignal): Promise<Observed> => {
-  const quorum = seenQuorum(world, cluster);
-  const certificates = await world.dialler.prepare(cluster, quorum);
-  const places = await oldPlaces(world, cluster, quorum, signal);
+const look = async (ctx: ControllerContext, cluster: ClusterName, signal: AbortSignal): Promise<Observed> => {
+  const quorum = observedQuorum(ctx, cluster);
+  const certificates = await ctx.clientFactory.prepare(cluster, quorum);
+  const places = await oldPlaces(ctx, cluster, quorum, signal);
   const [{ pods, members, early }, oldMembers, operators] = await Promise.all([
-    podsAndMembers(world, cluster, quorum, knownOr(places, []), signal),
-    askOldMembers(world, cluster, places, signal),
-    oldOperators(world, quorum, signal),
+    podsAndMembers(ctx, cluster, quorum, knownOr(places, []), signal),
+    askOldMembers(ctx, cluster, places, signal),
+    oldOperators(ctx, quorum, signal),
   ]);
-  const { budget, budgetTaken } = seenBudget(world, cluster);
+  const { budget, budgetTaken } = observedBudget(ctx, cluster);
   const speakers = [...pods, ...speakersFor(quorum, oldMembers)];
-  const auth = await seenAuth(world, cluster, quorum, speakers, signal);
-  const unlabelled = await unlabelledOf(world, cluster, members, quorum?.spec.replicas === 0, signal);
-  const restores = seenRestores(world, cluster);
-  const [membership, retained, { claim, namespaceTerminating }] = await Promise.all([
-    memberList(world, cluster, speakers, signal),
-    retainedOf(world, cluster, quorum, signal),
-    claimAndNamespace(world, cluster, mustReadClaim({ members, quorum, budget, restores }), signal),
+  const auth = await observedAuth(ctx, cluster, quorum, speakers, signal);
+  const unlabelled = await unlabelledOf(ctx, cluster, members, quorum?.spec.replicas === 0, signal);
+  const restores = observedRestores(ctx, cluster);
+  const [membership, retained, { etcdCluster, namespaceTerminating }] = await Promise.all([
+    memberList(ctx, cluster, speakers, signal),
+    retainedOf(ctx, cluster, quorum, signal),
+    claimAndNamespace(ctx, cluster, mustReadClaim({ members, quorum, budget, restores }), signal),
   ]);
 
-  const seen: Observed = {
+  const observed: Observed = {
     namespace: cluster.namespace,
     cluster: cluster.name,
-    now: world.clock.now(),
+    now: ctx.clock.now(),
     namespaceTerminating,
-    claim,
+    etcdCluster,
     quorum,
-    foreign: foreignOf(world, cluster, new Set(members.map(({ name }) => name))),
+    foreign: foreignOf(ctx, cluster, new Set(members.map(({ name }) => name))),
     members:
-      membership.known || quorum?.status.clusterID === undefined ? members : await withMetrics(world, members, signal),
+      membership.known || quorum?.status.clusterID === undefined ? members : await withMetrics(ctx, members, signal),
     ...(unlabelled.known && unlabelled.value.length === 0 ? {} : { unlabelled }),
     budget,
     ...(certificates.length === 0 ? {} : { certificates }),
     ...present({ budgetTaken, auth, retained, oldMembers, oldOperators: operators }),
     membership,
-    ...(membership.known ? {} : waysOut(world, cluster)),
-    patience: world.patience,
-    agentImage: world.agentImage,
+    ...(membership.known ? {} : waysOut(ctx, cluster)),
+    patience: ctx.patience,
+    agentImage: ctx.agentImage,
     ...(restores.length === 0 ? {} : { restores }),
     early,
-    ...seenDefrags(world, cluster),
-    ...seenFirstSnapshot(world, cluster, quorum),
+    ...observedDefrags(ctx, cluster),
+    ...observedFirstSnapshot(ctx, cluster, quorum),
   };
-  const asked = isShowingAsked({ seen }) ? await withShown(world, seen, signal) : seen;
-  const strangers = await strangersOf(world, asked, signal);
-  return withOldPeers(world, strangers.length === 0 ? asked : { ...asked, strangers }, signal);
+  const asked = isShowingAsked({ observed }) ? await withShown(ctx, observed, signal) : observed;
+  const strangers = await observeUnknownMembers(ctx, asked, signal);
+  return withOldPeers(ctx, strangers.length === 0 ? asked : { ...asked, unknownMembers: strangers }, signal);
 };

@@ -1,19 +1,19 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { known } from '../../core/cluster/fact.ts';
-import type { SeenQuorum } from '../../core/cluster/observed.ts';
-import type { World } from '../context.ts';
+import type { ObservedQuorum } from '../../core/cluster/observed.ts';
+import type { ControllerContext } from '../context.ts';
 import { oldPlaces } from './old-members.ts';
 
 const CLUSTER = { namespace: 'team-a', name: 'demo' };
 
 const placesBehind = (endpoints: readonly object[] | null) => {
-  const quorum = { spec: { takeover: { service: 'mydb' } }, status: {} } as unknown as SeenQuorum;
-  const world = {
+  const quorum = { spec: { takeover: { service: 'mydb' } }, status: {} } as unknown as ObservedQuorum;
+  const ctx = {
     kube: { list: async () => ({ items: [{ metadata: {}, endpoints }] }) },
     caches: { pods: { byIndex: () => [{ metadata: { name: 'demo-0-aaaaa' } }] } },
-  } as unknown as World;
-  return oldPlaces(world, CLUSTER, quorum, AbortSignal.abort());
+  } as unknown as ControllerContext;
+  return oldPlaces(ctx, CLUSTER, quorum, AbortSignal.abort());
 };
 
 test('a Service that leads nowhere has no old members, which proves that they are gone', async () => {

@@ -2,16 +2,16 @@
 import type { EndpointSlice } from 'kubernetes-types/discovery/v1.js';
 import { present } from '../../../api/present.ts';
 import { type Fact, known, knownOr, unknownBy } from '../../core/cluster/fact.ts';
-import type { SeenOldMember, SeenQuorum } from '../../core/cluster/observed.ts';
+import type { ObservedOldMember, ObservedQuorum } from '../../core/cluster/observed.ts';
 import { mayHaveOldMembers, oldService } from '../../core/cluster/old-members.ts';
 import { resources, type Stored } from '../../ports/kube.ts';
-import { type ClusterName, clusterKey, type World } from '../context.ts';
+import { type ClusterName, type ControllerContext, clusterKey } from '../context.ts';
 import { askStatus } from './etcd-answers.ts';
 
 /** etcd itself advises at most seven members. A Service with more endpoints leads to something else, too. */
-const MOST_PLACES = 16;
+const MAX_PLACES = 16;
 
-type Place = Omit<SeenOldMember, 'etcd'>;
+type Place = Omit<ObservedOldMember, 'etcd'>;
 
 const nameIn = (domain: string, hostname: string | undefined): string =>
   hostname === undefined ? domain : `${hostname}.${domain}`;
@@ -40,14 +40,14 @@ const placesIn = (
   );
   return [...new Map(places.map((place) => [place.ip, place])).values()]
     .toSorted((a, b) => (a.name < b.name ? -1 : 1))
-    .slice(0, MOST_PLACES);
+    .slice(0, MAX_PLACES);
 };
 
 /** Where the old members are. Undefined if the claim takes no cluster over. */
 export const oldPlaces = async (
-  { kube, caches }: World,
+  { kube, caches }: ControllerContext,
   cluster: ClusterName,
-  quorum: SeenQuorum | undefined,
+  quorum: ObservedQuorum | undefined,
   signal: AbortSignal,
 ): Promise<Fact<readonly Place[]> | undefined> => {
   if (quorum === undefined || !mayHaveOldMembers(quorum)) return undefined;
@@ -72,26 +72,26 @@ export const oldPlaces = async (
  * that cluster's list, this one would look lost.
  */
 export const speakersFor = (
-  quorum: SeenQuorum | undefined,
-  oldMembers: Fact<readonly SeenOldMember[]> | undefined,
-): readonly SeenOldMember[] => {
+  quorum: ObservedQuorum | undefined,
+  oldMembers: Fact<readonly ObservedOldMember[]> | undefined,
+): readonly ObservedOldMember[] => {
   const clusterID = quorum?.status.clusterID;
   const found = knownOr(oldMembers, []);
   return clusterID === undefined ? found : found.filter(({ etcd }) => etcd.known && etcd.value.clusterId === clusterID);
 };
 
 export const askOldMembers = async (
-  world: World,
+  ctx: ControllerContext,
   cluster: ClusterName,
   places: Fact<readonly Place[]> | undefined,
   signal: AbortSignal,
-): Promise<Fact<readonly SeenOldMember[]> | undefined> =>
+): Promise<Fact<readonly ObservedOldMember[]> | undefined> =>
   places?.known === true
     ? known(
         await Promise.all(
           places.value.map(async (place) => ({
             ...place,
-            etcd: await askStatus(world, cluster, place, signal, false),
+            etcd: await askStatus(ctx, cluster, place, signal, false),
           })),
         ),
       )

@@ -1,16 +1,16 @@
 import { type Fact, known, unknownBy } from '../../core/cluster/fact.ts';
-import type { SeenOldOperator, SeenQuorum } from '../../core/cluster/observed.ts';
+import type { ObservedOldOperator, ObservedQuorum } from '../../core/cluster/observed.ts';
 import { isBeforeTakeover } from '../../core/cluster/old-members.ts';
 import { OLD_OPERATOR_LEASES } from '../../core/takeover/old-operators.ts';
 import { resources } from '../../ports/kube.ts';
-import type { World } from '../context.ts';
+import type { ControllerContext } from '../context.ts';
 
 /** The operators that may have made the old members. Undefined unless a takeover is about to begin. */
 export const oldOperators = async (
-  { kube }: World,
-  quorum: SeenQuorum | undefined,
+  { kube }: ControllerContext,
+  quorum: ObservedQuorum | undefined,
   signal: AbortSignal,
-): Promise<Fact<readonly SeenOldOperator[]> | undefined> => {
+): Promise<Fact<readonly ObservedOldOperator[]> | undefined> => {
   if (!isBeforeTakeover(quorum)) return undefined;
   try {
     // The runtime may list Leases only by these names.

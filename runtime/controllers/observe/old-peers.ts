@@ -1,19 +1,19 @@
 /** Finds out before a takeover whether new members could connect to the old ones. */
 import { TLS_FILES } from '../../../api/names.ts';
 import { type Fact, known, knownOr, unknownBy } from '../../core/cluster/fact.ts';
-import type { Observed, SeenOldPeer } from '../../core/cluster/observed.ts';
+import type { Observed, ObservedOldPeer } from '../../core/cluster/observed.ts';
 import { isBeforeTakeover } from '../../core/cluster/old-members.ts';
 import { firstProblem } from '../../core/cluster/trust.ts';
 import { withLimit } from '../../ports/clock.ts';
 import type { EtcdMember, EtcdTls } from '../../ports/etcd.ts';
 import { secretBytes } from '../../ports/secrets.ts';
-import type { World } from '../context.ts';
+import type { ControllerContext } from '../context.ts';
 
 const DEADLINE_MS = 3_000;
 
 /** The certificate that new members would show. OpenSSL gets no Secret that the runtime has refused, since it may be huge. */
 const peerTls = (
-  { secrets }: World,
+  { secrets }: ControllerContext,
   { quorum, certificates, cluster, namespace, now }: Observed,
 ): EtcdTls | undefined => {
   const name = quorum?.spec.tls?.peer?.secretName;
@@ -27,31 +27,34 @@ const peerTls = (
 };
 
 const tryPeer = async (
-  world: World,
-  seen: Observed,
+  ctx: ControllerContext,
+  observed: Observed,
   { name, peerURLs: [url = ''], ip }: EtcdMember & { readonly ip: string },
   signal: AbortSignal,
-): Promise<SeenOldPeer> => {
+): Promise<ObservedOldPeer> => {
   const ask = <T>(question: (limited: AbortSignal) => Promise<T>): Promise<Fact<T>> =>
-    withLimit(world.clock, DEADLINE_MS, signal, question).then(known, unknownBy);
+    withLimit(ctx.clock, DEADLINE_MS, signal, question).then(known, unknownBy);
   const { protocol, hostname = '', port } = URL.parse(url) ?? {};
   const serverName = hostname.replace(/^\[|\]$/g, '');
-  const tls = protocol === 'https:' ? peerTls(world, seen) : undefined;
+  const tls = protocol === 'https:' ? peerTls(ctx, observed) : undefined;
   const [nameIsMissing, greeting] = await Promise.all([
-    ask((limited) => world.peers.isNameMissing(serverName, seen.namespace, limited)),
+    ask((limited) => ctx.peers.isNameMissing(serverName, observed.namespace, limited)),
     // The address is the one behind the Service. With the host of the URL, a member could send the runtime to any other tenant.
-    tls &&
-      ask((limited) => world.peers.greet({ host: ip, port: Number(port || 443) }, { ...tls, serverName }, limited)),
+    tls && ask((limited) => ctx.peers.greet({ host: ip, port: Number(port || 443) }, { ...tls, serverName }, limited)),
   ]);
   return { name, url, nameIsMissing, greeting };
 };
 
-export const withOldPeers = async (world: World, seen: Observed, signal: AbortSignal): Promise<Observed> => {
-  const { quorum, membership, oldMembers } = seen;
-  if (!isBeforeTakeover(quorum) || !membership.known) return seen;
+export const withOldPeers = async (
+  ctx: ControllerContext,
+  observed: Observed,
+  signal: AbortSignal,
+): Promise<Observed> => {
+  const { quorum, membership, oldMembers } = observed;
+  if (!isBeforeTakeover(quorum) || !membership.known) return observed;
   const tries = knownOr(oldMembers, []).flatMap(({ ip, etcd }) => {
     const entry = membership.value.members.find(({ id }) => etcd.known && etcd.value.memberId === id);
-    return entry === undefined ? [] : [tryPeer(world, seen, { ...entry, ip }, signal)];
+    return entry === undefined ? [] : [tryPeer(ctx, observed, { ...entry, ip }, signal)];
   });
-  return { ...seen, oldPeers: await Promise.all(tries) };
+  return { ...observed, oldPeers: await Promise.all(tries) };
 };

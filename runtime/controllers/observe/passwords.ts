@@ -2,10 +2,10 @@
 import type { Pod } from 'kubernetes-types/core/v1.js';
 import { ANNOTATIONS } from '../../../api/names.ts';
 import { type Fact, known, unknown, unknownBy } from '../../core/cluster/fact.ts';
-import type { SeenAuth, SeenQuorum } from '../../core/cluster/observed.ts';
+import type { ObservedAuth, ObservedQuorum } from '../../core/cluster/observed.ts';
 import { isBeforeTakeover } from '../../core/cluster/old-members.ts';
 import type { Stored } from '../../ports/kube.ts';
-import { type ClusterName, clusterKey, type Dialled, type World } from '../context.ts';
+import { type ClusterName, type ControllerContext, clusterKey, type Dialled } from '../context.ts';
 import { type Answering, leads, MAJORITY_DEADLINE_MS } from './etcd-answers.ts';
 import { isServing } from './pods.ts';
 
@@ -21,7 +21,7 @@ export const servingVoters = (pods: readonly Stored<Pod>[]): readonly Dialled[] 
   });
 
 const askLeader = async (
-  world: World,
+  ctx: ControllerContext,
   cluster: ClusterName,
   pods: readonly Answering[],
   signal: AbortSignal,
@@ -31,12 +31,12 @@ const askLeader = async (
   const { name, ip, config, tlsName } = leader;
   try {
     for (;;) {
-      const loginNumber = world.dialler.loginNumber(cluster);
-      const client = world.dialler.client(cluster, { name, ip, config, tlsName });
+      const loginNumber = ctx.clientFactory.loginNumber(cluster);
+      const client = ctx.clientFactory.client(cluster, { name, ip, config, tlsName });
       const status = await client.authStatus({ signal, deadlineMs: MAJORITY_DEADLINE_MS });
       // etcd has taken the runtime's certificate for another user than root. That user can read the status, but etcd would
       // refuse every change.
-      if (status === 'onForOthers' && world.dialler.tryNextLogin(cluster, loginNumber)) continue;
+      if (status === 'onForOthers' && ctx.clientFactory.tryNextLogin(cluster, loginNumber)) continue;
       return known(status !== 'off');
     }
   } catch (error) {
@@ -48,33 +48,33 @@ const askLeader = async (
  * Finds out whether etcd asks for passwords. The question goes through raft's log, so the runtime asks only if the answer may
  * change what it does. It also asks every five minutes, because a person may have turned authentication on or off.
  */
-export const seenAuth = async (
-  world: World,
+export const observedAuth = async (
+  ctx: ControllerContext,
   cluster: ClusterName,
-  quorum: SeenQuorum | undefined,
+  quorum: ObservedQuorum | undefined,
   pods: readonly Answering[],
   signal: AbortSignal,
-): Promise<SeenAuth | undefined> => {
+): Promise<ObservedAuth | undefined> => {
   const { auth, tls } = quorum?.spec ?? {};
   const recorded = quorum?.status.authEnabled === true;
-  const seen = (enabled: Fact<boolean>): SeenAuth => ({ ...world.dialler.login(cluster), enabled });
-  const { accepted } = world.dialler.login(cluster);
-  if (accepted === 'none') return seen(known(true));
+  const observed = (enabled: Fact<boolean>): ObservedAuth => ({ ...ctx.clientFactory.login(cluster), enabled });
+  const { accepted } = ctx.clientFactory.login(cluster);
+  if (accepted === 'none') return observed(known(true));
   // Older versions of etcd tell their status to every client, and only refuse to add a member.
   if (isBeforeTakeover(quorum) && pods.every(({ config }) => config === undefined))
-    return seen(await askLeader(world, cluster, pods, signal));
+    return observed(await askLeader(ctx, cluster, pods, signal));
   // Without mutual TLS, a member refuses every call that has no password. Then no question is needed to see that
   // authentication is on.
   const mutualTls = tls?.client?.operatorClientSecretName !== undefined;
   if (auth === undefined && !recorded && !mutualTls) return undefined;
   const key = clusterKey(cluster);
-  const before = world.authAnswers.get(key);
-  const now = world.clock.elapsed();
+  const before = ctx.authAnswers.get(key);
+  const now = ctx.clock.elapsed();
   const fresh = before !== undefined && now - before.at < AGAIN_MS;
   const agreed = (auth?.enabled ?? false) === recorded && before?.enabled === recorded;
   const expected = auth?.rootCredentialsSecretName === undefined ? 'certificate' : 'password';
-  if (fresh && agreed && (!recorded || accepted === expected)) return seen(known(before.enabled));
-  const enabled = await askLeader(world, cluster, pods, signal);
-  if (enabled.known) world.authAnswers.set(key, { at: now, enabled: enabled.value });
-  return seen(enabled);
+  if (fresh && agreed && (!recorded || accepted === expected)) return observed(known(before.enabled));
+  const enabled = await askLeader(ctx, cluster, pods, signal);
+  if (enabled.known) ctx.authAnswers.set(key, { at: now, enabled: enabled.value });
+  return observed(enabled);
 };

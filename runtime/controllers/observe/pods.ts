@@ -2,20 +2,20 @@
 import type { ContainerState, ContainerStatus, Pod } from 'kubernetes-types/core/v1.js';
 import { ANNOTATIONS, CONTAINER, LABELS, ROLE_VOTER } from '../../../api/names.ts';
 import { unknown } from '../../core/cluster/fact.ts';
-import type { SeenContainer, SeenPod } from '../../core/cluster/observed.ts';
+import type { ObservedContainer, ObservedPod } from '../../core/cluster/observed.ts';
 import type { Stored } from '../../ports/kube.ts';
-import type { ClusterName, World } from '../context.ts';
+import type { ClusterName, ControllerContext } from '../context.ts';
 import { askMember } from './etcd-answers.ts';
 import { controllerUID, isDeleting, milliseconds } from './metadata.ts';
 import { hostOf } from './nodes.ts';
-import { seenSeed } from './seed-pods.ts';
+import { observedSeed } from './seed-pods.ts';
 
 /** Whether the client Service sends clients to this Pod. */
 export const isServing = ({ metadata, status }: Stored<Pod>): boolean =>
   metadata.labels?.[LABELS.role] === ROLE_VOTER &&
   status?.conditions?.some(({ type, status: value }) => type === 'Ready' && value === 'True') === true;
 
-const exitOf = (state: ContainerState | undefined): SeenContainer['lastExit'] =>
+const exitOf = (state: ContainerState | undefined): ObservedContainer['lastExit'] =>
   state?.terminated === undefined
     ? undefined
     : {
@@ -25,7 +25,7 @@ const exitOf = (state: ContainerState | undefined): SeenContainer['lastExit'] =>
         signal: state.terminated.signal,
       };
 
-const seenContainer = (status: ContainerStatus | undefined): SeenContainer => {
+const observedContainer = (status: ContainerStatus | undefined): ObservedContainer => {
   const { state, lastState, containerID, ready, restartCount } = status ?? {};
   return {
     id: containerID === undefined || containerID === '' ? undefined : containerID,
@@ -46,13 +46,13 @@ const seenContainer = (status: ContainerStatus | undefined): SeenContainer => {
   };
 };
 
-export const unreadyOther = ({ status }: Pod): SeenPod['unreadyOther'] => {
+export const unreadyOther = ({ status }: Pod): ObservedPod['unreadyOther'] => {
   const all = [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])];
   const found = all.find(({ name, ready }) => name !== CONTAINER && !ready);
-  return found === undefined ? undefined : { name: found.name, ...seenContainer(found) };
+  return found === undefined ? undefined : { name: found.name, ...observedContainer(found) };
 };
 
-const trustIn = (annotations: Readonly<Record<string, string>> = {}): SeenPod['trust'] => {
+const trustIn = (annotations: Readonly<Record<string, string>> = {}): ObservedPod['trust'] => {
   const {
     [ANNOTATIONS.clientCA]: client,
     [ANNOTATIONS.peerCA]: peer,
@@ -68,25 +68,25 @@ export const unschedulable = ({ status }: Stored<Pod>): string | undefined => {
   return scheduled?.status === 'False' ? (scheduled.message ?? scheduled.reason) : undefined;
 };
 
-export const seenPod = async (
-  world: World,
+export const observedPod = async (
+  ctx: ControllerContext,
   cluster: ClusterName,
   pod: Stored<Pod>,
   signal: AbortSignal,
-): Promise<SeenPod> => {
+): Promise<ObservedPod> => {
   const { metadata, status } = pod;
-  const container = seenContainer(status?.containerStatuses?.find(({ name }) => name === CONTAINER));
+  const container = observedContainer(status?.containerStatuses?.find(({ name }) => name === CONTAINER));
   const ip = status?.podIP;
   const config = metadata.annotations?.[ANNOTATIONS.config];
   const condition = (type: string) => status?.conditions?.find((one) => one.type === type);
   const node = pod.spec?.nodeName;
-  const host = node === undefined ? undefined : await hostOf(world, node, signal);
-  const deleting = isDeleting(world, pod);
+  const host = node === undefined ? undefined : await hostOf(ctx, node, signal);
+  const deleting = isDeleting(ctx, pod);
   const member =
     container.state !== 'running' || container.id === undefined || ip === undefined
       ? { etcd: unknown('etcd is not running') }
       : await askMember(
-          world,
+          ctx,
           cluster,
           { pod: { name: metadata.name, ip, config }, container: container.id, deleting },
           signal,
@@ -96,14 +96,14 @@ export const seenPod = async (
     uid: metadata.uid,
     incarnation: metadata.labels?.[LABELS.incarnation] ?? '',
     deleting,
-    phase: (status?.phase ?? 'Unknown') as SeenPod['phase'],
+    phase: (status?.phase ?? 'Unknown') as ObservedPod['phase'],
     node,
     host,
     ip,
     ready: condition('Ready')?.status === 'True',
     unschedulable: unschedulable(pod),
     scheduledAt: node === undefined ? undefined : milliseconds(condition('PodScheduled')?.lastTransitionTime),
-    createdAt: milliseconds(metadata.creationTimestamp) ?? world.clock.now(),
+    createdAt: milliseconds(metadata.creationTimestamp) ?? ctx.clock.now(),
     controllerUID: controllerUID(pod),
     voterRole: metadata.labels?.[LABELS.role] === ROLE_VOTER,
     config,
@@ -115,7 +115,7 @@ export const seenPod = async (
     verifiedContainer: metadata.annotations?.[ANNOTATIONS.verifiedContainer],
     container,
     unreadyOther: unreadyOther(pod),
-    seed: seenSeed(pod),
+    seed: observedSeed(pod),
     ...member,
   };
 };

@@ -1,21 +1,21 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import type { SeenQuorum } from '../../core/cluster/observed.ts';
-import type { World } from '../context.ts';
+import type { ObservedQuorum } from '../../core/cluster/observed.ts';
+import type { ControllerContext } from '../context.ts';
 import { retainedOf } from './retained.ts';
 
 const volume = { metadata: { name: 'demo-0-aaaaa', uid: 'volume', labels: {} } };
 
 /** The watch has not told of the volume yet, but the API server has it. */
-const world = {
+const ctx = {
   caches: { retainedVolumes: { byIndex: () => [] } },
   deleted: new Set(),
   kube: { list: async () => ({ items: [volume] }) },
-} as unknown as World;
+} as unknown as ControllerContext;
 
 const found = async (status: object): Promise<readonly string[]> => {
-  const quorum = { status } as SeenQuorum;
-  const volumes = await retainedOf(world, { namespace: 'team-a', name: 'demo' }, quorum, new AbortController().signal);
+  const quorum = { status } as ObservedQuorum;
+  const volumes = await retainedOf(ctx, { namespace: 'team-a', name: 'demo' }, quorum, new AbortController().signal);
   return volumes?.known === true ? volumes.value.map(({ name }) => name) : [];
 };
 
@@ -29,9 +29,9 @@ describe('the volumes of a deleted cluster, while the cache has none yet,', () =
   });
 
   test('belong to the members that their names tell', async () => {
-    const quorum = { status: {} } as SeenQuorum;
+    const quorum = { status: {} } as ObservedQuorum;
     const cluster = { namespace: 'team-a', name: 'demo' };
-    const volumes = await retainedOf(world, cluster, quorum, new AbortController().signal);
+    const volumes = await retainedOf(ctx, cluster, quorum, new AbortController().signal);
     assert.deepEqual(volumes?.known === true ? volumes.value.map(({ member }) => member) : [], ['demo-0']);
   });
 

@@ -3,20 +3,20 @@ import type { PersistentVolumeClaim } from 'kubernetes-types/core/v1.js';
 import { ANNOTATIONS, LABELS, memberOfIncarnation } from '../../../api/names.ts';
 import { readMemberNote, readUntil } from '../../../api/retained-notes.ts';
 import { type Fact, known, unknownBy } from '../../core/cluster/fact.ts';
-import type { SeenQuorum, SeenRetained } from '../../core/cluster/observed.ts';
+import type { ObservedQuorum, ObservedRetained } from '../../core/cluster/observed.ts';
 import { resources, type Stored } from '../../ports/kube.ts';
-import { type ClusterName, clusterKey, type World } from '../context.ts';
+import { type ClusterName, type ControllerContext, clusterKey } from '../context.ts';
 import { isDeleting } from './metadata.ts';
 import { readFloor } from './volumes.ts';
 
-const seenRetained = (world: World, volume: Stored<PersistentVolumeClaim>): SeenRetained => {
+const observedRetained = (ctx: ControllerContext, volume: Stored<PersistentVolumeClaim>): ObservedRetained => {
   const { name, uid, labels = {}, annotations = {} } = volume.metadata;
   return {
     name,
     uid,
     // Not from its label, which a person may have changed: the return would wait for ever for an EtcdMember of that name.
     member: memberOfIncarnation(name),
-    deleting: isDeleting(world, volume),
+    deleting: isDeleting(ctx, volume),
     until: readUntil(labels[LABELS.retainedUntil]),
     revision: readFloor(annotations[ANNOTATIONS.revisionFloor]),
     of: readMemberNote(annotations[ANNOTATIONS.retainedMember]),
@@ -27,24 +27,24 @@ const seenRetained = (world: World, volume: Stored<PersistentVolumeClaim>): Seen
  * Whether this pass may record the first attempt of a new cluster, which would then take the place of the deleted one, or take the
  * volumes of a returning one for deleted.
  */
-const mustKnow = ({ status }: SeenQuorum): boolean =>
+const mustKnow = ({ status }: ObservedQuorum): boolean =>
   status.returning !== undefined ||
   (status.clusterID === undefined && (status.bootstrap === undefined || status.bootstrap.abandoned !== undefined));
 
 /** Undefined if there are none. Asks the API server, because a cache may be late. */
 export const retainedOf = async (
-  world: World,
+  ctx: ControllerContext,
   cluster: ClusterName,
-  quorum: SeenQuorum | undefined,
+  quorum: ObservedQuorum | undefined,
   signal: AbortSignal,
-): Promise<Fact<readonly SeenRetained[]> | undefined> => {
+): Promise<Fact<readonly ObservedRetained[]> | undefined> => {
   const { namespace, name } = cluster;
-  const isNoted = world.caches.retainedVolumes.byIndex(clusterKey(cluster)).length > 0;
+  const isNoted = ctx.caches.retainedVolumes.byIndex(clusterKey(cluster)).length > 0;
   if (!isNoted && (quorum === undefined || !mustKnow(quorum))) return undefined;
   try {
     const labelSelector = `${LABELS.retained}=${name}`;
-    const { items } = await world.kube.list(resources.persistentvolumeclaims, { namespace, labelSelector, signal });
-    return items.length === 0 ? undefined : known(items.map((volume) => seenRetained(world, volume)));
+    const { items } = await ctx.kube.list(resources.persistentvolumeclaims, { namespace, labelSelector, signal });
+    return items.length === 0 ? undefined : known(items.map((volume) => observedRetained(ctx, volume)));
   } catch (error) {
     return unknownBy(error);
   }

@@ -1,7 +1,7 @@
 /** Tells how far a Pod has come that fills a volume, and what keeps it from going on. */
 import type { Pod } from 'kubernetes-types/core/v1.js';
 import { ANNOTATIONS, LABELS, SEED_ROLE } from '../../../api/names.ts';
-import type { SeenSeed } from '../../core/cluster/observed.ts';
+import type { ObservedSeed } from '../../core/cluster/observed.ts';
 import { PLACE_STEP } from '../../core/restore/seeding.ts';
 import type { Stored } from '../../ports/kube.ts';
 
@@ -10,7 +10,7 @@ const limitOf = (step: string, spec: Pod['spec']): string =>
     ?.memory ?? 'its node has';
 
 /** How far a Pod that fills a volume has come. If one of its steps fails or cannot start, only its container tells why. */
-export const seenSeed = ({ metadata, spec, status }: Stored<Pod>): SeenSeed | undefined => {
+export const observedSeed = ({ metadata, spec, status }: Stored<Pod>): ObservedSeed | undefined => {
   const isSeed = metadata.labels?.[LABELS.role] === SEED_ROLE;
   // If a member in memory begins with a snapshot, its own Pod has these steps.
   if (!isSeed && spec?.initContainers?.some(({ name }) => name === PLACE_STEP) !== true) return undefined;

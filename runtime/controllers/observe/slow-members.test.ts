@@ -4,9 +4,9 @@ import type { Pod } from 'kubernetes-types/core/v1.js';
 import { CONTAINER, LABELS } from '../../../api/names.ts';
 import { fakeClock } from '../../../test/fakes/fake-clock.ts';
 import { pause } from '../../ports/clock.ts';
-import { type EtcdCall, EtcdFault, type EtcdFaultReason, type EtcdMemberClient } from '../../ports/etcd.ts';
+import { type EtcdCall, EtcdError, type EtcdErrorReason, type EtcdMemberClient } from '../../ports/etcd.ts';
 import type { Stored } from '../../ports/kube.ts';
-import type { World } from '../context.ts';
+import type { ControllerContext } from '../context.ts';
 import { observe } from './observe.ts';
 
 const podOf = (n: number): Stored<Pod> => ({
@@ -34,18 +34,18 @@ const podOf = (n: number): Stored<Pod> => ({
 });
 
 /** Observes nine members that answer every question like this. Returns how long that took. */
-const observed = async (answer: { readonly afterMs: number; readonly reason: EtcdFaultReason }): Promise<number> => {
+const observed = async (answer: { readonly afterMs: number; readonly reason: EtcdErrorReason }): Promise<number> => {
   const clock = fakeClock();
   const ask = async ({ signal, deadlineMs = 2_000 }: EtcdCall = {}): Promise<never> => {
     await pause(clock, Math.min(answer.afterMs, deadlineMs), signal);
     const reason = signal?.aborted === true ? 'Cancelled' : answer.afterMs > deadlineMs ? 'Timeout' : answer.reason;
-    throw new EtcdFault({ reason, operation: 'status', url: 'http://member', detail: '', mayHaveHappened: false });
+    throw new EtcdError({ reason, operation: 'status', url: 'http://member', detail: '', mayHaveHappened: false });
   };
   const pods = Array.from({ length: 9 }, (_, n) => podOf(n));
   const nothing = { get: () => undefined, byIndex: () => [], observe: () => {} };
-  const world = {
+  const ctx = {
     kube: { get: async () => undefined },
-    dialler: {
+    clientFactory: {
       prepare: async () => [],
       setVoters: () => {},
       probeTls: async () => undefined,
@@ -78,9 +78,9 @@ const observed = async (answer: { readonly afterMs: number; readonly reason: Etc
     deeperLooks: [],
     deleted: new Set<string>(),
     failedEarly: new WeakMap(),
-  } as unknown as World;
+  } as unknown as ControllerContext;
   let endedAt: number | undefined;
-  const look = observe(world, { namespace: 'default', name: 'demo' }, new AbortController().signal).then(() => {
+  const look = observe(ctx, { namespace: 'default', name: 'demo' }, new AbortController().signal).then(() => {
     endedAt = clock.elapsed();
   });
   for (let n = 0; n < 1_000 && endedAt === undefined; n += 1) await clock.advance(500);

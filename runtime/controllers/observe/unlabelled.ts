@@ -4,14 +4,14 @@
  */
 import { clusterLabels, incarnationName, LABELS, memberSelector, SEED_ROLE } from '../../../api/names.ts';
 import { type Fact, known, unknownBy } from '../../core/cluster/fact.ts';
-import type { SeenMember, SeenUnlabelled } from '../../core/cluster/observed.ts';
+import type { ObservedMember, ObservedUnlabelled } from '../../core/cluster/observed.ts';
 import { type KubeObject, type Resource, resources } from '../../ports/kube.ts';
-import { type ClusterName, clusterKey, type World } from '../context.ts';
+import { type ClusterName, type ControllerContext, clusterKey } from '../context.ts';
 
-type Missing = { readonly kind: SeenUnlabelled['kind']; readonly member: string; readonly token: string };
+type Missing = { readonly kind: ObservedUnlabelled['kind']; readonly member: string; readonly token: string };
 
 /** The Pods and volumes that members' records name and that the watches do not show. A paused cluster has no Pods. */
-const missingOf = (members: readonly SeenMember[], paused: boolean): readonly Missing[] =>
+const missingOf = (members: readonly ObservedMember[], paused: boolean): readonly Missing[] =>
   members.flatMap(({ name: member, status: { incarnation: token }, spec, pods, volumes }): Missing[] => {
     if (token === undefined) return [];
     const isThere = (things: readonly { readonly incarnation: string }[]): boolean =>
@@ -23,7 +23,7 @@ const missingOf = (members: readonly SeenMember[], paused: boolean): readonly Mi
   });
 
 /** Watched Pods that lack a label by which the Services select them. */
-const unselected = ({ caches }: World, cluster: ClusterName): readonly SeenUnlabelled[] => {
+const unselected = ({ caches }: ControllerContext, cluster: ClusterName): readonly ObservedUnlabelled[] => {
   const labels = memberSelector(cluster.name);
   return caches.pods
     .byIndex(clusterKey(cluster))
@@ -38,16 +38,16 @@ const unselected = ({ caches }: World, cluster: ClusterName): readonly SeenUnlab
 
 /** Returns unknown if the API server does not answer for a volume, because the volume must not count as lost then. */
 export const unlabelledOf = async (
-  world: World,
+  ctx: ControllerContext,
   cluster: ClusterName,
-  members: readonly SeenMember[],
+  members: readonly ObservedMember[],
   paused: boolean,
   signal: AbortSignal,
-): Promise<Fact<readonly SeenUnlabelled[]>> => {
-  const look = async ({ kind, member, token }: Missing): Promise<readonly SeenUnlabelled[]> => {
+): Promise<Fact<readonly ObservedUnlabelled[]>> => {
+  const look = async ({ kind, member, token }: Missing): Promise<readonly ObservedUnlabelled[]> => {
     const resource = (kind === 'Pod' ? resources.pods : resources.persistentvolumeclaims) as Resource<KubeObject>;
     const { namespace } = cluster;
-    const found = await world.kube.get({ resource, namespace, name: incarnationName(member, token) }, { signal });
+    const found = await ctx.kube.get({ resource, namespace, name: incarnationName(member, token) }, { signal });
     if (found === undefined || found.metadata.deletionTimestamp !== undefined) return [];
     const { name, uid, labels: present = {} } = found.metadata;
     const labels = { ...clusterLabels(cluster.name), [LABELS.member]: member, [LABELS.incarnation]: token };
@@ -61,7 +61,7 @@ export const unlabelledOf = async (
       // If the API server does not answer for a Pod, the runtime creates it again. That fails harmlessly if the Pod exists.
       missing.kind === 'Pod' ? look(missing).catch(() => []) : look(missing),
     );
-    return known([...unselected(world, cluster), ...(await Promise.all(looks)).flat()]);
+    return known([...unselected(ctx, cluster), ...(await Promise.all(looks)).flat()]);
   } catch (error) {
     return unknownBy(error);
   }

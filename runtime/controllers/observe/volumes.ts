@@ -1,9 +1,9 @@
 /** Finds out what there is to know of a member's volume: its notes, why it is not provisioned, and where it can be mounted. */
 import type { PersistentVolumeClaim } from 'kubernetes-types/core/v1.js';
 import { ANNOTATIONS, incarnationName, LABELS, seedOf } from '../../../api/names.ts';
-import type { SeenPod, SeenQuorum, SeenVolume } from '../../core/cluster/observed.ts';
+import type { ObservedPod, ObservedQuorum, ObservedVolume } from '../../core/cluster/observed.ts';
 import { resources, type Stored } from '../../ports/kube.ts';
-import type { World } from '../context.ts';
+import type { ControllerContext } from '../context.ts';
 import { isDeleting, milliseconds } from './metadata.ts';
 import { homeOf } from './nodes.ts';
 
@@ -12,14 +12,14 @@ const VOLUME_PATIENCE_MS = 4_000;
 
 /** The last warning of the provisioner. It is found only in Events, which the runtime does not watch. */
 const troubleOf = async (
-  world: World,
+  ctx: ControllerContext,
   { metadata, status }: Stored<PersistentVolumeClaim>,
   signal: AbortSignal,
 ): Promise<string | undefined> => {
-  const age = world.clock.now() - (milliseconds(metadata.creationTimestamp) ?? 0);
+  const age = ctx.clock.now() - (milliseconds(metadata.creationTimestamp) ?? 0);
   if (status?.phase === 'Bound' || age < VOLUME_PATIENCE_MS) return undefined;
   const { namespace, uid } = metadata;
-  const { items } = await world.kube
+  const { items } = await ctx.kube
     .list(resources.events, { namespace, fieldSelector: `involvedObject.uid=${uid}`, signal })
     .catch(() => ({ items: [] }));
   const complaints = items
@@ -29,7 +29,7 @@ const troubleOf = async (
 };
 
 /** Whether the volume's node matters for this Pod: the Pod has no node, or its node will not come back. */
-const needsHome = ({ node, host, unschedulable, createdAt }: SeenPod, now: number): boolean =>
+const needsHome = ({ node, host, unschedulable, createdAt }: ObservedPod, now: number): boolean =>
   node === undefined
     ? // While the Pod waits for its volume to be provisioned, the scheduler reports nothing.
       unschedulable !== undefined || now - createdAt >= VOLUME_PATIENCE_MS
@@ -38,7 +38,7 @@ const needsHome = ({ node, host, unschedulable, createdAt }: SeenPod, now: numbe
 /** Errors come first, because `Resizing` stays true beside them. */
 const RESIZE_CONDITIONS = ['NodeResizeError', 'ControllerResizeError', 'FileSystemResizePending', 'Resizing'];
 
-const resizeCondition = ({ status }: PersistentVolumeClaim): SeenVolume['resize'] => {
+const resizeCondition = ({ status }: PersistentVolumeClaim): ObservedVolume['resize'] => {
   const [found] = RESIZE_CONDITIONS.flatMap(
     (wanted) => status?.conditions?.find(({ type, status: value }) => type === wanted && value === 'True') ?? [],
   );
@@ -49,13 +49,13 @@ const resizeCondition = ({ status }: PersistentVolumeClaim): SeenVolume['resize'
 export const readFloor = (note: string | undefined): bigint | undefined =>
   note !== undefined && /^\d{1,19}$/.test(note) ? BigInt(note) : undefined;
 
-export const seenVolume = async (
-  world: World,
+export const observedVolume = async (
+  ctx: ControllerContext,
   volume: Stored<PersistentVolumeClaim>,
-  pods: readonly SeenPod[],
-  restoring: SeenQuorum['status']['restoring'],
+  pods: readonly ObservedPod[],
+  restoring: ObservedQuorum['status']['restoring'],
   signal: AbortSignal,
-): Promise<SeenVolume> => {
+): Promise<ObservedVolume> => {
   const { metadata, status, spec } = volume;
   const { name, uid } = metadata;
   const note = (key: string): string | undefined => metadata.annotations?.[key];
@@ -64,14 +64,14 @@ export const seenVolume = async (
   const asksHome =
     users.length === 0
       ? name === incarnationName(restoring?.target ?? '', restoring?.incarnation ?? '')
-      : users.some((pod) => needsHome(pod, world.clock.now()));
+      : users.some((pod) => needsHome(pod, ctx.clock.now()));
   return {
     name,
     uid,
     incarnation: metadata.labels?.[LABELS.incarnation] ?? '',
-    deleting: isDeleting(world, volume),
-    phase: (status?.phase ?? 'Pending') as SeenVolume['phase'],
-    createdAt: milliseconds(metadata.creationTimestamp) ?? world.clock.now(),
+    deleting: isDeleting(ctx, volume),
+    phase: (status?.phase ?? 'Pending') as ObservedVolume['phase'],
+    createdAt: milliseconds(metadata.creationTimestamp) ?? ctx.clock.now(),
     clusterUID: note(ANNOTATIONS.clusterUID),
     clusterID: note(ANNOTATIONS.clusterID),
     memberID: note(ANNOTATIONS.memberID),
@@ -84,7 +84,7 @@ export const seenVolume = async (
     madeWith: note(ANNOTATIONS.volume),
     madeEarly: note(ANNOTATIONS.madeEarly) !== undefined,
     metadata: note(ANNOTATIONS.metadata),
-    trouble: await troubleOf(world, volume, signal),
-    home: asksHome ? await homeOf(world, volume, signal) : undefined,
+    trouble: await troubleOf(ctx, volume, signal),
+    home: asksHome ? await homeOf(ctx, volume, signal) : undefined,
   };
 };

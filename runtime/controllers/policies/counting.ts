@@ -8,11 +8,11 @@ import { equalJson } from '../../../api/equal-json.ts';
 import type { EtcdPolicy } from '../../../api/generated/etcdpolicy.gen.ts';
 import { countClusters, type PolicyCounts } from '../../core/policies/counts.ts';
 import { type Clock, pause } from '../../ports/clock.ts';
-import { isFault, type Kube, KubeFault, resources, type Stored } from '../../ports/kube.ts';
+import { isKubeError, type Kube, KubeError, resources, type Stored } from '../../ports/kube.ts';
 import { FIELD_MANAGER, type Log } from '../context.ts';
 import type { Metrics } from '../manager/metrics.ts';
 
-export type CountingWorld = {
+export type CountingContext = {
   readonly kube: Pick<Kube, 'list' | 'mergePatch'>;
   readonly clock: Clock;
   readonly log: Pick<Log, 'info' | 'warn'>;
@@ -27,7 +27,7 @@ const FIRST_ROUND_MS = 60_000;
 const PAGES = { limit: 100, deadlineMs: 30_000 } as const;
 
 const record = async (
-  kube: CountingWorld['kube'],
+  kube: CountingContext['kube'],
   { metadata: { name, uid, resourceVersion }, status }: Stored<EtcdPolicy>,
   counts: PolicyCounts,
   signal: AbortSignal,
@@ -41,11 +41,11 @@ const record = async (
     );
   } catch (error) {
     // A person has changed or deleted the policy since it was listed. The next round counts for what it is then.
-    if (!isFault(error, 'Conflict', 'NotFound')) throw error;
+    if (!isKubeError(error, 'Conflict', 'NotFound')) throw error;
   }
 };
 
-const countOnce = async ({ kube, clock, metrics }: CountingWorld, signal: AbortSignal): Promise<void> => {
+const countOnce = async ({ kube, clock, metrics }: CountingContext, signal: AbortSignal): Promise<void> => {
   const { items: policies } = await kube.list(resources.etcdpolicies, { ...PAGES, signal });
   const clusters = policies.length === 0 ? [] : (await kube.list(resources.etcdclusters, { ...PAGES, signal })).items;
   const counted = policies.flatMap((policy) => {
@@ -63,17 +63,17 @@ const countOnce = async ({ kube, clock, metrics }: CountingWorld, signal: AbortS
 };
 
 /** Counts until the signal is aborted. Only the leading runtime may call it. It never rejects. */
-export const keepCounting = async (world: CountingWorld, signal: AbortSignal): Promise<void> => {
-  const { clock, log } = world;
+export const keepCounting = async (ctx: CountingContext, signal: AbortSignal): Promise<void> => {
+  const { clock, log } = ctx;
   let failed = false;
   await pause(clock, FIRST_ROUND_MS, signal);
   while (!signal.aborted) {
     try {
-      await countOnce(world, signal);
+      await countOnce(ctx, signal);
       if (failed) log.info({}, 'the EtcdClusters of each EtcdPolicy are counted again');
       failed = false;
     } catch (error) {
-      const { reason, message } = KubeFault.from(error, 'count the EtcdClusters of each EtcdPolicy');
+      const { reason, message } = KubeError.from(error, 'count the EtcdClusters of each EtcdPolicy');
       if (!failed && !signal.aborted) {
         log.warn(
           { reason, message },

@@ -1,7 +1,7 @@
 /** Compares the data of a new cluster's members, before the runtime deletes the volumes of the former cluster. */
-import { LARGEST_HASHED_BYTES } from '../../ports/etcd.ts';
+import { MAX_HASHED_BYTES } from '../../ports/etcd.ts';
 import { clientsOf } from '../member-calls.ts';
-import type { Scene } from '../writes.ts';
+import type { StepContext } from '../writes.ts';
 
 export type Compared = {
   readonly revision: bigint;
@@ -15,17 +15,17 @@ export type Compared = {
  * Compares hashes, or for a large database the numbers of keys, which etcd has in memory. Returns undefined if the members cannot
  * be compared now.
  */
-export const comparedData = async (scene: Scene): Promise<Compared | undefined> => {
-  const { decision, signal } = scene;
-  const { occupied } = decision.situation;
+export const comparedData = async (stepCtx: StepContext): Promise<Compared | undefined> => {
+  const { decision, signal } = stepCtx;
+  const { occupied } = decision.clusterState;
   const members = occupied.flatMap(({ member, pod }) => {
-    const [client] = clientsOf(scene, pod);
+    const [client] = clientsOf(stepCtx, pod);
     if (client === undefined || pod?.etcd.known !== true) return [];
     return [{ name: member.name, client, status: pod.etcd.value }];
   });
   if (members.length < occupied.length) return undefined;
   const [revision = 0n] = members.map(({ status }) => status.revision).toSorted((a, b) => (a < b ? -1 : 1));
-  const isLarge = members.some(({ status }) => status.dbSizeInUse > LARGEST_HASHED_BYTES);
+  const isLarge = members.some(({ status }) => status.dbSizeInUse > MAX_HASHED_BYTES);
   const answers = await Promise.all(
     members.map(async ({ name, client }) => {
       if (isLarge) return { name, found: `${await client.countKeys(revision, { signal })} keys` };

@@ -18,27 +18,30 @@ import {
   deleteAll,
   deletePods,
   type Outcome,
-  type Scene,
+  type StepContext,
 } from '../writes.ts';
 import { EARLY_MS, otherPods, REMEMBERED } from './replaced-cluster.ts';
 import { seed } from './seed.ts';
 
-const isThere = async ({ world, seen, signal }: Scene, restore: { name: string; uid: string }): Promise<boolean> => {
-  const ref = { resource: resources.etcdrestores, namespace: seen.namespace, name: restore.name };
-  const stored = await world.kube.get<EtcdRestore>(ref, { signal });
+const isThere = async (
+  { ctx, observed, signal }: StepContext,
+  restore: { name: string; uid: string },
+): Promise<boolean> => {
+  const ref = { resource: resources.etcdrestores, namespace: observed.namespace, name: restore.name };
+  const stored = await ctx.kube.get<EtcdRestore>(ref, { signal });
   return stored?.metadata.uid === restore.uid && stored.metadata.deletionTimestamp === undefined;
 };
 
-const instant = ({ seen }: Scene): string => new Date(seen.now).toISOString();
+const instant = ({ observed }: StepContext): string => new Date(observed.now).toISOString();
 
 /** The past restores, with the one that ends now as the last. */
 const ended = (
-  scene: Scene,
+  stepCtx: StepContext,
   of: EtcdQuorumRestoring,
   end: Pick<EtcdQuorumPastRestore, 'outcome' | 'reason' | 'message' | 'clusterID' | 'revisionAfter' | 'revisionBefore'>,
 ): EtcdQuorumPastRestore[] => {
   const { id, restore, restoreUID, uri, clusterID, since, stoppedAt, revisionBefore, verified } = of;
-  const past = scene.decision.situation.quorum?.status.pastRestores ?? [];
+  const past = stepCtx.decision.clusterState.quorum?.status.pastRestores ?? [];
   return [
     ...past,
     {
@@ -47,7 +50,7 @@ const ended = (
       restoreUID,
       uri,
       since,
-      at: instant(scene),
+      at: instant(stepCtx),
       lostClusterID: clusterID,
       ...present({ stoppedAt, revisionBefore, verified }),
       ...end,
@@ -58,18 +61,21 @@ const ended = (
 /** Makes the function for a step of a restore that has begun. The step does nothing if the restore has no record. */
 const duringRestore =
   <Do extends Step['do']>(
-    carryOut: (scene: Scene, step: StepOf<Do>, restoring: EtcdQuorumRestoring) => Promise<Outcome>,
+    carryOut: (stepCtx: StepContext, step: StepOf<Do>, restoring: EtcdQuorumRestoring) => Promise<Outcome>,
   ) =>
-  async (scene: Scene, step: StepOf<Do>): Promise<Outcome> => {
-    const { restoring } = scene.decision.situation.quorum?.status ?? {};
-    return restoring === undefined ? DONE : carryOut(scene, step, restoring);
+  async (stepCtx: StepContext, step: StepOf<Do>): Promise<Outcome> => {
+    const { restoring } = stepCtx.decision.clusterState.quorum?.status ?? {};
+    return restoring === undefined ? DONE : carryOut(stepCtx, step, restoring);
   };
 
-export const beginRestoreInPlace = async (scene: Scene, step: StepOf<'BeginRestoreInPlace'>): Promise<Outcome> => {
-  if (!(await isThere(scene, step.restore))) {
+export const beginRestoreInPlace = async (
+  stepCtx: StepContext,
+  step: StepOf<'BeginRestoreInPlace'>,
+): Promise<Outcome> => {
+  if (!(await isThere(stepCtx, step.restore))) {
     return { was: 'early', recheckMs: EARLY_MS, why: `EtcdRestore ${step.restore.name} is gone` };
   }
-  await changeQuorum(scene, {
+  await changeQuorum(stepCtx, {
     restoring: {
       id: randomUUID(),
       restore: step.restore.name,
@@ -77,19 +83,19 @@ export const beginRestoreInPlace = async (scene: Scene, step: StepOf<'BeginResto
       uri: step.uri,
       clusterID: step.clusterID,
       target: step.target,
-      incarnation: scene.world.drawToken(),
+      incarnation: stepCtx.ctx.drawToken(),
       bump: String(step.bump),
-      since: instant(scene),
+      since: instant(stepCtx),
     },
   });
   return DONE;
 };
 
-export const prepareRestore = duringRestore<'PrepareRestore'>(async (scene, step, restoring) => {
+export const prepareRestore = duringRestore<'PrepareRestore'>(async (stepCtx, step, restoring) => {
   const { member, incarnation, clusterToken, bump, location, sha256, present } = step;
-  const { spec } = scene.seen.members.find(({ uid }) => uid === member.uid) ?? {};
+  const { spec } = stepCtx.observed.members.find(({ uid }) => uid === member.uid) ?? {};
   if (spec === undefined) return DONE;
-  const outcome = await seed(scene, {
+  const outcome = await seed(stepCtx, {
     member,
     incarnation,
     clusterToken,
@@ -101,27 +107,27 @@ export const prepareRestore = duringRestore<'PrepareRestore'>(async (scene, step
   if (outcome.was !== 'refused') return outcome;
   // A quota or a policy refuses the Pod or the volume. The restore fails, because other work of the cluster must not wait until
   // a person changes that.
-  await changeQuorum(scene, {
+  await changeQuorum(stepCtx, {
     restoring: { ...restoring, failed: outcome.fault.message, failedReason: outcome.fault.reason },
   });
   return DONE;
 });
 
-export const prepareElsewhere = duringRestore<'PrepareElsewhere'>(async (scene, { target, bump }, restoring) => {
+export const prepareElsewhere = duringRestore<'PrepareElsewhere'>(async (stepCtx, { target, bump }, restoring) => {
   const { verified: _, ...begun } = restoring;
-  await changeQuorum(scene, {
-    restoring: { ...begun, target, incarnation: scene.world.drawToken(), bump: String(bump) },
+  await changeQuorum(stepCtx, {
+    restoring: { ...begun, target, incarnation: stepCtx.ctx.drawToken(), bump: String(bump) },
   });
   return DONE;
 });
 
-export const recordVerified = duringRestore<'RecordVerified'>(async (scene, step, restoring) => {
+export const recordVerified = duringRestore<'RecordVerified'>(async (stepCtx, step, restoring) => {
   const { revision, keys, sha256, sizeBytes, etcdVersion, clusterID, hash } = step.verified;
-  await changeQuorum(scene, {
+  await changeQuorum(stepCtx, {
     restoring: {
       ...restoring,
       verified: {
-        at: instant(scene),
+        at: instant(stepCtx),
         revision: String(revision),
         keys: String(keys),
         sha256,
@@ -133,68 +139,68 @@ export const recordVerified = duringRestore<'RecordVerified'>(async (scene, step
   return DONE;
 });
 
-export const beginCutOver = duringRestore<'BeginCutOver'>(async (scene, step, restoring) => {
-  if (!(await isThere(scene, { name: restoring.restore, uid: restoring.restoreUID }))) {
+export const beginCutOver = duringRestore<'BeginCutOver'>(async (stepCtx, step, restoring) => {
+  if (!(await isThere(stepCtx, { name: restoring.restore, uid: restoring.restoreUID }))) {
     return { was: 'early', recheckMs: EARLY_MS, why: `EtcdRestore ${restoring.restore} is gone` };
   }
-  await changeQuorum(scene, {
+  await changeQuorum(stepCtx, {
     operation: {
       id: restoring.id,
       kind: 'RestoreInPlace',
       target: step.target,
       step: 'stopping',
-      since: instant(scene),
+      since: instant(stepCtx),
       incarnation: step.incarnation,
     },
   });
   return DONE;
 });
 
-export const stopReplaced = duringRestore<'StopReplaced'>(async (scene, step) => {
-  await deletePods(scene, step.pods);
+export const stopReplaced = duringRestore<'StopReplaced'>(async (stepCtx, step) => {
+  await deletePods(stepCtx, step.pods);
   return ASKED_TO_GO;
 });
 
-export const noteReached = duringRestore<'NoteReached'>(async (scene, step, restoring) => {
-  await changeQuorum(scene, { restoring: { ...restoring, revisionBefore: String(step.revision) } });
+export const noteReached = duringRestore<'NoteReached'>(async (stepCtx, step, restoring) => {
+  await changeQuorum(stepCtx, { restoring: { ...restoring, revisionBefore: String(step.revision) } });
   return DONE;
 });
 
-export const startRestored = duringRestore<'StartRestored'>(async (scene, _, restoring) => {
-  const { operation } = scene.decision.situation.quorum?.status ?? {};
-  const left = await otherPods(scene, [
+export const startRestored = duringRestore<'StartRestored'>(async (stepCtx, _, restoring) => {
+  const { operation } = stepCtx.decision.clusterState.quorum?.status ?? {};
+  const left = await otherPods(stepCtx, [
     incarnationName(restoring.target, restoring.incarnation),
     seedPodName(restoring.target, restoring.incarnation),
   ]);
   if (left.length > 0) return { was: 'early', recheckMs: EARLY_MS, why: `${left.join(', ')} still exist` };
   if (operation === undefined) return DONE;
-  await changeQuorum(scene, {
+  await changeQuorum(stepCtx, {
     operation: { ...operation, step: 'starting' },
-    restoring: { ...restoring, stoppedAt: instant(scene) },
+    restoring: { ...restoring, stoppedAt: instant(stepCtx) },
   });
   return DONE;
 });
 
-export const completeRestoreInPlace = duringRestore<'CompleteRestoreInPlace'>(async (scene, step, restoring) => {
-  const { seen } = scene;
-  const member = seen.members.find(({ name }) => name === restoring.target);
+export const completeRestoreInPlace = duringRestore<'CompleteRestoreInPlace'>(async (stepCtx, step, restoring) => {
+  const { observed } = stepCtx;
+  const member = observed.members.find(({ name }) => name === restoring.target);
   if (member !== undefined) {
     await claimSlot(
-      scene,
+      stepCtx,
       member,
       incarnationRefs({ member: restoring.target, token: restoring.incarnation, spec: member.spec }),
     );
   }
   // Clients can write to a single member until its Pod ends. The runtime noted its last revision on the volume then.
-  const floors = seen.members
+  const floors = observed.members
     .flatMap(({ volumes }) => volumes)
     .flatMap(({ clusterID, revisionFloor }) => (clusterID === restoring.clusterID ? [revisionFloor ?? 0n] : []));
   const last = highest([...floors, BigInt(restoring.revisionBefore ?? '0')]);
-  await changeQuorum(scene, {
+  await changeQuorum(stepCtx, {
     clusterID: step.clusterID,
     operation: undefined,
     restoring: undefined,
-    pastRestores: ended(scene, restoring, {
+    pastRestores: ended(stepCtx, restoring, {
       outcome: 'Complete',
       clusterID: step.clusterID,
       revisionBefore: String(last),
@@ -204,43 +210,43 @@ export const completeRestoreInPlace = duringRestore<'CompleteRestoreInPlace'>(as
   return DONE;
 });
 
-export const giveUpRestore = duringRestore<'GiveUpRestore'>(async (scene, step, restoring) => {
-  const { seen, decision } = scene;
-  const { operation } = decision.situation.quorum?.status ?? {};
+export const giveUpRestore = duringRestore<'GiveUpRestore'>(async (stepCtx, step, restoring) => {
+  const { observed, decision } = stepCtx;
+  const { operation } = decision.clusterState.quorum?.status ?? {};
   if (
     step.unwanted &&
     restoring.failed === undefined &&
-    (await isThere(scene, { name: restoring.restore, uid: restoring.restoreUID }))
+    (await isThere(stepCtx, { name: restoring.restore, uid: restoring.restoreUID }))
   ) {
     return { was: 'early', recheckMs: EARLY_MS, why: `EtcdRestore ${restoring.restore} exists` };
   }
   // The failure is recorded before anything is deleted. After a crash in between, no pass may continue a restore whose volume
   // or Pod is gone.
   if (restoring.failed === undefined && !step.done) {
-    await changeQuorum(scene, { restoring: { ...restoring, failed: step.why, failedReason: step.reason } });
+    await changeQuorum(stepCtx, { restoring: { ...restoring, failed: step.why, failedReason: step.reason } });
   }
-  await deleteAll(scene, resources.pods, step.pods);
-  await deleteAll(scene, resources.persistentvolumeclaims, step.volumes);
+  await deleteAll(stepCtx, resources.pods, step.pods);
+  await deleteAll(stepCtx, resources.persistentvolumeclaims, step.volumes);
   if (!step.done) return ASKED_TO_GO;
-  const slot = decision.situation.slots.find(({ member }) => member.name === restoring.target);
+  const slot = decision.clusterState.slots.find(({ member }) => member.name === restoring.target);
   const starting = operation?.kind === 'RestoreInPlace' && operation.step === 'starting';
   // The EtcdMember must name the member's own Pod and volume again.
   const own = starting
-    ? seen.members
+    ? observed.members
         .find(({ name }) => name === restoring.target)
         ?.volumes.find(({ clusterID, deleting }) => clusterID === restoring.clusterID && !deleting)?.incarnation
     : slot?.incarnation;
   if (slot !== undefined && own !== undefined) {
     await claimSlot(
-      scene,
+      stepCtx,
       slot.member,
       incarnationRefs({ member: restoring.target, token: own, spec: slot.member.spec }),
     );
   }
-  await changeQuorum(scene, {
+  await changeQuorum(stepCtx, {
     ...(operation?.kind === 'RestoreInPlace' ? { operation: undefined } : {}),
     restoring: undefined,
-    pastRestores: ended(scene, restoring, { outcome: 'Failed', reason: step.reason, message: step.why }),
+    pastRestores: ended(stepCtx, restoring, { outcome: 'Failed', reason: step.reason, message: step.why }),
   });
   return DONE;
 });

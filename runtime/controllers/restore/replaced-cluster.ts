@@ -3,7 +3,7 @@ import { LABELS } from '../../../api/names.ts';
 import { isLeftBehind } from '../../core/repair/lost-nodes.ts';
 import { isSeedPod } from '../../core/restore/seeding.ts';
 import { resources } from '../../ports/kube.ts';
-import type { Scene } from '../writes.ts';
+import type { StepContext } from '../writes.ts';
 
 /** Time until the next try of a step that came too early, for example because old Pods still exist. */
 export const EARLY_MS = 1_000;
@@ -15,13 +15,16 @@ export const REMEMBERED = 8;
  * writes that are then lost. Pods that only fill a volume take no writes. One on an unavailable node is left out, because the
  * wait for its end could be long.
  */
-export const otherPods = async ({ world, seen, signal }: Scene, own: readonly string[]): Promise<readonly string[]> => {
-  const idle = seen.members
+export const otherPods = async (
+  { ctx, observed, signal }: StepContext,
+  own: readonly string[],
+): Promise<readonly string[]> => {
+  const idle = observed.members
     .flatMap(({ pods }) => pods)
     .filter((pod) => isSeedPod(pod) && isLeftBehind(pod))
     .map(({ uid }) => uid);
-  const labelSelector = `${LABELS.cluster}=${seen.cluster},${LABELS.member}`;
-  const { items } = await world.kube.list(resources.pods, { namespace: seen.namespace, labelSelector, signal });
+  const labelSelector = `${LABELS.cluster}=${observed.cluster},${LABELS.member}`;
+  const { items } = await ctx.kube.list(resources.pods, { namespace: observed.namespace, labelSelector, signal });
   return items
     .filter(({ metadata }) => !own.includes(metadata.name) && !idle.includes(metadata.uid))
     .map(({ metadata }) => metadata.name);

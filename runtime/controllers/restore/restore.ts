@@ -6,31 +6,31 @@ import type { StepOf } from '../../core/cluster/steps.ts';
 import { incarnationRefs } from '../../core/pods/member-pod.ts';
 import { REVISION_BUMP } from '../../core/restore/seeding.ts';
 import { resources } from '../../ports/kube.ts';
-import { ASKED_TO_GO, changeQuorum, claimSlot, DONE, deleteAll, type Outcome, type Scene } from '../writes.ts';
+import { ASKED_TO_GO, changeQuorum, claimSlot, DONE, deleteAll, type Outcome, type StepContext } from '../writes.ts';
 import { seed } from './seed.ts';
 
-export const beginRestore = async (scene: Scene, step: StepOf<'BeginRestore'>): Promise<Outcome> => {
-  await changeQuorum(scene, {
+export const beginRestore = async (stepCtx: StepContext, step: StepOf<'BeginRestore'>): Promise<Outcome> => {
+  await changeQuorum(stepCtx, {
     operation: {
       id: randomUUID(),
       kind: 'Restore',
       target: step.target,
       step: 'filling',
-      since: new Date(scene.seen.now).toISOString(),
-      incarnation: scene.world.drawToken(),
+      since: new Date(stepCtx.observed.now).toISOString(),
+      incarnation: stepCtx.ctx.drawToken(),
       recovery: { source: step.uri, clusterID: '', revision: '0' },
     },
   });
   return DONE;
 };
 
-export const seedFromSnapshot = (scene: Scene, step: StepOf<'SeedFromSnapshot'>): Promise<Outcome> =>
-  seed(scene, { ...step, source: { from: 'snapshot', location: step.location }, bump: REVISION_BUMP });
+export const seedFromSnapshot = (stepCtx: StepContext, step: StepOf<'SeedFromSnapshot'>): Promise<Outcome> =>
+  seed(stepCtx, { ...step, source: { from: 'snapshot', location: step.location }, bump: REVISION_BUMP });
 
-export const advanceRestore = async (scene: Scene, step: StepOf<'AdvanceRestore'>): Promise<Outcome> => {
-  const operation = scene.decision.situation.quorum?.status.operation;
+export const advanceRestore = async (stepCtx: StepContext, step: StepOf<'AdvanceRestore'>): Promise<Outcome> => {
+  const operation = stepCtx.decision.clusterState.quorum?.status.operation;
   if (operation?.recovery === undefined) return DONE;
-  await changeQuorum(scene, {
+  await changeQuorum(stepCtx, {
     operation: {
       ...operation,
       step: 'starting',
@@ -40,22 +40,22 @@ export const advanceRestore = async (scene: Scene, step: StepOf<'AdvanceRestore'
   return DONE;
 };
 
-export const completeRestore = async (scene: Scene, step: StepOf<'CompleteRestore'>): Promise<Outcome> => {
-  const { seen, decision } = scene;
-  const { operation } = decision.situation.quorum?.status ?? {};
+export const completeRestore = async (stepCtx: StepContext, step: StepOf<'CompleteRestore'>): Promise<Outcome> => {
+  const { observed, decision } = stepCtx;
+  const { operation } = decision.clusterState.quorum?.status ?? {};
   if (operation?.recovery === undefined) return DONE;
   const { target = '', incarnation = '' } = operation;
-  const member = seen.members.find(({ name }) => name === target);
+  const member = observed.members.find(({ name }) => name === target);
   // From now on the EtcdMember does not name the Pod that filled the volume, because it is gone.
   if (member !== undefined) {
-    await claimSlot(scene, member, incarnationRefs({ member: target, token: incarnation, spec: member.spec }));
+    await claimSlot(stepCtx, member, incarnationRefs({ member: target, token: incarnation, spec: member.spec }));
   }
   const { source, revision, snapshot } = operation.recovery;
-  await changeQuorum(scene, {
+  await changeQuorum(stepCtx, {
     clusterID: step.clusterID,
     operation: undefined,
     restored: {
-      at: new Date(seen.now).toISOString(),
+      at: new Date(observed.now).toISOString(),
       uri: source,
       revisionBefore: revision,
       revisionAfter: String(step.revision),
@@ -65,18 +65,18 @@ export const completeRestore = async (scene: Scene, step: StepOf<'CompleteRestor
   return DONE;
 };
 
-export const abandonRestore = async (scene: Scene, step: StepOf<'AbandonRestore'>): Promise<Outcome> => {
-  const operation = scene.decision.situation.quorum?.status.operation;
+export const abandonRestore = async (stepCtx: StepContext, step: StepOf<'AbandonRestore'>): Promise<Outcome> => {
+  const operation = stepCtx.decision.clusterState.quorum?.status.operation;
   // The end is recorded before anything is deleted. After a crash in between, no pass may continue a restore whose volume or Pod
   // is gone.
   if (operation !== undefined && operation.step !== 'abandoned' && !step.done) {
-    await changeQuorum(scene, { operation: { ...operation, step: 'abandoned' } });
+    await changeQuorum(stepCtx, { operation: { ...operation, step: 'abandoned' } });
   }
-  await deleteAll(scene, resources.pods, step.pods);
-  await deleteAll(scene, resources.persistentvolumeclaims, step.volumes);
+  await deleteAll(stepCtx, resources.pods, step.pods);
+  await deleteAll(stepCtx, resources.persistentvolumeclaims, step.volumes);
   if (!step.done) return ASKED_TO_GO;
-  const member = scene.seen.members.find(({ name }) => name === operation?.target);
-  if (member !== undefined) await claimSlot(scene, member, []);
-  await changeQuorum(scene, { operation: undefined });
+  const member = stepCtx.observed.members.find(({ name }) => name === operation?.target);
+  if (member !== undefined) await claimSlot(stepCtx, member, []);
+  await changeQuorum(stepCtx, { operation: undefined });
   return DONE;
 };

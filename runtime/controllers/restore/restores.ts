@@ -3,22 +3,25 @@ import type { Pod } from 'kubernetes-types/core/v1.js';
 import type { EtcdRestore, EtcdRestoreStatus } from '../../../api/generated/etcdrestore.gen.ts';
 import { ANNOTATIONS } from '../../../api/names.ts';
 import type { Reason } from '../../../api/reasons.ts';
-import type { SeenSeed } from '../../core/cluster/observed.ts';
+import type { ObservedSeed } from '../../core/cluster/observed.ts';
 import { isAway } from '../../core/repair/lost-nodes.ts';
 import { restoreStatus } from '../../core/restore/restore-report.ts';
 import { sourceOf } from '../../core/restore/restores.ts';
 import { isSeedPod, seedPodName } from '../../core/restore/seeding.ts';
-import { isFault, type Resource, resources, type Stored } from '../../ports/kube.ts';
-import { clusterKey, type World } from '../context.ts';
+import { isKubeError, type Resource, resources, type Stored } from '../../ports/kube.ts';
+import { type ControllerContext, clusterKey } from '../context.ts';
 import { hostOf } from '../observe/nodes.ts';
 import { unschedulable } from '../observe/pods.ts';
-import { seenSeed } from '../observe/seed-pods.ts';
+import { observedSeed } from '../observe/seed-pods.ts';
 import { patchStatus } from '../status-patch.ts';
 
 export const restoreKind = resources.etcdrestores as Resource<EtcdRestore>;
 
-export type RestoreWorld = Pick<World, 'kube' | 'clock' | 'log' | 'announce' | 'agentImage'> & {
-  readonly caches: Pick<World['caches'], 'quorums' | 'pods' | 'nodes' | 'volumes' | 'restores' | 'snapshots'>;
+export type RestoreContext = Pick<ControllerContext, 'kube' | 'clock' | 'log' | 'announce' | 'agentImage'> & {
+  readonly caches: Pick<
+    ControllerContext['caches'],
+    'quorums' | 'pods' | 'nodes' | 'volumes' | 'restores' | 'snapshots'
+  >;
   /** Called once for each restore, when it has ended. */
   readonly onRestoreEnd?: (outcome: 'Complete' | 'Failed', reason: string) => void;
 };
@@ -26,23 +29,23 @@ export type RestoreWorld = Pick<World, 'kube' | 'clock' | 'log' | 'announce' | '
 const RETRY_MS = 200;
 
 const record = async (
-  world: RestoreWorld,
+  ctx: RestoreContext,
   restore: Stored<EtcdRestore>,
   status: EtcdRestoreStatus,
   signal: AbortSignal,
 ): Promise<void> => {
   const { name, uid, namespace = '' } = restore.metadata;
   const before = restore.status;
-  await patchStatus(world.kube, restoreKind, world.caches.restores, restore, status, signal);
+  await patchStatus(ctx.kube, restoreKind, ctx.caches.restores, restore, status, signal);
   const ready = status.conditions?.find(({ type }) => type === 'Ready');
   const old = before?.conditions?.find(({ type }) => type === 'Ready');
   const { phase } = status;
   if (phase !== before?.phase && (phase === 'Complete' || phase === 'Failed')) {
-    world.onRestoreEnd?.(phase, ready?.reason ?? '');
+    ctx.onRestoreEnd?.(phase, ready?.reason ?? '');
   }
   if (ready === undefined || (ready.reason === old?.reason && phase === before?.phase)) return;
-  world.log.info({ restore: `${namespace}/${name}`, phase, reason: ready.reason, message: ready.message }, 'restore');
-  world.announce(
+  ctx.log.info({ restore: `${namespace}/${name}`, phase, reason: ready.reason, message: ready.message }, 'restore');
+  ctx.announce(
     { kind: 'EtcdRestore', name, namespace, uid },
     {
       type: phase === 'Failed' ? 'Warning' : 'Normal',
@@ -57,32 +60,32 @@ const record = async (
  * The state of the Pod that fills the volume. If it finds no node, the scheduler's message tells why the restore does not
  * begin.
  */
-const seedIn = (pod: Stored<Pod>): SeenSeed | undefined => {
-  const seen = seenSeed(pod);
-  return seen === undefined ? undefined : { ...seen, trouble: seen.trouble ?? unschedulable(pod) };
+const seedIn = (pod: Stored<Pod>): ObservedSeed | undefined => {
+  const observed = observedSeed(pod);
+  return observed === undefined ? undefined : { ...observed, trouble: observed.trouble ?? unschedulable(pod) };
 };
 
 /** Pods of the cluster whose node is unavailable: the name of each Pod with that of its node. */
 const podsAway = async (
-  world: RestoreWorld,
+  ctx: RestoreContext,
   cluster: string,
   signal: AbortSignal,
 ): Promise<ReadonlyMap<string, string>> => {
-  const placed = world.caches.pods
+  const placed = ctx.caches.pods
     .byIndex(cluster)
     .flatMap(({ metadata, spec }) => (spec?.nodeName === undefined ? [] : [[metadata.name, spec.nodeName] as const]));
-  const seen = await Promise.all(placed.map(async ([, node]) => isAway(await hostOf(world, node, signal))));
-  return new Map(placed.filter((_, index) => seen[index] === true));
+  const observed = await Promise.all(placed.map(async ([, node]) => isAway(await hostOf(ctx, node, signal))));
+  return new Map(placed.filter((_, index) => observed[index] === true));
 };
 
 /** One pass. Returns after how many milliseconds the restore needs another one, or undefined. */
-export const passOverRestore = async (
-  world: RestoreWorld,
+export const reconcileRestore = async (
+  ctx: RestoreContext,
   namespace: string,
   name: string,
   signal: AbortSignal,
 ): Promise<number | undefined> => {
-  const { caches } = world;
+  const { caches } = ctx;
   const restore = caches.restores.get(namespace, name);
   if (restore === undefined || restore.metadata.deletionTimestamp !== undefined) return undefined;
   const { spec, status = {}, metadata } = restore;
@@ -94,9 +97,9 @@ export const passOverRestore = async (
       : undefined;
   const cluster = clusterKey({ namespace, name: spec.clusterRef.name });
   const away =
-    restoring?.restoreUID === metadata.uid ? await podsAway(world, cluster, signal) : new Map<string, string>();
+    restoring?.restoreUID === metadata.uid ? await podsAway(ctx, cluster, signal) : new Map<string, string>();
   const next = restoreStatus({
-    now: world.clock.now(),
+    now: ctx.clock.now(),
     uid: metadata.uid,
     generation: metadata.generation ?? 0,
     clusterID: spec.clusterID,
@@ -120,13 +123,13 @@ export const passOverRestore = async (
       )
       .map((volume) => volume.metadata.name)
       .toSorted(),
-    agentImage: world.agentImage,
+    agentImage: ctx.agentImage,
   });
   if (next === undefined) return undefined;
   try {
-    await record(world, restore, next, signal);
+    await record(ctx, restore, next, signal);
   } catch (error) {
-    if (isFault(error, 'NotFound', 'Conflict')) return RETRY_MS;
+    if (isKubeError(error, 'NotFound', 'Conflict')) return RETRY_MS;
     throw error;
   }
   return undefined;

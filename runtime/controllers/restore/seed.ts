@@ -1,13 +1,13 @@
 /** Creates the volume of a new incarnation and the Pod that fills it, from a snapshot or from a survivor's data. */
 import type { EtcdMemberResourceRef } from '../../../api/generated/etcdmember.gen.ts';
-import type { SeenQuorum } from '../../core/cluster/observed.ts';
+import type { ObservedQuorum } from '../../core/cluster/observed.ts';
 import type { ObjectName, SeedSource } from '../../core/cluster/steps.ts';
 import { incarnationRefs, memberVolume } from '../../core/pods/member-pod.ts';
 import { restoreRecord, seedPod, seedPodName } from '../../core/restore/seeding.ts';
 import { agentImageUnknown } from '../../core/store/agent-image.ts';
-import { isFault, REFUSALS, resources } from '../../ports/kube.ts';
+import { isKubeError, REFUSALS, resources } from '../../ports/kube.ts';
 import { rootSecretOf } from '../certificates/in-use-secrets.ts';
-import { claimSlot, createOnce, DONE, type Outcome, type Scene } from '../writes.ts';
+import { claimSlot, createOnce, DONE, type Outcome, type StepContext } from '../writes.ts';
 
 export type SeedOf = {
   readonly member: ObjectName;
@@ -20,17 +20,17 @@ export type SeedOf = {
 };
 
 /** A copied cluster has no record of whether its data requires passwords. A login does no harm if it does not. */
-const withAssumedAuth = ({ spec, status }: SeenQuorum): Pick<SeenQuorum, 'spec' | 'status'> => ({
+const withAssumedAuth = ({ spec, status }: ObservedQuorum): Pick<ObservedQuorum, 'spec' | 'status'> => ({
   spec,
   status: { authEnabled: status.authEnabled ?? spec.auth !== undefined },
 });
 
 /** Writes the names into the EtcdMember, then makes the volume, then the Pod that fills it. So no object exists without a record. */
-export const seed = async (scene: Scene, step: SeedOf): Promise<Outcome> => {
-  const { world, seen, decision } = scene;
-  const { quorum } = decision.situation;
-  const member = seen.members.find(({ uid }) => uid === step.member.uid);
-  const { agentImage } = world;
+export const seed = async (stepCtx: StepContext, step: SeedOf): Promise<Outcome> => {
+  const { ctx, observed, decision } = stepCtx;
+  const { quorum } = decision.clusterState;
+  const member = observed.members.find(({ uid }) => uid === step.member.uid);
+  const { agentImage } = ctx;
   if (member === undefined) return DONE;
   if (agentImage === undefined) return { was: 'refused', fault: agentImageUnknown };
   const { name, spec } = member;
@@ -40,19 +40,25 @@ export const seed = async (scene: Scene, step: SeedOf): Promise<Outcome> => {
   const refs =
     spec.volumeClaimTemplate === undefined ? [] : incarnationRefs({ member: name, token: step.incarnation, spec });
   const { beside = [] } = step;
-  await claimSlot(scene, step.member, [
+  await claimSlot(stepCtx, step.member, [
     ...beside,
     // If a member still runs in the slot, its Pod is the only member Pod that the EtcdMember may name.
     ...(beside.length === 0 ? refs : refs.filter(({ kind }) => kind !== 'Pod')),
     { apiVersion: 'v1', kind: 'Pod', name: seedPodName(name, step.incarnation) },
   ]);
   try {
-    const volume = memberVolume({ namespace: seen.namespace, member: name, spec, token: step.incarnation, clusterUID });
+    const volume = memberVolume({
+      namespace: observed.namespace,
+      member: name,
+      spec,
+      token: step.incarnation,
+      clusterUID,
+    });
     if (volume !== undefined) {
-      await createOnce(scene, resources.persistentvolumeclaims, world.caches.volumes, volume);
+      await createOnce(stepCtx, resources.persistentvolumeclaims, ctx.caches.volumes, volume);
     }
     const pod = seedPod({
-      namespace: seen.namespace,
+      namespace: observed.namespace,
       member: name,
       spec,
       token: step.incarnation,
@@ -62,15 +68,19 @@ export const seed = async (scene: Scene, step: SeedOf): Promise<Outcome> => {
       credentials:
         quorum === undefined
           ? undefined
-          : rootSecretOf(world.secrets, { namespace: seen.namespace, name: seen.cluster }, withAssumedAuth(quorum)),
+          : rootSecretOf(
+              ctx.secrets,
+              { namespace: observed.namespace, name: observed.cluster },
+              withAssumedAuth(quorum),
+            ),
       agentImage,
-      installation: world.installation,
+      installation: ctx.installation,
       clusterUID,
       madeFrom: step.source.from === 'snapshot' ? restoreRecord(step.source.location, member.restartHash) : undefined,
     });
-    await createOnce(scene, resources.pods, world.caches.pods, pod);
+    await createOnce(stepCtx, resources.pods, ctx.caches.pods, pod);
   } catch (error) {
-    if (!isFault(error, ...REFUSALS)) throw error;
+    if (!isKubeError(error, ...REFUSALS)) throw error;
     return { was: 'refused', fault: { reason: 'PodRefused', message: error.message } };
   }
   return DONE;

@@ -2,19 +2,19 @@
 import { RETRY_MS } from '../../core/cluster/rule.ts';
 import type { StepOf } from '../../core/cluster/steps.ts';
 import { clusterKey } from '../context.ts';
-import { changeQuorum, DONE, type Outcome, type Scene } from '../writes.ts';
+import { changeQuorum, DONE, type Outcome, type StepContext } from '../writes.ts';
 import { makeLastingSnapshot } from './last-snapshots.ts';
 
 export const snapshotOldMembers = async (
-  scene: Scene,
+  stepCtx: StepContext,
   { name, sources }: StepOf<'SnapshotOldMembers'>,
 ): Promise<Outcome> => {
-  const { world, seen, signal } = scene;
-  const cluster = { namespace: seen.namespace, name: seen.cluster };
-  const schedule = world.caches.schedules
+  const { ctx, observed, signal } = stepCtx;
+  const cluster = { namespace: observed.namespace, name: observed.cluster };
+  const schedule = ctx.caches.schedules
     .byIndex(clusterKey(cluster))
     .find(({ metadata }) => metadata.name === cluster.name);
-  const takingOver = seen.quorum?.status.takingOver;
+  const takingOver = observed.quorum?.status.takingOver;
   if (schedule === undefined || takingOver === undefined) {
     return {
       was: 'early',
@@ -22,7 +22,7 @@ export const snapshotOldMembers = async (
       why: 'Crossplane has not made the EtcdSnapshotSchedule yet, which names the store',
     };
   }
-  await changeQuorum(scene, { takingOver: { ...takingOver, snapshotFrom: [...sources] } });
-  await makeLastingSnapshot(world, cluster, { name, destination: schedule.spec.destination }, signal);
+  await changeQuorum(stepCtx, { takingOver: { ...takingOver, snapshotFrom: [...sources] } });
+  await makeLastingSnapshot(ctx, cluster, { name, destination: schedule.spec.destination }, signal);
   return DONE;
 };

@@ -11,22 +11,22 @@ import {
   losesData,
   planLastSnapshot,
 } from '../../core/snapshots/last-snapshot.ts';
-import type { SeenCluster } from '../../core/snapshots/snapshot-plan.ts';
-import { isFault, resources, type Stored } from '../../ports/kube.ts';
-import { type Cache, clusterKey, FIELD_MANAGER, type World } from '../context.ts';
-import { isTerminating } from '../observe/claim.ts';
-import { LOOK_AGAIN_MS, recorded, type SnapshotWorld, snapshotKind } from './snapshot-jobs.ts';
-import { seenCluster } from './snapshots.ts';
+import type { ObservedCluster } from '../../core/snapshots/snapshot-plan.ts';
+import { isKubeError, resources, type Stored } from '../../ports/kube.ts';
+import { type Cache, type ControllerContext, clusterKey, FIELD_MANAGER } from '../context.ts';
+import { isTerminating } from '../observe/etcd-cluster.ts';
+import { LOOK_AGAIN_MS, recorded, type SnapshotContext, snapshotKind } from './snapshot-jobs.ts';
+import { observedCluster } from './snapshots.ts';
 
-export type LastSnapshotWorld = SnapshotWorld & {
+export type LastSnapshotContext = SnapshotContext & {
   readonly caches: { readonly claims: Pick<Cache<EtcdCluster>, 'get' | 'observe'> };
 };
 
 /** Keeps only what a pass reads. The spec and status of all EtcdClusters would take much memory. */
-export const trimClaim = (claim: Stored<EtcdCluster>): void => {
-  const { name, namespace, uid, resourceVersion, deletionTimestamp, finalizers, annotations } = claim.metadata;
+export const trimClaim = (etcdCluster: Stored<EtcdCluster>): void => {
+  const { name, namespace, uid, resourceVersion, deletionTimestamp, finalizers, annotations } = etcdCluster.metadata;
   const skip = annotations?.[ANNOTATIONS.skipLastSnapshot];
-  Object.assign(claim, {
+  Object.assign(etcdCluster, {
     metadata: {
       ...{ name, namespace, uid, resourceVersion, deletionTimestamp, finalizers },
       annotations: skip === undefined ? undefined : { [ANNOTATIONS.skipLastSnapshot]: skip },
@@ -48,36 +48,36 @@ const deletionOf = (
   return metadata.finalizers?.includes('foregroundDeletion') === true ? 'foreground' : 'background';
 };
 
-const stateOf = (cluster: SeenCluster | undefined): LastSnapshotObserved['members'] => {
+const stateOf = (cluster: ObservedCluster | undefined): LastSnapshotObserved['members'] => {
   if (cluster === undefined) return 'formed';
   if (cluster.paused) return 'paused';
   return cluster.clusterID === undefined ? 'unformed' : 'formed';
 };
 
-const observeClaim = async (
-  world: LastSnapshotWorld,
-  claim: Stored<EtcdCluster>,
+const observeEtcdCluster = async (
+  ctx: LastSnapshotContext,
+  etcdCluster: Stored<EtcdCluster>,
   signal: AbortSignal,
 ): Promise<LastSnapshotObserved> => {
-  const { caches } = world;
-  const { name, namespace = '', uid, finalizers = [], annotations = {} } = claim.metadata;
+  const { caches } = ctx;
+  const { name, namespace = '', uid, finalizers = [], annotations = {} } = etcdCluster.metadata;
   const key = clusterKey({ namespace, name });
   const members = caches.members.byIndex(key);
-  const cluster = seenCluster(world, namespace, name);
+  const cluster = observedCluster(ctx, namespace, name);
   const schedule = caches.schedules
     .byIndex(key)
     .find(({ metadata }) => metadata.ownerReferences?.some((owner) => owner.controller === true && owner.uid === uid));
   const snapshot = caches.snapshots.get(namespace, lastSnapshotName(name, uid));
   const held = finalizers.includes(LAST_SNAPSHOT_FINALIZER);
-  const deletion = deletionOf(claim, members);
+  const deletion = deletionOf(etcdCluster, members);
   return {
-    now: world.clock.now(),
+    now: ctx.clock.now(),
     cluster: name,
     uid,
     held,
     deletion,
     declined: annotations[ANNOTATIONS.skipLastSnapshot] !== undefined,
-    namespaceTerminating: held && deletion !== undefined && (await isTerminating(world, namespace, signal)),
+    namespaceTerminating: held && deletion !== undefined && (await isTerminating(ctx, namespace, signal)),
     destination: schedule?.spec.destination,
     losesData: members.length === 0 ? undefined : members.some(({ spec }) => losesData(spec.storage)),
     members: stateOf(cluster),
@@ -89,7 +89,7 @@ const observeClaim = async (
 };
 
 const setFinalizers = async (
-  { kube, caches }: LastSnapshotWorld,
+  { kube, caches }: LastSnapshotContext,
   { metadata }: Stored<EtcdCluster>,
   finalizers: readonly string[],
   signal: AbortSignal,
@@ -106,7 +106,10 @@ const setFinalizers = async (
 
 /** Makes an EtcdSnapshot that only a person deletes. */
 export const makeLastingSnapshot = async (
-  { kube, caches }: Pick<World, 'kube'> & { readonly caches: Pick<World['caches'], 'snapshots'> },
+  {
+    kube,
+    caches,
+  }: Pick<ControllerContext, 'kube'> & { readonly caches: Pick<ControllerContext['caches'], 'snapshots'> },
   { namespace, name }: { readonly namespace?: string | undefined; readonly name: string },
   step: Omit<Extract<LastSnapshotStep, { do: 'Begin' }>, 'do'>,
   signal: AbortSignal,
@@ -126,24 +129,24 @@ export const makeLastingSnapshot = async (
     caches.snapshots.observe(await kube.create(snapshotKind, snapshot, { signal, fieldManager: FIELD_MANAGER }));
   } catch (error) {
     // An earlier pass has made it, and the cache does not have it yet.
-    if (!isFault(error, 'AlreadyExists')) throw error;
+    if (!isKubeError(error, 'AlreadyExists')) throw error;
   }
 };
 
 /** One pass. Returns after how many milliseconds the EtcdCluster needs another one, or undefined. */
-export const passOverClaim = async (
-  world: LastSnapshotWorld,
+export const reconcileCluster = async (
+  ctx: LastSnapshotContext,
   namespace: string,
   name: string,
   signal: AbortSignal,
 ): Promise<number | undefined> => {
-  const claim = world.caches.claims.get(namespace, name);
-  if (claim === undefined) return undefined;
-  const { step, event } = planLastSnapshot(await observeClaim(world, claim, signal));
-  const { uid, finalizers = [] } = claim.metadata;
+  const etcdCluster = ctx.caches.claims.get(namespace, name);
+  if (etcdCluster === undefined) return undefined;
+  const { step, event } = planLastSnapshot(await observeEtcdCluster(ctx, etcdCluster, signal));
+  const { uid, finalizers = [] } = etcdCluster.metadata;
   const tell = (): void => {
     if (event === undefined) return;
-    world.announce({ kind: 'EtcdCluster', name, namespace, uid }, { ...event, action: 'Delete', essential: true });
+    ctx.announce({ kind: 'EtcdCluster', name, namespace, uid }, { ...event, action: 'Delete', essential: true });
   };
   switch (step.do) {
     case 'Nothing':
@@ -152,14 +155,14 @@ export const passOverClaim = async (
       tell();
       return step.recheckMs;
     case 'Begin':
-      await makeLastingSnapshot(world, claim.metadata, step, signal);
+      await makeLastingSnapshot(ctx, etcdCluster.metadata, step, signal);
       tell();
       return LOOK_AGAIN_MS;
     case 'Hold':
     case 'Release': {
       const others = finalizers.filter((one) => one !== LAST_SNAPSHOT_FINALIZER);
       const next = step.do === 'Hold' ? [...others, LAST_SNAPSHOT_FINALIZER] : others;
-      if (!(await recorded(setFinalizers(world, claim, next, signal)))) return LOOK_AGAIN_MS;
+      if (!(await recorded(setFinalizers(ctx, etcdCluster, next, signal)))) return LOOK_AGAIN_MS;
       tell();
       return undefined;
     }

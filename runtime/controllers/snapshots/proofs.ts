@@ -19,7 +19,12 @@ import {
   RESTORE,
   SERVE,
 } from '../../core/snapshots/proof-job.ts';
-import { type ProofObserved, type ProofReport, planProof, type SeenProofJob } from '../../core/snapshots/proof-plan.ts';
+import {
+  type ObservedProofJob,
+  type ProofObserved,
+  type ProofReport,
+  planProof,
+} from '../../core/snapshots/proof-plan.ts';
 import { SCHEDULE_LABEL } from '../../core/snapshots/snapshot-job.ts';
 import { knownSnapshot } from '../../core/store/known-snapshots.ts';
 import type { Stored } from '../../ports/kube.ts';
@@ -31,7 +36,7 @@ import {
   newestPod,
   podsOfJob,
   recorded,
-  type SnapshotWorld,
+  type SnapshotContext,
   startJob,
   waitingOf,
   withoutNewJob,
@@ -39,12 +44,12 @@ import {
 } from './snapshot-jobs.ts';
 
 /** The status contains the request for a proof, so only this many characters of it count. */
-const LONGEST_REQUEST = 200;
+const MAX_REQUEST_LENGTH = 200;
 /** If etcd has ended this often on the restored data, the proof has failed. */
 const RESTARTS = 2;
 
 export const requestOf = ({ metadata }: Pick<Stored<EtcdSnapshot>, 'metadata'>): string | undefined =>
-  metadata.annotations?.[ANNOTATIONS.prove]?.slice(0, LONGEST_REQUEST);
+  metadata.annotations?.[ANNOTATIONS.prove]?.slice(0, MAX_REQUEST_LENGTH);
 
 const lastLines = (text: string | undefined): string => (text ?? '').trim().split('\n').slice(-3).join(' ').slice(-700);
 
@@ -100,8 +105,12 @@ const etcdEnded = (pod: Stored<Pod>): string | undefined => {
   return `exit code ${exitCode ?? '?'}: ${lastLines(message)}`;
 };
 
-const seenProofJob = async (world: SnapshotWorld, job: Stored<Job>, signal: AbortSignal): Promise<SeenProofJob> => {
-  const pods = await podsOfJob(world, job, signal);
+const observedProofJob = async (
+  ctx: SnapshotContext,
+  job: Stored<Job>,
+  signal: AbortSignal,
+): Promise<ObservedProofJob> => {
+  const pods = await podsOfJob(ctx, job, signal);
   const ended = newestPod(pods.filter(({ status }) => status?.phase === 'Failed' || status?.phase === 'Succeeded'));
   const current = newestPod(pods.filter(({ status }) => status?.phase === 'Pending' || status?.phase === 'Running'));
   const { state, message } = jobState(job);
@@ -122,7 +131,7 @@ const seenProofJob = async (world: SnapshotWorld, job: Stored<Job>, signal: Abor
 const isProof = ({ metadata }: Stored<Job>): boolean => metadata.annotations?.[ANNOTATIONS.prove] !== undefined;
 
 /** The name of another snapshot of the same cluster whose proof runs now. */
-const busyWith = ({ caches }: SnapshotWorld, snapshot: Stored<EtcdSnapshot>): string | undefined => {
+const busyWith = ({ caches }: SnapshotContext, snapshot: Stored<EtcdSnapshot>): string | undefined => {
   const cluster = clusterKey({ namespace: snapshot.metadata.namespace ?? '', name: snapshot.spec.clusterRef.name });
   return caches.jobs
     .byIndex(cluster)
@@ -131,7 +140,7 @@ const busyWith = ({ caches }: SnapshotWorld, snapshot: Stored<EtcdSnapshot>): st
     .find((name) => name !== snapshot.metadata.name);
 };
 
-const retentionOf = ({ caches }: SnapshotWorld, snapshot: Stored<EtcdSnapshot>): ProofObserved['retention'] => {
+const retentionOf = ({ caches }: SnapshotContext, snapshot: Stored<EtcdSnapshot>): ProofObserved['retention'] => {
   const { namespace = '', name, labels } = snapshot.metadata;
   const schedule = labels?.[SCHEDULE_LABEL];
   if (schedule === undefined) return 'rests';
@@ -143,7 +152,7 @@ const retentionOf = ({ caches }: SnapshotWorld, snapshot: Stored<EtcdSnapshot>):
 };
 
 /** Places the proof like the cluster's members. If the cluster is gone, its snapshots can still be proven, with defaults. */
-const placementOf = ({ caches }: SnapshotWorld, snapshot: Stored<EtcdSnapshot>): ProofPlacement => {
+const placementOf = ({ caches }: SnapshotContext, snapshot: Stored<EtcdSnapshot>): ProofPlacement => {
   const cluster = clusterKey({ namespace: snapshot.metadata.namespace ?? '', name: snapshot.spec.clusterRef.name });
   // Another operator may have EtcdMembers of the same API, without a template. Their names are different.
   const member = caches.members
@@ -170,58 +179,58 @@ const placementOf = ({ caches }: SnapshotWorld, snapshot: Stored<EtcdSnapshot>):
 };
 
 const observeProof = async (
-  world: SnapshotWorld,
+  ctx: SnapshotContext,
   snapshot: Stored<EtcdSnapshot>,
   signal: AbortSignal,
 ): Promise<ProofObserved> => {
   const { metadata, status } = snapshot;
-  const job = jobOf(world, snapshot, proofJobName(metadata.name));
+  const job = jobOf(ctx, snapshot, proofJobName(metadata.name));
   return {
-    now: world.clock.now(),
+    now: ctx.clock.now(),
     generation: metadata.generation ?? 0,
     deleting: metadata.deletionTimestamp !== undefined,
     status: status ?? {},
     request: requestOf(snapshot),
-    job: job !== undefined ? await seenProofJob(world, job, signal) : undefined,
-    retention: retentionOf(world, snapshot),
-    busyWith: busyWith(world, snapshot),
-    agentImage: world.agentImage,
+    job: job !== undefined ? await observedProofJob(ctx, job, signal) : undefined,
+    retention: retentionOf(ctx, snapshot),
+    busyWith: busyWith(ctx, snapshot),
+    agentImage: ctx.agentImage,
   };
 };
 
 const record = async (
-  world: SnapshotWorld,
+  ctx: SnapshotContext,
   snapshot: Stored<EtcdSnapshot>,
   status: EtcdSnapshotStatus,
   signal: AbortSignal,
 ): Promise<void> => {
   const { name, uid, namespace = '' } = snapshot.metadata;
-  await writeStatus(world, snapshot, status, signal);
+  await writeStatus(ctx, snapshot, status, signal);
   const provenIn = (of: EtcdSnapshotStatus | undefined) => of?.conditions?.find(({ type }) => type === 'Proven');
   const proven = provenIn(status);
   const before = provenIn(snapshot.status);
   const repeated = proven?.reason === before?.reason && status.proof?.time === snapshot.status?.proof?.time;
   if (proven === undefined || repeated) return;
   const { reason, message = '' } = proven;
-  world.log.info({ snapshot: `${namespace}/${name}`, reason, message }, 'proof');
+  ctx.log.info({ snapshot: `${namespace}/${name}`, reason, message }, 'proof');
   const wrong = status.proof?.time !== snapshot.status?.proof?.time && status.proof?.result !== 'Passed';
-  world.announce(
+  ctx.announce(
     { kind: 'EtcdSnapshot', name, namespace, uid },
     { type: wrong ? 'Warning' : 'Normal', reason: reason as Reason, message, action: 'Prove' },
   );
 };
 
 /** One pass over a complete snapshot. Returns after how many milliseconds it needs another one, or undefined. */
-export const passOverProof = async (
-  world: SnapshotWorld,
+export const reconcileProof = async (
+  ctx: SnapshotContext,
   snapshot: Stored<EtcdSnapshot>,
   signal: AbortSignal,
 ): Promise<number | undefined> => {
   const { name, uid, namespace = '' } = snapshot.metadata;
-  const seen = await observeProof(world, snapshot, signal);
-  const { step, status } = planProof(seen);
-  if (status !== undefined && !(await recorded(record(world, snapshot, status, signal)))) return LOOK_AGAIN_MS;
-  if (step.do !== 'CreateJob') return withoutNewJob(world, { namespace, name: proofJobName(name) }, step, signal);
+  const observed = await observeProof(ctx, snapshot, signal);
+  const { step, status } = planProof(observed);
+  if (status !== undefined && !(await recorded(record(ctx, snapshot, status, signal)))) return LOOK_AGAIN_MS;
+  if (step.do !== 'CreateJob') return withoutNewJob(ctx, { namespace, name: proofJobName(name) }, step, signal);
   const stored = knownSnapshot(snapshot);
   const { sizeBytes } = snapshot.status?.artifact ?? {};
   if (stored?.sha256 === undefined || stored.etcdVersion === undefined || sizeBytes === undefined) {
@@ -239,9 +248,9 @@ export const passOverProof = async (
     sha256: stored.sha256,
     sizeBytes: BigInt(sizeBytes),
     etcdVersion: stored.etcdVersion,
-    placement: placementOf(world, snapshot),
-    agentImage: seen.agentImage ?? '',
-    installation: world.installation,
+    placement: placementOf(ctx, snapshot),
+    agentImage: observed.agentImage ?? '',
+    installation: ctx.installation,
   });
-  return startJob(world, job, signal);
+  return startJob(ctx, job, signal);
 };

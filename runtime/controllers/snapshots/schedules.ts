@@ -12,14 +12,14 @@ import type { Instant } from '../../core/cluster/fact.ts';
 import type { Times } from '../../core/cluster/times.ts';
 import { planSchedule, type ScheduledSnapshot, type ScheduleObserved } from '../../core/snapshots/schedule-plan.ts';
 import { SCHEDULE_LABEL } from '../../core/snapshots/snapshot-job.ts';
-import { isFault, type Resource, resources, type Stored } from '../../ports/kube.ts';
+import { isKubeError, type Resource, resources, type Stored } from '../../ports/kube.ts';
 import { clusterKey, FIELD_MANAGER } from '../context.ts';
 import { patchStatus } from '../status-patch.ts';
 import { requestOf } from './proofs.ts';
-import { type SnapshotWorld, snapshotKind } from './snapshot-jobs.ts';
-import { seenCluster } from './snapshots.ts';
+import { type SnapshotContext, snapshotKind } from './snapshot-jobs.ts';
+import { observedCluster } from './snapshots.ts';
 
-export type ScheduleWorld = SnapshotWorld & {
+export type ScheduleContext = SnapshotContext & {
   /** The times of a cron schedule around `now`. */
   readonly timesOf: (schedule: string, timeZone: string | undefined, now: Instant) => Times;
 };
@@ -32,18 +32,18 @@ const PROVE_BY_SCHEDULE = 'schedule';
 const milliseconds = (text: string | undefined, otherwise: number): number =>
   text === undefined ? otherwise : Date.parse(text);
 
-const snapshotsOf = (world: ScheduleWorld, schedule: Stored<EtcdSnapshotSchedule>): readonly Stored<EtcdSnapshot>[] => {
+const snapshotsOf = (ctx: ScheduleContext, schedule: Stored<EtcdSnapshotSchedule>): readonly Stored<EtcdSnapshot>[] => {
   const { namespace = '', name } = schedule.metadata;
-  return world.caches.snapshots
+  return ctx.caches.snapshots
     .byIndex(clusterKey({ namespace, name: schedule.spec.clusterRef.name }))
     .filter(({ metadata }) => metadata.labels?.[SCHEDULE_LABEL] === name);
 };
 
-const observeSchedule = (world: ScheduleWorld, schedule: Stored<EtcdSnapshotSchedule>): ScheduleObserved => {
+const observeSchedule = (ctx: ScheduleContext, schedule: Stored<EtcdSnapshotSchedule>): ScheduleObserved => {
   const { metadata, spec, status } = schedule;
-  const now = world.clock.now();
-  const cluster = seenCluster(world, metadata.namespace ?? '', spec.clusterRef.name);
-  const snapshots = snapshotsOf(world, schedule);
+  const now = ctx.clock.now();
+  const cluster = observedCluster(ctx, metadata.namespace ?? '', spec.clusterRef.name);
+  const snapshots = snapshotsOf(ctx, schedule);
   return {
     now,
     name: metadata.name,
@@ -52,7 +52,7 @@ const observeSchedule = (world: ScheduleWorld, schedule: Stored<EtcdSnapshotSche
     deleting: metadata.deletionTimestamp !== undefined,
     spec,
     status: status ?? {},
-    times: world.timesOf(spec.schedule, spec.timeZone, now),
+    times: ctx.timesOf(spec.schedule, spec.timeZone, now),
     cluster:
       cluster === undefined || cluster.deleting
         ? 'absent'
@@ -77,20 +77,20 @@ const observeSchedule = (world: ScheduleWorld, schedule: Stored<EtcdSnapshotSche
 };
 
 const record = async (
-  world: ScheduleWorld,
+  ctx: ScheduleContext,
   schedule: Stored<EtcdSnapshotSchedule>,
   status: EtcdSnapshotScheduleStatus,
   signal: AbortSignal,
 ): Promise<void> => {
   const { name, uid, namespace = '', ownerReferences = [] } = schedule.metadata;
-  await patchStatus(world.kube, scheduleKind, world.caches.schedules, schedule, status, signal);
+  await patchStatus(ctx.kube, scheduleKind, ctx.caches.schedules, schedule, status, signal);
   for (const now of status.conditions ?? []) {
     const before = schedule.status?.conditions?.find(({ type }) => type === now.type);
     // Ready repeats one of the other conditions, which has its own Event.
     if (now.type === 'Ready' || before?.reason === now.reason) continue;
     // Crossplane may make the schedule of a new claim a moment before its EtcdQuorum.
     if (now.reason === 'ClusterNotFound' && ownerReferences.some(({ kind }) => kind === 'EtcdCluster')) continue;
-    world.announce(
+    ctx.announce(
       { kind: 'EtcdSnapshotSchedule', name, namespace, uid },
       {
         type: now.type === 'BackupHealthy' && now.status === 'False' ? 'Warning' : 'Normal',
@@ -122,16 +122,16 @@ const withStored = (
 };
 
 /** One pass. Returns after how many milliseconds the schedule needs another one, or undefined. */
-export const passOverSchedule = async (
-  world: ScheduleWorld,
+export const reconcileSchedule = async (
+  ctx: ScheduleContext,
   namespace: string,
   name: string,
   signal: AbortSignal,
 ): Promise<number | undefined> => {
-  const schedule = world.caches.schedules.get(namespace, name);
+  const schedule = ctx.caches.schedules.get(namespace, name);
   if (schedule === undefined) return undefined;
-  const seen = observeSchedule(world, schedule);
-  const { step, status } = planSchedule(seen);
+  const observed = observeSchedule(ctx, schedule);
+  const { step, status } = planSchedule(observed);
   try {
     if (step.do === 'Begin') {
       const snapshot: EtcdSnapshot = {
@@ -142,32 +142,32 @@ export const passOverSchedule = async (
           namespace,
           // Without an owner: the record of a stored snapshot must stay if a person deletes the schedule by mistake.
           labels: {
-            ...clusterLabels(seen.spec.clusterRef.name),
+            ...clusterLabels(observed.spec.clusterRef.name),
             'app.kubernetes.io/name': 'etcd-snapshot',
             [SCHEDULE_LABEL]: name,
           },
           ...(step.prove ? { annotations: { [ANNOTATIONS.prove]: PROVE_BY_SCHEDULE } } : {}),
         },
-        spec: { clusterRef: seen.spec.clusterRef, destination: seen.spec.destination },
+        spec: { clusterRef: observed.spec.clusterRef, destination: observed.spec.destination },
       };
       try {
-        world.caches.snapshots.observe(
-          await world.kube.create(snapshotKind, snapshot, { signal, fieldManager: FIELD_MANAGER }),
+        ctx.caches.snapshots.observe(
+          await ctx.kube.create(snapshotKind, snapshot, { signal, fieldManager: FIELD_MANAGER }),
         );
       } catch (error) {
-        if (!isFault(error, 'AlreadyExists')) throw error;
+        if (!isKubeError(error, 'AlreadyExists')) throw error;
       }
       return 0;
     }
     if (step.do === 'Forget') {
       for (const one of step.snapshots) {
-        await world.kube.delete({ resource: snapshotKind, namespace, name: one.name }, { uid: one.uid, signal });
+        await ctx.kube.delete({ resource: snapshotKind, namespace, name: one.name }, { uid: one.uid, signal });
       }
       return 1_000;
     }
-    if (status !== undefined) await record(world, schedule, withStored(status, snapshotsOf(world, schedule)), signal);
+    if (status !== undefined) await record(ctx, schedule, withStored(status, snapshotsOf(ctx, schedule)), signal);
   } catch (error) {
-    if (isFault(error, 'NotFound', 'Conflict')) return 200;
+    if (isKubeError(error, 'NotFound', 'Conflict')) return 200;
     throw error;
   }
   return step.recheckMs;

@@ -5,7 +5,7 @@ import type { EtcdSnapshot } from '../../../api/generated/etcdsnapshot.gen.ts';
 import { kubeInProcess } from '../../../test/fakes/fake-kube-in-process.ts';
 import { fakeKubeStore } from '../../../test/fakes/fake-kube-store.ts';
 import { type KubeObject, resources, type Stored } from '../../ports/kube.ts';
-import { jobOf, podsOfJob, type SnapshotWorld } from './snapshot-jobs.ts';
+import { jobOf, podsOfJob, type SnapshotContext } from './snapshot-jobs.ts';
 
 const { signal } = new AbortController();
 const owner = (kind: string, uid: string, controller = true) => [
@@ -26,8 +26,8 @@ test('only Pods that the Job controls count, not those with its label', async ()
     const labels = { 'batch.kubernetes.io/controller-uid': 'job' };
     store.put(resources.pods, { metadata: { name, namespace: 'ns', labels, ownerReferences } } as never);
   }
-  const world = { kube: kubeInProcess(store).kube } as unknown as SnapshotWorld;
-  const pods = await podsOfJob(world, object<Job>('job'), signal);
+  const ctx = { kube: kubeInProcess(store).kube } as unknown as SnapshotContext;
+  const pods = await podsOfJob(ctx, object<Job>('job'), signal);
   assert.deepEqual(
     pods.map(({ metadata }) => metadata.name),
     ['own'],
@@ -36,7 +36,11 @@ test('only Pods that the Job controls count, not those with its label', async ()
 
 test('only the Job that the EtcdSnapshot controls is its own', () => {
   const found = (job: Stored<Job>) =>
-    jobOf({ caches: { jobs: { get: () => job } } } as unknown as SnapshotWorld, object<EtcdSnapshot>('snapshot'), 'x');
+    jobOf(
+      { caches: { jobs: { get: () => job } } } as unknown as SnapshotContext,
+      object<EtcdSnapshot>('snapshot'),
+      'x',
+    );
   const own = object<Job>('job', owner('EtcdSnapshot', 'snapshot'));
   assert.equal(found(own), own);
   for (const references of [

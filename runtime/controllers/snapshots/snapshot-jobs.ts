@@ -3,14 +3,17 @@ import type { Job } from 'kubernetes-types/batch/v1.js';
 import type { Pod } from 'kubernetes-types/core/v1.js';
 import type { EtcdSnapshot, EtcdSnapshotStatus } from '../../../api/generated/etcdsnapshot.gen.ts';
 import type { EtcdSnapshotSchedule } from '../../../api/generated/etcdsnapshotschedule.gen.ts';
-import type { SeenJob, SnapshotProgress } from '../../core/snapshots/snapshot-plan.ts';
-import { isFault, type KubeObject, type Resource, resources, type Stored } from '../../ports/kube.ts';
-import { type Cache, FIELD_MANAGER, type World } from '../context.ts';
+import type { ObservedJob, SnapshotProgress } from '../../core/snapshots/snapshot-plan.ts';
+import { isKubeError, type KubeObject, type Resource, resources, type Stored } from '../../ports/kube.ts';
+import { type Cache, type ControllerContext, FIELD_MANAGER } from '../context.ts';
 import { unschedulable } from '../observe/pods.ts';
 import { patchStatus } from '../status-patch.ts';
 
-export type SnapshotWorld = Pick<World, 'kube' | 'secrets' | 'clock' | 'log' | 'announce' | 'installation'> & {
-  readonly caches: Pick<World['caches'], 'quorums' | 'pods' | 'members'> & {
+export type SnapshotContext = Pick<
+  ControllerContext,
+  'kube' | 'secrets' | 'clock' | 'log' | 'announce' | 'installation'
+> & {
+  readonly caches: Pick<ControllerContext['caches'], 'quorums' | 'pods' | 'members'> & {
     readonly snapshots: Cache<EtcdSnapshot>;
     readonly jobs: Cache<Job>;
     readonly schedules: Cache<EtcdSnapshotSchedule>;
@@ -30,7 +33,7 @@ const isControlledBy = ({ metadata }: Stored<KubeObject>, kind: string, uid: str
 
 /** The Job of this name, if it was made for this EtcdSnapshot and not for an earlier one of the same name. */
 export const jobOf = (
-  { caches }: SnapshotWorld,
+  { caches }: SnapshotContext,
   { metadata: { namespace = '', uid } }: Stored<EtcdSnapshot>,
   name: string,
 ): Stored<Job> | undefined => {
@@ -38,7 +41,7 @@ export const jobOf = (
   return job !== undefined && isControlledBy(job, 'EtcdSnapshot', uid) ? job : undefined;
 };
 
-export const jobState = ({ status }: Stored<Job>): Pick<SeenJob, 'state' | 'message'> => {
+export const jobState = ({ status }: Stored<Job>): Pick<ObservedJob, 'state' | 'message'> => {
   const condition = (type: string) => status?.conditions?.find((one) => one.type === type && one.status === 'True');
   const failure = condition('Failed');
   const state = condition('Complete') !== undefined ? 'complete' : failure !== undefined ? 'failed' : 'running';
@@ -46,13 +49,13 @@ export const jobState = ({ status }: Stored<Job>): Pick<SeenJob, 'state' | 'mess
 };
 
 export const podsOfJob = async (
-  world: SnapshotWorld,
+  ctx: SnapshotContext,
   { metadata: { namespace, uid } }: Stored<Job>,
   signal: AbortSignal,
 ): Promise<readonly Stored<Pod>[]> => {
   // Selects by UID and not by name. An earlier Job of the same name may have left a Pod on a node that does not answer.
   const labelSelector = `batch.kubernetes.io/controller-uid=${uid}`;
-  const { items } = await world.kube.list(resources.pods, { namespace, labelSelector, signal });
+  const { items } = await ctx.kube.list(resources.pods, { namespace, labelSelector, signal });
   // A tenant can give this label to another Pod. The runtime would connect to it, and believe its report.
   return items.filter((pod) => isControlledBy(pod, 'Job', uid));
 };
@@ -77,20 +80,20 @@ export const waitingOf = (pod: Stored<Pod>): string | undefined => {
 };
 
 export const writeStatus = (
-  { kube, caches }: SnapshotWorld,
+  { kube, caches }: SnapshotContext,
   snapshot: Stored<EtcdSnapshot>,
   status: EtcdSnapshotStatus,
   signal: AbortSignal,
 ): Promise<void> => patchStatus(kube, snapshotKind, caches.snapshots, snapshot, status, signal);
 
 /** Returns after how many milliseconds to look again. */
-export const startJob = async ({ kube, caches }: SnapshotWorld, job: Job, signal: AbortSignal): Promise<number> => {
+export const startJob = async ({ kube, caches }: SnapshotContext, job: Job, signal: AbortSignal): Promise<number> => {
   try {
     caches.jobs.observe(await kube.create(resources.jobs, job, { signal, fieldManager: FIELD_MANAGER }));
     return 0;
   } catch (error) {
     // The other Job of this name belongs to an EtcdSnapshot that was deleted. Kubernetes is about to delete that Job, too.
-    if (!isFault(error, 'AlreadyExists')) throw error;
+    if (!isKubeError(error, 'AlreadyExists')) throw error;
     return 1_000;
   }
 };
@@ -104,14 +107,14 @@ export const recorded = async (write: Promise<void>): Promise<boolean> => {
     await write;
     return true;
   } catch (error) {
-    if (isFault(error, 'NotFound', 'Conflict')) return false;
+    if (isKubeError(error, 'NotFound', 'Conflict')) return false;
     throw error;
   }
 };
 
 /** Carries out each step but the creation of a Job. Returns after how many milliseconds to look again, or undefined. */
 export const withoutNewJob = async (
-  { kube }: SnapshotWorld,
+  { kube }: SnapshotContext,
   job: { readonly namespace: string; readonly name: string },
   step:
     | { readonly do: 'Wait'; readonly recheckMs?: number }

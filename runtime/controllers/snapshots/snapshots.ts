@@ -16,9 +16,9 @@ import {
 } from '../../core/snapshots/snapshot-job.ts';
 import {
   type AgentReport,
+  type ObservedCluster,
+  type ObservedJob,
   planSnapshot,
-  type SeenCluster,
-  type SeenJob,
   type SnapshotObserved,
 } from '../../core/snapshots/snapshot-plan.ts';
 import { ManifestUnreadable, parseManifest } from '../../core/store/manifest.ts';
@@ -26,7 +26,7 @@ import type { Stored } from '../../ports/kube.ts';
 import { rootSecretOf } from '../certificates/in-use-secrets.ts';
 import { clusterKey } from '../context.ts';
 import { isServing } from '../observe/pods.ts';
-import { passOverProof } from './proofs.ts';
+import { reconcileProof } from './proofs.ts';
 import {
   jobOf,
   jobState,
@@ -34,7 +34,7 @@ import {
   newestPod,
   podsOfJob,
   recorded,
-  type SnapshotWorld,
+  type SnapshotContext,
   startJob,
   waitingOf,
   withoutNewJob,
@@ -44,11 +44,11 @@ import {
 const milliseconds = (time: string | undefined, otherwise: number): number =>
   time === undefined ? otherwise : Date.parse(time);
 
-export const seenCluster = (
-  { caches, secrets }: SnapshotWorld,
+export const observedCluster = (
+  { caches, secrets }: SnapshotContext,
   namespace: string,
   name: string,
-): SeenCluster | undefined => {
+): ObservedCluster | undefined => {
   const quorum = caches.quorums.get(namespace, name);
   if (quorum === undefined) return undefined;
   const { tls } = quorum.spec;
@@ -116,11 +116,11 @@ const LOST_MS = 30_000;
 const isLost = ({ metadata }: Stored<Pod>, now: number): boolean =>
   metadata.deletionTimestamp !== undefined && now > Date.parse(metadata.deletionTimestamp) + LOST_MS;
 
-type JobSight = { readonly job: SeenJob; readonly agent: string | undefined };
+type JobSight = { readonly job: ObservedJob; readonly agent: string | undefined };
 
-const seenJob = async (world: SnapshotWorld, job: Stored<Job>, signal: AbortSignal): Promise<JobSight> => {
+const observedJob = async (ctx: SnapshotContext, job: Stored<Job>, signal: AbortSignal): Promise<JobSight> => {
   const { state, message: failure } = jobState(job);
-  const items = await podsOfJob(world, job, signal);
+  const items = await podsOfJob(ctx, job, signal);
   const ended = newestPod(
     items.filter(({ status }) => status?.containerStatuses?.[0]?.state?.terminated !== undefined),
   );
@@ -131,57 +131,55 @@ const seenJob = async (world: SnapshotWorld, job: Stored<Job>, signal: AbortSign
     job: {
       uid: job.metadata.uid,
       deleting: job.metadata.deletionTimestamp !== undefined,
-      createdAt: milliseconds(job.metadata.creationTimestamp, world.clock.now()),
+      createdAt: milliseconds(job.metadata.creationTimestamp, ctx.clock.now()),
       state,
       message: failure,
       report: ended === undefined ? unknown('its Pod is gone') : known(parseReport(end?.message ?? '', end)),
       waiting: current === undefined ? undefined : waitingOf(current),
       lost:
-        current !== undefined && isLost(current, world.clock.now())
-          ? (current.spec?.nodeName ?? 'its node')
-          : undefined,
+        current !== undefined && isLost(current, ctx.clock.now()) ? (current.spec?.nodeName ?? 'its node') : undefined,
     },
     agent: ip === undefined ? undefined : `${addressURL('http', ip, AGENT_PORT)}/progress`,
   };
 };
 
 const observeSnapshot = async (
-  world: SnapshotWorld,
+  ctx: SnapshotContext,
   snapshot: Stored<EtcdSnapshot>,
   signal: AbortSignal,
 ): Promise<SnapshotObserved> => {
   const { metadata, spec, status } = snapshot;
   const namespace = metadata.namespace ?? '';
-  const job = jobOf(world, snapshot, snapshotJobName(metadata.name));
-  const sight = job !== undefined ? await seenJob(world, job, signal) : undefined;
+  const job = jobOf(ctx, snapshot, snapshotJobName(metadata.name));
+  const sight = job !== undefined ? await observedJob(ctx, job, signal) : undefined;
   return {
-    now: world.clock.now(),
+    now: ctx.clock.now(),
     name: metadata.name,
     uid: metadata.uid,
     generation: metadata.generation ?? 0,
     deleting: metadata.deletionTimestamp !== undefined,
     spec,
     status: status ?? {},
-    cluster: seenCluster(world, namespace, spec.clusterRef.name),
+    cluster: observedCluster(ctx, namespace, spec.clusterRef.name),
     job: sight?.job,
-    progress: sight?.agent === undefined ? undefined : await world.askProgress(sight.agent, signal),
-    agentImage: world.agentImage,
+    progress: sight?.agent === undefined ? undefined : await ctx.askProgress(sight.agent, signal),
+    agentImage: ctx.agentImage,
   };
 };
 
 const record = async (
-  world: SnapshotWorld,
+  ctx: SnapshotContext,
   snapshot: Stored<EtcdSnapshot>,
   status: EtcdSnapshotStatus,
   signal: AbortSignal,
 ): Promise<void> => {
   const { name, uid, namespace = '' } = snapshot.metadata;
-  await writeStatus(world, snapshot, status, signal);
+  await writeStatus(ctx, snapshot, status, signal);
   const ready = status.conditions?.find(({ type }) => type === 'Ready');
   const before = snapshot.status?.conditions?.find(({ type }) => type === 'Ready');
   if (ready === undefined || ready.reason === before?.reason) return;
-  world.log.info({ snapshot: `${namespace}/${name}`, reason: ready.reason, message: ready.message }, 'snapshot');
-  world.announce(
+  ctx.log.info({ snapshot: `${namespace}/${name}`, reason: ready.reason, message: ready.message }, 'snapshot');
+  ctx.announce(
     { kind: 'EtcdSnapshot', name, namespace, uid },
     {
       type: status.phase === 'Failed' ? 'Warning' : 'Normal',
@@ -193,41 +191,41 @@ const record = async (
 };
 
 /** The schedule as it is now, so that a retention which a person has relaxed since the snapshot began is respected. */
-const scheduleOf = (world: SnapshotWorld, { metadata }: Stored<EtcdSnapshot>): Pick<SnapshotJobOf, 'schedule'> => {
+const scheduleOf = (ctx: SnapshotContext, { metadata }: Stored<EtcdSnapshot>): Pick<SnapshotJobOf, 'schedule'> => {
   const name = metadata.labels?.[SCHEDULE_LABEL];
   if (name === undefined) return {};
-  const schedule = world.caches.schedules.get(metadata.namespace ?? '', name);
+  const schedule = ctx.caches.schedules.get(metadata.namespace ?? '', name);
   return schedule === undefined ? {} : { schedule: { name, retention: schedule.spec.retention } };
 };
 
 /** One pass. Returns after how many milliseconds the snapshot needs another one, or undefined. */
-export const passOverSnapshot = async (
-  world: SnapshotWorld,
+export const reconcileSnapshot = async (
+  ctx: SnapshotContext,
   namespace: string,
   name: string,
   signal: AbortSignal,
 ): Promise<number | undefined> => {
-  const snapshot = world.caches.snapshots.get(namespace, name);
+  const snapshot = ctx.caches.snapshots.get(namespace, name);
   if (snapshot === undefined) return undefined;
   // A complete snapshot does not change any more. Only proofs of it follow.
-  if (snapshot.status?.phase === 'Complete') return passOverProof(world, snapshot, signal);
-  const seen = await observeSnapshot(world, snapshot, signal);
-  const { step, status } = planSnapshot(seen);
-  if (status !== undefined && !(await recorded(record(world, snapshot, status, signal)))) return LOOK_AGAIN_MS;
-  if (step.do !== 'CreateJob') return withoutNewJob(world, { namespace, name: snapshotJobName(name) }, step, signal);
+  if (snapshot.status?.phase === 'Complete') return reconcileProof(ctx, snapshot, signal);
+  const observed = await observeSnapshot(ctx, snapshot, signal);
+  const { step, status } = planSnapshot(observed);
+  if (status !== undefined && !(await recorded(record(ctx, snapshot, status, signal)))) return LOOK_AGAIN_MS;
+  if (step.do !== 'CreateJob') return withoutNewJob(ctx, { namespace, name: snapshotJobName(name) }, step, signal);
   const job = snapshotJob({
     namespace,
     name,
-    uid: seen.uid,
-    cluster: seen.spec.clusterRef.name,
+    uid: observed.uid,
+    cluster: observed.spec.clusterRef.name,
     destination: step.destination,
     sources: step.sources,
     clusterID: step.clusterID,
     clusterUID: step.clusterUID,
     access: step.access,
-    ...scheduleOf(world, snapshot),
-    agentImage: seen.agentImage ?? '',
-    installation: world.installation,
+    ...scheduleOf(ctx, snapshot),
+    agentImage: observed.agentImage ?? '',
+    installation: ctx.installation,
   });
-  return startJob(world, job, signal);
+  return startJob(ctx, job, signal);
 };

@@ -1,9 +1,9 @@
 /** Records each write to the API server and to etcd as a span of a trace. A span has the target of the call, never its content. */
 import { present } from '../../../api/present.ts';
-import { EtcdFault, type EtcdMemberClient } from '../../ports/etcd.ts';
-import { apiVersionOf, type Kube, KubeFault, type Ref, type Resource } from '../../ports/kube.ts';
+import { EtcdError, type EtcdMemberClient } from '../../ports/etcd.ts';
+import { apiVersionOf, type Kube, KubeError, type Ref, type Resource } from '../../ports/kube.ts';
 import type { FinishedSpan, SpanAttributes } from '../../ports/tracing.ts';
-import type { World } from '../context.ts';
+import type { ControllerContext } from '../context.ts';
 
 /** Names of the calls in gRPC. Reads are left out, because each pass makes many. */
 const RPC: Readonly<Partial<Record<keyof EtcdMemberClient, string>>> = {
@@ -22,7 +22,7 @@ const ABOUT_MEMBER = new Set<string>(['memberPromote', 'memberRemove', 'moveLead
 
 /** The kind of an error in one word, for the attribute `error.type`. */
 export const errorType = (error: unknown): string =>
-  error instanceof KubeFault || error instanceof EtcdFault
+  error instanceof KubeError || error instanceof EtcdError
     ? error.reason
     : error instanceof Error
       ? error.name
@@ -47,12 +47,12 @@ const addressOf = (url: string): SpanAttributes => {
 };
 
 /** Returns the same world, but each write through it adds a span to `calls`. `now` returns milliseconds since the epoch. */
-export const recordingCalls = (world: World, calls: FinishedSpan[], now: () => number): World => {
-  const { kube } = world;
+export const recordingCalls = (ctx: ControllerContext, calls: FinishedSpan[], now: () => number): ControllerContext => {
+  const { kube } = ctx;
   const noted = async <T>(name: string, attributes: SpanAttributes, call: () => Promise<T>): Promise<T> => {
     const startMs = now();
     const note = (error?: unknown): void => {
-      const status = error instanceof KubeFault ? error.status : undefined;
+      const status = error instanceof KubeError ? error.status : undefined;
       calls.push({
         name,
         kind: 'client',
@@ -84,7 +84,7 @@ export const recordingCalls = (world: World, calls: FinishedSpan[], now: () => n
       {
         'http.request.method': method,
         'url.template': path,
-        ...(world.apiServer === undefined ? {} : addressOf(world.apiServer)),
+        ...(ctx.apiServer === undefined ? {} : addressOf(ctx.apiServer)),
         ...present({ 'k8s.namespace.name': namespace }),
         ...(resource.plural === 'pods' ? { 'k8s.pod.name': name } : {}),
         'etcd_operator.object.kind': resource.kind,
@@ -126,14 +126,14 @@ export const recordingCalls = (world: World, calls: FinishedSpan[], now: () => n
       },
     });
   return {
-    ...world,
+    ...ctx,
     kube: recordingKube,
     etcd: {
-      at: (endpoint) => client(world.etcd.at(endpoint)),
-      dial: (endpoint) => client(world.etcd.dial(endpoint)),
-      forget: (url) => world.etcd.forget(url),
-      close: () => world.etcd.close(),
+      at: (endpoint) => client(ctx.etcd.at(endpoint)),
+      dial: (endpoint) => client(ctx.etcd.dial(endpoint)),
+      forget: (url) => ctx.etcd.forget(url),
+      close: () => ctx.etcd.close(),
     },
-    dialler: { ...world.dialler, client: (cluster, pod) => client(world.dialler.client(cluster, pod)) },
+    clientFactory: { ...ctx.clientFactory, client: (cluster, pod) => client(ctx.clientFactory.client(cluster, pod)) },
   };
 };

@@ -18,12 +18,12 @@ import {
 import { parentOf } from '../../core/report/traceparent.ts';
 import { resources } from '../../ports/kube.ts';
 import type { FinishedSpan, SpanAttributes, Trace, TraceContext } from '../../ports/tracing.ts';
-import { type ClusterName, clusterKey, type World } from '../context.ts';
+import { type ClusterName, type ControllerContext, clusterKey } from '../context.ts';
 
 export type ChangeEnd = { readonly kind: string; readonly outcome: ChangeOutcome; readonly seconds: number };
 
 /** What the trail needs to know of one pass. */
-export type PassTrace = {
+export type ReconcileTrace = {
   readonly decision: Decision;
   readonly outcome: string;
   readonly startMs: number;
@@ -42,7 +42,7 @@ type Stretch = FinishedSpan & {
 
 type Followed = { readonly change: Change; readonly trace: Trace | undefined; stretch: Stretch | undefined };
 
-type Following = { recorded: Followed | undefined; seen: Followed | undefined };
+type Following = { recorded: Followed | undefined; observed: Followed | undefined };
 
 /** At most this many spans for the calls of one step. The promotion of a learner with much data is tried for minutes. */
 const CALLS_KEPT = 64;
@@ -60,17 +60,17 @@ export type ChangeTrail = {
   /** The ID of the trace of the change that the EtcdQuorum records. Must be called before the step of the pass, which may end it. */
   traceOf(cluster: ClusterName, decision: Decision, signal: AbortSignal): Promise<string | undefined>;
   /** Must be called after each pass, with what the pass did. */
-  passed(cluster: ClusterName, pass: PassTrace, signal: AbortSignal): Promise<void>;
+  passed(cluster: ClusterName, pass: ReconcileTrace, signal: AbortSignal): Promise<void>;
   /** Must be called when the cluster is gone. */
   forget(cluster: ClusterName): void;
 };
 
-export const createChangeTrail = (world: World, onEnd: (end: ChangeEnd) => void): ChangeTrail => {
+export const createChangeTrail = (ctx: ControllerContext, onEnd: (end: ChangeEnd) => void): ChangeTrail => {
   const clusters = new Map<string, Following>();
   const followingOf = (key: string): Following => {
     const present = clusters.get(key);
     if (present !== undefined) return present;
-    const fresh: Following = { recorded: undefined, seen: undefined };
+    const fresh: Following = { recorded: undefined, observed: undefined };
     clusters.set(key, fresh);
     return fresh;
   };
@@ -81,20 +81,20 @@ export const createChangeTrail = (world: World, onEnd: (end: ChangeEnd) => void)
    */
   const parent = async (cluster: ClusterName, signal: AbortSignal): Promise<TraceContext | undefined> => {
     try {
-      const claim = await world.kube.get(
+      const etcdCluster = await ctx.kube.get(
         { resource: resources.etcdclusters, ...cluster },
         { signal, deadlineMs: PARENT_DEADLINE_MS },
       );
-      const found = parentOf(claim?.metadata.annotations ?? {});
+      const found = parentOf(etcdCluster?.metadata.annotations ?? {});
       if (found === undefined) return undefined;
       if ('context' in found) return found.context;
       const { annotation, value } = found.invalid;
-      world.log.warn(
+      ctx.log.warn(
         { cluster: clusterKey(cluster), annotation, value: value.slice(0, 80) },
         'this annotation of the EtcdCluster is ignored: write a traceparent, 00-<32 hex digits>-<16 hex digits>-01',
       );
     } catch (error) {
-      world.log.warn(
+      ctx.log.warn(
         { cluster: clusterKey(cluster), err: error },
         'the trace of this change has no parent: cannot read the EtcdCluster',
       );
@@ -105,10 +105,10 @@ export const createChangeTrail = (world: World, onEnd: (end: ChangeEnd) => void)
   const follow = async (
     cluster: ClusterName,
     change: Change,
-    { situation }: Decision,
+    { clusterState }: Decision,
     signal: AbortSignal,
   ): Promise<Followed> => {
-    const { tracing } = world;
+    const { tracing } = ctx;
     const trace =
       tracing === undefined
         ? undefined
@@ -116,10 +116,10 @@ export const createChangeTrail = (world: World, onEnd: (end: ChangeEnd) => void)
             ...idsOf(change),
             name: change.kind,
             startMs: change.since,
-            attributes: rootAttributes(cluster, change, situation.quorum?.controllerUID),
+            attributes: rootAttributes(cluster, change, clusterState.quorum?.controllerUID),
             parent: await parent(cluster, signal),
           });
-    world.log.info(
+    ctx.log.info(
       {
         cluster: clusterKey(cluster),
         change: change.id,
@@ -150,7 +150,7 @@ export const createChangeTrail = (world: World, onEnd: (end: ChangeEnd) => void)
     );
   };
 
-  const note = (followed: Followed, pass: PassTrace): void => {
+  const note = (followed: Followed, pass: ReconcileTrace): void => {
     if (followed.trace === undefined) return;
     const { decision, outcome, startMs, endMs, error } = pass;
     const { step } = decision;
@@ -180,7 +180,7 @@ export const createChangeTrail = (world: World, onEnd: (end: ChangeEnd) => void)
     const attributes = { 'etcd_operator.change.outcome': outcome };
     trace?.end(endMs, attributes, outcome === 'abandoned' ? 'abandoned' : undefined);
     const seconds = Math.max(0, endMs - change.since) / 1_000;
-    world.log.info(
+    ctx.log.info(
       {
         cluster: clusterKey(cluster),
         change: change.id,
@@ -199,39 +199,39 @@ export const createChangeTrail = (world: World, onEnd: (end: ChangeEnd) => void)
     decision: Decision,
     signal: AbortSignal,
   ): Promise<string | undefined> => {
-    const change = recordedChange(decision.situation.quorum?.status);
+    const change = recordedChange(decision.clusterState.quorum?.status);
     const following = followingOf(clusterKey(cluster));
     // The deletion of the cluster ends every other change, and has a trace of its own.
-    const isDeleted = decision.step.do === 'Teardown' || following.seen?.change.kind === 'Deletion';
-    if (world.tracing === undefined || change === undefined || isDeleted) return undefined;
+    const isDeleted = decision.step.do === 'Teardown' || following.observed?.change.kind === 'Deletion';
+    if (ctx.tracing === undefined || change === undefined || isDeleted) return undefined;
     if (following.recorded?.change.id !== change.id) {
       following.recorded = await follow(cluster, change, decision, signal);
     }
     return following.recorded.trace?.traceId;
   };
 
-  const passed = async (cluster: ClusterName, pass: PassTrace, signal: AbortSignal): Promise<void> => {
+  const passed = async (cluster: ClusterName, pass: ReconcileTrace, signal: AbortSignal): Promise<void> => {
     const key = clusterKey(cluster);
     const following = followingOf(key);
     const { decision, startMs, endMs } = pass;
-    const { situation, step } = decision;
-    const before = recordedChange(situation.quorum?.status);
-    const status = world.caches.quorums.get(cluster.namespace, cluster.name)?.status;
+    const { clusterState, step } = decision;
+    const before = recordedChange(clusterState.quorum?.status);
+    const status = ctx.caches.quorums.get(cluster.namespace, cluster.name)?.status;
     const after = recordedChange(status);
 
-    if (following.seen !== undefined) {
-      const outcome = outcomeSeen(following.seen.change, situation);
+    if (following.observed !== undefined) {
+      const outcome = outcomeSeen(following.observed.change, clusterState);
       if (outcome !== undefined) {
-        end(cluster, following.seen, outcome, startMs);
-        following.seen = undefined;
+        end(cluster, following.observed, outcome, startMs);
+        following.observed = undefined;
       }
     }
-    if (following.seen?.change.kind === 'Deletion' || (step.do === 'Teardown' && step.of === 'cluster')) {
+    if (following.observed?.change.kind === 'Deletion' || (step.do === 'Teardown' && step.of === 'cluster')) {
       // The deletion of the cluster ends every other change.
       following.recorded = undefined;
-      const deletion = following.seen?.change.kind === 'Deletion' ? undefined : changeBegunBy(decision);
-      if (deletion !== undefined) following.seen = await follow(cluster, deletion, decision, signal);
-      if (following.seen !== undefined) note(following.seen, pass);
+      const deletion = following.observed?.change.kind === 'Deletion' ? undefined : changeBegunBy(decision);
+      if (deletion !== undefined) following.observed = await follow(cluster, deletion, decision, signal);
+      if (following.observed !== undefined) note(following.observed, pass);
       return;
     }
     // Another process ended this change, and has reported that.
@@ -251,11 +251,11 @@ export const createChangeTrail = (world: World, onEnd: (end: ChangeEnd) => void)
     }
     // A defragmentation that waits for its turn has not begun. It would count as a change in each pass.
     const waits = step.do === 'DefragmentAsked' && pass.outcome === 'early';
-    if (following.seen === undefined && !waits) {
+    if (following.observed === undefined && !waits) {
       const begun = changeBegunBy(decision);
-      if (begun !== undefined) following.seen = await follow(cluster, begun, decision, signal);
+      if (begun !== undefined) following.observed = await follow(cluster, begun, decision, signal);
     }
-    if (following.seen !== undefined) note(following.seen, pass);
+    if (following.observed !== undefined) note(following.observed, pass);
   };
 
   return {
@@ -263,8 +263,8 @@ export const createChangeTrail = (world: World, onEnd: (end: ChangeEnd) => void)
     passed,
     forget: (cluster) => {
       const key = clusterKey(cluster);
-      const seen = clusters.get(key)?.seen;
-      if (seen?.change.kind === 'Deletion') end(cluster, seen, 'deleted', world.clock.now());
+      const observed = clusters.get(key)?.observed;
+      if (observed?.change.kind === 'Deletion') end(cluster, observed, 'deleted', ctx.clock.now());
       clusters.delete(key);
     },
   };
@@ -283,11 +283,11 @@ const joined = (before: readonly FinishedSpan[], more: readonly FinishedSpan[]):
 const rootAttributes = (
   { namespace, name }: ClusterName,
   { id, kind, targets, versions }: Change,
-  claimUID: string | undefined,
+  clusterUID: string | undefined,
 ): SpanAttributes => ({
   'k8s.namespace.name': namespace,
   'etcd_operator.cluster.name': name,
-  ...present({ 'etcd_operator.cluster.uid': claimUID }),
+  ...present({ 'etcd_operator.cluster.uid': clusterUID }),
   'etcd_operator.change.id': id,
   'etcd_operator.change.kind': kind,
   'etcd_operator.change.targets': targets.map(({ member }) => member).join(','),

@@ -2,42 +2,42 @@
 import type { PersistentVolumeClaim } from 'kubernetes-types/core/v1.js';
 import { ANNOTATIONS } from '../../../api/names.ts';
 import type { StepOf } from '../../core/cluster/steps.ts';
-import { EtcdFault } from '../../ports/etcd.ts';
-import { isFault, REFUSALS, resources } from '../../ports/kube.ts';
+import { EtcdError } from '../../ports/etcd.ts';
+import { isKubeError, REFUSALS, resources } from '../../ports/kube.ts';
 import { FIELD_MANAGER } from '../context.ts';
 import { callInTurn, provenClients } from '../member-calls.ts';
-import { DONE, keep, type Outcome, patchPod, patchVolume, type Scene } from '../writes.ts';
+import { DONE, keep, type Outcome, patchPod, patchVolume, type StepContext } from '../writes.ts';
 
-export const writeMetadata = async (scene: Scene, step: StepOf<'WriteMetadata'>): Promise<Outcome> => {
+export const writeMetadata = async (stepCtx: StepContext, step: StepOf<'WriteMetadata'>): Promise<Outcome> => {
   await Promise.all([
-    ...step.pods.map(({ labels, annotations, ...pod }) => patchPod(scene, pod, { labels, annotations })),
-    ...step.volumes.map(({ labels, annotations, ...volume }) => patchVolume(scene, volume, { labels, annotations })),
+    ...step.pods.map(({ labels, annotations, ...pod }) => patchPod(stepCtx, pod, { labels, annotations })),
+    ...step.volumes.map(({ labels, annotations, ...volume }) => patchVolume(stepCtx, volume, { labels, annotations })),
   ]);
   return DONE;
 };
 
-export const updatePeer = async (scene: Scene, step: StepOf<'UpdatePeer'>): Promise<Outcome> =>
-  callInTurn(provenClients(scene), (client) =>
-    client.memberUpdate(step.memberID, [step.peerURL], { signal: scene.signal }),
+export const updatePeer = async (stepCtx: StepContext, step: StepOf<'UpdatePeer'>): Promise<Outcome> =>
+  callInTurn(provenClients(stepCtx), (client) =>
+    client.memberUpdate(step.memberID, [step.peerURL], { signal: stepCtx.signal }),
   );
 
 export const growVolumes = async (
-  { world, seen, signal }: Scene,
+  { ctx, observed, signal }: StepContext,
   { volumes }: StepOf<'GrowVolumes'>,
 ): Promise<Outcome> => {
-  const annotations = { [ANNOTATIONS.resizeRequestedAt]: new Date(seen.now).toISOString() };
+  const annotations = { [ANNOTATIONS.resizeRequestedAt]: new Date(observed.now).toISOString() };
   for (const { name, uid, size } of volumes) {
     try {
       keep(
-        world.caches.volumes,
-        await world.kube.mergePatch<PersistentVolumeClaim>(
-          { resource: resources.persistentvolumeclaims, namespace: seen.namespace, name },
+        ctx.caches.volumes,
+        await ctx.kube.mergePatch<PersistentVolumeClaim>(
+          { resource: resources.persistentvolumeclaims, namespace: observed.namespace, name },
           { metadata: { uid, annotations }, spec: { resources: { requests: { storage: size } } } },
           { signal, fieldManager: FIELD_MANAGER },
         ),
       );
     } catch (error) {
-      if (!isFault(error, ...REFUSALS)) throw error;
+      if (!isKubeError(error, ...REFUSALS)) throw error;
       return { was: 'refused', fault: { reason: 'VolumeNotGrown', message: error.message } };
     }
   }
@@ -47,16 +47,16 @@ export const growVolumes = async (
 /** etcd adapts its cluster version a moment after its members have changed theirs, and refuses a downgrade until then. */
 const DOWNGRADE_RETRY_MS = 1_000;
 
-export const downgrade = async (scene: Scene, { action, target }: StepOf<'Downgrade'>): Promise<Outcome> => {
-  const { signal } = scene;
-  const [client] = provenClients(scene);
+export const downgrade = async (stepCtx: StepContext, { action, target }: StepOf<'Downgrade'>): Promise<Outcome> => {
+  const { signal } = stepCtx;
+  const [client] = provenClients(stepCtx);
   if (client === undefined) return DONE;
   try {
     if (action === 'enable') await client.downgrade('validate', target, { signal });
     await client.downgrade(action, target, { signal });
     return DONE;
   } catch (error) {
-    if (!(error instanceof EtcdFault)) throw error;
+    if (!(error instanceof EtcdError)) throw error;
     // A cancellation that timed out has taken effect nevertheless. The next pass sees that in the status of the members.
     return { was: 'early', recheckMs: DOWNGRADE_RETRY_MS, why: error.message };
   }

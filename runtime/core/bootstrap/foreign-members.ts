@@ -4,19 +4,19 @@
  */
 import { LABELS } from '../../../api/names.ts';
 import type { Reason } from '../../../api/reasons.ts';
-import type { SeenForeign } from '../cluster/observed.ts';
+import type { ObservedForeign } from '../cluster/observed.ts';
 import { hasOldMembers } from '../cluster/old-members.ts';
 import { RETRY_MS, type Rule, wait } from '../cluster/rule.ts';
-import type { Situation } from '../cluster/situation.ts';
+import type { ClusterState } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
 import { allPods, allVolumes, isDataless } from '../pods/member-predicates.ts';
 
 const REASON = 'ForeignMembers' satisfies Reason;
 const SHOWN = 3;
 /** The maximum of `spec.replicas` in the claim. */
-const MOST_MEMBERS = 9;
+const MAX_MEMBERS = 9;
 
-const listed = (word: string, things: readonly SeenForeign[]): readonly string[] => {
+const listed = (word: string, things: readonly ObservedForeign[]): readonly string[] => {
   if (things.length === 0) return [];
   const names = things.slice(0, SHOWN).map(({ name }) => name);
   const more = things.length > SHOWN ? ` and ${things.length - SHOWN} more` : '';
@@ -24,7 +24,7 @@ const listed = (word: string, things: readonly SeenForeign[]): readonly string[]
 };
 
 /** `Pods prod-a, prod-b and volumes data-prod-a, data-prod-b`. */
-const namesOf = (things: readonly SeenForeign[]): string =>
+const namesOf = (things: readonly ObservedForeign[]): string =>
   [
     ...listed(
       'Pod',
@@ -37,12 +37,12 @@ const namesOf = (things: readonly SeenForeign[]): string =>
   ].join(' and ');
 
 /** Whether this operator made it, and its EtcdMember is gone. */
-const isLeft = ({ slot }: SeenForeign): boolean => slot !== undefined;
+const isLeft = ({ slot }: ObservedForeign): boolean => slot !== undefined;
 
 /** Describes these Pods and volumes. Undefined if there are none. */
-export const foreignSaid = ({ seen }: Situation): string | undefined => {
-  const foreign = seen.foreign.filter((one) => !isLeft(one));
-  const left = seen.foreign.filter(isLeft);
+export const foreignSaid = ({ observed }: ClusterState): string | undefined => {
+  const foreign = observed.foreign.filter((one) => !isLeft(one));
+  const left = observed.foreign.filter(isLeft);
   const said = [
     ...(foreign.length === 0
       ? []
@@ -57,23 +57,24 @@ export const foreignSaid = ({ seen }: Situation): string | undefined => {
 };
 
 /** Whether the client Service sends clients to one of these Pods. */
-export const isServedByOthers = ({ seen }: Situation): boolean => seen.foreign.some(({ serving }) => serving);
+export const isServedByOthers = ({ observed }: ClusterState): boolean =>
+  observed.foreign.some(({ serving }) => serving);
 
 /** The warning if members of this cluster serve clients as well. Undefined if clients cannot reach another database. */
-export const anotherDatabase = (s: Situation): string | undefined => {
-  const foreign = s.seen.foreign.filter((one) => one.serving && !isLeft(one));
+export const anotherDatabase = (s: ClusterState): string | undefined => {
+  const foreign = s.observed.foreign.filter((one) => one.serving && !isLeft(one));
   return foreign.length === 0 || hasOldMembers(s)
     ? undefined
     : `clients may reach another database: the client Service also selects ${namesOf(foreign)}, which this operator did not make`;
 };
 
-const ordinal = ({ slot = '' }: SeenForeign): number => Number(/\d+$/.exec(slot)?.[0] ?? 0);
+const ordinal = ({ slot = '' }: ObservedForeign): number => Number(/\d+$/.exec(slot)?.[0] ?? 0);
 
 /** Waits for missing EtcdMembers. Crossplane makes them again, but only as many as the claim's `replicas`. */
-const awaitingSlots = (things: readonly SeenForeign[]): Step => {
+const awaitingSlots = (things: readonly ObservedForeign[]): Step => {
   const size = Math.max(...things.map(ordinal)) + 1;
   const way =
-    size <= MOST_MEMBERS
+    size <= MAX_MEMBERS
       ? `raise replicas to ${size}, then Crossplane makes the EtcdMembers again`
       : 'delete them, if their data is not needed';
   return wait(
@@ -85,7 +86,7 @@ const awaitingSlots = (things: readonly SeenForeign[]): Step => {
 
 export const foreignMembers: Rule = {
   answer: (s) => {
-    const { quorum, clusterID, occupied, seen } = s;
+    const { quorum, clusterID, occupied, observed } = s;
     const said = foreignSaid(s);
     // The members of the cluster that is being taken over may have our label.
     if (hasOldMembers(s)) return undefined;
@@ -96,7 +97,7 @@ export const foreignMembers: Rule = {
         ? allPods(s).length + allVolumes(s).length > 0
         : occupied.some((slot) => !isDataless(slot));
     if (hasOwnData) return undefined;
-    if (seen.foreign.every(isLeft)) return awaitingSlots(seen.foreign);
+    if (observed.foreign.every(isLeft)) return awaitingSlots(observed.foreign);
     return {
       do: 'AskHuman',
       reason: REASON,

@@ -3,12 +3,12 @@
 import type { EtcdQuorumBootstrap } from '../../../api/generated/etcdquorum.gen.ts';
 import { incarnationName } from '../../../api/names.ts';
 import { handshakeFailure } from '../cluster/handshakes.ts';
-import type { SeenPod, SeenVolume } from '../cluster/observed.ts';
+import type { ObservedPod, ObservedVolume } from '../cluster/observed.ts';
 import { named, RETRY_MS, type Rule, wait } from '../cluster/rule.ts';
-import type { Situation, Slot, Unformed } from '../cluster/situation.ts';
-import { majority } from '../cluster/situation.ts';
+import type { ClusterState, Slot, Unbootstrapped } from '../cluster/state.ts';
+import { majority } from '../cluster/state.ts';
 import type { ObjectName, Placement, Step } from '../cluster/steps.ts';
-import { formingConfig } from '../pods/member-config.ts';
+import { bootstrapConfig } from '../pods/member-config.ts';
 import { volumeRecord } from '../pods/member-pod.ts';
 import { allPods, allVolumes, isTerminal, placement, refusedSpec, wasBegun } from '../pods/member-predicates.ts';
 import { foreignSaid } from './foreign-members.ts';
@@ -19,10 +19,10 @@ const FORMING_RECHECK_MS = 100;
 const NO_LEADER_MS = 120_000;
 
 export const clearing = (
-  s: Situation,
+  s: ClusterState,
   why: string,
-  pods: readonly SeenPod[] = allPods(s),
-  volumes: readonly SeenVolume[] = allVolumes(s),
+  pods: readonly ObservedPod[] = allPods(s),
+  volumes: readonly ObservedVolume[] = allVolumes(s),
 ): Step | undefined => {
   if (pods.length + volumes.length === 0) return undefined;
   const step = {
@@ -38,7 +38,7 @@ export const clearing = (
  * Begins an attempt in the existing slots with the lowest ordinals. Crossplane decides which ordinals exist. They may have gaps
  * after a change of size, or after a person deleted an EtcdMember.
  */
-const newAttempt = (s: Situation, replicas: number, attempt: number): Step => {
+const newAttempt = (s: ClusterState, replicas: number, attempt: number): Step => {
   const slots = s.slots.filter(({ member }) => !member.deleting).slice(0, replicas);
   if (slots.length < replicas) {
     return wait(
@@ -61,13 +61,13 @@ export const isOtherVolume = ({ member, volume }: Slot): boolean =>
  * Whether the claim has changed between volumes and memory since the Pod was made. If such a cluster were recorded, the next Pod of
  * the member would not find its data.
  */
-const keepsDataElsewhere = (s: Situation, { member, pod, volume, memory }: Slot): boolean =>
+const keepsDataElsewhere = (s: ClusterState, { member, pod, volume, memory }: Slot): boolean =>
   member.spec.storage.medium !== s.quorum?.spec.medium ||
   (pod !== undefined &&
     (memory ? volume !== undefined : volume === undefined && pod.restartHash !== member.restartHash));
 
 /** Why the attempt must be given up: a member has lost its volume or Pod, or the claim has changed. */
-const failureOf = (s: Situation, slot: Slot, incarnation: string): string | undefined => {
+const failureOf = (s: ClusterState, slot: Slot, incarnation: string): string | undefined => {
   const { member, pod, volume, memory } = slot;
   const begun = wasBegun(slot, incarnation);
   if (member.deleting) return `EtcdMember ${member.name} was deleted`;
@@ -76,7 +76,7 @@ const failureOf = (s: Situation, slot: Slot, incarnation: string): string | unde
   if (pod !== undefined && memory && isTerminal(pod)) return `the Pod of memory member ${member.name} ended`;
   if (pod !== undefined && pod.templateHash !== member.templateHash && pod.restartHash !== member.restartHash)
     return `the claim changed what ${member.name} runs`;
-  if (pod !== undefined && pod.config !== formingConfig(s, slot, incarnation)?.text) {
+  if (pod !== undefined && pod.config !== bootstrapConfig(s, slot, incarnation)?.text) {
     return `the claim changed the options of ${member.name}`;
   }
   if (isOtherVolume(slot) || keepsDataElsewhere(s, slot)) return `the claim changed the storage of ${member.name}`;
@@ -91,13 +91,13 @@ const isOfAttempt = ({ members }: EtcdQuorumBootstrap, name: string): boolean =>
  * of an abandoned attempt, or of one without a majority of running Pods. That cluster could never serve, and no client has
  * written to it.
  */
-export const formed = (s: Situation, attempt: EtcdQuorumBootstrap | undefined): Step | undefined => {
+export const bootstrapped = (s: ClusterState, attempt: EtcdQuorumBootstrap | undefined): Step | undefined => {
   const pods = allPods(s);
-  const reports = (pod: SeenPod): string[] =>
+  const reports = (pod: ObservedPod): string[] =>
     pod.etcd.known && pod.etcd.value.leaderId !== undefined ? [pod.etcd.value.clusterId] : [];
   const [served] = pods.filter(({ verifiedContainer }) => verifiedContainer !== undefined).flatMap(reports);
   if (served !== undefined) return { do: 'RecordClusterID', clusterID: served };
-  if (attempt?.abandoned !== undefined || s.seen.foreign.length > 0) return undefined;
+  if (attempt?.abandoned !== undefined || s.observed.foreign.length > 0) return undefined;
   // Without the record of an attempt, these Pods may be those of a cluster with data.
   if (attempt !== undefined && s.slots.some((slot) => keepsDataElsewhere(s, slot))) return undefined;
 
@@ -112,7 +112,7 @@ export const formed = (s: Situation, attempt: EtcdQuorumBootstrap | undefined): 
       message: `members report two cluster IDs, ${first} and ${second}: keep the Pods and volumes and report this`,
     };
   }
-  const { membership } = s.seen;
+  const { membership } = s.observed;
   if (attempt === undefined && !membership.known) {
     return wait('ClusterUnreachable', `the members of cluster ${first} cannot be listed: ${membership.why}`, RETRY_MS);
   }
@@ -122,7 +122,7 @@ export const formed = (s: Situation, attempt: EtcdQuorumBootstrap | undefined): 
 };
 
 /** Says that no leader was elected only if every member has reported that, at its client port or in its metrics. */
-const whyNotFormed = (pods: readonly SeenPod[]): string => {
+const whyNotBootstrapped = (pods: readonly ObservedPod[]): string => {
   const ran = `all members have run for ${NO_LEADER_MS / 1_000} s`;
   const [unheard] = pods.flatMap(({ name, etcd, metrics }) =>
     etcd.known || (metrics?.known === true && metrics.value.hasLeader === false) ? [] : [`${name}: ${etcd.why}`],
@@ -135,22 +135,22 @@ const whyNotFormed = (pods: readonly SeenPod[]): string => {
  * them again. If the attempt loses a Pod or volume, the runtime gives it up. New names, or a second first start on an empty
  * volume, could form a second cluster.
  */
-export const formCluster: Rule<Unformed> = {
+export const formCluster: Rule<Unbootstrapped> = {
   answer: (s) => {
-    const { quorum, seen } = s;
+    const { quorum, observed } = s;
     const replicas = quorum.spec.replicas;
     const attempt = quorum.status.bootstrap;
-    const exists = formed(s, attempt);
+    const exists = bootstrapped(s, attempt);
     if (exists !== undefined) return exists;
 
     if (attempt === undefined || attempt.abandoned !== undefined) {
       const why = attempt?.abandoned ?? 'the EtcdQuorum has no record of this attempt to form the cluster';
       // The claim may have the only record that a cluster existed. Nothing may begin while the claim or namespace is being
       // deleted.
-      if (!seen.claim.known)
-        return wait('Bootstrapping', `the EtcdCluster cannot be read: ${seen.claim.why}`, RETRY_MS);
-      if (!seen.namespaceTerminating.known) {
-        return wait('Bootstrapping', `the namespace cannot be read: ${seen.namespaceTerminating.why}`, RETRY_MS);
+      if (!observed.etcdCluster.known)
+        return wait('Bootstrapping', `the EtcdCluster cannot be read: ${observed.etcdCluster.why}`, RETRY_MS);
+      if (!observed.namespaceTerminating.known) {
+        return wait('Bootstrapping', `the namespace cannot be read: ${observed.namespaceTerminating.why}`, RETRY_MS);
       }
       const served = allPods(s).find(({ verifiedContainer }) => verifiedContainer !== undefined);
       if (served !== undefined) {
@@ -159,7 +159,7 @@ export const formCluster: Rule<Unformed> = {
       const clear = clearing(s, why);
       if (clear !== undefined) return clear;
       if (replicas === 0) return wait('Paused', 'no cluster is formed until replicas is raised');
-      if (!seen.claim.value.exists) return wait('Creating', 'the EtcdCluster does not exist');
+      if (!observed.etcdCluster.value.exists) return wait('Creating', 'the EtcdCluster does not exist');
       return newAttempt(s, replicas, (attempt?.attempt ?? 0) + 1);
     }
 
@@ -182,7 +182,7 @@ export const formCluster: Rule<Unformed> = {
         return { do: 'AbandonAttempt', reason: 'BootstrapRestarted', why: why ?? `EtcdMember ${name} is gone` };
       }
       const { pod } = slot;
-      const config = formingConfig(s, slot, incarnation);
+      const config = bootstrapConfig(s, slot, incarnation);
       if (pod === undefined && config !== undefined) {
         places.push(placement(slot, incarnation, config, !slot.memory && !wasBegun(slot, incarnation)));
       } else if (pod !== undefined && isTerminal(pod) && !pod.deleting) {
@@ -205,12 +205,12 @@ export const formCluster: Rule<Unformed> = {
       };
     }
     const complete = running === attempt.members.length;
-    const since = Math.max(...allPods(s).map(({ container }) => container.startedAt ?? seen.now));
+    const since = Math.max(...allPods(s).map(({ container }) => container.startedAt ?? observed.now));
     // A new attempt would get the same certificates.
     const failure = handshakeFailure(s);
     if (failure !== undefined) return wait(failure.reason, failure.message, RETRY_MS);
-    if (complete && seen.now - since > NO_LEADER_MS) {
-      return { do: 'AbandonAttempt', reason: 'BootstrapRestarted', why: whyNotFormed(allPods(s)) };
+    if (complete && observed.now - since > NO_LEADER_MS) {
+      return { do: 'AbandonAttempt', reason: 'BootstrapRestarted', why: whyNotBootstrapped(allPods(s)) };
     }
     return wait(
       'Bootstrapping',

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { type Fact, known, unknown } from '../cluster/fact.ts';
-import type { Situation } from '../cluster/situation.ts';
+import type { ClusterState } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
-import type { CertificateRole, SeenAuthority, SeenCertificate, SeenSecret } from '../cluster/trust.ts';
+import type { CertificateRole, ObservedCA, ObservedCertificate, ObservedSecret } from '../cluster/trust.ts';
 import { brokenInvariant } from '../invariants.ts';
 import { outdatedIdle } from '../updates/rollout.ts';
 import { authorityToDrop, caChangeOf, certificateToUse, unusable } from './ca-change.ts';
@@ -12,7 +12,7 @@ const NOW = Date.UTC(2030, 0, 1);
 const DAY = 24 * 3_600_000;
 
 type Ca = 'old' | 'new';
-const authority = (ca: Ca): SeenAuthority => ({
+const authority = (ca: Ca): ObservedCA => ({
   fingerprint: `ca-${ca}`,
   subject: `CN=${ca}`,
   notAfter: NOW + DAY,
@@ -20,7 +20,7 @@ const authority = (ca: Ca): SeenAuthority => ({
 });
 
 /** A Secret with certificate `leaf`, signed by `by`, and with these authorities. */
-const secret = (leaf: string, by: Ca, authorities: readonly Ca[], notAfter = NOW + DAY): SeenSecret => ({
+const secret = (leaf: string, by: Ca, authorities: readonly Ca[], notAfter = NOW + DAY): ObservedSecret => ({
   type: 'Opaque',
   missing: [],
   unreadable: undefined,
@@ -40,10 +40,10 @@ const secret = (leaf: string, by: Ca, authorities: readonly Ca[], notAfter = NOW
 
 const certificate = (
   role: CertificateRole,
-  offered: SeenSecret | undefined,
-  held: SeenSecret | undefined,
+  offered: ObservedSecret | undefined,
+  held: ObservedSecret | undefined,
   changedAt?: number,
-): SeenCertificate => ({
+): ObservedCertificate => ({
   role,
   secretName: 'mine',
   version: '1,1',
@@ -56,9 +56,9 @@ const certificate = (
 type Member = { readonly trust: readonly Ca[]; readonly shows?: Fact<string> };
 
 /** A cluster with one certificate, and members that trust these authorities and show this certificate. */
-const situation = (seen: SeenCertificate, ...members: readonly Member[]): Situation => {
-  const side = seen.role === 'peer' ? 'peer' : 'client';
-  const wanted = (seen.inUse.known ? seen.inUse.value?.secret.authorities : undefined) ?? [];
+const clusterState = (observed: ObservedCertificate, ...members: readonly Member[]): ClusterState => {
+  const side = observed.role === 'peer' ? 'peer' : 'client';
+  const wanted = (observed.inUse.known ? observed.inUse.value?.secret.authorities : undefined) ?? [];
   const slots = members.map(({ trust, shows }, ordinal) => ({
     member: {
       name: `demo-${ordinal}`,
@@ -85,19 +85,19 @@ const situation = (seen: SeenCertificate, ...members: readonly Member[]): Situat
       config: `${side}-transport-security:`,
       container: { state: 'running' },
       trust: { [side]: slot.trust.map((ca) => authority(ca).pem).join('') },
-      shows: slot.shows === undefined ? undefined : { [seen.role]: slot.shows },
+      shows: slot.shows === undefined ? undefined : { [observed.role]: slot.shows },
     };
     slot.pod = pod;
     Object.assign(slot.member, { pods: [pod], volumes: [] });
   }
   return {
-    seen: {
+    observed: {
       cluster: 'demo',
       namespace: 'ns',
       now: NOW,
-      certificates: [seen],
+      certificates: [observed],
       membership: unknown('not asked'),
-      claim: unknown('not asked'),
+      etcdCluster: unknown('not asked'),
       members: [],
       foreign: [],
     },
@@ -106,7 +106,7 @@ const situation = (seen: SeenCertificate, ...members: readonly Member[]): Situat
     slots,
     occupied: slots,
     trust: { [side]: wanted.map(({ pem }) => pem).join('') },
-  } as unknown as Situation;
+  } as unknown as ClusterState;
 };
 
 const did = (step: Step | undefined): string | undefined =>
@@ -122,42 +122,42 @@ const offered = secret('b', 'new', ['new']);
 
 describe('the next certificate of the members', () => {
   test('is at first the one in the Secret of the claim', () => {
-    assert.equal(did(certificateToUse(situation(certificate('peer', held, undefined)))), 'begin a <old>');
+    assert.equal(did(certificateToUse(clusterState(certificate('peer', held, undefined)))), 'begin a <old>');
   });
 
   test('is refused if etcd would refuse it, but one that is in use already does not stop repairs', () => {
     const weak = { ...held, leaf: held.leaf && { ...held.leaf, rejected: 'it is signed with SHA-1' } };
-    assert.equal(unusable(situation(certificate('peer', weak, undefined)))?.reason, 'CertificateUnreadable');
-    assert.equal(unusable(situation(certificate('peer', weak, weak), OLD)), undefined);
+    assert.equal(unusable(clusterState(certificate('peer', weak, undefined)))?.reason, 'CertificateUnreadable');
+    assert.equal(unusable(clusterState(certificate('peer', weak, weak), OLD)), undefined);
     const renewed = secret('a2', 'old', ['old']);
-    assert.equal(did(certificateToUse(situation(certificate('peer', renewed, weak), OLD))), 'pass on a2 <old>');
+    assert.equal(did(certificateToUse(clusterState(certificate('peer', renewed, weak), OLD))), 'pass on a2 <old>');
   });
 
   test('changes at once if the authority is the same, without a restart', () => {
     const renewed = secret('a2', 'old', ['old']);
-    assert.equal(did(certificateToUse(situation(certificate('peer', renewed, held), OLD, OLD))), 'pass on a2 <old>');
+    assert.equal(did(certificateToUse(clusterState(certificate('peer', renewed, held), OLD, OLD))), 'pass on a2 <old>');
   });
 
   test('waits until every Pod trusts its authority, if that is another one', () => {
     const before = certificate('peer', offered, held);
-    assert.equal(did(certificateToUse(situation(before, OLD, OLD))), 'widen a <new><old>');
+    assert.equal(did(certificateToUse(clusterState(before, OLD, OLD))), 'widen a <new><old>');
     const widened = certificate('peer', offered, heldWithBoth);
-    assert.equal(certificateToUse(situation(widened, BOTH, OLD)), undefined);
-    assert.equal(caChangeOf(situation(widened, BOTH, OLD))?.phase, 'TrustingBoth');
-    assert.equal(did(certificateToUse(situation(widened, BOTH, BOTH))), 'pass on b <new><old>');
+    assert.equal(certificateToUse(clusterState(widened, BOTH, OLD)), undefined);
+    assert.equal(caChangeOf(clusterState(widened, BOTH, OLD))?.phase, 'TrustingBoth');
+    assert.equal(did(certificateToUse(clusterState(widened, BOTH, BOTH))), 'pass on b <new><old>');
   });
 
   test('waits until clients have had time to learn of both authorities', () => {
     const just = certificate('server', offered, heldWithBoth, NOW - 119_000);
-    assert.equal(certificateToUse(situation(just, BOTH)), undefined);
-    assert.equal(caChangeOf(situation(just, BOTH))?.phase, 'Announcing');
+    assert.equal(certificateToUse(clusterState(just, BOTH)), undefined);
+    assert.equal(caChangeOf(clusterState(just, BOTH))?.phase, 'Announcing');
     const longAgo = certificate('server', offered, heldWithBoth, NOW - 120_000);
-    assert.equal(did(certificateToUse(situation(longAgo, BOTH))), 'pass on b <new><old>');
+    assert.equal(did(certificateToUse(clusterState(longAgo, BOTH))), 'pass on b <new><old>');
   });
 
   test('is never an unusable one, and members keep the present one', () => {
     for (const broken of [undefined, secret('b', 'new', ['new'], NOW - 1)]) {
-      const s = situation(certificate('peer', broken, held), OLD, OLD);
+      const s = clusterState(certificate('peer', broken, held), OLD, OLD);
       assert.equal(certificateToUse(s), undefined);
       assert.equal(unusable(s), undefined);
     }
@@ -165,7 +165,7 @@ describe('the next certificate of the members', () => {
 
   test('needs a person if members do not trust it and their present one has expired or is lost', () => {
     for (const gone of [undefined, secret('a', 'old', ['old'], NOW - 1)]) {
-      const s = situation(certificate('peer', offered, gone), OLD, OLD);
+      const s = clusterState(certificate('peer', offered, gone), OLD, OLD);
       assert.equal(certificateToUse(s), undefined);
       assert.equal(unusable(s)?.reason, 'CaChangedAtOnce');
       assert.match(unusable(s)?.message ?? '', /demo-0-aaaaa, demo-1-aaaaa/);
@@ -173,7 +173,7 @@ describe('the next certificate of the members', () => {
   });
 
   test('can have any authority if no member runs, since all start with it', () => {
-    assert.equal(did(certificateToUse(situation(certificate('peer', offered, undefined)))), 'begin b <new>');
+    assert.equal(did(certificateToUse(clusterState(certificate('peer', offered, undefined)))), 'begin b <new>');
   });
 });
 
@@ -182,7 +182,7 @@ describe('an authority that is no longer needed', () => {
   const showing = (fingerprint: string): Member => ({ ...BOTH, shows: known(fingerprint) });
 
   test('stays until every member was seen to show the new certificate, and kubelets bring that one at once', () => {
-    const s = situation(delivering, showing('b'), showing('a'), { ...BOTH, shows: unknown('timeout') });
+    const s = clusterState(delivering, showing('b'), showing('a'), { ...BOTH, shows: unknown('timeout') });
     const step = authorityToDrop(s);
     assert.deepEqual(step?.do === 'FetchCertificates' && step.pods.map(({ name }) => name), [
       'demo-1-aaaaa',
@@ -192,13 +192,13 @@ describe('an authority that is no longer needed', () => {
   });
 
   test('goes once all members show the new certificate', () => {
-    assert.equal(did(authorityToDrop(situation(delivering, showing('b'), showing('b')))), 'narrow b <new>');
+    assert.equal(did(authorityToDrop(clusterState(delivering, showing('b'), showing('b')))), 'narrow b <new>');
   });
 
   test('goes without waiting for a member that cannot start because etcd does not parse it', () => {
     const rejected = { ...authority('old'), rejected: 'it has a negative serial number' };
     const inUse = { ...offered, authorities: [authority('new'), rejected] };
-    const s = situation(certificate('peer', offered, inUse), { trust: ['new'], shows: known('b') }, BOTH);
+    const s = clusterState(certificate('peer', offered, inUse), { trust: ['new'], shows: known('b') }, BOTH);
     const crashing = { state: 'waiting', waitingReason: 'CrashLoopBackOff', restarts: 9, lastExit: { code: 1 } };
     Object.assign(s.occupied[1]?.pod?.container ?? {}, crashing);
     const step = authorityToDrop(s);
@@ -211,14 +211,14 @@ describe('an authority that is no longer needed', () => {
 
   test('stays if the Secret of the claim still has it in ca.crt', () => {
     const both = certificate('peer', secret('b', 'new', ['new', 'old']), secret('b', 'new', ['new', 'old']));
-    assert.equal(authorityToDrop(situation(both, BOTH, BOTH)), undefined);
-    assert.equal(caChangeOf(situation(both, BOTH, BOTH)), undefined);
+    assert.equal(authorityToDrop(clusterState(both, BOTH, BOTH)), undefined);
+    assert.equal(caChangeOf(clusterState(both, BOTH, BOTH)), undefined);
   });
 
   test('is reported as dropped only when no Pod trusts it', () => {
     const narrowed = certificate('peer', offered, offered);
-    assert.equal(caChangeOf(situation(narrowed, BOTH, { trust: ['new'] }))?.phase, 'DroppingOld');
-    assert.equal(caChangeOf(situation(narrowed, { trust: ['new'] }))?.phase, undefined);
+    assert.equal(caChangeOf(clusterState(narrowed, BOTH, { trust: ['new'] }))?.phase, 'DroppingOld');
+    assert.equal(caChangeOf(clusterState(narrowed, { trust: ['new'] }))?.phase, undefined);
   });
 });
 
@@ -232,25 +232,28 @@ describe('the veto', () => {
     authorities: authorities.map((ca) => authority(ca).pem).join(''),
     versions: { from: '1,1', inUse: '2' },
   });
-  const about = (s: Situation, step: Step): string => brokenInvariant(s, step) ?? 'allowed';
+  const about = (s: ClusterState, step: Step): string => brokenInvariant(s, step) ?? 'allowed';
 
   test('lets members have a certificate only when all trust it', () => {
-    const seen = certificate('peer', offered, heldWithBoth);
+    const observed = certificate('peer', offered, heldWithBoth);
     const step = use('pass on', 'b', ['new', 'old']);
-    assert.match(about(situation(seen, BOTH, OLD), step), /demo-1-aaaaa does not trust CN=new/);
-    assert.equal(about(situation(seen, BOTH, BOTH), step), 'allowed');
+    assert.match(about(clusterState(observed, BOTH, OLD), step), /demo-1-aaaaa does not trust CN=new/);
+    assert.equal(about(clusterState(observed, BOTH, BOTH), step), 'allowed');
   });
 
   test('keeps an authority until every member was seen to work without it', () => {
-    const seen = certificate('peer', offered, secret('b', 'new', ['new', 'old']));
+    const observed = certificate('peer', offered, secret('b', 'new', ['new', 'old']));
     const step = use('narrow', 'b', ['new']);
-    assert.match(about(situation(seen, { ...BOTH, shows: known('a') }), step), /demo-0-aaaaa was not seen/);
-    assert.match(about(situation(seen, { ...BOTH, shows: unknown('timeout') }), step), /demo-0-aaaaa was not seen/);
-    assert.equal(about(situation(seen, { ...BOTH, shows: known('b') }), step), 'allowed');
+    assert.match(about(clusterState(observed, { ...BOTH, shows: known('a') }), step), /demo-0-aaaaa was not seen/);
+    assert.match(
+      about(clusterState(observed, { ...BOTH, shows: unknown('timeout') }), step),
+      /demo-0-aaaaa was not seen/,
+    );
+    assert.equal(about(clusterState(observed, { ...BOTH, shows: known('b') }), step), 'allowed');
   });
 
   test('keeps the authority of the present certificate', () => {
-    const seen = certificate('peer', offered, heldWithBoth);
-    assert.match(about(situation(seen, BOTH), use('narrow', 'a', ['new'])), /CN=old would not be trusted/);
+    const observed = certificate('peer', offered, heldWithBoth);
+    assert.match(about(clusterState(observed, BOTH), use('narrow', 'a', ['new'])), /CN=old would not be trusted/);
   });
 });

@@ -11,8 +11,8 @@
 import type { EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
 import type { InUsePurpose } from '../../../api/names.ts';
 import { known } from '../cluster/fact.ts';
-import type { SeenPod } from '../cluster/observed.ts';
-import type { Situation, Slot } from '../cluster/situation.ts';
+import type { ObservedPod } from '../cluster/observed.ts';
+import type { ClusterState, Slot } from '../cluster/state.ts';
 import type { Step, StepOf } from '../cluster/steps.ts';
 import {
   anchorOf,
@@ -20,11 +20,11 @@ import {
   type CertificateRole,
   certificateProblem,
   inUseOf,
-  type SeenAuthority,
-  type SeenCertificate,
-  type SeenInUse,
-  type SeenLeaf,
-  type SeenSecret,
+  type ObservedCA,
+  type ObservedCertificate,
+  type ObservedInUse,
+  type ObservedLeaf,
+  type ObservedSecret,
   trustBundle,
 } from '../cluster/trust.ts';
 import { trustsOthers } from '../updates/rollout.ts';
@@ -45,15 +45,16 @@ const CLIENTS_MS = 120_000;
 const TOGETHER_MS = 15_000;
 
 /** The part of a situation that is needed to judge certificates. */
-type Seen = Pick<Situation, 'seen'>;
+type Seen = Pick<ClusterState, 'observed'>;
 
-type Usable = SeenSecret & { readonly leaf: SeenLeaf };
-const usable = (secret: SeenSecret | undefined): Usable | undefined =>
+type Usable = ObservedSecret & { readonly leaf: ObservedLeaf };
+const usable = (secret: ObservedSecret | undefined): Usable | undefined =>
   secret?.leaf === undefined ? undefined : { ...secret, leaf: secret.leaf };
 
 /** The certificate in the claim's Secret, if it is usable. */
-const offerOf = ({ seen }: Seen, certificate: SeenCertificate): Usable | undefined =>
-  certificate.secret.known && certificateProblem(certificate, seen.cluster, seen.namespace, seen.now) === undefined
+const offerOf = ({ observed }: Seen, certificate: ObservedCertificate): Usable | undefined =>
+  certificate.secret.known &&
+  certificateProblem(certificate, observed.cluster, observed.namespace, observed.now) === undefined
     ? usable(certificate.secret.value)
     : undefined;
 
@@ -61,31 +62,33 @@ const offerOf = ({ seen }: Seen, certificate: SeenCertificate): Usable | undefin
  * The certificate that members mount now, if it is usable. This does not check whether the others trust it. It also counts as
  * usable if present releases of etcd reject it: members may run an older release that accepts it, and must still be repaired.
  */
-const currentOf = ({ seen }: Seen, certificate: SeenCertificate): Usable | undefined => {
+const currentOf = ({ observed }: Seen, certificate: ObservedCertificate): Usable | undefined => {
   const current = usable(inUseOf(certificate));
   if (current === undefined) return undefined;
   const leaf = { ...current.leaf, rejected: undefined };
   const judged = { ...certificate, secret: known({ ...current, type: 'Opaque', leaf }) };
-  return certificateProblem(judged, seen.cluster, seen.namespace, seen.now) === undefined ? current : undefined;
+  return certificateProblem(judged, observed.cluster, observed.namespace, observed.now) === undefined
+    ? current
+    : undefined;
 };
 
 const isSameChain = ({ leaf: a }: Usable, { leaf: b }: Usable): boolean =>
   a.fingerprint === b.fingerprint && a.intermediates === b.intermediates;
 
-const recordOf = ({ inUse }: SeenCertificate): SeenInUse | undefined => (inUse.known ? inUse.value : undefined);
+const recordOf = ({ inUse }: ObservedCertificate): ObservedInUse | undefined => (inUse.known ? inUse.value : undefined);
 
-const without = (all: readonly SeenAuthority[], some: readonly SeenAuthority[]): readonly SeenAuthority[] =>
+const without = (all: readonly ObservedCA[], some: readonly ObservedCA[]): readonly ObservedCA[] =>
   all.filter(({ fingerprint }) => !some.some((one) => one.fingerprint === fingerprint));
 
 /**
  * Every Pod that may connect to another one, also Pods that are ending. Each trusts the same authorities for its whole life.
  */
-const podsOf = ({ slots }: Situation): readonly SeenPod[] =>
+const podsOf = ({ slots }: ClusterState): readonly ObservedPod[] =>
   slots.flatMap(({ member }) =>
     member.pods.filter(({ seed, phase }) => seed === undefined && phase !== 'Succeeded' && phase !== 'Failed'),
   );
 
-const distrusting = (s: Situation, role: 'client' | 'peer', { pem }: SeenAuthority): readonly SeenPod[] =>
+const distrusting = (s: ClusterState, role: 'client' | 'peer', { pem }: ObservedCA): readonly ObservedPod[] =>
   podsOf(s).filter(({ trust }) => trust?.[role] !== undefined && !trust[role].includes(pem));
 
 /**
@@ -93,9 +96,9 @@ const distrusting = (s: Situation, role: 'client' | 'peer', { pem }: SeenAuthori
  * server certificate. So if clients need a certificate of the same authority, members must trust the server certificate as
  * well.
  */
-const refusedBy = (s: Situation, role: CertificateRole, authority: SeenAuthority): readonly SeenPod[] => {
+const refusedBy = (s: ClusterState, role: CertificateRole, authority: ObservedCA): readonly ObservedPod[] => {
   if (role !== 'server') return distrusting(s, role === 'peer' ? 'peer' : 'client', authority);
-  const client = s.seen.certificates?.find((one) => one.role === 'client');
+  const client = s.observed.certificates?.find((one) => one.role === 'client');
   const offered = client === undefined ? undefined : offerOf(s, client);
   const ofClients = [...(client === undefined ? [] : authoritiesOf(client)), ...(offered?.authorities ?? [])];
   return ofClients.some(({ fingerprint }) => fingerprint === authority.fingerprint)
@@ -103,20 +106,20 @@ const refusedBy = (s: Situation, role: CertificateRole, authority: SeenAuthority
     : [];
 };
 
-const clientsMs = ({ seen }: Situation): number => seen.patience?.clientsMs ?? CLIENTS_MS;
+const clientsMs = ({ observed }: ClusterState): number => observed.patience?.clientsMs ?? CLIENTS_MS;
 
 /** Milliseconds until clients have had enough time to learn of the last new authority. */
-const clientsKnowIn = (s: Situation, certificate: SeenCertificate): number =>
-  Math.max(0, (recordOf(certificate)?.changedAt ?? 0) + clientsMs(s) - s.seen.now);
+const clientsKnowIn = (s: ClusterState, certificate: ObservedCertificate): number =>
+  Math.max(0, (recordOf(certificate)?.changedAt ?? 0) + clientsMs(s) - s.observed.now);
 
 type UseCertificate = StepOf<'UseCertificate'>;
 
 const use = (
-  certificate: SeenCertificate,
+  certificate: ObservedCertificate,
   what: UseCertificate['what'],
-  leaf: SeenLeaf,
-  authorities: readonly SeenAuthority[],
-  authority?: SeenAuthority,
+  leaf: ObservedLeaf,
+  authorities: readonly ObservedCA[],
+  authority?: ObservedCA,
 ): UseCertificate => ({
   do: 'UseCertificate',
   role: certificate.role,
@@ -129,7 +132,7 @@ const use = (
 });
 
 /** The next safe step for one certificate: use it for the first time, trust another authority, or pass a new certificate on. */
-const nextUse = (s: Situation, certificate: SeenCertificate): Step | undefined => {
+const nextUse = (s: ClusterState, certificate: ObservedCertificate): Step | undefined => {
   const offer = offerOf(s, certificate);
   const anchor = offer === undefined ? undefined : anchorOf(offer);
   if (offer === undefined || anchor === undefined) return undefined;
@@ -150,15 +153,15 @@ const nextUse = (s: Situation, certificate: SeenCertificate): Step | undefined =
  * Rewrites a copy that an earlier release took over byte for byte, and that etcd may be unable to read. Certificate and CAs stay
  * the same, so no member restarts.
  */
-const normalization = (s: Situation, certificate: SeenCertificate): Step | undefined => {
+const normalization = (s: ClusterState, certificate: ObservedCertificate): Step | undefined => {
   const [current, record] = [currentOf(s, certificate), recordOf(certificate)];
   if (current?.isNormalized !== false || record === undefined) return undefined;
   const copy = { ...certificate, secretName: record.name, version: record.version };
   return use(copy, 'pass on', current.leaf, current.authorities);
 };
 
-export const certificateToUse = (s: Situation): Step | undefined => {
-  for (const certificate of s.seen.certificates ?? []) {
+export const certificateToUse = (s: ClusterState): Step | undefined => {
+  for (const certificate of s.observed.certificates ?? []) {
     const step = nextUse(s, certificate) ?? normalization(s, certificate);
     if (step !== undefined) return step;
   }
@@ -166,8 +169,8 @@ export const certificateToUse = (s: Situation): Step | undefined => {
 };
 
 /** Why no member can start: members have no usable certificate, and cannot use the one in the claim's Secret either. */
-export const unusable = (s: Situation): Pick<StepOf<'AskHuman'>, 'reason' | 'message'> | undefined => {
-  const { cluster, namespace, now, certificates = [] } = s.seen;
+export const unusable = (s: ClusterState): Pick<StepOf<'AskHuman'>, 'reason' | 'message'> | undefined => {
+  const { cluster, namespace, now, certificates = [] } = s.observed;
   for (const certificate of certificates) {
     const { inUse, secretName, role } = certificate;
     // Members do not need the certificate for applications.
@@ -202,13 +205,13 @@ export const unusable = (s: Situation): Pick<StepOf<'AskHuman'>, 'reason' | 'mes
 // How far the change is
 
 /** Whether the claim's Secret has a new certificate that members do not get yet. */
-const isHeldBack = (s: Situation, certificate: SeenCertificate): boolean => {
+const isHeldBack = (s: ClusterState, certificate: ObservedCertificate): boolean => {
   const [offer, current] = [offerOf(s, certificate), currentOf(s, certificate)];
   return offer !== undefined && current !== undefined && !isSameChain(current, offer);
 };
 
 /** Authorities that members trust only because of the former certificate. */
-const surplusOf = (s: Seen, certificate: SeenCertificate): readonly SeenAuthority[] => {
+const surplusOf = (s: Seen, certificate: ObservedCertificate): readonly ObservedCA[] => {
   const [offer, current] = [offerOf(s, certificate), currentOf(s, certificate)];
   return offer === undefined || current === undefined || !isSameChain(current, offer)
     ? []
@@ -219,7 +222,7 @@ const surplusOf = (s: Seen, certificate: SeenCertificate): readonly SeenAuthorit
  * Members that were not seen to show the present certificate. The runtime shows the client certificate itself, so no member is
  * asked for it.
  */
-const lateMembers = (s: Situation, certificate: SeenCertificate): readonly Slot[] => {
+const lateMembers = (s: ClusterState, certificate: ObservedCertificate): readonly Slot[] => {
   const { role } = certificate;
   const fingerprint = currentOf(s, certificate)?.leaf.fingerprint;
   if (role === 'client' || role === 'consumer') return [];
@@ -235,25 +238,25 @@ const lateMembers = (s: Situation, certificate: SeenCertificate): readonly Slot[
 
 /** Whether the runtime has to check which certificates members show. */
 export const isShowingAsked = (s: Seen): boolean =>
-  (s.seen.certificates ?? []).some((certificate) => surplusOf(s, certificate).length > 0);
+  (s.observed.certificates ?? []).some((certificate) => surplusOf(s, certificate).length > 0);
 
 /** Whether a member would refuse the certificate of the claim's Secret with only the CA that this Secret has for it. */
-const isOfferRefused = (s: Situation, certificate: SeenCertificate): boolean => {
+const isOfferRefused = (s: ClusterState, certificate: ObservedCertificate): boolean => {
   const offer = offerOf(s, certificate);
   const anchor = offer === undefined ? undefined : anchorOf(offer);
   return anchor === undefined || refusedBy(s, certificate.role, anchor).length > 0;
 };
 
 /** The CA can change while the certificate stays, such as from a root to its intermediate CA. Members must trust it first then, too. */
-const isDropReady = (s: Situation, certificate: SeenCertificate): boolean =>
+const isDropReady = (s: ClusterState, certificate: ObservedCertificate): boolean =>
   !isOfferRefused(s, certificate) &&
   (certificate.role === 'client' || certificate.role === 'consumer'
     ? clientsKnowIn(s, certificate) === 0
     : lateMembers(s, certificate).length === 0);
 
 /** The fingerprints of the certificates that members should show, as one short text. */
-const inUseNow = (s: Situation): string =>
-  (s.seen.certificates ?? [])
+const inUseNow = (s: ClusterState): string =>
+  (s.observed.certificates ?? [])
     .flatMap((certificate) =>
       certificate.role === 'client' || certificate.role === 'consumer'
         ? []
@@ -265,8 +268,8 @@ const inUseNow = (s: Situation): string =>
  * Removes all authorities that are no longer needed in one step, since each removal restarts every member. Before that, it
  * makes kubelets bring the new certificates to the members at once.
  */
-export const authorityToDrop = (s: Situation): Step | undefined => {
-  const certificates = s.seen.certificates ?? [];
+export const authorityToDrop = (s: ClusterState): Step | undefined => {
+  const certificates = s.observed.certificates ?? [];
   const surplus = certificates.filter((certificate) => surplusOf(s, certificate).length > 0);
   const certificatesNow = inUseNow(s);
   const pods = surplus
@@ -290,12 +293,12 @@ export const authorityToDrop = (s: Situation): Step | undefined => {
 };
 
 /** Milliseconds until members may restart because of a changed authority. */
-export const togetherIn = (s: Situation): number =>
+export const togetherIn = (s: ClusterState): number =>
   s.occupied.some((slot) => trustsOthers(s, slot))
     ? Math.max(
         0,
-        ...(s.seen.certificates ?? []).map(
-          (certificate) => (recordOf(certificate)?.changedAt ?? 0) + TOGETHER_MS - s.seen.now,
+        ...(s.observed.certificates ?? []).map(
+          (certificate) => (recordOf(certificate)?.changedAt ?? 0) + TOGETHER_MS - s.observed.now,
         ),
       )
     : 0;
@@ -306,7 +309,7 @@ type Progress = { readonly phase: CaChange['phase']; readonly role: CertificateR
 const ORDER: readonly CaChange['phase'][] = ['TrustingBoth', 'Announcing', 'Delivering', 'DroppingOld'];
 const LOOK_MS = 1_000;
 
-const progressOf = (s: Situation, certificate: SeenCertificate): Progress | undefined => {
+const progressOf = (s: ClusterState, certificate: ObservedCertificate): Progress | undefined => {
   const { role } = certificate;
   const [heldBack, hasSurplus] = [isHeldBack(s, certificate), surplusOf(s, certificate).length > 0];
   if ((heldBack || hasSurplus) && isOfferRefused(s, certificate))
@@ -328,9 +331,9 @@ const progressOf = (s: Situation, certificate: SeenCertificate): Progress | unde
 };
 
 /** How far the change of CA is. If several certificates change, the phase is that of the slowest one. */
-export const caChangeOf = (s: Situation): (CaChange & { readonly recheckMs: number }) | undefined => {
+export const caChangeOf = (s: ClusterState): (CaChange & { readonly recheckMs: number }) | undefined => {
   if (s.clusterID === undefined) return undefined;
-  const changing = (s.seen.certificates ?? []).flatMap((certificate) => progressOf(s, certificate) ?? []);
+  const changing = (s.observed.certificates ?? []).flatMap((certificate) => progressOf(s, certificate) ?? []);
   const [first] = changing.toSorted((a, b) => ORDER.indexOf(a.phase) - ORDER.indexOf(b.phase));
   return first === undefined
     ? undefined

@@ -4,12 +4,12 @@ import type { Secret } from 'kubernetes-types/core/v1.js';
 import type { OwnerReference } from 'kubernetes-types/meta/v1.js';
 import { API_VERSION, clusterLabels, IN_USE_TYPE, type InUsePurpose, inUseName } from '../../../api/names.ts';
 import { present } from '../../../api/present.ts';
-import type { SeenQuorum } from '../cluster/observed.ts';
+import type { ObservedQuorum } from '../cluster/observed.ts';
 
 export type InUse = {
   readonly namespace: string;
   readonly cluster: string;
-  readonly quorum: Pick<SeenQuorum, 'uid' | 'controllerUID'>;
+  readonly quorum: Pick<ObservedQuorum, 'uid' | 'controllerUID'>;
   readonly purpose: InUsePurpose;
   readonly annotations?: Readonly<Record<string, string>> | undefined;
   /** Base64, as in any Secret. */
@@ -39,7 +39,7 @@ export type RootPasswords = {
 };
 
 /** In bytes. A login may have a longer password than etcd can set, because bcrypt ignores the rest. */
-export const LONGEST_PASSWORD = 1_024;
+export const MAX_PASSWORD_LENGTH = 1_024;
 /** etcd refuses to set a longer password. */
 export const MAX_NEW_PASSWORD_BYTES = 72;
 

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { present } from '../../../api/present.ts';
-import { observed } from '../../../test/scenarios/world.ts';
+import { parseObserved } from '../../../test/scenarios/notation.ts';
 import { known, unknown } from '../cluster/fact.ts';
-import type { Observed, SeenAuth } from '../cluster/observed.ts';
+import type { Observed, ObservedAuth } from '../cluster/observed.ts';
 import type { Step } from '../cluster/steps.ts';
 import { brokenInvariant } from '../invariants.ts';
 import { plan } from '../plan.ts';
@@ -19,8 +19,13 @@ type Claim = { readonly enabled: boolean } | undefined;
 
 const inTls = (config: string | undefined): string | undefined => config?.replaceAll('"http:', '"https:');
 
-const seen = (auth: SeenAuth, claim: Claim, recorded: boolean, served: 'tls' | 'clear' = 'clear'): Observed => {
-  const whole = observed(WHOLE);
+const observed = (
+  auth: ObservedAuth,
+  etcdCluster: Claim,
+  recorded: boolean,
+  served: 'tls' | 'clear' = 'clear',
+): Observed => {
+  const whole = parseObserved(WHOLE);
   const { quorum } = whole;
   assert.ok(quorum);
   return {
@@ -34,7 +39,9 @@ const seen = (auth: SeenAuth, claim: Claim, recorded: boolean, served: 'tls' | '
       spec: {
         ...quorum.spec,
         tls: { client: { source: 'Secret', mutual: false, serverSecretName: 'server' } },
-        ...(claim === undefined ? {} : { auth: { enabled: claim.enabled, rootCredentialsSecretName: 'root' } }),
+        ...(etcdCluster === undefined
+          ? {}
+          : { auth: { enabled: etcdCluster.enabled, rootCredentialsSecretName: 'root' } }),
       },
       status: { ...quorum.status, ...(recorded ? { authEnabled: true } : {}) },
     },
@@ -44,10 +51,10 @@ const seen = (auth: SeenAuth, claim: Claim, recorded: boolean, served: 'tls' | '
 
 const unreadable = { known: false, reason: 'SecretIncomplete', why: 'Secret root has no password' } as const;
 
-const PASSWORDS: readonly SeenAuth['password'][] = [{ known: true }, unreadable];
-const KEPT: readonly SeenAuth['kept'][] = [known('alone'), known('among'), known('missing'), unknown('not read')];
-const ACCEPTED: readonly SeenAuth['accepted'][] = ['password', 'earlier', 'certificate', 'none'];
-const ENABLED: readonly SeenAuth['enabled'][] = [known(true), known(false), unknown('no leader')];
+const PASSWORDS: readonly ObservedAuth['password'][] = [{ known: true }, unreadable];
+const KEPT: readonly ObservedAuth['kept'][] = [known('alone'), known('among'), known('missing'), unknown('not read')];
+const ACCEPTED: readonly ObservedAuth['accepted'][] = ['password', 'earlier', 'certificate', 'none'];
+const ENABLED: readonly ObservedAuth['enabled'][] = [known(true), known(false), unknown('no leader')];
 const CLAIMS: readonly Claim[] = [undefined, { enabled: true }, { enabled: false }];
 
 describe('authentication', () => {
@@ -57,36 +64,42 @@ describe('authentication', () => {
       for (const kept of KEPT)
         for (const accepted of ACCEPTED)
           for (const enabled of ENABLED)
-            for (const claim of CLAIMS)
+            for (const etcdCluster of CLAIMS)
               for (const recorded of [true, false]) {
-                const { step, situation } = plan(seen({ password, kept, accepted, enabled }, claim, recorded));
+                const { step, clusterState } = plan(
+                  observed({ password, kept, accepted, enabled }, etcdCluster, recorded),
+                );
                 steps.add(step.do);
-                const veto = brokenInvariant(situation, step);
-                assert.equal(veto, undefined, JSON.stringify({ step, password, kept, accepted, enabled, claim }));
+                const violation = brokenInvariant(clusterState, step);
+                assert.equal(
+                  violation,
+                  undefined,
+                  JSON.stringify({ step, password, kept, accepted, enabled, etcdCluster }),
+                );
               }
     const all = ['KeepPassword', 'EnableAuth', 'ChangePassword', 'DisableAuth', 'RecordAuth', 'AskHuman', 'Settled'];
     for (const one of all) assert.ok(steps.has(one as Step['do']), `${one} is reached`);
   });
 
   it('is stopped by the veto if a rule would give etcd a password that no Secret has', () => {
-    const auth: SeenAuth = {
+    const auth: ObservedAuth = {
       password: { known: true },
       kept: known('missing'),
       accepted: 'earlier',
       enabled: known(true),
     };
-    const { situation } = plan(seen(auth, { enabled: true }, true));
-    const veto = (step: Step) => brokenInvariant(situation, step);
-    assert.match(veto({ do: 'ChangePassword' }) ?? '', /written down nowhere/);
-    assert.match(veto({ do: 'EnableAuth', again: false }) ?? '', /written down nowhere/);
-    assert.match(veto({ do: 'KeepPassword', as: 'inForce' }) ?? '', /has not logged in with the password/);
-    assert.match(veto({ do: 'RecordAuth', enabled: false }) ?? '', /does not report this state/);
+    const { clusterState } = plan(observed(auth, { enabled: true }, true));
+    const violation = (step: Step) => brokenInvariant(clusterState, step);
+    assert.match(violation({ do: 'ChangePassword' }) ?? '', /written down nowhere/);
+    assert.match(violation({ do: 'EnableAuth', again: false }) ?? '', /written down nowhere/);
+    assert.match(violation({ do: 'KeepPassword', as: 'inForce' }) ?? '', /has not logged in with the password/);
+    assert.match(violation({ do: 'RecordAuth', enabled: false }) ?? '', /does not report this state/);
   });
 
   it('tells what is wrong with the Secret if no other password works, and that the runtime needs TLS to send one', () => {
-    const asked = (password: SeenAuth['password'], claim: Claim, served: 'tls' | 'clear' = 'tls'): string => {
-      const auth: SeenAuth = { password, kept: known('missing'), accepted: 'none', enabled: known(true) };
-      const { step } = plan(seen(auth, claim, true, served));
+    const asked = (password: ObservedAuth['password'], etcdCluster: Claim, served: 'tls' | 'clear' = 'tls'): string => {
+      const auth: ObservedAuth = { password, kept: known('missing'), accepted: 'none', enabled: known(true) };
+      const { step } = plan(observed(auth, etcdCluster, true, served));
       return step.do === 'AskHuman' ? step.reason : step.do;
     };
     assert.equal(asked({ known: true }, { enabled: true }), 'AuthCredentialsRejected');
@@ -105,7 +118,7 @@ type Places = {
 };
 
 /** What the runtime sees of these places. The dialler finds it out by one login after the other. */
-const look = ({ secret, kept, etcd }: Places): SeenAuth => {
+const look = ({ secret, kept, etcd }: Places): ObservedAuth => {
   const tried = [
     ['password', secret],
     ['earlier', kept.next],
@@ -145,7 +158,7 @@ describe('a password on its way from the Secret to etcd', () => {
     const begin: Places = { secret: 'a', kept: {}, etcd: { on: false }, recorded: false };
     const reached = new Map<string, Places>([[JSON.stringify(begin), begin]]);
     for (const places of reached.values()) {
-      const { step } = plan(seen(look(places), { enabled: true }, places.recorded));
+      const { step } = plan(observed(look(places), { enabled: true }, places.recorded));
       assert.notEqual(step.do, 'AskHuman', `shut out: ${JSON.stringify(places)}`);
       const nexts = [take(places, step), ...['a', 'b', 'c'].map((secret) => ({ ...places, secret }))];
       for (const next of nexts) reached.set(JSON.stringify(next), reached.get(JSON.stringify(next)) ?? next);
@@ -154,7 +167,7 @@ describe('a password on its way from the Secret to etcd', () => {
     for (const places of reached.values()) {
       let now = places;
       for (let steps = 0; ; steps += 1) {
-        const { step } = plan(seen(look(now), { enabled: true }, now.recorded));
+        const { step } = plan(observed(look(now), { enabled: true }, now.recorded));
         if (step.do === 'Settled') break;
         assert.ok(steps < 6, `no end from ${JSON.stringify(places)}: ${step.do} at ${JSON.stringify(now)}`);
         now = take(now, step);

@@ -4,15 +4,15 @@
  */
 import type { EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
 import type { Reason } from '../../../api/reasons.ts';
-import type { SeenAuth } from '../cluster/observed.ts';
+import type { ObservedAuth } from '../cluster/observed.ts';
 import { RETRY_MS, type Rule, wait } from '../cluster/rule.ts';
-import { isFormed, isHealthyVoter, type Listed, type Recorded, type Situation } from '../cluster/situation.ts';
+import { type ClusterState, isBootstrapped, isHealthyVoter, type Listed, type Recorded } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
 import { pause } from '../members/restart.ts';
 import { allPods } from '../pods/member-predicates.ts';
 
 /** Whether members serve without TLS. Then the runtime sends no password. */
-const isWithoutTls = (s: Situation): boolean =>
+const isWithoutTls = (s: ClusterState): boolean =>
   s.occupied.some(({ pod }) => /^advertise-client-urls: "http:/m.test(pod?.config ?? ''));
 
 /**
@@ -27,7 +27,7 @@ const restoredFrom = ({ operation, recovered = [], restored, authEnabled }: Etcd
   return authEnabled === true ? undefined : restored?.uri;
 };
 
-const lockedOut = (s: Situation, auth: SeenAuth): { readonly reason: Reason; readonly message: string } => {
+const lockedOut = (s: ClusterState, auth: ObservedAuth): { readonly reason: Reason; readonly message: string } => {
   const { enabled, rootCredentialsSecretName: secret } = s.quorum?.spec.auth ?? {};
   const from = restoredFrom(s.quorum?.status ?? {});
   if (isWithoutTls(s)) {
@@ -56,7 +56,9 @@ const lockedOut = (s: Situation, auth: SeenAuth): { readonly reason: Reason; rea
 };
 
 /** Why root cannot be given the password in the Secret. */
-const passwordProblem = ({ password }: SeenAuth): { readonly reason: Reason; readonly message: string } | undefined => {
+const passwordProblem = ({
+  password,
+}: ObservedAuth): { readonly reason: Reason; readonly message: string } | undefined => {
   if (!password.known) return { reason: password.reason, message: password.why };
   return password.tooLong === undefined ? undefined : { reason: 'SecretTooLarge', message: password.tooLong };
 };
@@ -65,9 +67,9 @@ const passwordProblem = ({ password }: SeenAuth): { readonly reason: Reason; rea
  * Keeps a new, empty cluster from starting while authentication could not be turned on, because it would serve everyone. Restored
  * data may have its password already.
  */
-const holdNewCluster = (s: Recorded, auth: SeenAuth): Step | undefined => {
+const holdNewCluster = (s: Recorded, auth: ObservedAuth): Step | undefined => {
   const { spec, status } = s.quorum;
-  const isNew = !isFormed(s) && status.bootstrap === undefined && allPods(s).length === 0;
+  const isNew = !isBootstrapped(s) && status.bootstrap === undefined && allPods(s).length === 0;
   const isEmpty = spec.restore === undefined && spec.takeover === undefined;
   if (!isNew || !isEmpty || spec.auth?.enabled !== true || spec.replicas === 0) return undefined;
   const problem = passwordProblem(auth);
@@ -85,17 +87,17 @@ const holdNewCluster = (s: Recorded, auth: SeenAuth): Step | undefined => {
 export const checkPassword: Rule<Recorded> = {
   about: 'Certificates',
   answer: (s) => {
-    const { auth } = s.seen;
+    const { auth } = s.observed;
     if (auth === undefined) return undefined;
     if (auth.accepted !== 'none') return holdNewCluster(s, auth);
-    return (isFormed(s) ? pause.answer(s) : undefined) ?? { do: 'AskHuman', ...lockedOut(s, auth) };
+    return (isBootstrapped(s) ? pause.answer(s) : undefined) ?? { do: 'AskHuman', ...lockedOut(s, auth) };
   },
 };
 
 /** Comes after all repairs of members, so that no repair waits for a password. */
 export const configureAuth: Rule<Listed> = {
   answer: (s) => {
-    const { auth } = s.seen;
+    const { auth } = s.observed;
     const { quorum } = s;
     if (auth === undefined) return undefined;
     if (quorum.status.operation !== undefined || s.occupied.length === 0) return undefined;

@@ -1,7 +1,7 @@
 /** Keeps members from starting with unusable certificates, and brings new certificates to them. */
 
 import { RETRY_MS, type Rule, wait } from '../cluster/rule.ts';
-import { isFormed, type Listed, type Recorded } from '../cluster/situation.ts';
+import { isBootstrapped, type Listed, type Recorded } from '../cluster/state.ts';
 import { lockConfig, openToClients, stopWrongData } from '../members/identity.ts';
 import { authorityToDrop, caChangeMessage, caChangeOf, certificateToUse, togetherIn, unusable } from './ca-change.ts';
 
@@ -20,7 +20,7 @@ export const useCertificates: Rule<Recorded> = {
     const trouble = unusable(s);
     if (trouble === undefined) return certificateToUse(s);
     const { reason, message } = trouble;
-    const meanwhile = isFormed(s)
+    const meanwhile = isBootstrapped(s)
       ? (stopWrongData.answer(s) ?? lockConfig.answer(s) ?? openToClients.answer(s))
       : undefined;
     return (

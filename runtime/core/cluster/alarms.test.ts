@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { observed } from '../../../test/scenarios/world.ts';
+import { parseObserved } from '../../../test/scenarios/notation.ts';
 import { brokenInvariant } from '../invariants.ts';
 import { agreementOf, alarmsIn, hasRoom, isFragmented, isNearQuota, spaceOf } from './alarms.ts';
-import type { SeenMember } from './observed.ts';
-import { classify, type Situation } from './situation.ts';
+import type { ObservedMember } from './observed.ts';
+import { type ClusterState, classify } from './state.ts';
 import type { Step } from './steps.ts';
 
 const slot = (ordinal: number, more: string): string => {
@@ -12,9 +12,9 @@ const slot = (ordinal: number, more: string): string => {
   const token = x?.repeat(5);
   return `slot ${ordinal} inc=${token} id=${x}1 phase=Voter begun=${token} | pod ${token} running ready voter proven | answers c1/${x}1@9 leader=a1${more} | volume ${token} id=${x}1`;
 };
-const situation = (lines: string, ...more: readonly [string, string, string]): Situation =>
+const clusterState = (lines: string, ...more: readonly [string, string, string]): ClusterState =>
   classify(
-    observed(
+    parseObserved(
       [
         'formed c1',
         'want 3',
@@ -27,35 +27,35 @@ const situation = (lines: string, ...more: readonly [string, string, string]): S
 
 describe('alarms', () => {
   it('are read from the status of members, with or without extra spaces, and their IDs become hexadecimal', () => {
-    const s = situation('', '', '', '');
+    const s = clusterState('', '', '', '');
     const errors = [
       'memberID:10501334649042878790 alarm:NOSPACE ',
       'memberID:161  alarm:CORRUPT',
       'etcdserver: no leader',
       'memberID:7 alarm:NEWER ',
     ];
-    const told = (member: SeenMember): SeenMember => ({
+    const told = (member: ObservedMember): ObservedMember => ({
       ...member,
       pods: member.pods.map((pod) => ({
         ...pod,
         etcd: pod.etcd.known ? { known: true, value: { ...pod.etcd.value, errors } } : pod.etcd,
       })),
     });
-    assert.deepEqual(alarmsIn(classify({ ...s.seen, members: s.seen.members.map(told) })), [
+    assert.deepEqual(alarmsIn(classify({ ...s.observed, members: s.observed.members.map(told) })), [
       { memberId: '91bc3c398fb3c146', alarm: 'NOSPACE' },
       { memberId: 'a1', alarm: 'CORRUPT' },
     ]);
   });
 
   it('of another cluster do not count: a volume of another cluster may bring its own alarms', () => {
-    const s = situation('alarm CORRUPT a1', '', '', '');
+    const s = clusterState('alarm CORRUPT a1', '', '', '');
     assert.deepEqual(alarmsIn({ ...s, clusterID: 'another' }), []);
   });
 });
 
 describe('space', () => {
   it("is compared with the quota that the member reports, and with etcd's default if it reports none", () => {
-    const [with3, without] = situation('', ' | space 15/3/16', '', '').occupied;
+    const [with3, without] = clusterState('', ' | space 15/3/16', '', '').occupied;
     assert.ok(with3 && without);
     assert.deepEqual(spaceOf(with3), { size: 15n << 20n, inUse: 3n << 20n, quota: 16n << 20n });
     assert.equal(spaceOf(without)?.quota, 2n << 30n);
@@ -76,12 +76,12 @@ describe('space', () => {
 
 describe('agreement', () => {
   it('needs more than half of all voters, not of those that reported a hash', () => {
-    assert.equal(agreementOf(situation('', ' | hash 7/9/1', '', ''))?.majority.length, 0);
-    assert.equal(agreementOf(situation('', ' | hash 7/9/1', ' | hash 7/9/1', ''))?.majority.length, 2);
+    assert.equal(agreementOf(clusterState('', ' | hash 7/9/1', '', ''))?.majority.length, 0);
+    assert.equal(agreementOf(clusterState('', ' | hash 7/9/1', ' | hash 7/9/1', ''))?.majority.length, 2);
   });
 
   it('counts a voter as silent, not as differing, if it has compacted another part of the history', () => {
-    const found = agreementOf(situation('', ' | hash 7/9/1', ' | hash 7/9/1', ' | hash 8/9/3'));
+    const found = agreementOf(clusterState('', ' | hash 7/9/1', ' | hash 7/9/1', ' | hash 8/9/3'));
     assert.deepEqual([found?.differing, found?.silent], [[], ['demo-2']]);
   });
 });
@@ -96,22 +96,22 @@ describe('the veto', () => {
   const agree = [' | hash 7/9/1', ' | hash 7/9/1', ' | hash 7/9/1'] as const;
 
   it('allows writes again if all voters have equal data, and not if one differs or is silent', () => {
-    assert.equal(brokenInvariant(situation('', ...agree), disarm('CORRUPT')), undefined);
+    assert.equal(brokenInvariant(clusterState('', ...agree), disarm('CORRUPT')), undefined);
     assert.match(
-      brokenInvariant(situation('', agree[0], agree[1], ' | hash 8/9/1'), disarm('CORRUPT')) ?? '',
+      brokenInvariant(clusterState('', agree[0], agree[1], ' | hash 8/9/1'), disarm('CORRUPT')) ?? '',
       /differs/,
     );
-    assert.match(brokenInvariant(situation('', agree[0], agree[1], ''), disarm('CORRUPT')) ?? '', /not every voter/);
+    assert.match(brokenInvariant(clusterState('', agree[0], agree[1], ''), disarm('CORRUPT')) ?? '', /not every voter/);
   });
 
   it('does not allow writes again while a database is above its quota', () => {
-    const full = situation('', ' | space 3/3/16', ' | space 3/3/16', ' | space 16/3/16');
+    const full = clusterState('', ' | space 3/3/16', ' | space 3/3/16', ' | space 16/3/16');
     assert.match(brokenInvariant(full, disarm('NOSPACE')) ?? '', /not every voter/);
   });
 
   it('refuses to defragment the leader, and any member while another one is unhealthy', () => {
-    const well = situation('', '', '', '');
-    const of = (s: Situation, ordinal: number): Step => {
+    const well = clusterState('', '', '', '');
+    const of = (s: ClusterState, ordinal: number): Step => {
       const pod = s.slots[ordinal]?.pod;
       assert.ok(pod);
       return {
@@ -126,8 +126,8 @@ describe('the veto', () => {
     assert.equal(brokenInvariant(well, of(well, 1)), undefined);
     assert.match(brokenInvariant(well, of(well, 0)) ?? '', /demo-0 leads/);
     const ill = classify({
-      ...well.seen,
-      members: well.seen.members.map((member) =>
+      ...well.observed,
+      members: well.observed.members.map((member) =>
         member.ordinal === 2
           ? { ...member, pods: member.pods.map((pod) => ({ ...pod, etcd: { known: false, why: 'silent' } as const })) }
           : member,

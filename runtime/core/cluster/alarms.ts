@@ -3,8 +3,8 @@ import { ETCD_DEFAULT_QUOTA } from '../../../api/default-quota.ts';
 import { DATA_VOLUME } from '../../../api/names.ts';
 import { amountOf } from '../../../api/quantity.ts';
 import type { EtcdAlarm, EtcdMemberStatus } from '../../ports/etcd.ts';
-import type { SeenPod } from './observed.ts';
-import type { Situation, Slot } from './situation.ts';
+import type { ObservedPod } from './observed.ts';
+import type { ClusterState, Slot } from './state.ts';
 
 /** etcd lists its alarms in each answer to Status, with the member ID in decimal. The spaces differ between its versions. */
 const ALARM = /^memberID:(\d+)\s+alarm:(NOSPACE|CORRUPT)\s*$/;
@@ -17,18 +17,18 @@ const alarmsOf = ({ errors }: EtcdMemberStatus): EtcdAlarm[] =>
       : [{ memberId: BigInt(id).toString(16), alarm: alarm as EtcdAlarm['alarm'] }];
   });
 
-export const tellsOfCorruption = ({ etcd }: SeenPod): boolean =>
+export const tellsOfCorruption = ({ etcd }: ObservedPod): boolean =>
   etcd.known && alarmsOf(etcd.value).some(({ alarm }) => alarm === 'CORRUPT');
 
 /**
  * Whether a voter may have more free pages than it reports, because etcd refuses writes. The reported size does not tell: etcd may
  * have counted some of the pages that a compaction has freed, and not the rest.
  */
-export const mayHideFreePages = ({ etcd }: SeenPod): boolean =>
+export const mayHideFreePages = ({ etcd }: ObservedPod): boolean =>
   etcd.known && !etcd.value.isLearner && alarmsOf(etcd.value).some(({ alarm }) => alarm === 'NOSPACE');
 
 /** The alarms as the most up-to-date member reports them. Alarms reach a member through etcd's log, as keys do. */
-export const alarmsIn = ({ occupied, clusterID }: Situation): readonly EtcdAlarm[] => {
+export const alarmsIn = ({ occupied, clusterID }: ClusterState): readonly EtcdAlarm[] => {
   const answers = occupied.flatMap(({ pod }) =>
     pod?.etcd.known === true && pod.etcd.value.clusterId === clusterID ? [pod.etcd.value] : [],
   );
@@ -105,9 +105,9 @@ export type Agreement = {
  * Whether the voters have equal data. Two hashes can be compared only if revision and compacted revision are the same. Undefined
  * if the list of voters is not known, because then the size of a majority is not known either.
  */
-export const agreementOf = (s: Situation): Agreement | undefined => {
-  if (!s.seen.membership.known) return undefined;
-  const voters = s.seen.membership.value.members.filter(({ isLearner }) => !isLearner);
+export const agreementOf = (s: ClusterState): Agreement | undefined => {
+  if (!s.observed.membership.known) return undefined;
+  const voters = s.observed.membership.value.members.filter(({ isLearner }) => !isLearner);
   const groups = new Map<string, Slot[]>();
   const said: Testimony[] = [];
   const silent: string[] = [];

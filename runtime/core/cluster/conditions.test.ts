@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { conditions, type Said } from './conditions.ts';
+import { type ConditionValue, conditions } from './conditions.ts';
 
 const at = (time: string): number => Date.parse(time);
-const said: Said = { status: 'False', reason: 'Starting', message: 'its Pod is starting' };
+const said: ConditionValue = { status: 'False', reason: 'Starting', message: 'its Pod is starting' };
 const first = conditions(undefined, at('2026-01-01T00:00:00Z'), 1, { Ready: said });
 
 describe('a condition', () => {

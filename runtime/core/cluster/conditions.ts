@@ -16,7 +16,7 @@ export type Condition = {
 };
 
 /** The new value of a condition. */
-export type Said = {
+export type ConditionValue = {
   readonly status: Truth;
   readonly reason: Reason;
   readonly message: string;
@@ -42,7 +42,7 @@ export const conditions = (
   before: readonly Condition[] | undefined,
   now: Instant,
   generation: number,
-  said: Readonly<Partial<Record<ConditionType, Said>>>,
+  said: Readonly<Partial<Record<ConditionType, ConditionValue>>>,
 ): Condition[] =>
   Object.entries(said).map(([type, { status, reason, message }]) => {
     const old = before?.find((condition) => condition.type === type);

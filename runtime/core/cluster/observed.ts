@@ -16,9 +16,9 @@ import type { PeerGreeting } from '../../ports/peers.ts';
 import type { KnownSnapshot } from '../store/known-snapshots.ts';
 import type { StoreLocation } from '../store/location.ts';
 import type { Fact, Instant } from './fact.ts';
-import type { SeenCertificate, Trust } from './trust.ts';
+import type { ObservedCertificate, Trust } from './trust.ts';
 
-export type SeenContainer = {
+export type ObservedContainer = {
   /** `containerd://…`. Kubernetes gives each start of the container a new ID. Undefined before the first start. */
   readonly id: string | undefined;
   readonly state: 'waiting' | 'running' | 'terminated' | 'unknown';
@@ -40,7 +40,7 @@ export type SeenContainer = {
  * `gone` and `outOfService` prove that the machine is off: the Node object was deleted, or has the taint
  * `node.kubernetes.io/out-of-service`.
  */
-export type SeenNode =
+export type ObservedNode =
   /** A drain first cordons the node and then evicts its Pods. */
   | { readonly is: 'ready'; readonly cordoned?: true }
   | { readonly is: 'notReady'; readonly since: Instant }
@@ -48,15 +48,15 @@ export type SeenNode =
   | { readonly is: 'gone' };
 
 /** A node that can mount a volume. If its PersistentVolume allows several nodes, this is the one in the best state. */
-export type SeenHome = {
+export type ObservedHome = {
   /** For messages: `node n2`. */
   readonly name: string;
   /** Undefined unless exactly one node can mount the volume. */
   readonly nodeName?: string | undefined;
-  readonly node: SeenNode;
+  readonly node: ObservedNode;
 };
 
-export type SeenSeed = {
+export type ObservedSeed = {
   readonly state: 'running' | 'succeeded' | 'failed';
   /** The last output of the container that reports the result. */
   readonly report: string | undefined;
@@ -68,7 +68,7 @@ export type SeenSeed = {
 
 export type WrittenEntries = { readonly written: number; readonly lastAt: Instant };
 
-export type SeenPod = {
+export type ObservedPod = {
   readonly name: string;
   readonly uid: string;
   /** The incarnation's token, from the Pod's label. */
@@ -77,7 +77,7 @@ export type SeenPod = {
   readonly phase: 'Pending' | 'Running' | 'Succeeded' | 'Failed' | 'Unknown';
   readonly node: string | undefined;
   /** The state of that node. Absent if the Pod has no node or its state is not known. */
-  readonly host?: SeenNode | undefined;
+  readonly host?: ObservedNode | undefined;
   readonly ip: string | undefined;
   readonly ready: boolean;
   /** The scheduler's message while it finds no node for the Pod. */
@@ -102,11 +102,11 @@ export type SeenPod = {
   readonly metadata: string | undefined;
   /** ID of the container start whose identity the runtime last proved. */
   readonly verifiedContainer: string | undefined;
-  readonly container: SeenContainer;
+  readonly container: ObservedContainer;
   /** The first container other than etcd that is not ready, also an init container. A policy or a webhook has added it. */
-  readonly unreadyOther?: (SeenContainer & { readonly name: string }) | undefined;
+  readonly unreadyOther?: (ObservedContainer & { readonly name: string }) | undefined;
   /** Only for a Pod that fills a new member's volume. Its container is not etcd. */
-  readonly seed?: SeenSeed | undefined;
+  readonly seed?: ObservedSeed | undefined;
   /** What etcd reports on its metrics port. The runtime asks only while etcd's client port does not answer. */
   readonly metrics?:
     | Fact<{
@@ -125,7 +125,7 @@ export type SeenPod = {
   readonly hash?: Fact<EtcdHashKv> | undefined;
 };
 
-export type SeenVolume = {
+export type ObservedVolume = {
   readonly name: string;
   readonly uid: string;
   readonly incarnation: string;
@@ -149,30 +149,30 @@ export type SeenVolume = {
   readonly madeWith?: string | undefined;
   /** It was an early volume, so its node was chosen before the member's Pod existed. */
   readonly madeEarly?: boolean;
-  /** As {@link SeenPod.metadata}. */
+  /** As {@link ObservedPod.metadata}. */
   readonly metadata: string | undefined;
   /** Why the provisioner cannot make the volume, from the events of the PersistentVolumeClaim. Read only while it is pending. */
   readonly trouble: string | undefined;
   /** Where the volume can be mounted. Looked up only while its Pod finds no node, or its node is gone or out of service. */
-  readonly home?: Fact<SeenHome> | undefined;
+  readonly home?: Fact<ObservedHome> | undefined;
 };
 
 /** A Pod for which the scheduler chooses the node of an early volume. Both have the same incarnation. */
-export type SeenPlaceholder = {
+export type ObservedPlaceholder = {
   readonly name: string;
   readonly uid: string;
   readonly incarnation: string;
 };
 
 /** An empty volume for the member that is added next. */
-export type SeenEarlyVolume = SeenPlaceholder & {
+export type ObservedEarlyVolume = ObservedPlaceholder & {
   readonly madeWith: string | undefined;
   /** It is bound, or the scheduler has chosen its node. */
   readonly isPlaced: boolean;
 };
 
 /** A volume that stayed after an EtcdCluster of this name was deleted. */
-export type SeenRetained = {
+export type ObservedRetained = {
   readonly name: string;
   readonly uid: string;
   /** Name of the EtcdMember that it belonged to. */
@@ -187,7 +187,7 @@ export type SeenRetained = {
 };
 
 /** One slot: the EtcdMember object with the Pods and volumes that carry its name, of any incarnation. */
-export type SeenMember = {
+export type ObservedMember = {
   readonly name: string;
   readonly ordinal: number;
   readonly uid: string;
@@ -200,7 +200,7 @@ export type SeenMember = {
   readonly controllerUID: string | undefined;
   readonly finalized: boolean;
   /** UID of the first EtcdCluster that it belonged to. From its status, or from the annotation set with the finalizer. */
-  readonly firstClaim: string | undefined;
+  readonly firstClusterUID: string | undefined;
   /** A person has set the `retry` annotation: the runtime starts the member again although it refused its data. */
   readonly retry: boolean;
   /** A person has set the `lead` annotation. */
@@ -213,11 +213,11 @@ export type SeenMember = {
   readonly templateHash: string;
   /** SHA-256 of the part of that template that cannot change without a new Pod. */
   readonly restartHash: string;
-  readonly pods: readonly SeenPod[];
-  readonly volumes: readonly SeenVolume[];
+  readonly pods: readonly ObservedPod[];
+  readonly volumes: readonly ObservedVolume[];
 };
 
-export type SeenQuorum = {
+export type ObservedQuorum = {
   readonly uid: string;
   /** A write names this version. The API server refuses it if the object has changed since the runtime read it. */
   readonly resourceVersion?: string | undefined;
@@ -229,11 +229,11 @@ export type SeenQuorum = {
 };
 
 /** The EtcdCluster, read from the API server and never from a cache. */
-export type SeenClaim =
+export type ObservedEtcdCluster =
   | { readonly exists: false }
   | { readonly exists: true; readonly uid: string; readonly deleting: boolean; readonly clusterID: string | undefined };
 
-export type SeenBudget = {
+export type ObservedBudget = {
   readonly uid: string;
   readonly deleting: boolean;
   readonly controllerUID: string | undefined;
@@ -253,7 +253,7 @@ export type Patience = {
 };
 
 /** How the runtime logs in to etcd. The passwords themselves are not part of it. */
-export type SeenAuth = {
+export type ObservedAuth = {
   /** Whether the Secret has root's password, and if not, why. */
   readonly password:
     | {
@@ -277,7 +277,7 @@ export type SeenAuth = {
 };
 
 /** A member that etcd lists under a name of this cluster, and that has no EtcdMember. Looked up without any cache. */
-export type SeenStranger = {
+export type ObservedUnknownMember = {
   readonly id: string;
   /** Its objects that Kubernetes still has: `Pod demo-7-abcde`. */
   readonly traces: Fact<readonly string[]>;
@@ -289,7 +289,7 @@ export type SeenStranger = {
  * A Pod or volume that has this cluster's label and no EtcdMember. Another operator made it, or a person removed the finalizer of
  * its EtcdMember by hand.
  */
-export type SeenForeign = {
+export type ObservedForeign = {
   readonly kind: 'Pod' | 'volume';
   readonly name: string;
   /** The EtcdMember that its label names, if this operator made it. */
@@ -301,7 +301,7 @@ export type SeenForeign = {
 };
 
 /** A place where a member of the cluster to take over may run. */
-export type SeenOldMember = {
+export type ObservedOldMember = {
   /** Name of its Pod, or its address if it is no Pod. */
   readonly name: string;
   readonly ip: string;
@@ -313,7 +313,7 @@ export type SeenOldMember = {
 };
 
 /** What a new member would meet at the URL by which an old member is known to its peers. */
-export type SeenOldPeer = {
+export type ObservedOldPeer = {
   readonly name: string;
   readonly url: string;
   readonly nameIsMissing: Fact<boolean>;
@@ -322,7 +322,7 @@ export type SeenOldPeer = {
 };
 
 /** Another etcd operator that has run in this Kubernetes cluster, and may still run. */
-export type SeenOldOperator = {
+export type ObservedOldOperator = {
   readonly namespace: string;
   /** Name of the Lease that it renews while it runs. */
   readonly lease: string;
@@ -346,7 +346,7 @@ export type RestoreSource =
       readonly never: boolean;
     };
 
-export type SeenRestore = {
+export type ObservedRestore = {
   readonly name: string;
   readonly uid: string;
   readonly createdAt: Instant;
@@ -358,7 +358,7 @@ export type SeenRestore = {
 };
 
 /** An EtcdDefrag that has not ended. */
-export type SeenDefrag = {
+export type ObservedDefrag = {
   readonly name: string;
   readonly uid: string;
   readonly resourceVersion: string;
@@ -369,7 +369,7 @@ export type SeenDefrag = {
 };
 
 /** A Pod or volume of a member that has lost labels. The runtime found it by its name. */
-export type SeenUnlabelled = {
+export type ObservedUnlabelled = {
   readonly kind: 'Pod' | 'volume';
   readonly name: string;
   readonly uid: string;
@@ -382,42 +382,42 @@ export type Observed = {
   readonly cluster: string;
   readonly now: Instant;
   readonly namespaceTerminating: Fact<boolean>;
-  readonly claim: Fact<SeenClaim>;
-  readonly quorum: SeenQuorum | undefined;
+  readonly etcdCluster: Fact<ObservedEtcdCluster>;
+  readonly quorum: ObservedQuorum | undefined;
   /** Sorted by ordinal. */
-  readonly members: readonly SeenMember[];
+  readonly members: readonly ObservedMember[];
   /** What was made before its member, without objects that are being deleted. */
   readonly early?: {
     /** Sorted by name. */
-    readonly volumes: readonly SeenEarlyVolume[];
-    readonly placeholders: readonly SeenPlaceholder[];
+    readonly volumes: readonly ObservedEarlyVolume[];
+    readonly placeholders: readonly ObservedPlaceholder[];
     /** Names of EtcdMembers whose early volume could not be made a moment ago. */
     readonly failed: readonly string[];
   };
   /** Sorted by kind and name. */
-  readonly foreign: readonly SeenForeign[];
+  readonly foreign: readonly ObservedForeign[];
   /** Absent if there are none. Read without any cache if a cluster is about to form: it must not miss the data of a deleted one. */
-  readonly retained?: Fact<readonly SeenRetained[]> | undefined;
+  readonly retained?: Fact<readonly ObservedRetained[]> | undefined;
   /** Absent if there are none. The runtime looks only if a recorded Pod or volume is missing. */
-  readonly unlabelled?: Fact<readonly SeenUnlabelled[]> | undefined;
+  readonly unlabelled?: Fact<readonly ObservedUnlabelled[]> | undefined;
   /** What the Service of the takeover leads to. Absent if the claim takes no cluster over, or has done so. */
-  readonly oldMembers?: Fact<readonly SeenOldMember[]> | undefined;
+  readonly oldMembers?: Fact<readonly ObservedOldMember[]> | undefined;
   /** Absent unless a takeover is about to begin. */
-  readonly oldOperators?: Fact<readonly SeenOldOperator[]> | undefined;
-  readonly oldPeers?: readonly SeenOldPeer[] | undefined;
+  readonly oldOperators?: Fact<readonly ObservedOldOperator[]> | undefined;
+  readonly oldPeers?: readonly ObservedOldPeer[] | undefined;
   /** The status of the EtcdSnapshot that is taken before a takeover. Absent if there is none. */
   readonly firstSnapshot?: EtcdSnapshotStatus | undefined;
-  readonly budget: SeenBudget | undefined;
+  readonly budget: ObservedBudget | undefined;
   /** A PodDisruptionBudget with this cluster's name belongs to something else. The runtime does not touch it. */
   readonly budgetTaken?: true | undefined;
   /** The TLS Secrets that the cluster names, in the order in which the runtime checks them. Absent without TLS. */
-  readonly certificates?: readonly SeenCertificate[] | undefined;
+  readonly certificates?: readonly ObservedCertificate[] | undefined;
   /** Absent if neither the claim nor etcd asks for passwords. */
-  readonly auth?: SeenAuth | undefined;
+  readonly auth?: ObservedAuth | undefined;
   /** etcd's member list, confirmed by a majority of the voters. Unknown without a quorum. */
   readonly membership: Fact<EtcdMembership>;
   /** The runtime looks only if etcd lists such a member and no change of another member is in flight. */
-  readonly strangers?: readonly SeenStranger[] | undefined;
+  readonly unknownMembers?: readonly ObservedUnknownMember[] | undefined;
   /** Stored snapshots, from complete EtcdSnapshots that name this cluster. Gathered only without a quorum. */
   readonly snapshots?: readonly KnownSnapshot[] | undefined;
   /** The prefixes under which schedules of this cluster store snapshots. Gathered only without a quorum. */
@@ -426,9 +426,9 @@ export type Observed = {
   readonly lastSeen?: { readonly clusterID: string; readonly revision: bigint; readonly at: Instant } | undefined;
   readonly patience?: Patience | undefined;
   /** The EtcdRestores that name this cluster. */
-  readonly restores?: readonly SeenRestore[] | undefined;
+  readonly restores?: readonly ObservedRestore[] | undefined;
   /** Absent if no EtcdDefrag of this cluster is left to carry out. */
-  readonly defrags?: readonly SeenDefrag[] | undefined;
+  readonly defrags?: readonly ObservedDefrag[] | undefined;
   /** The EtcdSnapshot that is being taken. The runtime looks only if there is an EtcdDefrag. */
   readonly snapshotting?: string | undefined;
   /** The image of this runtime. Pods that fill volumes run the agent in it. Absent if the runtime does not know its image. */

@@ -2,7 +2,7 @@
 import type { ConditionDetails } from '../../../api/conditions.ts';
 import { present } from '../../../api/present.ts';
 import type { Reason } from '../../../api/reasons.ts';
-import type { Situation, Slot } from './situation.ts';
+import type { ClusterState, Slot } from './state.ts';
 import type { ObjectName, Step } from './steps.ts';
 
 /**
@@ -20,7 +20,7 @@ export type Topic =
   | 'BlockedReplacement';
 
 /** A rule of the plan. The phase that lists the rule has checked that the situation is an `S`. */
-export type Rule<S extends Situation = Situation> = {
+export type Rule<S extends ClusterState = ClusterState> = {
   readonly about?: Topic;
   readonly answer: (s: S) => Step | undefined;
   /** Whether the rules below may go first after this rule's step has failed. Otherwise a refused clean-up would hold up repairs. */

@@ -12,7 +12,7 @@ import type { EtcdAlarm } from '../../ports/etcd.ts';
 import type { StoredSource } from '../store/known-snapshots.ts';
 import type { StoreLocation } from '../store/location.ts';
 import type { Instant } from './fact.ts';
-import type { SeenDefrag } from './observed.ts';
+import type { ObservedDefrag } from './observed.ts';
 import type { CertificateRole, Trust } from './trust.ts';
 
 export type ObjectName = { readonly name: string; readonly uid: string };
@@ -277,14 +277,14 @@ export type Step =
       readonly repair: { readonly member: string; readonly cause: Reason };
     }
   /** Writes how far an EtcdDefrag is. The API server refuses the write if the EtcdDefrag has changed since this pass read it. */
-  | { readonly do: 'RecordDefrag'; readonly defrag: SeenDefrag; readonly status: EtcdDefragStatus }
+  | { readonly do: 'RecordDefrag'; readonly defrag: ObservedDefrag; readonly status: EtcdDefragStatus }
   /**
    * Defragments the member that an EtcdDefrag records as being at work, and records the result there. After a crash, the size of
    * the file shows whether it was done. A repeat costs time and changes nothing.
    */
   | {
       readonly do: 'DefragmentAsked';
-      readonly defrag: SeenDefrag;
+      readonly defrag: ObservedDefrag;
       readonly target: string;
       readonly pod: ObjectName;
       /** Bytes that etcd has to copy. */

@@ -8,16 +8,16 @@ import {
   endingSoon,
   expiringFrom,
   namesNeeded,
-  type SeenCertificate,
-  type SeenLeaf,
-  type SeenSecret,
+  type ObservedCertificate,
+  type ObservedLeaf,
+  type ObservedSecret,
   trustBundle,
 } from './trust.ts';
 
 const DAY = 24 * 3_600_000;
 const NOW = Date.UTC(2030, 0, 1);
 
-const leaf: SeenLeaf = {
+const leaf: ObservedLeaf = {
   fingerprint: 'aa',
   subject: 'CN=leaf',
   issuer: 'CN=root',
@@ -28,12 +28,12 @@ const leaf: SeenLeaf = {
   keyMatches: true,
   trustedBy: 'cc',
 };
-const secret: SeenSecret = { type: 'kubernetes.io/tls', missing: [], unreadable: undefined, leaf, authorities: [] };
+const secret: ObservedSecret = { type: 'kubernetes.io/tls', missing: [], unreadable: undefined, leaf, authorities: [] };
 
 const certificate = (
-  of: Partial<SeenSecret> | 'absent' | 'unread',
+  of: Partial<ObservedSecret> | 'absent' | 'unread',
   role: CertificateRole = 'server',
-): SeenCertificate => ({
+): ObservedCertificate => ({
   role,
   secretName: 'mine',
   secret: of === 'absent' ? known(undefined) : of === 'unread' ? unknown('forbidden') : known({ ...secret, ...of }),
@@ -41,7 +41,7 @@ const certificate = (
 });
 const authorities = (count: number, name: string) =>
   Array.from({ length: count }, (_, n) => ({ fingerprint: `${name}${n}`, subject: name, notAfter: NOW, pem: '' }));
-const trusting = (count: number): SeenCertificate['inUse'] =>
+const trusting = (count: number): ObservedCertificate['inUse'] =>
   known({
     name: 'demo-server-in-use',
     version: '1',
@@ -49,11 +49,11 @@ const trusting = (count: number): SeenCertificate['inUse'] =>
     changedAt: undefined,
     secret: { ...secret, authorities: authorities(count, 'former') },
   });
-const problem = (seen: SeenCertificate) => certificateProblem(seen, 'demo', 'ns', NOW);
-const withLeaf = (change: Partial<SeenLeaf>): Partial<SeenSecret> => ({ leaf: { ...leaf, ...change } });
+const problem = (observed: ObservedCertificate) => certificateProblem(observed, 'demo', 'ns', NOW);
+const withLeaf = (change: Partial<ObservedLeaf>): Partial<ObservedSecret> => ({ leaf: { ...leaf, ...change } });
 
 describe('problems of a TLS Secret', () => {
-  const table: readonly [what: string, seen: SeenCertificate, reason: string | undefined, words?: RegExp][] = [
+  const table: readonly [what: string, seen: ObservedCertificate, reason: string | undefined, words?: RegExp][] = [
     ['nothing', certificate({}), undefined],
     ['nothing, if the user made it without a type', certificate({ type: 'Opaque' }), undefined],
     ['it cannot be read', certificate('unread'), 'SecretUnread', /forbidden/],
@@ -111,9 +111,9 @@ describe('problems of a TLS Secret', () => {
     ['a client is no server', certificate(withLeaf({ usages: ['serverAuth'] }), 'client'), 'UsageMissing'],
     ['an unrestricted one is for everything', certificate(withLeaf({ usages: undefined }), 'peer'), undefined],
   ];
-  for (const [what, seen, reason, words] of table) {
+  for (const [what, observed, reason, words] of table) {
     test(`${reason ?? 'no problem'}: ${what}`, () => {
-      const found = problem(seen);
+      const found = problem(observed);
       assert.equal(found?.reason, reason);
       if (words !== undefined) assert.match(found?.message ?? '', words);
     });

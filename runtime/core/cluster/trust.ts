@@ -18,7 +18,7 @@ export type CertificateRole =
   /** Applications to etcd, if cert-manager issues a certificate for them. */
   | 'consumer';
 
-export type SeenAuthority = {
+export type ObservedCA = {
   /** SHA-256 of the certificate, lower-case hex. */
   readonly fingerprint: string;
   readonly subject: string;
@@ -29,7 +29,7 @@ export type SeenAuthority = {
   readonly rejected?: string | undefined;
 };
 
-export type SeenLeaf = {
+export type ObservedLeaf = {
   /** SHA-256 of the certificate, lower-case hex. */
   readonly fingerprint: string;
   readonly subject: string;
@@ -51,7 +51,7 @@ export type SeenLeaf = {
 };
 
 /** What a TLS Secret contains, without the private key. */
-export type SeenSecret = {
+export type ObservedSecret = {
   readonly type: string;
   /** Those of `tls.crt`, `tls.key` and `ca.crt` that the Secret does not have. */
   readonly missing: readonly string[];
@@ -59,34 +59,34 @@ export type SeenSecret = {
   readonly unreadable: string | undefined;
   /** What is larger than the runtime reads, and what is allowed: `ca.crt: it has more than 200 certificates…`. */
   readonly tooLarge?: string | undefined;
-  readonly leaf: SeenLeaf | undefined;
-  readonly authorities: readonly SeenAuthority[];
+  readonly leaf: ObservedLeaf | undefined;
+  readonly authorities: readonly ObservedCA[];
   /** False if `tls.crt` or `tls.key` differs from the form that the runtime writes. etcd may be unable to read it then. */
   readonly isNormalized?: boolean | undefined;
 };
 
 /** The runtime's own copy of a TLS Secret: the certificate that members show, and in `ca.crt` the CAs that all must trust. */
-export type SeenInUse = {
+export type ObservedInUse = {
   readonly name: string;
   readonly version: string;
   /** False if a Secret of this name exists that the runtime did not make. */
   readonly ours: boolean;
   /** When the runtime last added a CA to it, or replaced its certificate by one of another CA. */
   readonly changedAt: Instant | undefined;
-  readonly secret: SeenSecret;
+  readonly secret: ObservedSecret;
 };
 
 /**
  * One TLS Secret that the cluster names, and the runtime's copy of it. `undefined` inside a fact means that there is no such
  * Secret.
  */
-export type SeenCertificate = {
+export type ObservedCertificate = {
   readonly role: CertificateRole;
   readonly secretName: string;
-  readonly secret: Fact<SeenSecret | undefined>;
+  readonly secret: Fact<ObservedSecret | undefined>;
   /** Resource version of `secret`. */
   readonly version?: string | undefined;
-  readonly inUse: Fact<SeenInUse | undefined>;
+  readonly inUse: Fact<ObservedInUse | undefined>;
 };
 
 export type CertificateProblem = {
@@ -148,7 +148,7 @@ const day = (at: Instant): string => new Date(at).toISOString().replace('.000Z',
 
 /** The first problem of a Secret, in the order in which a person would check it. Undefined if it has none. */
 export const certificateProblem = (
-  certificate: Pick<SeenCertificate, 'role' | 'secretName' | 'secret' | 'inUse'>,
+  certificate: Pick<ObservedCertificate, 'role' | 'secretName' | 'secret' | 'inUse'>,
   cluster: string,
   namespace: string,
   now: Instant,
@@ -202,7 +202,7 @@ export const certificateProblem = (
 
 /** The problem of the first Secret that has one. */
 export const firstProblem = (
-  certificates: readonly SeenCertificate[] | undefined,
+  certificates: readonly ObservedCertificate[] | undefined,
   cluster: string,
   namespace: string,
   now: Instant,
@@ -214,33 +214,33 @@ export const firstProblem = (
   return undefined;
 };
 
-const MOST_NOTICE_MS = 30 * 24 * 3_600_000;
+const MAX_NOTICE_MS = 30 * 24 * 3_600_000;
 
 /**
  * When the runtime begins to warn that a certificate expires: with a sixth of its life left, and at most thirty days before.
  * cert-manager renews a certificate with a third of its life left, so a warning means that the renewal failed.
  */
-export const expiringFrom = ({ notBefore, notAfter }: Pick<SeenLeaf, 'notBefore' | 'notAfter'>): Instant =>
-  notAfter - Math.min(MOST_NOTICE_MS, (notAfter - notBefore) / 6);
+export const expiringFrom = ({ notBefore, notAfter }: Pick<ObservedLeaf, 'notBefore' | 'notAfter'>): Instant =>
+  notAfter - Math.min(MAX_NOTICE_MS, (notAfter - notBefore) / 6);
 
 /** The runtime's copy of the Secret. Undefined if there is none, or if the runtime did not make the Secret of that name. */
-export const inUseOf = ({ inUse }: SeenCertificate): SeenSecret | undefined =>
+export const inUseOf = ({ inUse }: ObservedCertificate): ObservedSecret | undefined =>
   inUse.known && inUse.value?.ours === true ? inUse.value.secret : undefined;
 
 /** The CA that signed the certificate in this Secret. */
-export const anchorOf = ({ leaf, authorities }: SeenSecret): SeenAuthority | undefined =>
+export const anchorOf = ({ leaf, authorities }: ObservedSecret): ObservedCA | undefined =>
   authorities.find(({ fingerprint }) => fingerprint === leaf?.trustedBy);
 
 /**
  * The CAs that both sides need to check this certificate. Until the runtime has its copy, they are those in the claim's Secret.
  */
-export const authoritiesOf = (certificate: SeenCertificate): readonly SeenAuthority[] =>
+export const authoritiesOf = (certificate: ObservedCertificate): readonly ObservedCA[] =>
   (inUseOf(certificate) ?? (certificate.secret.known ? certificate.secret.value : undefined))?.authorities ?? [];
 
 type Ending = { readonly secretName: string; readonly notBefore: Instant; readonly notAfter: Instant };
 
 /** The certificate that expires first. */
-export const firstToEnd = (certificates: readonly SeenCertificate[] | undefined): Ending | undefined =>
+export const firstToEnd = (certificates: readonly ObservedCertificate[] | undefined): Ending | undefined =>
   (certificates ?? [])
     .flatMap((certificate) => {
       const { secretName, secret } = certificate;
@@ -251,7 +251,7 @@ export const firstToEnd = (certificates: readonly SeenCertificate[] | undefined)
 
 /** The warning about the certificate that expires first. Undefined while there is time to renew it. */
 export const endingSoon = (
-  certificates: readonly SeenCertificate[] | undefined,
+  certificates: readonly ObservedCertificate[] | undefined,
   now: Instant,
 ): { readonly reason: Reason; readonly message: string } | undefined => {
   const first = firstToEnd(certificates);
@@ -274,7 +274,7 @@ export type Trust = {
 };
 
 /** The CAs of several Secrets as one PEM text. Each occurs once, in the order of fingerprints, so equal sets give equal texts. */
-export const trustBundle = (authorities: readonly SeenAuthority[]): string =>
+export const trustBundle = (authorities: readonly ObservedCA[]): string =>
   [...new Map(authorities.map((authority) => [authority.fingerprint, authority])).values()]
     .toSorted((a, b) => (a.fingerprint < b.fingerprint ? -1 : 1))
     .map(({ pem }) => pem)
@@ -285,8 +285,8 @@ export const trustBundle = (authorities: readonly SeenAuthority[]): string =>
  * subject without a key identifier, OpenSSL tries only the first. After a change to a new CA with the old name, the runtime would
  * then take members with a certificate of the second for strangers.
  */
-export const withoutNamesakes = (authorities: readonly SeenAuthority[]): readonly (readonly SeenAuthority[])[] => {
-  const lists: SeenAuthority[][] = [];
+export const withoutNamesakes = (authorities: readonly ObservedCA[]): readonly (readonly ObservedCA[])[] => {
+  const lists: ObservedCA[][] = [];
   for (const authority of authorities) {
     const list = lists.find((one) => !one.some(({ subject }) => subject === authority.subject));
     if (list === undefined) lists.push([authority]);
@@ -297,7 +297,7 @@ export const withoutNamesakes = (authorities: readonly SeenAuthority[]): readonl
 
 /** The first certificate in use that has expired. Open connections outlive it, so members may still answer the runtime. */
 export const expiredInUse = (
-  certificates: readonly SeenCertificate[] | undefined,
+  certificates: readonly ObservedCertificate[] | undefined,
   now: Instant,
 ): CertificateProblem | undefined => {
   for (const certificate of certificates ?? []) {

@@ -9,7 +9,7 @@ const text = (instant: number): string => new Date(instant).toISOString();
 const nameAt = (instant: number): string => `weekly-${instant / 1_000}`;
 
 /** An hourly schedule whose time is now. The policy has existed for a day, and handled the time before. */
-const seen = (of: Partial<PolicyObserved> = {}, spec: Partial<PolicyObserved['spec']> = {}): PolicyObserved => ({
+const observed = (of: Partial<PolicyObserved> = {}, spec: Partial<PolicyObserved['spec']> = {}): PolicyObserved => ({
   now: NOW,
   name: 'weekly',
   generation: 1,
@@ -32,17 +32,17 @@ const begins = (of: PolicyObserved): boolean => planPolicy(of).step.do === 'Begi
 
 describe('an EtcdDefragPolicy', () => {
   it('makes one EtcdDefrag for each time, named after it', () => {
-    assert.deepEqual(planPolicy(seen()).step, { do: 'Begin', name: nameAt(NOW) });
-    const { step, status } = planPolicy(seen({ runs: [run(NOW, undefined)] }));
+    assert.deepEqual(planPolicy(observed()).step, { do: 'Begin', name: nameAt(NOW) });
+    const { step, status } = planPolicy(observed({ runs: [run(NOW, undefined)] }));
     assert.deepEqual(step, { do: 'Wait', recheckMs: HOUR });
     assert.equal(status?.lastScheduleTime, text(NOW));
     assert.deepEqual(status.active, [{ name: nameAt(NOW) }]);
-    assert.equal(begins(seen({ status: { lastScheduleTime: text(NOW) } })), false);
+    assert.equal(begins(observed({ status: { lastScheduleTime: text(NOW) } })), false);
   });
 
   it('does not make up for times before it existed, or that passed while it was suspended', () => {
-    assert.equal(begins(seen({ status: {}, createdAt: NOW + 1 })), false);
-    const { step, status } = planPolicy(seen({}, { suspend: true }));
+    assert.equal(begins(observed({ status: {}, createdAt: NOW + 1 })), false);
+    const { step, status } = planPolicy(observed({}, { suspend: true }));
     assert.equal(step.do, 'Wait');
     assert.equal(status?.lastScheduleTime, text(NOW));
     assert.equal(status.conditions?.[0]?.reason, 'ScheduleSuspended');
@@ -51,7 +51,10 @@ describe('an EtcdDefragPolicy', () => {
   it('begins late only until the deadline', () => {
     const late = (seconds: number, startingDeadlineSeconds?: number): boolean =>
       begins(
-        seen({ now: NOW + seconds * 1_000 }, startingDeadlineSeconds === undefined ? {} : { startingDeadlineSeconds }),
+        observed(
+          { now: NOW + seconds * 1_000 },
+          startingDeadlineSeconds === undefined ? {} : { startingDeadlineSeconds },
+        ),
       );
     assert.deepEqual(
       [late(3_000), late(60, 60), late(61, 60), late(5, 0), late(11, 0)],
@@ -61,22 +64,22 @@ describe('an EtcdDefragPolicy', () => {
 
   it('waits for the end of the last run, unless concurrencyPolicy is Allow', () => {
     const runs = [run(NOW - HOUR, 'Running')];
-    const { step, status } = planPolicy(seen({ runs }));
+    const { step, status } = planPolicy(observed({ runs }));
     assert.equal(step.do, 'Wait');
     assert.equal(status?.lastScheduleTime, text(NOW - HOUR), 'the time stays open');
-    assert.equal(begins(seen({ runs }, { concurrencyPolicy: 'Allow' })), true);
+    assert.equal(begins(observed({ runs }, { concurrencyPolicy: 'Allow' })), true);
   });
 
   it('deletes the oldest runs above historyLimit, after it has recorded their success', () => {
     const runs = [run(NOW - 3 * HOUR, 'Complete'), run(NOW - 2 * HOUR, 'Failed'), run(NOW - HOUR, 'Running')];
-    const first = planPolicy(seen({ runs }, { historyLimit: 1 }));
+    const first = planPolicy(observed({ runs }, { historyLimit: 1 }));
     assert.equal(first.status?.lastSuccessfulTime, text(NOW - 3 * HOUR + 1_000));
-    const { step } = planPolicy(seen({ runs, status: first.status }, { historyLimit: 1 }));
+    const { step } = planPolicy(observed({ runs, status: first.status }, { historyLimit: 1 }));
     assert.deepEqual(step.do === 'Forget' ? step.runs.map(({ name }) => name) : step, [nameAt(NOW - 3 * HOUR)]);
   });
 
   it('reports a schedule that the calendar does not understand', () => {
-    const { step, status } = planPolicy(seen({ times: { invalid: 'write five fields' } }));
+    const { step, status } = planPolicy(observed({ times: { invalid: 'write five fields' } }));
     assert.deepEqual(step, { do: 'Wait', recheckMs: undefined });
     assert.deepEqual(
       status?.conditions?.map(({ type, reason, message }) => `${type} ${reason} ${message}`),

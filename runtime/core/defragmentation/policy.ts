@@ -4,7 +4,7 @@ import { equalJson } from '../../../api/equal-json.ts';
 import type { EtcdDefragStatus } from '../../../api/generated/etcddefrag.gen.ts';
 import type { EtcdDefragPolicySpec, EtcdDefragPolicyStatus } from '../../../api/generated/etcddefragpolicy.gen.ts';
 import { present } from '../../../api/present.ts';
-import { conditions, type Said } from '../cluster/conditions.ts';
+import { type ConditionValue, conditions } from '../cluster/conditions.ts';
 import type { Instant } from '../cluster/fact.ts';
 import type { Times } from '../cluster/times.ts';
 import { isOver } from './waiting.ts';
@@ -37,9 +37,9 @@ export type PolicyStep =
 export type PolicyDecision = { readonly step: PolicyStep; readonly status: EtcdDefragPolicyStatus | undefined };
 
 /** The longest wait between two passes. Timers of Node.js end at 24 days, and a monthly schedule has to wait longer. */
-const LONGEST_REST_MS = 3_600_000;
+const MAX_REST_MS = 3_600_000;
 /** A pass never comes at the very moment of the schedule. */
-const LEAST_DEADLINE_SECONDS = 10;
+const MIN_DEADLINE_SECONDS = 10;
 
 /** The Go operator reads the time zone of a schedule from such a prefix. */
 export const zoneIn = (schedule: string): { readonly schedule: string; readonly timeZone: string | undefined } => {
@@ -49,15 +49,15 @@ export const zoneIn = (schedule: string): { readonly schedule: string; readonly 
 
 const time = (instant: Instant): string => new Date(instant).toISOString();
 
-const activityOf = ({ spec, times }: PolicyObserved): Said => {
+const activityOf = ({ spec, times }: PolicyObserved): ConditionValue => {
   if ('invalid' in times) return { status: 'False', reason: 'ScheduleInvalid', message: times.invalid };
   if (spec.suspend === true) return { status: 'False', reason: 'ScheduleSuspended', message: 'spec.suspend is true' };
   return { status: 'True', reason: 'Scheduled', message: spec.schedule };
 };
 
-const statusOf = (seen: PolicyObserved, handled: Instant | undefined): EtcdDefragPolicyStatus | undefined => {
-  const { now, generation, status, runs } = seen;
-  const activity = activityOf(seen);
+const statusOf = (observed: PolicyObserved, handled: Instant | undefined): EtcdDefragPolicyStatus | undefined => {
+  const { now, generation, status, runs } = observed;
+  const activity = activityOf(observed);
   const lastSuccessfulTime = [
     status.lastSuccessfulTime,
     ...runs.map(({ status: run }) => (run.phase === 'Complete' ? run.completedAt : undefined)),
@@ -94,24 +94,24 @@ const tooMany = ({ spec, runs }: PolicyObserved): readonly PolicyRun[] =>
         .toSorted((a, b) => b.createdAt - a.createdAt || (a.name < b.name ? 1 : -1))
         .slice(spec.historyLimit);
 
-export const planPolicy = (seen: PolicyObserved): PolicyDecision => {
-  const { now, name, spec, times, runs } = seen;
-  const gone = tooMany(seen);
+export const planPolicy = (observed: PolicyObserved): PolicyDecision => {
+  const { now, name, spec, times, runs } = observed;
+  const gone = tooMany(observed);
   if (gone.length > 0) {
     // Before an EtcdDefrag is deleted, the status has to record its success.
-    const status = statusOf(seen, undefined);
+    const status = statusOf(observed, undefined);
     if (status !== undefined) return { step: { do: 'Wait', recheckMs: 0 }, status };
     return { step: { do: 'Forget', runs: gone.map((run) => ({ name: run.name, uid: run.uid })) }, status: undefined };
   }
   const next = 'invalid' in times || times.next === undefined ? undefined : Math.max(100, times.next - now);
   const rest = (handled?: Instant): PolicyDecision => ({
-    step: { do: 'Wait', recheckMs: next === undefined ? undefined : Math.min(LONGEST_REST_MS, next) },
-    status: statusOf(seen, handled),
+    step: { do: 'Wait', recheckMs: next === undefined ? undefined : Math.min(MAX_REST_MS, next) },
+    status: statusOf(observed, handled),
   });
-  const due = openTime(seen);
+  const due = openTime(observed);
   if (due === undefined) return rest();
   const run = `${name}-${Math.floor(due / 1_000)}`;
-  const deadlineMs = Math.max(LEAST_DEADLINE_SECONDS, spec.startingDeadlineSeconds ?? Number.POSITIVE_INFINITY) * 1_000;
+  const deadlineMs = Math.max(MIN_DEADLINE_SECONDS, spec.startingDeadlineSeconds ?? Number.POSITIVE_INFINITY) * 1_000;
   // An earlier pass has made it, but could not record that. Or its time has passed without a run.
   if (spec.suspend === true || now - due > deadlineMs || runs.some((one) => one.name === run)) return rest(due);
   // The end of the last run starts the next pass.

@@ -3,9 +3,9 @@
 import { bytes } from '../../../api/bytes.ts';
 import type { EtcdDefragMember, EtcdDefragStatus } from '../../../api/generated/etcddefrag.gen.ts';
 import { present } from '../../../api/present.ts';
-import { conditions, type Said } from '../cluster/conditions.ts';
+import { type ConditionValue, conditions } from '../cluster/conditions.ts';
 import type { Instant } from '../cluster/fact.ts';
-import type { SeenDefrag } from '../cluster/observed.ts';
+import type { ObservedDefrag } from '../cluster/observed.ts';
 
 export type Phase = NonNullable<EtcdDefragStatus['phase']>;
 
@@ -19,10 +19,10 @@ export const isAtWork = ({ outcome, reason }: EtcdDefragMember): boolean =>
 
 /** The status with this phase and condition. All else stays as it was. */
 export const statusWith = (
-  { status, generation }: SeenDefrag,
+  { status, generation }: ObservedDefrag,
   now: Instant,
   phase: Phase,
-  ready: Said,
+  ready: ConditionValue,
 ): EtcdDefragStatus => ({
   ...status,
   phase,
@@ -38,7 +38,7 @@ const summary = (members: readonly EtcdDefragMember[]): string => {
   return `${done.length} of ${members.length} members were defragmented, which freed ${bytes(BigInt(freed))}${others}`;
 };
 
-const ready = (members: readonly EtcdDefragMember[]): Said => {
+const ready = (members: readonly EtcdDefragMember[]): ConditionValue => {
   const done = members.filter(({ outcome }) => outcome !== 'Pending').length;
   const at = members.find(isAtWork)?.name;
   return done === members.length
@@ -51,7 +51,11 @@ const ready = (members: readonly EtcdDefragMember[]): Said => {
 };
 
 /** The status while the run goes on, or at its end if no member is left. */
-export const progress = (defrag: SeenDefrag, now: Instant, members: readonly EtcdDefragMember[]): EtcdDefragStatus => {
+export const progress = (
+  defrag: ObservedDefrag,
+  now: Instant,
+  members: readonly EtcdDefragMember[],
+): EtcdDefragStatus => {
   const said = ready(members);
   const isOver = said.status === 'True';
   return {
@@ -89,7 +93,7 @@ export const defragmented = (
  * The status of a run that ends early. The member at work gets `reason`, and the runtime does not touch those after it: what has
  * failed at one member may fail at the next one, too.
  */
-export const failed = (defrag: SeenDefrag, now: Instant, reason: string, message: string): EtcdDefragStatus => ({
+export const failed = (defrag: ObservedDefrag, now: Instant, reason: string, message: string): EtcdDefragStatus => ({
   ...statusWith(defrag, now, 'Failed', { status: 'False', reason: 'DefragFailed', message }),
   completedAt: time(now),
   members: (defrag.status.members ?? []).map((member) =>

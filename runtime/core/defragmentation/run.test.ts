@@ -1,15 +1,15 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { observed } from '../../../test/scenarios/world.ts';
+import { parseObserved } from '../../../test/scenarios/notation.ts';
 import type { Observed } from '../cluster/observed.ts';
-import { classify, type Listed } from '../cluster/situation.ts';
+import { classify, type Listed } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
 import { restoring } from '../restore/restoring.fixture.ts';
 import { defragment } from './run.ts';
 
 // The stories of test/scenarios/defragmentation.txt show all other decisions.
 it('a defragmentation waits while a restore prepares data that will replace these databases', () => {
-  const seen = observed(
+  const observed = parseObserved(
     [
       'formed c1',
       'want 1',
@@ -19,9 +19,9 @@ it('a defragmentation waits while a restore prepares data that will replace thes
     ].join('\n'),
   );
   const stepFor = (of: Observed): Step | undefined => defragment.answer(classify(of) as Listed);
-  assert.equal(stepFor(seen)?.do, 'RecordDefrag');
-  const { quorum } = seen;
+  assert.equal(stepFor(observed)?.do, 'RecordDefrag');
+  const { quorum } = observed;
   assert.ok(quorum);
-  const during: Observed = { ...seen, quorum: { ...quorum, status: { ...quorum.status, restoring: restoring() } } };
+  const during: Observed = { ...observed, quorum: { ...quorum, status: { ...quorum.status, restoring: restoring() } } };
   assert.equal(stepFor(during), undefined);
 });

@@ -6,17 +6,17 @@
 import { bytes } from '../../../api/bytes.ts';
 import type { EtcdDefragMember } from '../../../api/generated/etcddefrag.gen.ts';
 import { alarmsIn } from '../cluster/alarms.ts';
-import type { SeenDefrag } from '../cluster/observed.ts';
+import type { ObservedDefrag } from '../cluster/observed.ts';
 import { named, type Rule } from '../cluster/rule.ts';
-import { isLeader, type Listed } from '../cluster/situation.ts';
+import { isLeader, type Listed } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
 import { type Measured, measured } from '../repair/space.ts';
 import { defragmented, isAtWork, progress, size, skipped } from './progress.ts';
+import { isWorthIt } from './threshold.ts';
 import { goesFirst } from './waiting.ts';
-import { isWorthIt } from './worth.ts';
 
 /** The EtcdDefrag that is carried out: the one that has begun, or else the oldest. */
-export const nextDefrag = (defrags: readonly SeenDefrag[]): SeenDefrag | undefined =>
+export const nextDefrag = (defrags: readonly ObservedDefrag[]): ObservedDefrag | undefined =>
   defrags.toSorted(
     (a, b) =>
       Number(b.status.phase === 'Running') - Number(a.status.phase === 'Running') ||
@@ -32,8 +32,8 @@ const beginning = (s: Listed, all: readonly Measured[]): readonly EtcdDefragMemb
   }));
 
 /** Skips the members that are not worth it, up to the next one to defragment. One write records all of this. */
-const choose = (s: Listed, defrag: SeenDefrag, all: readonly Measured[]): Step => {
-  const { now } = s.seen;
+const choose = (s: Listed, defrag: ObservedDefrag, all: readonly Measured[]): Step => {
+  const { now } = s.observed;
   const members = new Map((defrag.status.members ?? beginning(s, all)).map((one) => [one.name, one]));
   const isHere = (name: string): boolean => all.some(({ slot }) => slot.member.name === name);
   for (const member of members.values()) {
@@ -54,8 +54,13 @@ const choose = (s: Listed, defrag: SeenDefrag, all: readonly Measured[]): Step =
   return { do: 'RecordDefrag', defrag, status: progress(defrag, now, [...members.values()]) };
 };
 
-const work = (s: Listed, defrag: SeenDefrag, member: EtcdDefragMember, all: readonly Measured[]): Step | undefined => {
-  const { now } = s.seen;
+const work = (
+  s: Listed,
+  defrag: ObservedDefrag,
+  member: EtcdDefragMember,
+  all: readonly Measured[],
+): Step | undefined => {
+  const { now } = s.observed;
   const record = (changed: EtcdDefragMember): Step => ({
     do: 'RecordDefrag',
     defrag,
@@ -91,13 +96,13 @@ const work = (s: Listed, defrag: SeenDefrag, member: EtcdDefragMember, all: read
 };
 
 const hasToWait = (s: Listed): boolean =>
-  goesFirst(s.quorum.status, s.seen.snapshotting) !== undefined ||
+  goesFirst(s.quorum.status, s.observed.snapshotting) !== undefined ||
   // The data of the members differs, and the one that is wrong will be replaced.
   alarmsIn(s).some(({ alarm }) => alarm === 'CORRUPT');
 
 export const defragment: Rule<Listed> = {
   answer: (s) => {
-    const defrag = nextDefrag(s.seen.defrags ?? []);
+    const defrag = nextDefrag(s.observed.defrags ?? []);
     if (defrag === undefined || hasToWait(s)) return undefined;
     const all = measured(s);
     if (all === undefined) return undefined;

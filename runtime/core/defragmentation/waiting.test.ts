@@ -3,12 +3,12 @@ import { describe, it } from 'node:test';
 import type { EtcdDefragStatus } from '../../../api/generated/etcddefrag.gen.ts';
 import type { EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
 import { restoring } from '../restore/restoring.fixture.ts';
-import { type DefragSeen, dueAt, LONGEST_RUN_MS, waitingStatus } from './waiting.ts';
+import { type DefragSeen, dueAt, MAX_RUN_MS, waitingStatus } from './waiting.ts';
 
 const START = Date.UTC(2030, 0, 1);
 const startedAt = new Date(START).toISOString();
 
-const seen = (status: EtcdDefragStatus, of: Partial<DefragSeen> = {}): DefragSeen => ({
+const observed = (status: EtcdDefragStatus, of: Partial<DefragSeen> = {}): DefragSeen => ({
   now: START,
   defrag: { name: 'now', uid: 'd1', resourceVersion: '1', generation: 1, createdAt: START, rule: undefined, status },
   quorum: quorum(),
@@ -37,14 +37,14 @@ describe('an EtcdDefrag that waits', () => {
       [{}, /^Pending DefragWaiting: it begins when every member serves/],
     ];
     for (const [of, words] of cases) {
-      const status = waitingStatus(seen({}, of));
+      const status = waitingStatus(observed({}, of));
       assert.match(said(status), words);
-      assert.equal(waitingStatus(seen(status ?? {}, of)), undefined);
+      assert.equal(waitingStatus(observed(status ?? {}, of)), undefined);
     }
   });
 
   it('tells which other change of the cluster comes first', () => {
-    const during = (status: EtcdQuorumStatus): string => said(waitingStatus(seen({}, { quorum: quorum(status) })));
+    const during = (status: EtcdQuorumStatus): string => said(waitingStatus(observed({}, { quorum: quorum(status) })));
     const operation = { id: 'op', kind: 'AddMember', target: 'demo-3', step: 'begun', since: startedAt };
     assert.match(during({ operation }), /AddMember of demo-3 has to end first/);
     assert.match(during({ restoring: restoring() }), /EtcdRestore back has to end first/);
@@ -64,9 +64,9 @@ describe('an EtcdDefrag that has begun', () => {
 
   it('fails when it takes too long, so that later ones can begin', () => {
     const end = dueAt(running, undefined);
-    assert.equal(end, START + LONGEST_RUN_MS);
-    assert.equal(waitingStatus(seen(running, { now: START + LONGEST_RUN_MS - 1 })), undefined);
-    const status = waitingStatus(seen(running, { now: START + LONGEST_RUN_MS }));
+    assert.equal(end, START + MAX_RUN_MS);
+    assert.equal(waitingStatus(observed(running, { now: START + MAX_RUN_MS - 1 })), undefined);
+    const status = waitingStatus(observed(running, { now: START + MAX_RUN_MS }));
     assert.match(
       said(status),
       /^Failed DefragFailed: .* within 2 hours, since it waited for demo-2\. .*another EtcdDefrag$/,

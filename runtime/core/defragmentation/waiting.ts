@@ -3,18 +3,18 @@ import type { EtcdDefragStatus } from '../../../api/generated/etcddefrag.gen.ts'
 import type { EtcdQuorumSpec, EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import type { Instant } from '../cluster/fact.ts';
-import type { SeenDefrag } from '../cluster/observed.ts';
+import type { ObservedDefrag } from '../cluster/observed.ts';
 import { failed, isAtWork, statusWith } from './progress.ts';
 
 /**
  * Nine members with the longest defragmentation take 90 minutes. A run that waits for longer would keep all later ones of this
  * cluster waiting.
  */
-export const LONGEST_RUN_MS = 7_200_000;
+export const MAX_RUN_MS = 7_200_000;
 
 export type DefragSeen = {
   readonly now: Instant;
-  readonly defrag: SeenDefrag;
+  readonly defrag: ObservedDefrag;
   readonly quorum: { readonly spec: EtcdQuorumSpec; readonly status: EtcdQuorumStatus } | undefined;
   /** The EtcdDefrag of this cluster that the runtime carries out first, if it is another one. */
   readonly first: string | undefined;
@@ -62,24 +62,24 @@ const tooLong = ({ now, defrag }: DefragSeen): EtcdDefragStatus => {
     defrag,
     now,
     'DeadlineExceeded',
-    `the defragmentation did not end within ${LONGEST_RUN_MS / 3_600_000} hours, since ${where}. Look at the conditions of the EtcdCluster; when every member serves, make another EtcdDefrag`,
+    `the defragmentation did not end within ${MAX_RUN_MS / 3_600_000} hours, since ${where}. Look at the conditions of the EtcdCluster; when every member serves, make another EtcdDefrag`,
   );
 };
 
 /** The status to write, or undefined if the present one is right. While the run goes on, the rule of the cluster writes it. */
-export const waitingStatus = (seen: DefragSeen): EtcdDefragStatus | undefined => {
-  const { now, defrag } = seen;
+export const waitingStatus = (observed: DefragSeen): EtcdDefragStatus | undefined => {
+  const { now, defrag } = observed;
   const { status } = defrag;
   if (isOver(status)) return undefined;
-  if (status.phase === 'Running') return endsAt(status) > now ? undefined : tooLong(seen);
-  const { reason, message } = hindrance(seen);
+  if (status.phase === 'Running') return endsAt(status) > now ? undefined : tooLong(observed);
+  const { reason, message } = hindrance(observed);
   const old = status.conditions?.find(({ type }) => type === 'Ready');
   if (status.phase === 'Pending' && old?.reason === reason && old.message === message) return undefined;
   return statusWith(defrag, now, 'Pending', { status: 'False', reason, message });
 };
 
 const endsAt = ({ startedAt }: EtcdDefragStatus): Instant =>
-  (startedAt === undefined ? 0 : Date.parse(startedAt)) + LONGEST_RUN_MS;
+  (startedAt === undefined ? 0 : Date.parse(startedAt)) + MAX_RUN_MS;
 
 /** When the EtcdDefrag needs the next pass, if nothing changes: at the end of its longest time, or to be deleted. */
 export const dueAt = (status: EtcdDefragStatus, ttlSeconds: number | undefined): Instant | undefined => {

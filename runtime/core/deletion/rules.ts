@@ -3,9 +3,9 @@
 import { ageMs } from '../../../api/age.ts';
 import { LABELS } from '../../../api/names.ts';
 import type { RetainedMember } from '../../../api/retained-notes.ts';
-import type { SeenMember, SeenVolume } from '../cluster/observed.ts';
+import type { ObservedMember, ObservedVolume } from '../cluster/observed.ts';
 import { named, RETRY_MS, type Rule, wait } from '../cluster/rule.ts';
-import type { Situation, Slot } from '../cluster/situation.ts';
+import type { ClusterState, Slot } from '../cluster/state.ts';
 import type { ObjectName, Retention, Step } from '../cluster/steps.ts';
 import { allPods } from '../pods/member-predicates.ts';
 import { isAbandoned } from '../repair/lost-nodes.ts';
@@ -14,16 +14,16 @@ import { isAbandoned } from '../repair/lost-nodes.ts';
  * Pods and volumes of a member that are being deleted on an unavailable node. The finalizer does not wait for them. A volume
  * counts only if its Pod counts, because a Pod that still runs can write to it.
  */
-const abandoned = (s: Situation, { pods, volumes }: SeenMember): readonly ObjectName[] => {
+const abandoned = (s: ClusterState, { pods, volumes }: ObservedMember): readonly ObjectName[] => {
   const lost = pods.filter((pod) => isAbandoned(s, pod));
   return [...lost, ...volumes.filter(({ deleting, name }) => deleting && lost.some((pod) => pod.name === name))];
 };
 
-const isOver = (s: Situation, { member, lostVolumes, prepared }: Slot): boolean =>
+const isOver = (s: ClusterState, { member, lostVolumes, prepared }: Slot): boolean =>
   abandoned(s, member).length === member.pods.length + member.volumes.length &&
   lostVolumes.length + prepared.pods.length + prepared.volumes.length === 0;
 
-const released = (s: Situation, member: SeenMember): ObjectName & { readonly behind: readonly string[] } => ({
+const released = (s: ClusterState, member: ObservedMember): ObjectName & { readonly behind: readonly string[] } => ({
   ...named(member),
   behind: abandoned(s, member).map(({ uid }) => uid),
 });
@@ -41,30 +41,30 @@ const podsOf = ({ member, prepared }: Slot) => [...member.pods, ...prepared.pods
  *
  * During a recovery or a restore, the slot has a new volume without notes. The older one then has the only copy of the data.
  */
-const memberOn = (s: Situation, slot: Slot, volume: SeenVolume): RetainedMember | undefined => {
+const memberOn = (s: ClusterState, slot: Slot, volume: ObservedVolume): RetainedMember | undefined => {
   const { clusterID, memberID, uid } = volume;
   const { version, tls } = slot.member.spec;
   const isReplaced = slot.volume !== undefined && slot.volume.uid !== uid && slot.volume.clusterID === clusterID;
   return isReplaced || clusterID === undefined || memberID === undefined
     ? undefined
-    : { clusterID, memberID, version, peerTls: tls?.peer !== undefined, deletedAt: s.seen.now };
+    : { clusterID, memberID, version, peerTls: tls?.peer !== undefined, deletedAt: s.observed.now };
 };
 
 /** How the volume outlives the cluster. Undefined if it is deleted with it. */
-const retentionOf = (s: Situation, slot: Slot, volume: SeenVolume): Retention | undefined => {
+const retentionOf = (s: ClusterState, slot: Slot, volume: ObservedVolume): Retention | undefined => {
   const { retention, retainFor } = slot.member.spec.storage;
   const of = memberOn(s, slot, volume);
   if (retention === 'Retain') return { until: undefined, of };
   const stayMs = ageMs(retainFor) ?? 0;
-  const { namespaceTerminating } = s.seen;
+  const { namespaceTerminating } = s.observed;
   // Kubernetes deletes the volumes of such a namespace in any case.
   if (stayMs === 0 || (namespaceTerminating.known && namespaceTerminating.value)) return undefined;
   // A volume of a former cluster may hold the only copy of some data. Other volumes without a member have none.
-  return of !== undefined || slot.lostVolumes.includes(volume) ? { until: s.seen.now + stayMs, of } : undefined;
+  return of !== undefined || slot.lostVolumes.includes(volume) ? { until: s.observed.now + stayMs, of } : undefined;
 };
 
-const teardown = (s: Situation, slots: readonly Slot[], why: string): Step => {
-  const { budget } = s.seen;
+const teardown = (s: ClusterState, slots: readonly Slot[], why: string): Step => {
+  const { budget } = s.observed;
   const step = {
     pods: slots.flatMap((slot) =>
       podsOf(slot)
@@ -82,8 +82,8 @@ const teardown = (s: Situation, slots: readonly Slot[], why: string): Step => {
     release: slots.filter((slot) => slot.member.finalized && isOver(s, slot)).map(({ member }) => released(s, member)),
     // Pods of another operator have this cluster's label. Its budget has the same name as ours, and still protects those Pods.
     budget:
-      budget !== undefined && !budget.deleting && s.seen.foreign.length === 0
-        ? { name: s.seen.cluster, uid: budget.uid }
+      budget !== undefined && !budget.deleting && s.observed.foreign.length === 0
+        ? { name: s.observed.cluster, uid: budget.uid }
         : undefined,
   };
   const idle = step.pods.length + step.volumes.length + step.release.length === 0 && step.budget === undefined;
@@ -103,8 +103,8 @@ const teardown = (s: Situation, slots: readonly Slot[], why: string): Step => {
  * paused cluster has only its disruption budget. In a background or foreground deletion, all of them keep their owner reference
  * and are deleted with it.
  */
-const wasOrphaned = (s: Situation): boolean =>
-  [...allPods(s), ...(s.seen.budget === undefined ? [] : [s.seen.budget])].some(
+const wasOrphaned = (s: ClusterState): boolean =>
+  [...allPods(s), ...(s.observed.budget === undefined ? [] : [s.observed.budget])].some(
     ({ deleting, controllerUID }) => !deleting && controllerUID === undefined,
   );
 
@@ -123,16 +123,21 @@ const letGo = (slots: readonly Slot[]): Step => {
  */
 export const deleteCluster: Rule = {
   answer: (s) => {
-    const { namespaceTerminating, claim } = s.seen;
+    const { namespaceTerminating, etcdCluster } = s.observed;
     const marked = s.slots.filter(({ member }) => member.deleting);
     if (namespaceTerminating.known && namespaceTerminating.value) {
       const why = 'the namespace is being deleted';
       return marked.length > 0 ? teardown(s, marked, why) : wait('Deleting', `${why}; nothing is repaired`, RETRY_MS);
     }
-    if (claim.known && claim.value.exists && claim.value.deleting && marked.length === 0) {
+    if (etcdCluster.known && etcdCluster.value.exists && etcdCluster.value.deleting && marked.length === 0) {
       return wait('Deleting', 'the EtcdCluster is being deleted; nothing is repaired', RETRY_MS);
     }
-    if (claim.known && !claim.value.exists && s.quorum?.controllerUID !== undefined && marked.length === 0) {
+    if (
+      etcdCluster.known &&
+      !etcdCluster.value.exists &&
+      s.quorum?.controllerUID !== undefined &&
+      marked.length === 0
+    ) {
       return wait(
         'Deleting',
         'the EtcdCluster is gone and Kubernetes deletes its objects; nothing is repaired',
@@ -143,8 +148,8 @@ export const deleteCluster: Rule = {
     if (!namespaceTerminating.known) {
       return wait('Deleting', `the namespace cannot be read: ${namespaceTerminating.why}`, RETRY_MS);
     }
-    if (!claim.known) return wait('Deleting', `the EtcdCluster cannot be read: ${claim.why}`, RETRY_MS);
-    const now = claim.value;
+    if (!etcdCluster.known) return wait('Deleting', `the EtcdCluster cannot be read: ${etcdCluster.why}`, RETRY_MS);
+    const now = etcdCluster.value;
     // If other members stay, the cluster lives on. They belong to the present claim, or to none after an orphaning. A member that
     // is being deleted is then replaced by the rule replaceMember. Deleting its Pod here could cost the others their quorum.
     const owner = now.exists ? now.uid : undefined;
@@ -164,7 +169,9 @@ export const deleteCluster: Rule = {
     if (!now.exists || now.deleting) {
       return wasOrphaned(s) ? letGo(marked) : teardown(s, marked, 'the EtcdCluster was deleted');
     }
-    const old = marked.filter(({ member }) => member.firstClaim !== undefined && member.firstClaim !== now.uid);
+    const old = marked.filter(
+      ({ member }) => member.firstClusterUID !== undefined && member.firstClusterUID !== now.uid,
+    );
     if (old.length > 0 && wasOrphaned(s)) return letGo(old);
     return old.length > 0 ? teardown(s, old, 'they belong to an EtcdCluster of this name that was deleted') : undefined;
   },

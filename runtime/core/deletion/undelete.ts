@@ -7,24 +7,24 @@ import { LABELS } from '../../../api/names.ts';
 import type { RetainedMember } from '../../../api/retained-notes.ts';
 import { needsDowngrade, upgradeRefusal } from '../../../api/upgrade-path.ts';
 import { type Instant, known } from '../cluster/fact.ts';
-import type { SeenRetained } from '../cluster/observed.ts';
+import type { ObservedRetained } from '../cluster/observed.ts';
 import { named, RETRY_MS, type Rule, wait } from '../cluster/rule.ts';
-import type { Recorded, Situation } from '../cluster/situation.ts';
+import type { ClusterState, Recorded } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
 import { allPods, allVolumes } from '../pods/member-predicates.ts';
 
 /** The longest wait between two looks at volumes that wait for their end. A person may have changed that time. */
-const LONGEST_REST_MS = 3_600_000;
+const MAX_REST_MS = 3_600_000;
 
-type MemberVolume = SeenRetained & { readonly of: RetainedMember };
+type MemberVolume = ObservedRetained & { readonly of: RetainedMember };
 
-const isOfMember = (volume: SeenRetained): volume is MemberVolume => volume.of !== undefined && !volume.deleting;
+const isOfMember = (volume: ObservedRetained): volume is MemberVolume => volume.of !== undefined && !volume.deleting;
 
 /**
  * The volumes of the last cluster. Others may be from before a recovery or a restore, which had given that cluster up. The new one
  * went on with higher revisions. The time of the deletion does not tell them apart, since all volumes were kept at about that time.
  */
-const lastDeleted = (volumes: readonly SeenRetained[]): readonly MemberVolume[] => {
+const lastDeleted = (volumes: readonly ObservedRetained[]): readonly MemberVolume[] => {
   const members = volumes.filter(isOfMember);
   const last = members.toSorted(
     (a, b) =>
@@ -37,10 +37,10 @@ const lastDeleted = (volumes: readonly SeenRetained[]): readonly MemberVolume[] 
  * Volumes of the present cluster whose members have none. A person deleted the EtcdQuorum during the return, and the record of the
  * return with it. Without these volumes, the runtime would report that all data is lost.
  */
-const forgotten = ({ clusterID, slots, seen }: Situation): readonly MemberVolume[] =>
-  clusterID === undefined || seen.membership.known || seen.retained?.known !== true
+const forgotten = ({ clusterID, slots, observed }: ClusterState): readonly MemberVolume[] =>
+  clusterID === undefined || observed.membership.known || observed.retained?.known !== true
     ? []
-    : seen.retained.value
+    : observed.retained.value
         .filter(isOfMember)
         .filter(
           ({ of, member: name }) =>
@@ -66,11 +66,11 @@ const obstacle = (s: Recorded, { of }: MemberVolume): string | undefined => {
 
 const beginReturn = (s: Recorded, volumes: readonly MemberVolume[]): Step | undefined => {
   const [first] = volumes;
-  const { claim, cluster } = s.seen;
+  const { etcdCluster, cluster } = s.observed;
   if (first === undefined) return undefined;
-  if (!claim.known) return wait('Returning', `the EtcdCluster cannot be read: ${claim.why}`, RETRY_MS);
+  if (!etcdCluster.known) return wait('Returning', `the EtcdCluster cannot be read: ${etcdCluster.why}`, RETRY_MS);
   // The rules below handle a claim that is being deleted.
-  if (!claim.value.exists || claim.value.deleting) return undefined;
+  if (!etcdCluster.value.exists || etcdCluster.value.deleting) return undefined;
   if (s.clusterID === undefined && allPods(s).length + allVolumes(s).length > 0) {
     // The rule formCluster clears what an attempt has left that was given up.
     if (s.quorum.status.bootstrap?.abandoned !== undefined) return undefined;
@@ -89,7 +89,7 @@ const beginReturn = (s: Recorded, volumes: readonly MemberVolume[]): Step | unde
   return {
     do: 'BeginReturn',
     clusterID: first.of.clusterID,
-    clusterUID: claim.value.uid,
+    clusterUID: etcdCluster.value.uid,
     members: volumes.map(({ member }) => member).toSorted(),
     deletedAt: first.of.deletedAt,
   };
@@ -99,7 +99,7 @@ const beginReturn = (s: Recorded, volumes: readonly MemberVolume[]): Step | unde
  * Gives the volumes back to the cluster, all in one step and only once each has its EtcdMember. A member that started alone could
  * take the others for lost.
  */
-const takeBack = (s: Recorded, retained: readonly SeenRetained[]): Step => {
+const takeBack = (s: Recorded, retained: readonly ObservedRetained[]): Step => {
   const volumes = retained.filter(isOfMember).filter(({ of }) => of.clusterID === s.clusterID);
   if (volumes.length === 0 && s.slots.every(({ member }) => member.volumes.length === 0)) {
     return { do: 'ForgetRecord', why: 'a person has deleted the volumes on which the cluster was to continue' };
@@ -119,7 +119,7 @@ const takeBack = (s: Recorded, retained: readonly SeenRetained[]): Step => {
 export const bringBack: Rule<Recorded> = {
   answer: (s) => {
     const { bootstrap, returning } = s.quorum.status;
-    const { retained = known([]) } = s.seen;
+    const { retained = known([]) } = s.observed;
     if (returning === undefined) {
       const volumes = forgotten(s);
       if (volumes.length > 0) return beginReturn(s, volumes);
@@ -139,20 +139,20 @@ export const bringBack: Rule<Recorded> = {
 };
 
 /** Whether an EtcdCluster may continue on the volumes, or whether that is not known. */
-const mayReturn = (s: Situation): boolean => {
-  const { clusterID, quorum, seen } = s;
-  if (quorum === undefined) return !seen.claim.known || seen.claim.value.exists;
+const mayReturn = (s: ClusterState): boolean => {
+  const { clusterID, quorum, observed } = s;
+  if (quorum === undefined) return !observed.etcdCluster.known || observed.etcdCluster.value.exists;
   return clusterID === undefined || quorum.status.returning !== undefined || forgotten(s).length > 0;
 };
 
 const isOver =
   (now: Instant) =>
-  ({ until, deleting }: SeenRetained): boolean =>
+  ({ until, deleting }: ObservedRetained): boolean =>
     !deleting && until !== undefined && until <= now;
 
 export const deleteExpired: Rule = {
   answer: (s) => {
-    const { retained, now } = s.seen;
+    const { retained, now } = s.observed;
     if (retained?.known !== true || retained.value.length === 0 || mayReturn(s)) return undefined;
     const over = retained.value.filter(isOver(now));
     if (over.length > 0) return { do: 'DeleteExpired', volumes: over.map(named) };
@@ -161,7 +161,7 @@ export const deleteExpired: Rule = {
     return wait(
       'VolumesRetained',
       'the EtcdCluster was deleted, and its volumes stay for a while',
-      Math.max(RETRY_MS, Math.min(LONGEST_REST_MS, next - now)),
+      Math.max(RETRY_MS, Math.min(MAX_REST_MS, next - now)),
     );
   },
   canWait: ({ quorum }) => quorum !== undefined,

@@ -1,10 +1,10 @@
 /** What must hold before members use another certificate, or before etcd gets or requires a password. */
-import type { SeenPod } from '../cluster/observed.ts';
-import { isHealthyVoter, type Situation } from '../cluster/situation.ts';
+import type { ObservedPod } from '../cluster/observed.ts';
+import { type ClusterState, isHealthyVoter } from '../cluster/state.ts';
 import { allPods, forSteps, type Invariant } from './invariant.ts';
 
-const passwordLost = (s: Situation): string | undefined => {
-  const { password, kept, accepted } = s.seen.auth ?? {};
+const passwordLost = (s: ClusterState): string | undefined => {
+  const { password, kept, accepted } = s.observed.auth ?? {};
   if (password?.known !== true) return 'the Secret has no password';
   if (password.tooLong !== undefined) return 'etcd refuses to set so long a password';
   if (kept?.known !== true || kept.value === 'missing') return 'the password is written down nowhere';
@@ -15,11 +15,11 @@ export const passwordsKept: Invariant = {
   name: 'etcd gets a password only after the runtime has stored it, and requires one only if every member is healthy and uses TLS',
   broken: forSteps({
     RecordAuth: (s, step) => {
-      const { enabled } = s.seen.auth ?? {};
+      const { enabled } = s.observed.auth ?? {};
       return enabled?.known === true && enabled.value === step.enabled ? undefined : 'etcd does not report this state';
     },
     KeepPassword: (s, step) => {
-      const { accepted } = s.seen.auth ?? {};
+      const { accepted } = s.observed.auth ?? {};
       return step.as === 'next' || accepted === 'password'
         ? undefined
         : `the runtime has not logged in with the password in the Secret (login: ${accepted})`;
@@ -36,14 +36,14 @@ export const passwordsKept: Invariant = {
 };
 
 /** Pods whose etcd may connect to others. The CAs that they trust were fixed when they were made. */
-const connectingPods = (s: Situation): readonly SeenPod[] =>
+const connectingPods = (s: ClusterState): readonly ObservedPod[] =>
   allPods(s).filter(({ phase, seed }) => seed === undefined && (phase === 'Running' || phase === 'Pending'));
 
 export const shownToFriends: Invariant = {
   name: 'no member is shown a certificate that it does not trust, and a CA stays trusted while a member still shows a certificate of it',
   broken: forSteps({
     BringUp: (s, { places }) => {
-      const needed = (s.seen.certificates ?? []).flatMap(({ role, inUse }) =>
+      const needed = (s.observed.certificates ?? []).flatMap(({ role, inUse }) =>
         role === 'peer' && inUse.known ? (inUse.value?.secret.authorities ?? []) : [],
       );
       const place = places.find(
@@ -54,13 +54,13 @@ export const shownToFriends: Invariant = {
         : `${place.member.name} would not trust every certificate that its peers may show`;
     },
     UseCertificate: (s, { role, what, from, fingerprint, authorities }) => {
-      const seen = s.seen.certificates?.find((one) => one.role === role);
-      const offered = seen?.secret.known === true ? seen.secret.value : undefined;
-      const inUse = seen?.inUse.known === true ? seen.inUse.value?.secret : undefined;
+      const observed = s.observed.certificates?.find((one) => one.role === role);
+      const offered = observed?.secret.known === true ? observed.secret.value : undefined;
+      const inUse = observed?.inUse.known === true ? observed.inUse.value?.secret : undefined;
       // The step takes the certificate from the copy itself, so members show what they showed before.
       const isKept =
         inUse?.leaf?.fingerprint === fingerprint &&
-        (what === 'widen' || (seen?.inUse.known === true && seen.inUse.value?.name === from));
+        (what === 'widen' || (observed?.inUse.known === true && observed.inUse.value?.name === from));
       const shows = isKept ? inUse : [offered, inUse].find((one) => one?.leaf?.fingerprint === fingerprint);
       const anchor = shows?.authorities.find((one) => one.fingerprint === shows.leaf?.trustedBy);
       if (anchor === undefined) return `no known CA has signed the certificate ${fingerprint.slice(0, 16)}`;

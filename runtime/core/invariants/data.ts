@@ -1,6 +1,6 @@
 /** What must hold before clients reach the data of a member, or before etcd opens it with another version. */
 import { incarnationName } from '../../../api/names.ts';
-import { isHealthyVoter, type Situation, type Slot } from '../cluster/situation.ts';
+import { type ClusterState, isHealthyVoter, type Slot } from '../cluster/state.ts';
 import type { StepOf } from '../cluster/steps.ts';
 import { isLocked } from '../pods/member-config.ts';
 import { forSteps, type Invariant, UNLISTED } from './invariant.ts';
@@ -17,7 +17,7 @@ export const provenBeforeServing: Invariant = {
       const copy = s.slots
         .flatMap(({ member }) => member.volumes)
         .filter(({ name }) => places.some((place) => name === incarnationName(place.member.name, place.incarnation)))
-        .find(({ namespace }) => namespace !== undefined && namespace !== s.seen.namespace);
+        .find(({ namespace }) => namespace !== undefined && namespace !== s.observed.namespace);
       return copy === undefined ? undefined : `${copy.name} was copied from namespace ${copy.namespace}`;
     },
     StopWrongData: (s, step) => {
@@ -39,9 +39,9 @@ export const provenBeforeServing: Invariant = {
 };
 
 /** The slot of each voter that etcd lists. Undefined in place of a voter that has none. */
-const voterSlots = (s: Situation): readonly (Slot | undefined)[] =>
-  s.seen.membership.known
-    ? s.seen.membership.value.members
+const voterSlots = (s: ClusterState): readonly (Slot | undefined)[] =>
+  s.observed.membership.known
+    ? s.observed.membership.value.members
         .filter(({ isLearner }) => !isLearner)
         .map(({ id }) => s.occupied.find(({ memberID }) => memberID === id))
     : [];
@@ -63,8 +63,11 @@ const readiness = (alarm: string, slot: Slot | undefined): string | undefined =>
 };
 
 /** A member does not answer while it is defragmented, so the cluster needs all others, and another leader. */
-const othersNeeded = (s: Situation, { target, pod }: StepOf<'Defragment' | 'DefragmentAsked'>): string | undefined => {
-  if (!s.seen.membership.known) return UNLISTED;
+const othersNeeded = (
+  s: ClusterState,
+  { target, pod }: StepOf<'Defragment' | 'DefragmentAsked'>,
+): string | undefined => {
+  if (!s.observed.membership.known) return UNLISTED;
   const slots = voterSlots(s);
   const slot = slots.find((one) => one?.pod?.uid === pod.uid);
   if (slot === undefined) return `${target} is no voter`;
@@ -79,7 +82,7 @@ export const dataBeforeWrites: Invariant = {
     Defragment: othersNeeded,
     DefragmentAsked: othersNeeded,
     Disarm: (s, { alarms }) => {
-      if (!s.seen.membership.known) return UNLISTED;
+      if (!s.observed.membership.known) return UNLISTED;
       for (const { alarm } of alarms) {
         const answers = voterSlots(s).map((slot) => readiness(alarm, slot));
         if (answers.includes(undefined)) return `not every voter has shown that it can take writes (${alarm})`;

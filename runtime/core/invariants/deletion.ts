@@ -1,13 +1,13 @@
 /** What must hold before a volume is deleted, or the finalizer of an EtcdMember removed. */
 import { hasPeerURL } from '../../../api/names.ts';
-import type { Situation } from '../cluster/situation.ts';
+import type { ClusterState } from '../cluster/state.ts';
 import type { ObjectName } from '../cluster/steps.ts';
 import { allPods, forSteps, type Invariant, UNLISTED } from './invariant.ts';
 
 type Deleted = { readonly pods: readonly ObjectName[]; readonly volumes: readonly ObjectName[] };
 
 /** The member IDs that a Pod or volume is known to have had in this cluster. */
-const idsOf = (s: Situation, { uid, name }: ObjectName, clusterID: string): readonly (string | undefined)[] => {
+const idsOf = (s: ClusterState, { uid, name }: ObjectName, clusterID: string): readonly (string | undefined)[] => {
   const owner = s.slots.find(({ member }) =>
     [...member.pods, ...member.volumes].some((one) => one.uid === uid),
   )?.member;
@@ -19,16 +19,16 @@ const idsOf = (s: Situation, { uid, name }: ObjectName, clusterID: string): read
   ];
 };
 
-const stillListed = (s: Situation, { pods, volumes }: Deleted): string | undefined => {
-  if (!s.seen.membership.known) return UNLISTED;
-  const { members, clusterId } = s.seen.membership.value;
+const stillListed = (s: ClusterState, { pods, volumes }: Deleted): string | undefined => {
+  if (!s.observed.membership.known) return UNLISTED;
+  const { members, clusterId } = s.observed.membership.value;
   for (const thing of [...pods, ...volumes]) {
     const { name } = thing;
     const ids = idsOf(s, thing, clusterId);
     const entry = members.find(
       (member) =>
         member.name === name ||
-        hasPeerURL(member.peerURLs, s.seen.cluster, s.seen.namespace, name) ||
+        hasPeerURL(member.peerURLs, s.observed.cluster, s.observed.namespace, name) ||
         ids.includes(member.id),
     );
     if (entry !== undefined) return `etcd lists ${name} as ${entry.id}`;
@@ -37,7 +37,7 @@ const stillListed = (s: Situation, { pods, volumes }: Deleted): string | undefin
 };
 
 /** etcd learns the name of a member when it first starts. */
-const hasJoined = ({ seen: { membership } }: Situation, name: string): boolean =>
+const hasJoined = ({ observed: { membership } }: ClusterState, name: string): boolean =>
   membership.known && membership.value.members.some((member) => member.name === name);
 
 export const volumesKept: Invariant = {
@@ -51,14 +51,14 @@ export const volumesKept: Invariant = {
     EndOperation: (s, step) => (step.pods.length + step.volumes.length > 0 ? stillListed(s, step) : undefined),
     Teardown: (s, { pods, volumes }) => {
       const deleted = new Set([...pods, ...volumes].map(({ uid }) => uid));
-      const { namespaceTerminating, claim } = s.seen;
+      const { namespaceTerminating, etcdCluster } = s.observed;
       if (deleted.size === 0 || (namespaceTerminating.known && namespaceTerminating.value)) return undefined;
-      if (!claim.known) return 'the EtcdCluster cannot be read';
-      if (!claim.value.exists || claim.value.deleting) return undefined;
-      const { uid: present } = claim.value;
+      if (!etcdCluster.known) return 'the EtcdCluster cannot be read';
+      if (!etcdCluster.value.exists || etcdCluster.value.deleting) return undefined;
+      const { uid: present } = etcdCluster.value;
       const current = s.slots.find(
         ({ member }) =>
-          (member.firstClaim === present || member.firstClaim === undefined || !member.deleting) &&
+          (member.firstClusterUID === present || member.firstClusterUID === undefined || !member.deleting) &&
           [...member.pods, ...member.volumes].some(({ uid }) => deleted.has(uid)),
       );
       return current === undefined ? undefined : `${current.member.name} may belong to the present EtcdCluster`;

@@ -1,11 +1,11 @@
 /** What an invariant is, and what several of them ask. */
 import { incarnationName, seedOf } from '../../../api/names.ts';
-import type { SeenPod } from '../cluster/observed.ts';
-import type { Situation } from '../cluster/situation.ts';
+import type { ObservedPod } from '../cluster/observed.ts';
+import type { ClusterState } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
 
 /** Tells why a step would break the invariant. Undefined if it would not. */
-export type Broken<S extends Step = Step> = (s: Situation, step: S) => string | undefined;
+export type Broken<S extends Step = Step> = (s: ClusterState, step: S) => string | undefined;
 
 export type Invariant = { readonly name: string; readonly broken: Broken };
 
@@ -19,13 +19,13 @@ export const UNLISTED = 'the member list is not known';
 
 type Named = { readonly name: string };
 
-export const allPods = (s: Situation): readonly SeenPod[] => s.slots.flatMap(({ member }) => member.pods);
+export const allPods = (s: ClusterState): readonly ObservedPod[] => s.slots.flatMap(({ member }) => member.pods);
 
 export const stillExist = (things: readonly Named[]): string | undefined =>
   things.length === 0 ? undefined : `${things.map(({ name }) => name).join(', ')} still exist`;
 
 /** The Pod that clients could reach, if there was one. */
-export const servedBefore = (s: Situation): string | undefined => {
+export const servedBefore = (s: ClusterState): string | undefined => {
   const served = allPods(s).find(({ verifiedContainer }) => verifiedContainer !== undefined);
   return served === undefined ? undefined : `${served.name} has served clients`;
 };
@@ -46,7 +46,7 @@ export const isOf =
  * disturb what the runtime makes now.
  */
 export const waitsForNode =
-  (pods: readonly SeenPod[]) =>
+  (pods: readonly ObservedPod[]) =>
   (thing: Named & { readonly deleting: boolean }): boolean =>
     thing.deleting &&
     pods.some(

@@ -1,24 +1,24 @@
 /** What must hold before etcd's member list changes, or before a member stops. */
 import type { EtcdMember } from '../../ports/etcd.ts';
 import { isHealthy, isPaused } from '../cluster/old-members.ts';
-import { isHealthyVoter, majority, type Situation } from '../cluster/situation.ts';
+import { type ClusterState, isHealthyVoter, majority } from '../cluster/state.ts';
 import { forSteps, type Invariant, UNLISTED } from './invariant.ts';
 
-const listedIn = (s: Situation): readonly EtcdMember[] =>
-  s.seen.membership.known ? s.seen.membership.value.members : [];
+const listedIn = (s: ClusterState): readonly EtcdMember[] =>
+  s.observed.membership.known ? s.observed.membership.value.members : [];
 
-const voterIDs = (s: Situation): readonly string[] =>
+const voterIDs = (s: ClusterState): readonly string[] =>
   listedIn(s)
     .filter(({ isLearner }) => !isLearner)
     .map(({ id }) => id);
 
-const healthyAmong = (s: Situation, ids: readonly string[]): number => ids.filter((id) => isHealthy(s, id)).length;
+const healthyAmong = (s: ClusterState, ids: readonly string[]): number => ids.filter((id) => isHealthy(s, id)).length;
 
 export const quorumKept: Invariant = {
   name: 'no step removes or stops a healthy voter unless a majority of the resulting voters stays healthy',
   broken: forSteps({
     RemoveMember: (s, { memberID }) => {
-      if (!s.seen.membership.known) return UNLISTED;
+      if (!s.observed.membership.known) return UNLISTED;
       const voters = voterIDs(s);
       if (!voters.includes(memberID)) return undefined;
       const staying = voters.filter((id) => id !== memberID);
@@ -49,8 +49,8 @@ export const quorumKept: Invariant = {
   }),
 };
 
-const notRecorded = (s: Situation, { target }: { readonly target: string }): string | undefined => {
-  if (!s.seen.membership.known) return UNLISTED;
+const notRecorded = (s: ClusterState, { target }: { readonly target: string }): string | undefined => {
+  if (!s.observed.membership.known) return UNLISTED;
   return s.quorum?.status.operation?.target === target ? undefined : `no operation on ${target} is recorded`;
 };
 
@@ -86,7 +86,7 @@ export const orphansOnly: Invariant = {
       if (s.quorum?.status.operation?.kind !== 'RemoveOrphan') return undefined;
       const owner = s.slots.find(({ entry, memberID }) => memberID === id || (entry.known && entry.value?.id === id));
       if (owner !== undefined) return `${id} is ${owner.member.name}`;
-      const found = s.seen.strangers?.find((stranger) => stranger.id === id);
+      const found = s.observed.unknownMembers?.find((unknownMember) => unknownMember.id === id);
       if (found?.traces.known !== true) return `it is not known whether Kubernetes has objects of ${target}`;
       if (found.answers) return `${target} answers`;
       return found.traces.value.length === 0 ? undefined : `${found.traces.value.join(', ')} exists`;

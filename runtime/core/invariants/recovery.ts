@@ -1,8 +1,8 @@
 /** What must hold before a lost cluster is given up, and while a new one is made from its data or from a snapshot. */
 import type { EtcdQuorumRecovery } from '../../../api/generated/etcdquorum.gen.ts';
 import { incarnationName } from '../../../api/names.ts';
-import type { SeenVolume } from '../cluster/observed.ts';
-import type { Situation } from '../cluster/situation.ts';
+import type { ObservedVolume } from '../cluster/observed.ts';
+import type { ClusterState } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
 import { isSeedPod } from '../restore/seeding.ts';
 import type { StoredSource } from '../store/known-snapshots.ts';
@@ -24,10 +24,10 @@ const TAKING: readonly Step['do'][] = ['Retire', 'ClearAttempt', 'AbandonRecover
 const consentedSnapshot = (consent: EtcdQuorumRecovery | undefined, { name, uri }: StoredSource): boolean =>
   name === undefined ? consent?.source !== undefined && nameIn(consent.source) === uri : consent?.snapshot === name;
 
-const noConsent = (s: Situation, step: Extract<Step, { do: 'BeginRecovery' }>): string | undefined => {
+const noConsent = (s: ClusterState, step: Extract<Step, { do: 'BeginRecovery' }>): string | undefined => {
   const consent = s.quorum?.spec.recovery;
   const { stored, target, source } = step;
-  if (s.seen.membership.known) return 'there is a quorum';
+  if (s.observed.membership.known) return 'there is a quorum';
   const isChosen = stored === undefined ? consent?.survivor === target : consentedSnapshot(consent, stored);
   return consent?.acceptDataLoss === true && isChosen && consent.clusterID === s.clusterID
     ? undefined
@@ -35,7 +35,7 @@ const noConsent = (s: Situation, step: Extract<Step, { do: 'BeginRecovery' }>): 
 };
 
 /** The volumes that the step deletes or releases. */
-const takenVolumes = (s: Situation, step: Step): readonly SeenVolume[] => {
+const takenVolumes = (s: ClusterState, step: Step): readonly ObservedVolume[] => {
   if (!('volumes' in step) || !TAKING.includes(step.do)) return [];
   const taken = new Set(step.volumes.map(({ uid }) => uid));
   return s.slots
@@ -43,8 +43,8 @@ const takenVolumes = (s: Situation, step: Step): readonly SeenVolume[] => {
     .filter(({ uid }) => taken.has(uid));
 };
 
-const stillNeeded = (s: Situation, step: Step): string | undefined => {
-  if (!s.seen.membership.known || s.occupied.some(({ serving }) => !serving)) return 'not every member serves';
+const stillNeeded = (s: ClusterState, step: Step): string | undefined => {
+  if (!s.observed.membership.known || s.occupied.some(({ serving }) => !serving)) return 'not every member serves';
   if (s.occupied.length < (s.quorum?.spec.replicas ?? 0)) return 'the cluster does not have all its members yet';
   const own = takenVolumes(s, step).find(({ clusterID }) => clusterID === s.clusterID);
   return own === undefined ? undefined : `${own.name} belongs to the present cluster`;

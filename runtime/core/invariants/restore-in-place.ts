@@ -1,7 +1,7 @@
 /** What must hold before a restore replaces the data of a running cluster, and while it does. */
 import { incarnationName } from '../../../api/names.ts';
-import type { SeenPod, SeenVolume } from '../cluster/observed.ts';
-import type { Situation } from '../cluster/situation.ts';
+import type { ObservedPod, ObservedVolume } from '../cluster/observed.ts';
+import type { ClusterState } from '../cluster/state.ts';
 import type { ObjectName, Step } from '../cluster/steps.ts';
 import { isSeedPod } from '../restore/seeding.ts';
 import { type Broken, type Invariant, isOf, recordedName, WHILE_EXCHANGING, waitsForNode } from './invariant.ts';
@@ -9,18 +9,19 @@ import { type Broken, type Invariant, isOf, recordedName, WHILE_EXCHANGING, wait
 const OF_REPLACING: readonly Step['do'][] = ['StopReplaced', 'NoteReached', 'StartRestored', 'CompleteRestoreInPlace'];
 
 // The slots of a situation leave out what a restore prepares, so these read the members as they were observed.
-const podsIn = ({ seen }: Situation): readonly SeenPod[] => seen.members.flatMap(({ pods }) => pods);
-const volumesIn = ({ seen }: Situation): readonly SeenVolume[] => seen.members.flatMap(({ volumes }) => volumes);
-const found = (s: Situation, volumes: readonly ObjectName[]): readonly SeenVolume[] =>
+const podsIn = ({ observed }: ClusterState): readonly ObservedPod[] => observed.members.flatMap(({ pods }) => pods);
+const volumesIn = ({ observed }: ClusterState): readonly ObservedVolume[] =>
+  observed.members.flatMap(({ volumes }) => volumes);
+const found = (s: ClusterState, volumes: readonly ObjectName[]): readonly ObservedVolume[] =>
   volumesIn(s).filter((volume) => volumes.some(({ uid }) => uid === volume.uid));
 
-const isRestored = (s: Situation): ReturnType<typeof isOf> => isOf(recordedName(s.quorum?.status.restoring));
+const isRestored = (s: ClusterState): ReturnType<typeof isOf> => isOf(recordedName(s.quorum?.status.restoring));
 
-const hasConsent = (s: Situation, restore: string | undefined): boolean =>
-  s.seen.restores?.some((one) => one.uid === restore && !one.deleting && one.clusterID === s.clusterID) === true;
-const noConsent = (s: Situation): string => `no EtcdRestore has consent to replace the data of ${s.clusterID}`;
+const hasConsent = (s: ClusterState, restore: string | undefined): boolean =>
+  s.observed.restores?.some((one) => one.uid === restore && !one.deleting && one.clusterID === s.clusterID) === true;
+const noConsent = (s: ClusterState): string => `no EtcdRestore has consent to replace the data of ${s.clusterID}`;
 
-const notReadyToCutOver = (s: Situation): string | undefined => {
+const notReadyToCutOver = (s: ClusterState): string | undefined => {
   const { restoring, operation } = s.quorum?.status ?? {};
   const unreachable = podsIn(s).find(
     ({ name, deleting, host }) => host !== undefined && host.is !== 'ready' && !(deleting && isSeedPod({ name })),
@@ -33,7 +34,7 @@ const notReadyToCutOver = (s: Situation): string | undefined => {
   return isThere ? undefined : 'there is no restored data';
 };
 
-const notGivenUp = (s: Situation, step: Extract<Step, { do: 'GiveUpRestore' }>): string | undefined => {
+const notGivenUp = (s: ClusterState, step: Extract<Step, { do: 'GiveUpRestore' }>): string | undefined => {
   const isOwn = isRestored(s);
   const kept = found(s, step.volumes).find((volume) => !isOwn(volume));
   if (kept !== undefined) return `${kept.name} was not made by this restore`;
@@ -43,7 +44,7 @@ const notGivenUp = (s: Situation, step: Extract<Step, { do: 'GiveUpRestore' }>):
 };
 
 const notComplete = (
-  s: Situation,
+  s: ClusterState,
   { clusterID, revision }: Extract<Step, { do: 'CompleteRestoreInPlace' }>,
 ): string | undefined => {
   if (clusterID === s.clusterID) return `it would go on as ${s.clusterID}`;
@@ -100,7 +101,7 @@ export const replacedWithConsent: Invariant = {
         return notGivenUp(s, step);
       case 'RetireLost': {
         const replaced = found(s, step.volumes).map(({ clusterID }) => clusterID);
-        const wanted = s.seen.restores?.find((one) => one.phase !== 'Failed' && replaced.includes(one.clusterID));
+        const wanted = s.observed.restores?.find((one) => one.phase !== 'Failed' && replaced.includes(one.clusterID));
         return wanted === undefined ? undefined : `EtcdRestore ${wanted.name} still refers to what it replaced`;
       }
       case 'Retire':

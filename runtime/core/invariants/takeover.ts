@@ -1,9 +1,9 @@
 /** What must hold before a cluster that ran before is changed. */
 import { mayOldMembersRun } from '../cluster/old-members.ts';
-import type { Situation } from '../cluster/situation.ts';
+import type { ClusterState } from '../cluster/state.ts';
 import { allPods, forSteps, type Invariant, stillExist } from './invariant.ts';
 
-const consentTo = ({ quorum }: Situation): string | undefined => quorum?.spec.takeover?.clusterID;
+const consentTo = ({ quorum }: ClusterState): string | undefined => quorum?.spec.takeover?.clusterID;
 
 export const takenOverWithConsent: Invariant = {
   name: 'the runtime joins the cluster that a person has named, and its old members leave only while the new ones serve',

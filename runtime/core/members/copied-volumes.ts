@@ -2,12 +2,12 @@
  * Recognises volumes that a backup tool has restored into another namespace. Their data still lists the peers of the original
  * cluster, so a member started on one would connect to those peers under the ID of a member that is running there.
  */
-import type { Situation, Slot } from '../cluster/situation.ts';
+import type { ClusterState, Slot } from '../cluster/state.ts';
 import { isProvenStart } from '../pods/member-predicates.ts';
 
 /** The namespace of the original. Undefined if the volume is no copy; a changed annotation does not stop a member that serves. */
-export const copiedFrom = ({ seen }: Situation, { volume, pod }: Slot): string | undefined =>
-  volume?.namespace === seen.namespace || (pod !== undefined && isProvenStart(pod)) ? undefined : volume?.namespace;
+export const copiedFrom = ({ observed }: ClusterState, { volume, pod }: Slot): string | undefined =>
+  volume?.namespace === observed.namespace || (pod !== undefined && isProvenStart(pod)) ? undefined : volume?.namespace;
 
 export const copyWarning = (namespace: string): string =>
   `copied from namespace ${namespace}, and a member on a copy would disrupt the original cluster`;

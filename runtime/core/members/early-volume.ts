@@ -3,10 +3,10 @@
  * until its member is added. Without it, the member gets a volume in the usual way. See docs/design/architecture.md.
  */
 import { incarnationName } from '../../../api/names.ts';
-import type { SeenEarlyVolume } from '../cluster/observed.ts';
+import type { ObservedEarlyVolume } from '../cluster/observed.ts';
 import { wantedSize } from '../cluster/old-members.ts';
 import { named, type Rule } from '../cluster/rule.ts';
-import type { Situation, Slot } from '../cluster/situation.ts';
+import type { ClusterState, Slot } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
 import { volumeRecord } from '../pods/member-pod.ts';
 import { freeSlot } from '../pods/member-predicates.ts';
@@ -18,41 +18,41 @@ const UNSCHEDULABLE_MS = 30_000;
  * A recovery or a restore may need the volume's place in a quota. And after the last finalizer of a deleted cluster is gone,
  * the runtime might never look at that cluster again.
  */
-const mayHaveEarlyVolume = ({ quorum, slots }: Situation): boolean =>
+const mayHaveEarlyVolume = ({ quorum, slots }: ClusterState): boolean =>
   quorum !== undefined &&
   (quorum.status.operation?.kind ?? 'AddMember') === 'AddMember' &&
   quorum.status.restoring === undefined &&
   !slots.some(({ member }) => member.deleting);
 
-const nextSlot = (s: Situation): Slot | undefined =>
+const nextSlot = (s: ClusterState): Slot | undefined =>
   mayHaveEarlyVolume(s) && s.occupied.length < wantedSize(s) ? freeSlot(s) : undefined;
 
 /** The early volume on which the next member can start. */
-export const nextVolume = (s: Situation): SeenEarlyVolume | undefined => {
+export const nextVolume = (s: ClusterState): ObservedEarlyVolume | undefined => {
   const next = nextSlot(s)?.member;
   if (next === undefined) return undefined;
-  return s.seen.early?.volumes.find(
+  return s.observed.early?.volumes.find(
     ({ name, incarnation, madeWith }) =>
       name === incarnationName(next.name, incarnation) && madeWith === volumeRecord(next.spec),
   );
 };
 
 /** Waits until the learner has a node. Otherwise the scheduler might choose the same node for both members. */
-export const makeVolumeEarly = (s: Situation, learner: Slot | undefined): Step | undefined => {
+export const makeVolumeEarly = (s: ClusterState, learner: Slot | undefined): Step | undefined => {
   const next = nextSlot(s);
   if (learner?.pod?.node === undefined || next === undefined || next.memory) return undefined;
   const member = next.member.name;
-  const wasTried = nextVolume(s) !== undefined || s.seen.early?.failed.includes(member) === true;
+  const wasTried = nextVolume(s) !== undefined || s.observed.early?.failed.includes(member) === true;
   return wasTried ? undefined : { do: 'MakeVolumeEarly', member };
 };
 
 /** Deletes early volumes that no member will use, and placeholders that no volume waits for. */
 export const deleteUnusedEarly: Rule = {
   answer: (s) => {
-    const { early } = s.seen;
+    const { early } = s.observed;
     if (early === undefined || early.volumes.length + early.placeholders.length === 0) return undefined;
     const next = nextVolume(s);
-    const isBeingAdded = (volume: SeenEarlyVolume): boolean =>
+    const isBeingAdded = (volume: ObservedEarlyVolume): boolean =>
       mayHaveEarlyVolume(s) && s.occupied.some(({ incarnation }) => incarnation === volume.incarnation);
     const volumes = early.volumes.filter((volume) => volume !== next && !isBeingAdded(volume));
     // A placeholder must be gone before its member starts, or it could take that member's room on the node.
@@ -66,8 +66,8 @@ export const deleteUnusedEarly: Rule = {
 };
 
 /** Whether a learner cannot get to its early volume. Other Pods may have filled that node since the scheduler chose it. */
-export const cannotReachEarlyVolume = (s: Situation, { pod, volume }: Slot): boolean =>
+export const cannotReachEarlyVolume = (s: ClusterState, { pod, volume }: Slot): boolean =>
   volume?.madeEarly === true &&
   volume.phase === 'Bound' &&
   pod?.unschedulable !== undefined &&
-  s.seen.now - pod.createdAt >= UNSCHEDULABLE_MS;
+  s.observed.now - pod.createdAt >= UNSCHEDULABLE_MS;

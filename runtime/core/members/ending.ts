@@ -5,7 +5,7 @@
 
 import type { EtcdMemberStatus } from '../../../api/generated/etcdmember.gen.ts';
 import { present } from '../../../api/present.ts';
-import type { Observed, SeenMember } from '../cluster/observed.ts';
+import type { Observed, ObservedMember } from '../cluster/observed.ts';
 import type { StepOf } from '../cluster/steps.ts';
 
 export type EndOperation = StepOf<'EndOperation'>;
@@ -25,7 +25,7 @@ export const isEmptied = ({ outcome }: EndOperation): boolean => outcome === 're
 
 /** The status of an empty slot. It has no incarnation, so that the next member does not take over the record of the old one. */
 export const emptiedStatus = (
-  { status, generation }: Pick<SeenMember, 'status' | 'generation'>,
+  { status, generation }: Pick<ObservedMember, 'status' | 'generation'>,
   outcome: EndOperation['outcome'],
   now: number,
 ): EtcdMemberStatus => {
@@ -58,21 +58,21 @@ export const emptiedStatus = (
 };
 
 /** What the next pass will observe once this step is done. */
-export const afterEnd = (seen: Observed, step: EndOperation): Observed => {
-  const { quorum } = seen;
-  if (quorum === undefined) return seen;
+export const afterEnd = (observed: Observed, step: EndOperation): Observed => {
+  const { quorum } = observed;
+  if (quorum === undefined) return observed;
   const { operation: _ended, ...status } = quorum.status;
   const gone = new Set([...step.pods, ...step.volumes].map(({ uid }) => uid));
   const going = <T extends { readonly uid: string; readonly deleting: boolean }>(thing: T): T =>
     gone.has(thing.uid) ? { ...thing, deleting: true } : thing;
   return {
-    ...seen,
+    ...observed,
     quorum: { ...quorum, status },
-    members: seen.members.map((member) =>
+    members: observed.members.map((member) =>
       member.name === step.target && isEmptied(step)
         ? {
             ...member,
-            status: emptiedStatus(member, step.outcome, seen.now),
+            status: emptiedStatus(member, step.outcome, observed.now),
             pods: member.pods.map(going),
             volumes: member.volumes.map(going),
           }

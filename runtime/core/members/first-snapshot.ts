@@ -1,18 +1,18 @@
 /** Stores a snapshot of a cluster that is taken over, before the first new member joins it. */
-import { addressURL, LONGEST_SNAPSHOT_NAME, nameEnding, PORTS } from '../../../api/names.ts';
-import type { SeenQuorum } from '../cluster/observed.ts';
+import { addressURL, MAX_SNAPSHOT_NAME_LENGTH, nameEnding, PORTS } from '../../../api/names.ts';
+import type { ObservedQuorum } from '../cluster/observed.ts';
 import { hasOldMembers, healthyOldMember, oldMembersIn } from '../cluster/old-members.ts';
 import { RETRY_MS, wait } from '../cluster/rule.ts';
-import type { Recorded } from '../cluster/situation.ts';
+import type { Recorded } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
 
 /** With the UID, the snapshot of an earlier EtcdCluster of this name does not count. */
-export const firstSnapshotName = (cluster: string, { uid }: SeenQuorum): string =>
-  nameEnding(cluster, `-takeover-${uid.slice(0, 8)}`, LONGEST_SNAPSHOT_NAME);
+export const firstSnapshotName = (cluster: string, { uid }: ObservedQuorum): string =>
+  nameEnding(cluster, `-takeover-${uid.slice(0, 8)}`, MAX_SNAPSHOT_NAME_LENGTH);
 
 export const untilSnapshotIsStored = (s: Recorded): Step | undefined => {
   if (s.quorum.spec.takeover?.snapshotFirst !== true || !hasOldMembers(s) || s.occupied.length > 0) return undefined;
-  const { cluster, firstSnapshot } = s.seen;
+  const { cluster, firstSnapshot } = s.observed;
   const name = firstSnapshotName(cluster, s.quorum);
   if (firstSnapshot === undefined) {
     const sources = oldMembersIn(s)

@@ -5,7 +5,7 @@
 
 import { incarnationName } from '../../../api/names.ts';
 import { named, type Rule, wait } from '../cluster/rule.ts';
-import type { Formed, Situation, Slot } from '../cluster/situation.ts';
+import type { Bootstrapped, ClusterState, Slot } from '../cluster/state.ts';
 import type { ObjectName, Step } from '../cluster/steps.ts';
 import { optionProblems } from '../pods/etcd-config.ts';
 import { blackoutConfig, isLocked, nextConfig, relocked } from '../pods/member-config.ts';
@@ -39,7 +39,7 @@ export const closeToClients: Rule = {
  * Stops a Pod that a backup tool has restored together with its volume. It waits until etcd has started there, because the tool may
  * fill the volume from an init container of that Pod.
  */
-const stopCopy = (s: Situation): Step | undefined => {
+const stopCopy = (s: ClusterState): Step | undefined => {
   for (const slot of s.occupied) {
     const { member, pod } = slot;
     const origin = copiedFrom(s, slot);
@@ -50,7 +50,7 @@ const stopCopy = (s: Situation): Step | undefined => {
   return undefined;
 };
 
-export const stopWrongData: Rule<Formed> = {
+export const stopWrongData: Rule<Bootstrapped> = {
   answer: (s) => {
     const copy = stopCopy(s);
     if (copy !== undefined) return copy;
@@ -83,36 +83,42 @@ export const stopWrongData: Rule<Formed> = {
 
 export const adoptRecords: Rule = {
   answer: (s) => {
-    const { quorum, seen } = s;
+    const { quorum, observed } = s;
     if (quorum === undefined) return wait('Creating', 'the EtcdQuorum is missing; Crossplane makes it again');
-    const claim = seen.claim.known && seen.claim.value.exists ? seen.claim.value : undefined;
+    const etcdCluster =
+      observed.etcdCluster.known && observed.etcdCluster.value.exists ? observed.etcdCluster.value : undefined;
     const isOfAnotherClaim =
-      claim !== undefined && quorum.status.clusterUID !== undefined && quorum.status.clusterUID !== claim.uid;
+      etcdCluster !== undefined &&
+      quorum.status.clusterUID !== undefined &&
+      quorum.status.clusterUID !== etcdCluster.uid;
     const nothingLeft =
       allPods(s).length === 0 &&
       allVolumes(s).length === 0 &&
-      seen.members.every(({ status }) => status.clusterID === undefined);
+      observed.members.every(({ status }) => status.clusterID === undefined);
     if (isOfAnotherClaim && nothingLeft) {
       // This may be the only record of the cluster to which other Pods with this label belong, so keep it. Do not adopt it for
       // the present claim either: the runtime would then never clear it.
-      if (seen.foreign.length > 0) return undefined;
+      if (observed.foreign.length > 0) return undefined;
       return {
         do: 'ForgetRecord',
         why: `it belongs to a deleted EtcdCluster of this name (UID ${quorum.status.clusterUID}), of which nothing else is left`,
       };
     }
-    if (claim !== undefined && !claim.deleting && quorum.controllerUID === claim.uid) {
+    if (etcdCluster !== undefined && !etcdCluster.deleting && quorum.controllerUID === etcdCluster.uid) {
       const stale =
         isOfAnotherClaim ||
-        seen.members.some(
-          ({ firstClaim, deleting }) => !deleting && firstClaim !== undefined && firstClaim !== claim.uid,
+        observed.members.some(
+          ({ firstClusterUID, deleting }) =>
+            !deleting && firstClusterUID !== undefined && firstClusterUID !== etcdCluster.uid,
         ) ||
-        allPods(s).some(({ controllerUID, deleting }) => !deleting && controllerUID !== claim.uid) ||
-        (seen.budget !== undefined && !seen.budget.deleting && seen.budget.controllerUID !== claim.uid) ||
+        allPods(s).some(({ controllerUID, deleting }) => !deleting && controllerUID !== etcdCluster.uid) ||
+        (observed.budget !== undefined &&
+          !observed.budget.deleting &&
+          observed.budget.controllerUID !== etcdCluster.uid) ||
         // Crossplane has made an EtcdMember again whose Pod or volume had stayed. It needs its finalizer.
         (s.clusterID !== undefined &&
           s.occupied.some((slot) => !slot.member.deleting && !slot.member.finalized && isStanding(slot)));
-      if (stale) return { do: 'Adopt', clusterUID: claim.uid };
+      if (stale) return { do: 'Adopt', clusterUID: etcdCluster.uid };
     }
     if (s.clusterID !== undefined && quorum.status.clusterID !== s.clusterID)
       return { do: 'RecordClusterID', clusterID: s.clusterID, recorded: true };
@@ -121,7 +127,7 @@ export const adoptRecords: Rule = {
 };
 
 /** The Pod with the configuration that its next start should read. Undefined if the Pod has it already. */
-export const locked = (s: Situation, slot: Slot): (ObjectName & { readonly config: string }) | undefined => {
+export const locked = (s: ClusterState, slot: Slot): (ObjectName & { readonly config: string }) | undefined => {
   const { pod, incarnation, member, entry } = slot;
   if (pod === undefined || pod.deleting || incarnation === undefined) return undefined;
   // After a blackout, a Pod gets a special configuration for one start. Do not replace it before etcd has read it.
@@ -140,7 +146,7 @@ export const locked = (s: Situation, slot: Slot): (ObjectName & { readonly confi
  * Replaces the configuration of the first start. A member that has started gets a locked one. A member that has not started yet
  * gets the present member list.
  */
-export const lockConfig: Rule<Formed> = {
+export const lockConfig: Rule<Bootstrapped> = {
   answer: (s) => {
     const { operation } = s.quorum.status;
     const target = operation?.kind === 'AddMember' ? operation.target : undefined;
@@ -156,7 +162,7 @@ export const lockConfig: Rule<Formed> = {
   },
 };
 
-export const openToClients: Rule<Formed> = {
+export const openToClients: Rule<Bootstrapped> = {
   answer: (s) => {
     const pods = s.occupied.flatMap(({ pod, entry, identity, memberID, volume }) => {
       if (pod === undefined || pod.deleting || identity.is !== 'proven' || memberID === undefined) return [];

@@ -1,24 +1,24 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { observed } from '../../../test/scenarios/world.ts';
+import { parseObserved } from '../../../test/scenarios/notation.ts';
 import { known, unknown } from '../cluster/fact.ts';
-import type { SeenForeign } from '../cluster/observed.ts';
-import { classify } from '../cluster/situation.ts';
+import type { ObservedForeign } from '../cluster/observed.ts';
+import { classify } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
 import { removingOldMember } from './old-members.ts';
 
 const OLD = { id: 'f1', name: 'prod-bq7zk' };
 
 /** What the runtime does with an old member that does not answer, `ms` after it began to remove it. */
-const next = (pod: Partial<SeenForeign>, isAsked: boolean, ms: number): Step => {
-  const seen = observed(
+const next = (pod: Partial<ObservedForeign>, isAsked: boolean, ms: number): Step => {
+  const observed = parseObserved(
     'formed c1\nwant 1\nlist 0-aaaaa=a1\nslot 0 inc=aaaaa id=a1 phase=Voter begun=aaaaa | pod aaaaa running ready voter proven | answers c1/a1@9 leader=a1 | volume aaaaa id=a1',
   );
-  const { quorum, membership } = seen;
+  const { quorum, membership } = observed;
   assert.ok(quorum !== undefined && membership.known);
   const entry = { ...OLD, peerURLs: [], clientURLs: [], isLearner: false };
   const s = classify({
-    ...seen,
+    ...observed,
     quorum: {
       ...quorum,
       spec: { ...quorum.spec, takeover: isAsked ? { clusterID: 'c1' } : {} },
@@ -31,7 +31,7 @@ const next = (pod: Partial<SeenForeign>, isAsked: boolean, ms: number): Step => 
     oldMembers: known([{ name: OLD.name, ip: '10.0.0.1', etcd: unknown('timeout') }]),
     foreign: [{ kind: 'Pod', name: OLD.name, slot: undefined, serving: false, ...pod }],
   });
-  return removingOldMember(s, { target: OLD.id, since: new Date(seen.now - ms).toISOString() });
+  return removingOldMember(s, { target: OLD.id, since: new Date(observed.now - ms).toISOString() });
 };
 
 describe('the Pod of an old member that leaves', () => {

@@ -1,7 +1,7 @@
 /** Lets the members of a cluster that was taken over leave, once the new members serve. */
 
 import type { EtcdMember } from '../../ports/etcd.ts';
-import type { SeenForeign } from '../cluster/observed.ts';
+import type { ObservedForeign } from '../cluster/observed.ts';
 import {
   hasConsent,
   hasOldMembers,
@@ -12,19 +12,19 @@ import {
   wantedSize,
 } from '../cluster/old-members.ts';
 import { RETRY_MS, type Rule, wait } from '../cluster/rule.ts';
-import { isHealthyVoter, type Listed, type Situation } from '../cluster/situation.ts';
+import { type ClusterState, isHealthyVoter, type Listed } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
 import { safeWithout } from '../pods/member-predicates.ts';
 import { endOf } from './ending.ts';
 
-const isAsked = (s: Situation): boolean =>
+const isAsked = (s: ClusterState): boolean =>
   hasConsent(s) && s.quorum?.spec.takeover?.keepOldMembers !== true && s.quorum?.spec.replicas !== 0;
 
 /** Clients need the new members once the old ones leave. */
-const allServe = (s: Situation): boolean =>
+const allServe = (s: ClusterState): boolean =>
   s.occupied.length === wantedSize(s) && s.occupied.every(({ serving }) => serving);
 
-const leavingRank = (s: Situation, id: string): number =>
+const leavingRank = (s: ClusterState, id: string): number =>
   id === s.leaderID ? 2 : healthyOldMember(s, id) === undefined ? 0 : 1;
 
 /** Removes one old member after the other: first those that do not answer, and the leader last. */
@@ -70,12 +70,12 @@ const CLIENTS_LEAVE_MS = 3_000;
  * The Pod of an old member, if the client Service of this cluster can lead to it. Those of the Go operator have its labels, and the
  * names of their members. Without that name, a member that does not answer now would stay without clients if it does not leave.
  */
-const podBehindService = (s: Situation, entry: EtcdMember): SeenForeign | undefined => {
+const podBehindService = (s: ClusterState, entry: EtcdMember): ObservedForeign | undefined => {
   const name = oldMemberPod(s, entry.id) ?? entry.name;
-  return s.seen.foreign.find((one) => one.kind === 'Pod' && one.name === name);
+  return s.observed.foreign.find((one) => one.kind === 'Pod' && one.name === name);
 };
 
-export const removingOldMember = (s: Situation, { target, since }: { target: string; since: string }): Step => {
+export const removingOldMember = (s: ClusterState, { target, since }: { target: string; since: string }): Step => {
   const entry = oldMembersIn(s).find(({ id }) => id === target);
   if (entry === undefined) return endOf('RemoveOldMember', target, 'removed');
   const pod = podBehindService(s, entry);
@@ -85,10 +85,10 @@ export const removingOldMember = (s: Situation, { target, since }: { target: str
       : endOf('RemoveOldMember', target, 'abandoned');
   }
   const begun = Date.parse(since);
-  if (pod?.serving === true && s.seen.now < begun + LABEL_WITHIN_MS) {
+  if (pod?.serving === true && s.observed.now < begun + LABEL_WITHIN_MS) {
     return { do: 'LabelOldMember', pod: pod.name, leaves: true };
   }
-  const clientsHave = begun + CLIENTS_LEAVE_MS - s.seen.now;
+  const clientsHave = begun + CLIENTS_LEAVE_MS - s.observed.now;
   if (pod?.leaving === true && clientsHave > 0) {
     return wait('TakingOver', `clients are leaving old member ${entry.name}`, clientsHave);
   }

@@ -3,7 +3,7 @@
 import { hasPeerURL, incarnationName, peerURL } from '../../../api/names.ts';
 import { healthyOldMember, oldMembersIn, wantedSize } from '../cluster/old-members.ts';
 import { named, RETRY_MS, type Rule, STARTING_RECHECK_MS, wait } from '../cluster/rule.ts';
-import { type Formed, isHealthyVoter, type Situation, type Slot } from '../cluster/situation.ts';
+import { type Bootstrapped, type ClusterState, isHealthyVoter, type Slot } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
 import { joiningConfig, peerScheme } from '../pods/member-config.ts';
 import {
@@ -43,7 +43,7 @@ const YOUNG_RECHECK_MS = 100;
  * Whether a voter must be replaced before another member is added. It cannot return, and etcd adds no member while a voter does
  * not answer.
  */
-const mustGoFirst = (s: Situation, slot: Slot): boolean => {
+const mustGoFirst = (s: ClusterState, slot: Slot): boolean => {
   const { entry } = slot;
   if (!entry.known) return false;
   if ([...lostWithNodes(s), ...damagedData(s), ...differing(s)].some((one) => one.slot === slot && one.safe))
@@ -55,11 +55,11 @@ const mustGoFirst = (s: Situation, slot: Slot): boolean => {
 };
 
 const adding = (
-  s: Situation,
+  s: ClusterState,
   slot: Slot | undefined,
   operation: { incarnation?: string; target: string },
 ): Step | undefined => {
-  const { membership, cluster, namespace } = s.seen;
+  const { membership, cluster, namespace } = s.observed;
   const { incarnation, target } = operation;
   if (!membership.known) return undefined;
   const { members } = membership.value;
@@ -154,20 +154,20 @@ const adding = (
     : slot.identity.is === 'unknown'
       ? ` (${slot.identity.why})`
       : '';
-  const isYoung = s.seen.now - (pod.container.startedAt ?? 0) < YOUNG_MS;
+  const isYoung = s.observed.now - (pod.container.startedAt ?? 0) < YOUNG_MS;
   return wait('Adding', `${target} is starting as a learner${why}`, isYoung ? YOUNG_RECHECK_MS : STARTING_RECHECK_MS);
 };
 
 /** A Pod stays ready for some seconds after the alarm CORRUPT, until its probe has failed often enough. That proves nothing. */
-const hasHealed = (s: Situation, slot: Slot | undefined, cause: string): boolean =>
+const hasHealed = (s: ClusterState, slot: Slot | undefined, cause: string): boolean =>
   slot?.serving === true && !(cause === 'DataDiffers' && hasCorruptAlarm(s));
 
 const removing = (
-  s: Situation,
+  s: ClusterState,
   slot: Slot | undefined,
   operation: { kind: 'RemoveMember' | 'ReplaceMember'; memberID?: string; target: string; cause?: string },
 ): Step | undefined => {
-  const { membership } = s.seen;
+  const { membership } = s.observed;
   if (!membership.known) return undefined;
   const { target, kind } = operation;
   const { members } = membership.value;
@@ -215,13 +215,13 @@ const removing = (
  * again, and opens restarted members to clients. If etcd requires passwords, the learner needs that, too. The runtime can query
  * it only with a token, and only a voter that serves issues one.
  */
-const meanwhile = (s: Formed, target: string): Step | undefined => {
+const meanwhile = (s: Bootstrapped, target: string): Step | undefined => {
   const revived = recreatePods.answer(s);
   const others = revived?.do !== 'BringUp' || revived.places.every(({ member }) => member.name !== target);
   return (others ? revived : undefined) ?? lockConfig.answer(s) ?? openToClients.answer(s);
 };
 
-export const continueChange: Rule<Formed> = {
+export const continueChange: Rule<Bootstrapped> = {
   answer: (s) => {
     const inFlight = s.quorum.status.operation;
     if (inFlight === undefined) return undefined;
@@ -234,7 +234,7 @@ export const continueChange: Rule<Formed> = {
     if (target !== undefined && (kind === 'RemoveMember' || kind === 'ReplaceMember')) {
       return removing(s, slot, { ...inFlight, kind, target });
     }
-    if (target !== undefined && kind === 'RemoveOldMember' && s.seen.membership.known)
+    if (target !== undefined && kind === 'RemoveOldMember' && s.observed.membership.known)
       return removingOldMember(s, { ...inFlight, target });
     if (target !== undefined && kind === 'RemoveOrphan') return removingOrphan(s, { ...inFlight, target });
     return {

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { observed } from '../../../test/scenarios/world.ts';
+import { parseObserved } from '../../../test/scenarios/notation.ts';
 import { known, unknown } from '../cluster/fact.ts';
-import type { SeenStranger } from '../cluster/observed.ts';
-import { classify, type Situation } from '../cluster/situation.ts';
+import type { ObservedUnknownMember } from '../cluster/observed.ts';
+import { type ClusterState, classify } from '../cluster/state.ts';
 import { brokenInvariant } from '../invariants.ts';
 import { plan } from '../plan.ts';
 
@@ -12,13 +12,15 @@ const VOTERS = [0, 1, 2].map((n) => {
   return `slot ${n} inc=${token} id=${id} phase=Voter begun=${token} | pod ${token} running ready voter proven | answers c1/${id}@9 leader=a1 | volume ${token} id=${id}`;
 });
 
-const picture = (look: Partial<SeenStranger> | undefined, flags = ''): Situation => {
+const input = (look: Partial<ObservedUnknownMember> | undefined, flags = ''): ClusterState => {
   const list = `list 0-aaaaa=a1 1-bbbbb=b1 2-ccccc=c1 5-qwert=f1${flags}`;
-  const seen = observed(
+  const observed = parseObserved(
     ['formed c1', 'want 3', list, 'operation RemoveOrphan demo-5-qwert id=f1', ...VOTERS].join('\n'),
   );
   return classify(
-    look === undefined ? seen : { ...seen, strangers: [{ id: 'f1', traces: known([]), answers: false, ...look }] },
+    look === undefined
+      ? observed
+      : { ...observed, unknownMembers: [{ id: 'f1', traces: known([]), answers: false, ...look }] },
   );
 };
 
@@ -30,21 +32,21 @@ describe('the veto does not let an orphan be removed', () => {
     ['if the runtime could not look for its objects', { traces: unknown('a timeout') }, /not known/],
     ['where something is left', { traces: known(['Pod demo-5-qwert']) }, /Pod demo-5-qwert exists/],
     ['where it answers', { answers: true }, /answers/],
-  ] as [string, Partial<SeenStranger> | undefined, RegExp][]) {
+  ] as [string, Partial<ObservedUnknownMember> | undefined, RegExp][]) {
     test(what, () => {
-      assert.match(brokenInvariant(picture(look, '/learner'), removal) ?? 'nothing is broken', why);
-      assert.notEqual(plan(picture(look, '/learner').seen).step.do, 'RemoveMember');
+      assert.match(brokenInvariant(input(look, '/learner'), removal) ?? 'nothing is broken', why);
+      assert.notEqual(plan(input(look, '/learner').observed).step.do, 'RemoveMember');
     });
   }
 
   test('if it is the member of a slot', () => {
     const step = { ...removal, memberID: 'a1' };
-    assert.match(brokenInvariant(picture({}, '/learner'), step) ?? 'nothing is broken', /demo-0|remaining voters/);
+    assert.match(brokenInvariant(input({}, '/learner'), step) ?? 'nothing is broken', /demo-0|remaining voters/);
   });
 });
 
 test('the veto lets an orphan be removed that is a learner without any objects', () => {
-  const s = picture({}, '/learner');
+  const s = input({}, '/learner');
   assert.equal(brokenInvariant(s, removal), undefined);
-  assert.deepEqual(plan(s.seen).step, removal);
+  assert.deepEqual(plan(s.observed).step, removal);
 });

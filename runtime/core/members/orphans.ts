@@ -2,9 +2,9 @@
 import type { EtcdMember } from '../../ports/etcd.ts';
 import { isGivenBack } from '../cluster/old-members.ts';
 import { RETRY_MS, type Rule, wait } from '../cluster/rule.ts';
-import type { Listed, Situation } from '../cluster/situation.ts';
+import type { ClusterState, Listed } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
-import { listedIncarnation, strangersIn } from '../cluster/strangers.ts';
+import { listedIncarnation, unknownMembersIn } from '../cluster/unknown-members.ts';
 import { safeWithout } from '../pods/member-predicates.ts';
 import { endOf } from './ending.ts';
 
@@ -18,15 +18,15 @@ type Verdict =
  * Decides whether a member may be removed. Its URL in etcd's confirmed list must show that it is this cluster's own. Kubernetes
  * must have no Pod, volume or record of it. A member with another URL may have been added by a person who is about to start it.
  */
-const judge = (s: Situation, stranger: EtcdMember): Verdict => {
-  const own = listedIncarnation(s.seen, stranger);
+const judge = (s: ClusterState, unknownMember: EtcdMember): Verdict => {
+  const own = listedIncarnation(s.observed, unknownMember);
   if (own === undefined) return { is: 'kept' };
-  const found = s.seen.strangers?.find(({ id }) => id === stranger.id);
+  const found = s.observed.unknownMembers?.find(({ id }) => id === unknownMember.id);
   if (found?.traces.known !== true) return { is: 'unclear' };
   const [trace] = found.traces.value;
   if (trace !== undefined) return { is: 'kept', why: `${trace} exists` };
   if (found.answers) return { is: 'kept', why: 'it answers' };
-  if (!safeWithout(s, stranger.id)) return { is: 'kept', why: 'the others could not hold quorum' };
+  if (!safeWithout(s, unknownMember.id)) return { is: 'kept', why: 'the others could not hold quorum' };
   return { is: 'orphan', name: own.name };
 };
 
@@ -49,34 +49,37 @@ export const unknownMembers: Rule<Listed> = {
     // While a takeover is given back, members only leave. One that another EtcdCluster has added must not stop that.
     if (isGivenBack(s)) return undefined;
     if (s.slots.length === 0) return wait('Creating', 'waiting for Crossplane to make the EtcdMembers', RETRY_MS);
-    const found = strangersIn(s).map((stranger) => ({ stranger, verdict: judge(s, stranger) }));
-    for (const { stranger, verdict } of found) {
+    const found = unknownMembersIn(s).map((unknownMember) => ({
+      stranger: unknownMember,
+      verdict: judge(s, unknownMember),
+    }));
+    for (const { stranger: unknownMember, verdict } of found) {
       if (verdict.is !== 'orphan') continue;
       return {
         do: 'BeginOperation',
         kind: 'RemoveOrphan',
         target: verdict.name,
-        why: `etcd lists it as ${stranger.id}, and it has no EtcdMember, Pod or volume`,
-        memberID: stranger.id,
+        why: `etcd lists it as ${unknownMember.id}, and it has no EtcdMember, Pod or volume`,
+        memberID: unknownMember.id,
       };
     }
     const [first] = found;
     if (first === undefined) return undefined;
-    const { stranger, verdict } = first;
+    const { stranger: listedMember, verdict } = first;
     if (verdict.is === 'unclear') {
       return wait(
         'MemberListOrphan',
-        `the runtime cannot read whether member ${stranger.id} still has a Pod or volume`,
+        `the runtime cannot read whether member ${listedMember.id} still has a Pod or volume`,
         RETRY_MS,
       );
     }
-    const label = stranger.name || stranger.peerURLs.join(', ');
+    const label = listedMember.name || listedMember.peerURLs.join(', ');
     const why = verdict.is === 'kept' && verdict.why !== undefined ? `. It is not removed, because ${verdict.why}` : '';
     return {
       do: 'AskHuman',
       reason: 'MemberListUnknownMember',
-      message: `etcd lists member ${stranger.id} (${label}), for which there is no EtcdMember${why}. No other member is added or replaced meanwhile. If this member is not needed, run "etcdctl member remove ${stranger.id}" once the other members are healthy${toTakeover(s)}`,
-      ...(mayBeOldMember(s) ? {} : { details: { unknownMemberID: stranger.id } }),
+      message: `etcd lists member ${listedMember.id} (${label}), for which there is no EtcdMember${why}. No other member is added or replaced meanwhile. If this member is not needed, run "etcdctl member remove ${listedMember.id}" once the other members are healthy${toTakeover(s)}`,
+      ...(mayBeOldMember(s) ? {} : { details: { unknownMemberID: listedMember.id } }),
     };
   },
 };
@@ -85,15 +88,15 @@ export const unknownMembers: Rule<Listed> = {
  * Continues the removal. The runtime checks everything again before the call to etcd, because the member may have started since.
  */
 export const removingOrphan = (
-  s: Situation,
+  s: ClusterState,
   { target, memberID }: { readonly target: string; readonly memberID?: string },
 ): Step | undefined => {
-  if (!s.seen.membership.known) return undefined;
-  const entry = s.seen.membership.value.members.find(({ id }) => id === memberID);
+  if (!s.observed.membership.known) return undefined;
+  const entry = s.observed.membership.value.members.find(({ id }) => id === memberID);
   if (entry === undefined) return endOf('RemoveOrphan', target, 'removed');
-  const stranger = strangersIn(s).find(({ id }) => id === entry.id);
-  if (stranger === undefined) return endOf('RemoveOrphan', target, 'abandoned');
-  const verdict = judge(s, stranger);
+  const unknownMember = unknownMembersIn(s).find(({ id }) => id === entry.id);
+  if (unknownMember === undefined) return endOf('RemoveOrphan', target, 'abandoned');
+  const verdict = judge(s, unknownMember);
   if (verdict.is === 'unclear') {
     return wait('MemberListOrphan', `the runtime cannot read whether ${target} still has a Pod or volume`, RETRY_MS);
   }

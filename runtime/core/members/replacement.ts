@@ -4,7 +4,7 @@ import { present } from '../../../api/present.ts';
 import { wantedSize } from '../cluster/old-members.ts';
 import type { Replacement } from '../cluster/rule.ts';
 import { named, RETRY_MS, type Rule, wait } from '../cluster/rule.ts';
-import { isCordoned, isHealthyVoter, isLeader, type Listed, type Situation, type Slot } from '../cluster/situation.ts';
+import { type ClusterState, isCordoned, isHealthyVoter, isLeader, type Listed, type Slot } from '../cluster/state.ts';
 import {
   freeSlot,
   isDataless,
@@ -38,7 +38,7 @@ export const deleteLeftovers: Rule<Listed> = {
 };
 
 /** The members to replace: first those that cannot come back, then those that a person deleted. */
-const replacements = (s: Situation): readonly Replacement[] => {
+const replacements = (s: ClusterState): readonly Replacement[] => {
   const lost: Replacement[] = [];
   const deleted: Replacement[] = [];
   const complete = s.occupied.length >= (s.quorum?.spec.replicas ?? 0);
@@ -74,13 +74,13 @@ export const replaceMember: Rule<Listed> = {
     if (next === undefined) return undefined;
     // When a namespace or claim is deleted, Pods may end before the EtcdMembers are marked as deleted. So if a Pod or volume is
     // missing, first make sure that this is not the reason.
-    const { namespaceTerminating, claim } = s.seen;
+    const { namespaceTerminating, etcdCluster } = s.observed;
     const missing = isDataless(next.slot) || next.slot.pod?.deleting === true || next.slot.volume?.deleting === true;
     if (missing && !namespaceTerminating.known) {
       return wait('Replacing', `the namespace cannot be read: ${namespaceTerminating.why}`, RETRY_MS);
     }
-    if (missing && !claim.known) {
-      return wait('Replacing', `the EtcdCluster cannot be read: ${claim.why}`, RETRY_MS);
+    if (missing && !etcdCluster.known) {
+      return wait('Replacing', `the EtcdCluster cannot be read: ${etcdCluster.why}`, RETRY_MS);
     }
     const { slot, why, cause } = next;
     return {
@@ -113,7 +113,7 @@ export const replacementBlocked: Rule<Listed> = {
 };
 
 /** Who leaves when the cluster shrinks: the lower the number, the sooner. */
-const leavingRank = (s: Situation, slot: Slot): number => {
+const leavingRank = (s: ClusterState, slot: Slot): number => {
   if (isLeader(s, slot)) return 4;
   if (!isHealthyVoter(slot)) return slot.entry.known && slot.entry.value?.isLearner === true ? 1 : 0;
   // A drain is about to end this member anyway, so one interruption serves both.

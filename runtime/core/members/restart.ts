@@ -1,9 +1,9 @@
 /** Stops and starts members whose data stays. */
 
-import type { SeenMember, SeenPod } from '../cluster/observed.ts';
+import type { ObservedMember, ObservedPod } from '../cluster/observed.ts';
 import { isPaused } from '../cluster/old-members.ts';
 import { named, RETRY_MS, type Rule, wait } from '../cluster/rule.ts';
-import type { Formed } from '../cluster/situation.ts';
+import type { Bootstrapped } from '../cluster/state.ts';
 import type { Placement } from '../cluster/steps.ts';
 import { blackoutConfig, nextConfig } from '../pods/member-config.ts';
 import { allPods, isPodless, isRefused, isTerminal, placement, refusedSpec } from '../pods/member-predicates.ts';
@@ -13,10 +13,10 @@ import { copiedFrom } from './copied-volumes.ts';
  * Whether a Pod keeps its deleted volume in existence. Kubernetes removes such a volume only after the Pod, even if that has
  * ended.
  */
-const holdsVolume = ({ volumes }: SeenMember, { incarnation }: SeenPod): boolean =>
+const holdsVolume = ({ volumes }: ObservedMember, { incarnation }: ObservedPod): boolean =>
   volumes.some((volume) => volume.incarnation === incarnation && volume.deleting);
 
-export const pause: Rule<Formed> = {
+export const pause: Rule<Bootstrapped> = {
   answer: (s) => {
     if (!isPaused(s)) return undefined;
     const [lastCopy] = s.slots.flatMap(({ member, memory }) =>
@@ -53,14 +53,14 @@ export const pause: Rule<Formed> = {
  * Makes missing Pods again on intact volumes. It needs no quorum: after a blackout, the cluster gets its quorum back only by
  * this.
  */
-export const recreatePods: Rule<Formed> = {
+export const recreatePods: Rule<Bootstrapped> = {
   answer: (s) => {
-    const { namespaceTerminating, claim } = s.seen;
+    const { namespaceTerminating, etcdCluster } = s.observed;
     // A member whose EtcdMember a person deleted is not started again, unless the cluster has no quorum.
     const lost = s.occupied.filter(
       (slot) =>
         isPodless(slot) &&
-        (!slot.member.deleting || !s.seen.membership.known) &&
+        (!slot.member.deleting || !s.observed.membership.known) &&
         !(slot.entry.known && slot.entry.value === undefined),
     );
     if (lost.length === 0) return undefined;
@@ -80,7 +80,7 @@ export const recreatePods: Rule<Formed> = {
       if (pod !== undefined || memory || incarnation === undefined || volume === undefined || volume.deleting)
         return [];
       if (isRefused(slot) || copiedFrom(s, slot) !== undefined || refusedSpec([slot]) !== undefined) return [];
-      const config = (s.seen.membership.known ? nextConfig : blackoutConfig)(s, slot, incarnation);
+      const config = (s.observed.membership.known ? nextConfig : blackoutConfig)(s, slot, incarnation);
       return config === undefined ? [] : [placement(slot, incarnation, config, false)];
     });
     if (places.length === 0) return undefined;
@@ -88,7 +88,7 @@ export const recreatePods: Rule<Formed> = {
     if (!namespaceTerminating.known) {
       return wait('Restarting', `the namespace cannot be read: ${namespaceTerminating.why}`, RETRY_MS);
     }
-    if (!claim.known) return wait('Restarting', `the EtcdCluster cannot be read: ${claim.why}`, RETRY_MS);
+    if (!etcdCluster.known) return wait('Restarting', `the EtcdCluster cannot be read: ${etcdCluster.why}`, RETRY_MS);
     return { do: 'BringUp', why: 'its Pod is gone, its volume is intact', places };
   },
 };

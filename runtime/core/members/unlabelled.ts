@@ -1,11 +1,11 @@
 /** Restores labels of members' Pods and volumes. The runtime and the Services find them only by these labels. */
-import type { SeenUnlabelled } from '../cluster/observed.ts';
+import type { ObservedUnlabelled } from '../cluster/observed.ts';
 import { RETRY_MS, type Rule, wait } from '../cluster/rule.ts';
 
-const patchOf = ({ name, uid, labels }: SeenUnlabelled) => ({ name, uid, labels, annotations: {} });
+const patchOf = ({ name, uid, labels }: ObservedUnlabelled) => ({ name, uid, labels, annotations: {} });
 
 export const labelAgain: Rule = {
-  answer: ({ seen: { unlabelled } }) => {
+  answer: ({ observed: { unlabelled } }) => {
     if (unlabelled === undefined) return undefined;
     if (!unlabelled.known) {
       return wait(

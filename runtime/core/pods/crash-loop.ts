@@ -1,5 +1,5 @@
 /** Whether a container fails again and again. The kubelet's back-off shows it. */
-import type { SeenContainer, SeenPod } from '../cluster/observed.ts';
+import type { ObservedContainer, ObservedPod } from '../cluster/observed.ts';
 
 /**
  * The kubelet begins with a back-off of ten seconds and doubles it each time the container ends soon. After ten minutes without a
@@ -16,7 +16,7 @@ const backOffSeconds = (message: string): number | undefined => {
     : Number(found[1] ?? 0) * 3_600 + Number(found[2] ?? 0) * 60 + Number(found[3] ?? 0);
 };
 
-export const isFailing = ({ state, waitingReason, waitingMessage, restarts, lastExit }: SeenContainer): boolean => {
+export const isFailing = ({ state, waitingReason, waitingMessage, restarts, lastExit }: ObservedContainer): boolean => {
   if (state !== 'waiting' || waitingReason !== 'CrashLoopBackOff' || lastExit === undefined) return false;
   const seconds = backOffSeconds(waitingMessage ?? '');
   return seconds === undefined ? restarts >= CERTAIN_RESTARTS : seconds >= CERTAIN_BACK_OFF_S;
@@ -26,4 +26,4 @@ export const isFailing = ({ state, waitingReason, waitingMessage, restarts, last
  * Whether several starts in a row failed and the container does not run now. One failed start may only mean that a disk came
  * late.
  */
-export const isCrashLooping = (pod: SeenPod): boolean => !pod.deleting && isFailing(pod.container);
+export const isCrashLooping = (pod: ObservedPod): boolean => !pod.deleting && isFailing(pod.container);

@@ -111,14 +111,14 @@ describe('the configuration file', () => {
 
   test('puts TLS files into the sections that etcd reads them from', () => {
     const files = { certFile: '/c/tls.crt', keyFile: '/c/tls.key', trustedCAFile: '/c/ca.crt', clientCertAuth: true };
-    const seen = read({ clientTls: files, peerTls: { ...files, trustedCAFile: undefined, clientCertAuth: false } });
-    assert.deepEqual(seen['client-transport-security'], {
+    const observed = read({ clientTls: files, peerTls: { ...files, trustedCAFile: undefined, clientCertAuth: false } });
+    assert.deepEqual(observed['client-transport-security'], {
       'cert-file': '/c/tls.crt',
       'key-file': '/c/tls.key',
       'trusted-ca-file': '/c/ca.crt',
       'client-cert-auth': true,
     });
-    assert.deepEqual(seen['peer-transport-security'], {
+    assert.deepEqual(observed['peer-transport-security'], {
       'cert-file': '/c/tls.crt',
       'key-file': '/c/tls.key',
       'client-cert-auth': false,

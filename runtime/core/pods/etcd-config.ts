@@ -75,14 +75,14 @@ export const lockedConfig = (config: EtcdConfig): EtcdConfig => ({
 });
 
 /** The most hours that a Go duration can hold (292 years). With more, the value overflows and etcd compacts at once. */
-const MOST_HOURS = 2_562_047;
+const MAX_HOURS = 2_562_047;
 
 /** Problems of the retention together with its mode, if each value alone is valid. */
 const retentionProblems = ({ autoCompactionRetention, autoCompactionMode }: EtcdMemberOptions): readonly string[] => {
   if (autoCompactionRetention === undefined) return [];
   const given = `options.autoCompactionRetention is "${autoCompactionRetention}"`;
   const [unit, most] =
-    autoCompactionMode === 'revision' ? ['revisions', Number.MAX_SAFE_INTEGER] : ['hours', MOST_HOURS];
+    autoCompactionMode === 'revision' ? ['revisions', Number.MAX_SAFE_INTEGER] : ['hours', MAX_HOURS];
   if (/^\d+$/.test(autoCompactionRetention)) {
     return Number(autoCompactionRetention) > most ? [`${given}: more ${unit} than etcd can count`] : [];
   }

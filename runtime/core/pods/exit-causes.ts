@@ -283,10 +283,10 @@ const lastSentence = (text: string): string | undefined => {
     field(fatal, 'msg') ??
     (cutOff !== undefined && lines.length === 1 && !cutOff.includes('stacktrace') ? cutOff : undefined);
   if (sentence === undefined) return undefined;
-  return plainText(sentence, LONGEST);
+  return plainText(sentence, MAX_LENGTH);
 };
 
-const LONGEST = 300;
+const MAX_LENGTH = 300;
 
 const errorOf = (line: string | undefined): string | undefined => field(line, 'error');
 

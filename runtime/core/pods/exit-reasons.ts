@@ -3,7 +3,7 @@
  * reason.
  */
 import type { Reason } from '../../../api/reasons.ts';
-import type { SeenPod } from '../cluster/observed.ts';
+import type { ObservedPod } from '../cluster/observed.ts';
 import { type ClassifiedExit, classifyExit, type ExitCause } from './exit-causes.ts';
 import { isLocked } from './member-config.ts';
 
@@ -26,7 +26,7 @@ export const exitReasons: Partial<Record<ExitCause, Reason>> = {
  * How the Pod's container last ended. Undefined if it never has. A member with a locked configuration knows no other member. If
  * it reports that it reached none, its log is gone.
  */
-export const lastExitOf = ({ container, config }: SeenPod, joining?: boolean): ClassifiedExit | undefined => {
+export const lastExitOf = ({ container, config }: ObservedPod, joining?: boolean): ClassifiedExit | undefined => {
   const { lastExit } = container;
   if (lastExit === undefined) return undefined;
   const { code, reason, signal, message } = lastExit;

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { observed } from '../../../test/scenarios/world.ts';
-import { classify, type Situation, type Slot } from '../cluster/situation.ts';
+import { parseObserved } from '../../../test/scenarios/notation.ts';
+import { type ClusterState, classify, type Slot } from '../cluster/state.ts';
 import {
   blackoutConfig,
-  formingConfig,
+  bootstrapConfig,
   isLocked,
   joiningConfig,
   type MemberConfig,
@@ -13,8 +13,8 @@ import {
   settledConfig,
 } from './member-config.ts';
 
-const scene = (notation: string, ordinal = 0): { s: Situation; slot: Slot; token: string } => {
-  const s = classify(observed(notation));
+const setup = (notation: string, ordinal = 0): { s: ClusterState; slot: Slot; token: string } => {
+  const s = classify(parseObserved(notation));
   const slot = s.slots.find(({ member }) => member.ordinal === ordinal);
   assert.ok(slot?.incarnation !== undefined, 'the slot holds an incarnation');
   return { s, slot, token: slot.incarnation };
@@ -44,8 +44,8 @@ slot 1 inc=bbbbb begun=bbbbb | pod bbbbb crashed | volume bbbbb
 slot 2 inc=ccccc begun=ccccc | volume ccccc`;
 
 describe('the configuration of a first start in an attempt', () => {
-  const { s, slot, token } = scene(attempt);
-  const config = formingConfig(s, slot, token);
+  const { s, slot, token } = setup(attempt);
+  const config = bootstrapConfig(s, slot, token);
 
   it('names all members of the attempt, and its token, in a state that is allowed only there', () => {
     assert.equal(config?.initialState, 'new');
@@ -64,14 +64,14 @@ describe('the configuration of a first start in an attempt', () => {
   });
 
   it('is not written for an unsupported version', () => {
-    const unknown = scene(`shape version=9.9.9\n${attempt}`);
-    assert.equal(formingConfig(unknown.s, unknown.slot, unknown.token), undefined);
+    const unknown = setup(`shape version=9.9.9\n${attempt}`);
+    assert.equal(bootstrapConfig(unknown.s, unknown.slot, unknown.token), undefined);
   });
 });
 
 describe('the configuration of a later start', () => {
   it('names only the member itself, so that etcd cannot join a cluster with an emptied volume', () => {
-    const { s, slot, token } = scene(running);
+    const { s, slot, token } = setup(running);
     const config = settledConfig(s, slot, token);
     assert.equal(config?.initialState, 'existing');
     assert.equal(setting(config, 'initial-cluster'), url('demo-0-aaaaa'));
@@ -79,13 +79,13 @@ describe('the configuration of a later start', () => {
   });
 
   it('does not change when the record of the attempt is lost', () => {
-    const { s, slot, token } = scene(running);
-    const without = scene(running.replace(/attempt.*\n/, ''));
+    const { s, slot, token } = setup(running);
+    const without = setup(running.replace(/attempt.*\n/, ''));
     assert.equal(settledConfig(without.s, without.slot, without.token)?.text, settledConfig(s, slot, token)?.text);
   });
 
   it('leaves out the corruption check when there is no quorum to compare with', () => {
-    const { s, slot, token } = scene(running);
+    const { s, slot, token } = setup(running);
     assert.equal(setting(settledConfig(s, slot, token), 'feature-gates'), 'InitialCorruptCheck=true');
     assert.equal(setting(blackoutConfig(s, slot, token), 'feature-gates'), undefined);
     assert.ok(isLocked(blackoutConfig(s, slot, token)?.text ?? ''));
@@ -94,7 +94,7 @@ describe('the configuration of a later start', () => {
 
 describe('what a member with TLS between members asks of the others', () => {
   const peers = (version: string): unknown => {
-    const { s, slot, token } = scene(running);
+    const { s, slot, token } = setup(running);
     const spec = { ...slot.member.spec, version, tls: { peer: { secretName: 'demo-peer-tls' } } };
     return setting(settledConfig(s, { ...slot, member: { ...slot.member, spec } }, token), 'peer-transport-security');
   };
@@ -116,7 +116,7 @@ describe('what a member with TLS between members asks of the others', () => {
 
 describe('the configuration of a new member', () => {
   it('names the members that etcd lists now', () => {
-    const { s, slot, token } = scene(running.replace('2-ccccc=c1/unstarted', '2-ccccc=c1'), 2);
+    const { s, slot, token } = setup(running.replace('2-ccccc=c1/unstarted', '2-ccccc=c1'), 2);
     assert.equal(
       setting(joiningConfig(s, slot, token), 'initial-cluster'),
       [url('demo-0-aaaaa'), url('demo-1-bbbbb'), url('demo-2-ccccc')].join(','),
@@ -124,17 +124,17 @@ describe('the configuration of a new member', () => {
   });
 
   it('knows its own name although etcd lists it without one until its first start', () => {
-    const { s, slot, token } = scene(running, 2);
+    const { s, slot, token } = setup(running, 2);
     assert.match(String(setting(joiningConfig(s, slot, token), 'initial-cluster')), /demo-2-ccccc=/);
   });
 
   it('waits while another member in the list has not started, because etcd would refuse the number of members', () => {
-    const { s, slot, token } = scene(running.replace('1-bbbbb=b1', '1-bbbbb=b1/unstarted'), 2);
+    const { s, slot, token } = setup(running.replace('1-bbbbb=b1', '1-bbbbb=b1/unstarted'), 2);
     assert.equal(joiningConfig(s, slot, token), undefined);
   });
 
   it('waits without a list that a quorum confirms', () => {
-    const { s, slot, token } = scene(running.replace(/list .*/, 'list unknown'), 2);
+    const { s, slot, token } = setup(running.replace(/list .*/, 'list unknown'), 2);
     assert.equal(joiningConfig(s, slot, token), undefined);
   });
 });
@@ -159,7 +159,7 @@ describe('the next configuration of a member', () => {
   ];
   for (const [what, notation, ordinal, kind] of kinds) {
     it(`is ${kind} for one ${what}`, () => {
-      const { s, slot, token } = scene(notation, ordinal);
+      const { s, slot, token } = setup(notation, ordinal);
       assert.equal(isLocked(nextConfig(s, slot, token)?.text ?? ''), kind === 'locked');
     });
   }
@@ -167,9 +167,9 @@ describe('the next configuration of a member', () => {
 
 describe('relocked', () => {
   it('locks the configuration and changes no other line', () => {
-    const forming = scene(attempt);
-    const text = `${formingConfig(forming.s, forming.slot, forming.token)?.text ?? ''}some-setting: "of an older minor"\n`;
-    const { s } = scene(running);
+    const forming = setup(attempt);
+    const text = `${bootstrapConfig(forming.s, forming.slot, forming.token)?.text ?? ''}some-setting: "of an older minor"\n`;
+    const { s } = setup(running);
     const closed = relocked(s, text, 'demo-0-aaaaa');
     assert.ok(!isLocked(text));
     assert.ok(isLocked(closed));

@@ -16,7 +16,7 @@ import {
   type Scheme,
 } from '../../../api/names.ts';
 import { present } from '../../../api/present.ts';
-import type { Situation, Slot } from '../cluster/situation.ts';
+import type { ClusterState, Slot } from '../cluster/state.ts';
 import { peersName, type Trust } from '../cluster/trust.ts';
 import {
   type EtcdConfig,
@@ -41,7 +41,7 @@ const clientScheme = ({ member }: Slot): Scheme => (member.spec.tls?.client === 
 export const peerScheme = ({ member }: Slot): Scheme => (member.spec.tls?.peer === undefined ? 'http' : 'https');
 
 /** The CAs that a member must trust if it starts now. */
-export const trustOf = (s: Situation, { member }: Slot): Trust | undefined => {
+export const trustOf = (s: ClusterState, { member }: Slot): Trust | undefined => {
   const { client, peer } = member.spec.tls ?? {};
   const trust = {
     ...(client?.mutual === true ? { client: s.trust.client } : {}),
@@ -61,16 +61,16 @@ const transport = (mount: string, authorities: string | undefined): NonNullable<
  * The CA of a ClusterIssuer signs certificates for the members of other clusters as well. So a member accepts only certificates
  * with the name of its own cluster. Each certificate of peers has this name, or the runtime would not give it to the members.
  */
-const peerTransport = (s: Situation, { member }: Slot): Pick<EtcdConfig, 'peerTls' | 'trustsAnyPeer'> => {
+const peerTransport = (s: ClusterState, { member }: Slot): Pick<EtcdConfig, 'peerTls' | 'trustsAnyPeer'> => {
   const unchecked = uncheckedInPeers(s);
   if (unchecked === 'everything') return { peerTls: transport(PEER_TLS_MOUNT, undefined), trustsAnyPeer: true };
   const peerTls = transport(PEER_TLS_MOUNT, PEER_CA_FILE);
   if (unchecked === 'name' || !checksNames(member.spec.version)) return { peerTls };
-  return { peerTls: { ...peerTls, allowedName: peersName(s.seen.cluster, s.seen.namespace) } };
+  return { peerTls: { ...peerTls, allowedName: peersName(s.observed.cluster, s.observed.namespace) } };
 };
 
-const base = (s: Situation, slot: Slot, incarnation: string, minor: EtcdMinor): EtcdConfig => {
-  const { namespace, cluster } = s.seen;
+const base = (s: ClusterState, slot: Slot, incarnation: string, minor: EtcdMinor): EtcdConfig => {
+  const { namespace, cluster } = s.observed;
   const name = incarnationName(slot.member.name, incarnation);
   const { tls } = slot.member.spec;
   return {
@@ -99,7 +99,7 @@ const base = (s: Situation, slot: Slot, incarnation: string, minor: EtcdMinor): 
 };
 
 /** The configuration with its trusted CAs. Undefined if the version of etcd is not supported. */
-const forMinor = (s: Situation, slot: Slot, make: (minor: EtcdMinor) => EtcdConfig): MemberConfig | undefined => {
+const forMinor = (s: ClusterState, slot: Slot, make: (minor: EtcdMinor) => EtcdConfig): MemberConfig | undefined => {
   const minor = etcdMinor(slot.member.spec.version);
   if (minor === undefined) return undefined;
   const config = make(minor);
@@ -107,34 +107,34 @@ const forMinor = (s: Situation, slot: Slot, make: (minor: EtcdMinor) => EtcdConf
 };
 
 /** The configuration for the first start of a new cluster: `new`, with the members of the recorded attempt. */
-export const formingConfig = (s: Situation, slot: Slot, incarnation: string): MemberConfig | undefined =>
+export const bootstrapConfig = (s: ClusterState, slot: Slot, incarnation: string): MemberConfig | undefined =>
   forMinor(s, slot, (minor) => ({
     ...base(s, slot, incarnation, minor),
     initialClusterState: 'new',
     initialCluster: (s.quorum?.status.bootstrap?.members ?? []).map((member): EtcdPeer => {
       const name = incarnationName(member.name, member.incarnation);
       const peer = s.slots.find((other) => other.member.name === member.name) ?? slot;
-      return { name, peerURL: peerURL(s.seen.cluster, s.seen.namespace, name, peerScheme(peer)) };
+      return { name, peerURL: peerURL(s.observed.cluster, s.observed.namespace, name, peerScheme(peer)) };
     }),
   }));
 
 /** The configuration for each start after the first. */
-export const settledConfig = (s: Situation, slot: Slot, incarnation: string): MemberConfig | undefined =>
+export const settledConfig = (s: ClusterState, slot: Slot, incarnation: string): MemberConfig | undefined =>
   forMinor(s, slot, (minor) => lockedConfig(base(s, slot, incarnation, minor)));
 
 /**
  * The configuration for a start after a blackout: locked, and without the initial corruption check. No other member serves then,
  * so members that start together would only wait for each other. Later starts get the check again.
  */
-export const blackoutConfig = (s: Situation, slot: Slot, incarnation: string): MemberConfig | undefined =>
+export const blackoutConfig = (s: ClusterState, slot: Slot, incarnation: string): MemberConfig | undefined =>
   forMinor(s, slot, (minor) => ({ ...lockedConfig(base(s, slot, incarnation, minor)), initialCorruptCheck: false }));
 
 /**
  * The configuration for a member that joins a cluster: `existing`, with etcd's present member list. Undefined without a confirmed
  * list, and while another member in it has no name yet, because etcd would not start with such a list.
  */
-export const joiningConfig = (s: Situation, slot: Slot, incarnation: string): MemberConfig | undefined => {
-  const { membership, cluster, namespace } = s.seen;
+export const joiningConfig = (s: ClusterState, slot: Slot, incarnation: string): MemberConfig | undefined => {
+  const { membership, cluster, namespace } = s.observed;
   if (!membership.known) return undefined;
   const own = incarnationName(slot.member.name, incarnation);
   const peers: EtcdPeer[] = [];
@@ -153,7 +153,7 @@ export const joiningConfig = (s: Situation, slot: Slot, incarnation: string): Me
  * locked configuration it could not learn the cluster from any member. A member has started if etcd lists its client URLs, or if
  * its identity was recorded.
  */
-export const nextConfig = (s: Situation, slot: Slot, incarnation: string): MemberConfig | undefined => {
+export const nextConfig = (s: ClusterState, slot: Slot, incarnation: string): MemberConfig | undefined => {
   const { volume, pod, entry, member } = slot;
   const started =
     volume?.memberID !== undefined ||
@@ -175,8 +175,8 @@ export const advertisedPeerURL = (text: string): string | undefined =>
  * Locks an existing configuration and changes nothing else in it. For a Pod whose claim has changed: its etcd may have another
  * minor version than the claim asks for. And new options that etcd refuses must not keep the member unlocked.
  */
-export const relocked = (s: Situation, text: string, name: string): string => {
-  const list = `${name}=${advertisedPeerURL(text) ?? peerURL(s.seen.cluster, s.seen.namespace, name)}`;
+export const relocked = (s: ClusterState, text: string, name: string): string => {
+  const list = `${name}=${advertisedPeerURL(text) ?? peerURL(s.observed.cluster, s.observed.namespace, name)}`;
   return text
     .replace(line('initial-cluster'), () => `initial-cluster: ${JSON.stringify(list)}`)
     .replace(line('initial-cluster-state'), () => 'initial-cluster-state: "existing"');

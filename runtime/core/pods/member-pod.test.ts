@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { ANNOTATIONS, LABELS } from '../../../api/names.ts';
-import { memberSpec, SHAPE } from '../../../test/scenarios/world.ts';
+import { memberSpec, SHAPE } from '../../../test/scenarios/notation.ts';
 import { controlledBy, type Incarnation, incarnationRefs, memberPod, memberVolume } from './member-pod.ts';
 
 const spec = memberSpec(SHAPE);

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { known } from '../cluster/fact.ts';
-import type { Situation, Slot } from '../cluster/situation.ts';
+import type { ClusterState, Slot } from '../cluster/state.ts';
 import { refusedBesideOld } from './member-predicates.ts';
 
 /** What stops a new 3.6.16 member from joining a takeover, given the versions of the old member and of those that joined. */
@@ -9,9 +9,9 @@ const refusal = (old: string, ...joined: readonly string[]) => {
   const s = {
     clusterID: 'c1',
     quorum: { status: { takingOver: { oldMembers: [{ id: 'a1', name: 'old-0' }] } } },
-    seen: { oldMembers: known([{ etcd: known({ memberId: 'a1', clusterId: 'c1', version: old }) }]) },
+    observed: { oldMembers: known([{ etcd: known({ memberId: 'a1', clusterId: 'c1', version: old }) }]) },
     occupied: joined.map((version) => ({ pod: { etcd: known({ version }) } })),
-  } as unknown as Situation;
+  } as unknown as ClusterState;
   return refusedBesideOld(s, { member: { spec: { version: '3.6.16' } } } as Slot)?.do;
 };
 

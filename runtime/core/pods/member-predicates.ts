@@ -7,22 +7,22 @@ import { ANNOTATIONS, hasPeerURL, incarnationName } from '../../../api/names.ts'
 import { present } from '../../../api/present.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import { minorOf, upgradeRefusal } from '../../../api/upgrade-path.ts';
-import type { SeenMember, SeenPod, SeenVolume } from '../cluster/observed.ts';
+import type { ObservedMember, ObservedPod, ObservedVolume } from '../cluster/observed.ts';
 import { answersOfOld, isHealthy, oldMembersIn } from '../cluster/old-members.ts';
 import { named, RETRY_MS, wait } from '../cluster/rule.ts';
-import { majority, type Situation, type Slot } from '../cluster/situation.ts';
+import { type ClusterState, majority, type Slot } from '../cluster/state.ts';
 import type { MemoryFill, Placement, Step } from '../cluster/steps.ts';
 import { etcdMinor, optionProblems } from './etcd-config.ts';
 import type { MemberConfig } from './member-config.ts';
 
-export const isTerminal = (pod: SeenPod): boolean => pod.phase === 'Failed' || pod.phase === 'Succeeded';
+export const isTerminal = (pod: ObservedPod): boolean => pod.phase === 'Failed' || pod.phase === 'Succeeded';
 
 /** Whether the slot has a Pod or volume. Without the finalizer, they would stay when the EtcdMember is deleted. */
 export const isStanding = ({ pod, volume }: Slot): boolean => pod !== undefined || volume !== undefined;
 
-export const allPods = (s: Situation): readonly SeenPod[] => s.slots.flatMap(({ member }) => member.pods);
+export const allPods = (s: ClusterState): readonly ObservedPod[] => s.slots.flatMap(({ member }) => member.pods);
 
-export const allVolumes = (s: Situation) => s.slots.flatMap(({ member }) => member.volumes);
+export const allVolumes = (s: ClusterState) => s.slots.flatMap(({ member }) => member.volumes);
 
 const podName = (slot: Slot, incarnation: string): string => incarnationName(slot.member.name, incarnation);
 
@@ -94,15 +94,15 @@ export const livesOnlyIn = ({ pod, volume }: Slot): boolean =>
   pod !== undefined && !pod.deleting && volume?.deleting === true;
 
 /** Whether the identity was proven in the present container start. */
-export const isProvenStart = ({ container, verifiedContainer }: SeenPod): boolean =>
+export const isProvenStart = ({ container, verifiedContainer }: ObservedPod): boolean =>
   container.state === 'running' && container.id !== undefined && container.id === verifiedContainer;
 
 /**
  * Whether etcd may list this incarnation. Its name, its URL, the member ID on its volume or the member ID of its etcd can match.
  * One match is enough, because a record can be wrong. Without a member list the answer is yes.
  */
-const etcdLists = ({ seen }: Situation, { pods, volumes }: SeenMember, incarnation: string): boolean => {
-  const { membership, cluster, namespace } = seen;
+const etcdLists = ({ observed }: ClusterState, { pods, volumes }: ObservedMember, incarnation: string): boolean => {
+  const { membership, cluster, namespace } = observed;
   if (!membership.known) return true;
   const { clusterId, members } = membership.value;
   const ids = [
@@ -121,28 +121,28 @@ const etcdLists = ({ seen }: Situation, { pods, volumes }: SeenMember, incarnati
 };
 
 /** Whether a volume is marked with another cluster's ID. This cluster's member list does not show whether it is in use. */
-const isOfAnother = ({ clusterID }: Situation, thing: SeenPod | SeenVolume): boolean =>
+const isOfAnother = ({ clusterID }: ClusterState, thing: ObservedPod | ObservedVolume): boolean =>
   'clusterID' in thing && thing.clusterID !== undefined && clusterID !== undefined && thing.clusterID !== clusterID;
 
 /** Those Pods or volumes of a slot that etcd does not list any more and that are not being deleted yet. */
-export const leftovers = <T extends SeenPod | SeenVolume>(
-  s: Situation,
-  member: SeenMember,
+export const leftovers = <T extends ObservedPod | ObservedVolume>(
+  s: ClusterState,
+  member: ObservedMember,
   things: readonly T[],
 ): T[] =>
   things.filter((thing) => !thing.deleting && !isOfAnother(s, thing) && !etcdLists(s, member, thing.incarnation));
 
 /** Whether the voters still have a healthy majority after `leaving` is gone. One or two remaining voters must all be healthy. */
-export const safeWithout = (s: Situation, leaving: string | undefined): boolean => {
-  if (!s.seen.membership.known) return false;
-  const voters = s.seen.membership.value.members.filter(({ isLearner }) => !isLearner);
+export const safeWithout = (s: ClusterState, leaving: string | undefined): boolean => {
+  if (!s.observed.membership.known) return false;
+  const voters = s.observed.membership.value.members.filter(({ isLearner }) => !isLearner);
   const staying = voters.filter(({ id }) => id !== leaving);
   const healthy = staying.filter(({ id }) => isHealthy(s, id));
   return staying.length > 0 && healthy.length >= majority(staying.length);
 };
 
 /** The first slot in which a new member can begin. */
-export const freeSlot = (s: Situation): Slot | undefined =>
+export const freeSlot = (s: ClusterState): Slot | undefined =>
   s.slots.find(
     ({ member, incarnation }) =>
       incarnation === undefined &&
@@ -154,19 +154,19 @@ export const freeSlot = (s: Situation): Slot | undefined =>
 const SPARE_AFTER_MS = 5_000;
 
 /** Milliseconds until an empty slot without a use counts as spare. */
-export const spareInMs = (s: Situation, { member, incarnation }: Slot): number =>
+export const spareInMs = (s: ClusterState, { member, incarnation }: Slot): number =>
   incarnation !== undefined || member.status.phase !== undefined || member.createdAt === undefined
     ? 0
-    : Math.max(0, member.createdAt + SPARE_AFTER_MS - s.seen.now);
+    : Math.max(0, member.createdAt + SPARE_AFTER_MS - s.observed.now);
 
 /**
  * Whether the EtcdMember is empty and can be removed. It was made for a size that the claim took back, or for a member that was
  * given up.
  */
-export const isSpare = (s: Situation, slot: Slot): boolean => isUnwanted(s, slot) && spareInMs(s, slot) === 0;
+export const isSpare = (s: ClusterState, slot: Slot): boolean => isUnwanted(s, slot) && spareInMs(s, slot) === 0;
 
 /** Whether the cluster has all its members without this slot. */
-export const isUnwanted = (s: Situation, { member }: Slot): boolean =>
+export const isUnwanted = (s: ClusterState, { member }: Slot): boolean =>
   s.clusterID !== undefined &&
   s.quorum !== undefined &&
   s.quorum.status.operation === undefined &&
@@ -190,7 +190,7 @@ export const refusedSpec = (slots: readonly Slot[]): Step | undefined => {
 };
 
 /** Answers if an old member of a takeover is away. etcd would refuse to add a member, and not say which one it misses. */
-export const untilOldMembersAnswer = (s: Situation): Step | undefined => {
+export const untilOldMembersAnswer = (s: ClusterState): Step | undefined => {
   const away = oldMembersIn(s).find(({ id }) => !isHealthy(s, id));
   return away === undefined
     ? undefined
@@ -202,7 +202,7 @@ export const untilOldMembersAnswer = (s: Situation): Step | undefined => {
 };
 
 /** Answers if this member would end the old members of a takeover, because its version is too high for them. */
-export const refusedBesideOld = (s: Situation, { member }: Slot): Step | undefined => {
+export const refusedBesideOld = (s: ClusterState, { member }: Slot): Step | undefined => {
   const { version } = member.spec;
   // Once a member of the wanted minor version has joined, the upgrade is under way and has to be finished.
   const hasJoined = s.occupied.some(

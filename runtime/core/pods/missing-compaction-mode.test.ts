@@ -3,18 +3,18 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import type { EtcdMemberOptions, EtcdMemberSpec } from '../../../api/generated/etcdmember.gen.ts';
 import { restartPart } from '../../../api/restart-part.ts';
-import { observed } from '../../../test/scenarios/world.ts';
+import { parseObserved } from '../../../test/scenarios/notation.ts';
 import { plan } from '../plan.ts';
 
 const MODE = /^auto-compaction-mode: "periodic"\n/m;
 
 const nextStep = (retention: string, lines: string) => {
-  const seen = observed(`formed c1\nwant 1\nshape version=3.5.35 retention=${retention}\n${lines}`);
-  const members = seen.members.map((member) => ({
+  const observed = parseObserved(`formed c1\nwant 1\nshape version=3.5.35 retention=${retention}\n${lines}`);
+  const members = observed.members.map((member) => ({
     ...member,
     pods: member.pods.map((pod) => ({ ...pod, config: pod.config?.replace(MODE, '') })),
   }));
-  return plan({ ...seen, members }).step;
+  return plan({ ...observed, members }).step;
 };
 
 describe('a member of etcd 3.5 without a compaction mode', () => {

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { observed } from '../../../test/scenarios/world.ts';
+import { parseObserved } from '../../../test/scenarios/notation.ts';
 import { known, unknown } from '../cluster/fact.ts';
-import { classify, type Situation } from '../cluster/situation.ts';
+import { type ClusterState, classify } from '../cluster/state.ts';
 import type { Trust } from '../cluster/trust.ts';
 import { uncheckedInPeers } from './old-peers.ts';
 
-type Scene = {
+type StepContext = {
   readonly old: number | 'unrecorded';
   readonly peerAutoTLS?: boolean;
   /** What the claim said when the takeover began. */
@@ -14,10 +14,12 @@ type Scene = {
   readonly inPod?: Trust['unchecked'];
 };
 
-const situation = ({ old, peerAutoTLS = false, checked = peerAutoTLS, inPod }: Scene): Situation => {
-  const seen = observed('formed c1\nwant 1\nslot 0 inc=aaaaa id=a1 phase=Voter begun=aaaaa | pod aaaaa running');
-  assert.ok(seen.quorum);
-  const { spec, status } = seen.quorum;
+const clusterState = ({ old, peerAutoTLS = false, checked = peerAutoTLS, inPod }: StepContext): ClusterState => {
+  const observed = parseObserved(
+    'formed c1\nwant 1\nslot 0 inc=aaaaa id=a1 phase=Voter begun=aaaaa | pod aaaaa running',
+  );
+  assert.ok(observed.quorum);
+  const { spec, status } = observed.quorum;
   const record =
     old === 'unrecorded'
       ? {}
@@ -31,10 +33,10 @@ const situation = ({ old, peerAutoTLS = false, checked = peerAutoTLS, inPod }: S
           },
         };
   return classify({
-    ...seen,
-    quorum: { ...seen.quorum, spec: { ...spec, takeover: { peerAutoTLS } }, status: { ...status, ...record } },
+    ...observed,
+    quorum: { ...observed.quorum, spec: { ...spec, takeover: { peerAutoTLS } }, status: { ...status, ...record } },
     oldMembers: known([{ name: 'mydb-0', ip: '10.0.0.9', etcd: unknown('no answer') }]),
-    members: seen.members.map((member) => ({
+    members: observed.members.map((member) => ({
       ...member,
       pods: member.pods.map((pod) => ({ ...pod, trust: { peer: 'ca', unchecked: inPod } })),
     })),
@@ -42,7 +44,7 @@ const situation = ({ old, peerAutoTLS = false, checked = peerAutoTLS, inPod }: S
 };
 
 describe('what a new member does not check in its peers', () => {
-  const table: readonly (readonly [string, Scene, Trust['unchecked']])[] = [
+  const table: readonly (readonly [string, StepContext, Trust['unchecked']])[] = [
     ['is the name beside old members', { old: 1 }, 'name'],
     ['is everything beside auto-TLS', { old: 1, peerAutoTLS: true }, 'everything'],
     ['is not more after a later edit', { old: 1, peerAutoTLS: true, checked: false }, 'name'],
@@ -51,6 +53,6 @@ describe('what a new member does not check in its peers', () => {
     ['is nothing when the record is lost after the end', { old: 'unrecorded', peerAutoTLS: true }, undefined],
     ['is nothing once the old members have left', { old: 0, peerAutoTLS: true, inPod: 'everything' }, undefined],
   ];
-  for (const [name, scene, expected] of table)
-    it(name, () => assert.equal(uncheckedInPeers(situation(scene)), expected));
+  for (const [name, setup, expected] of table)
+    it(name, () => assert.equal(uncheckedInPeers(clusterState(setup)), expected));
 });

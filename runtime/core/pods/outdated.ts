@@ -1,4 +1,4 @@
-import type { Slot } from '../cluster/situation.ts';
+import type { Slot } from '../cluster/state.ts';
 
 /**
  * Whether a member needs a new Pod, because the claim has changed its template, options or version. Changes that need no new Pod

@@ -4,7 +4,7 @@ import type { EtcdQuorumLoss, EtcdQuorumRecovery } from '../../../api/generated/
 import { present } from '../../../api/present.ts';
 import { compareMinors } from '../../../api/upgrade-path.ts';
 import { mayOldMembersRun } from '../cluster/old-members.ts';
-import type { Situation, Slot } from '../cluster/situation.ts';
+import type { ClusterState, Slot } from '../cluster/state.ts';
 import { agentImageUnknown } from '../store/agent-image.ts';
 import type { StoredSource } from '../store/known-snapshots.ts';
 import { locationName, nameIn, readLocation } from '../store/stores.ts';
@@ -30,7 +30,7 @@ const INSTEAD = 'a valid consent is';
  * Whether the claim consents to giving up data in this loss. A consent that names another cluster ID does not count: a claim in
  * Git can still have the consent to a loss that is long over.
  */
-export const consentOf = (s: Situation): Consent => {
+export const consentOf = (s: ClusterState): Consent => {
   const consent = s.quorum?.spec.recovery;
   const loss = s.quorum?.status.loss;
   // The runtime records the loss first, together with a consent that was in the claim before it.
@@ -43,10 +43,10 @@ export const consentOf = (s: Situation): Consent => {
   }
   if (mayOldMembersRun(s)) return refused(OLD_MEMBERS_FIRST);
   const answer = consent.survivor === undefined ? toStored(s, consent) : toSurvivorNamed(s, consent.survivor);
-  return answer.is === 'given' && s.seen.agentImage === undefined ? refused(agentImageUnknown.message) : answer;
+  return answer.is === 'given' && s.observed.agentImage === undefined ? refused(agentImageUnknown.message) : answer;
 };
 
-const toSurvivorNamed = (s: Situation, name: string): Consent => {
+const toSurvivorNamed = (s: ClusterState, name: string): Consent => {
   const able = ableSurvivors(s);
   const named = survivorsOf(s).find(({ slot }) => slot.member.name === name);
   const [best] = able;
@@ -76,7 +76,7 @@ const toSurvivorNamed = (s: Situation, name: string): Consent => {
   return { is: 'given', to: 'survivor', survivor: named };
 };
 
-const toStored = (s: Situation, { snapshot: name, source }: EtcdQuorumRecovery): Consent => {
+const toStored = (s: ClusterState, { snapshot: name, source }: EtcdQuorumRecovery): Consent => {
   const target = s.slots.find(({ member }) => !member.deleting);
   if (target === undefined) return { is: 'absent' };
   if (source !== undefined) {
@@ -87,7 +87,7 @@ const toStored = (s: Situation, { snapshot: name, source }: EtcdQuorumRecovery):
   }
   const [newest] = snapshotsOf(s);
   const possible = newest && offerSnapshot(s, INSTEAD, newest);
-  const named = s.seen.snapshots?.find((one) => one.name === name);
+  const named = s.observed.snapshots?.find((one) => one.name === name);
   if (named === undefined) {
     return refused(
       `spec.recovery.snapshot is ${name}, but this cluster has no complete EtcdSnapshot of that name`,

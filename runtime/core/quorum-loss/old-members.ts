@@ -4,7 +4,7 @@
  */
 import { answersOfOld, mayOldMembersRun } from '../cluster/old-members.ts';
 import { RETRY_MS, wait } from '../cluster/rule.ts';
-import { majority, type Unlisted } from '../cluster/situation.ts';
+import { majority, type Unlisted } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
 
 export const OLD_MEMBERS_FIRST =

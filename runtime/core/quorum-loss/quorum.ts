@@ -4,7 +4,14 @@ import { incarnationName } from '../../../api/names.ts';
 import { foreignSaid } from '../bootstrap/foreign-members.ts';
 import { hasOldMembers } from '../cluster/old-members.ts';
 import { RETRY_MS, type Rule, STARTING_RECHECK_MS, wait } from '../cluster/rule.ts';
-import { type Formed, type Listed, majority, type Situation, type Slot, type Unlisted } from '../cluster/situation.ts';
+import {
+  type Bootstrapped,
+  type ClusterState,
+  type Listed,
+  majority,
+  type Slot,
+  type Unlisted,
+} from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
 import { copiedFrom, copyWarning } from '../members/copied-volumes.ts';
 import { allPods, allVolumes, isDataless, refusedSpec } from '../pods/member-predicates.ts';
@@ -15,7 +22,7 @@ import { advice, adviceOnCopy, adviceOnPlace, joinAdvice, whatIsLeft } from './r
 import { lastSeenOf } from './survivors.ts';
 
 /** The step that begins the recovery to which a person consented. */
-const beginning = (s: Formed, consent: Extract<Consent, { is: 'given' }>): Step | undefined => {
+const beginning = (s: Bootstrapped, consent: Extract<Consent, { is: 'given' }>): Step | undefined => {
   const lastRevision = lastSeenOf(s)?.revision;
   const common = { do: 'BeginRecovery', clusterID: s.clusterID, lastRevision } as const;
   if (consent.to === 'snapshot') {
@@ -63,7 +70,7 @@ export const dataLost: Rule<Unlisted> = {
 };
 
 /** Answers if the runtime does not make a missing Pod again, because etcd could not start with what the claim asks for. */
-export const refusedToStart = (s: Situation): Step | undefined =>
+export const refusedToStart = (s: ClusterState): Step | undefined =>
   refusedSpec(s.occupied.filter((slot) => slot.pod === undefined && !slot.member.deleting));
 
 /**
@@ -75,20 +82,20 @@ const COMING_BACK_MS = 60_000;
 const ENOUGH_LEFT = 'a majority still has its data and may serve again by itself';
 
 /** Whether etcd listed the member as a voter when the runtime last saw the list. A member that was just being added has no vote. */
-const isVoter = ({ quorum }: Situation, { member }: Slot): boolean =>
+const isVoter = ({ quorum }: ClusterState, { member }: Slot): boolean =>
   quorum?.status.voters?.includes(member.name) !== false;
 
 /**
  * Whether the members may still return by themselves: a majority has its data, and the loss is younger than a start may take.
  */
-const mayEndByItself = (s: Situation, voters: number): boolean => {
+const mayEndByItself = (s: ClusterState, voters: number): boolean => {
   const since = s.quorum?.status.loss?.since;
-  if (since !== undefined && s.seen.now - Date.parse(since) >= COMING_BACK_MS) return false;
+  if (since !== undefined && s.observed.now - Date.parse(since) >= COMING_BACK_MS) return false;
   return s.occupied.filter((slot) => !isDataless(slot) && isVoter(s, slot)).length >= majority(voters);
 };
 
 /** Copied volumes never regain a quorum by themselves, so the recovery is offered at once. */
-const copiedCluster = (s: Situation, consent: Consent): Step | undefined => {
+const copiedCluster = (s: ClusterState, consent: Consent): Step | undefined => {
   const [origin] = s.occupied.flatMap((slot) => copiedFrom(s, slot) ?? []);
   if (origin === undefined) return undefined;
   const cause = `no member starts, because the volumes were ${copyWarning(origin)}`;
@@ -147,14 +154,14 @@ export const quorumLost: Rule<Unlisted> = {
 
 export const waitForMemberList: Rule<Unlisted> = {
   about: 'MemberList',
-  answer: ({ seen: { membership } }) =>
+  answer: ({ observed: { membership } }) =>
     wait('ClusterUnreachable', `the member list cannot be read: ${membership.why}`, STARTING_RECHECK_MS),
 };
 
 export const setBudget: Rule<Listed> = {
   answer: (s) => {
-    const { membership, budget: present } = s.seen;
-    if (s.seen.budgetTaken === true) return undefined;
+    const { membership, budget: present } = s.observed;
+    if (s.observed.budgetTaken === true) return undefined;
     const voters = membership.value.members.filter(({ isLearner }) => !isLearner).length;
     // No budget for a single member: it would block every drain for ever, and there is no quorum to protect.
     const minAvailable = voters > 1 ? majority(voters) : undefined;

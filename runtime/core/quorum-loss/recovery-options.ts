@@ -1,6 +1,6 @@
 /** Describes what is left after a quorum loss and how to recover from it, both as a message and as `recoveryOptions`. */
 import type { ConditionDetails, RecoveryOption } from '../../../api/conditions.ts';
-import type { Situation } from '../cluster/situation.ts';
+import type { ClusterState } from '../cluster/state.ts';
 import type { KnownSnapshot } from '../store/known-snapshots.ts';
 import { artifactFolder } from '../store/manifest.ts';
 import { fieldsOf, storeOf } from '../store/stores.ts';
@@ -23,7 +23,7 @@ export const joinAdvice = (...clauses: readonly (string | Advice | undefined)[])
 };
 
 const offer = (
-  s: Situation,
+  s: ClusterState,
   description: string,
   source: string,
   from: Pick<RecoveryOption, 'survivor' | 'snapshot'> = {},
@@ -33,10 +33,10 @@ const offer = (
   return { message: `${description} ${spec}`, details: { recoveryOptions: [{ description, spec, ...from }] } };
 };
 
-export const offerSurvivor = (s: Situation, description: string, { slot: { member } }: Survivor): Advice =>
+export const offerSurvivor = (s: ClusterState, description: string, { slot: { member } }: Survivor): Advice =>
   offer(s, description, `survivor: ${member.name}`, { survivor: member.name });
 
-export const offerSnapshot = (s: Situation, description: string, { name }: KnownSnapshot): Advice =>
+export const offerSnapshot = (s: ClusterState, description: string, { name }: KnownSnapshot): Advice =>
   offer(s, description, `snapshot: "${name}"`, { snapshot: name });
 
 const ADD = 'adding this line to spec of the EtcdCluster:';
@@ -55,7 +55,7 @@ const described = ({ name, revision, takenAt }: KnownSnapshot): string =>
   `${name} at revision ${revision}${takenAt === undefined ? '' : `, taken ${takenAt}`}`;
 
 /** The survivors and the newest snapshot, without a word on how to recover from them. */
-export const whatIsLeft = (s: Situation): readonly string[] => {
+export const whatIsLeft = (s: ClusterState): readonly string[] => {
   const survivors = survivorsOf(s);
   const [snapshot] = snapshotsOf(s);
   return [
@@ -65,7 +65,7 @@ export const whatIsLeft = (s: Situation): readonly string[] => {
 };
 
 /** Tells a person who reads the condition how to recover the cluster. Undefined if nothing is left to recover it from. */
-export const advice = (s: Situation): Advice | undefined => {
+export const advice = (s: ClusterState): Advice | undefined => {
   const survivors = survivorsOf(s);
   const [snapshot] = snapshotsOf(s);
   const [best] = ableSurvivors(s);
@@ -106,7 +106,7 @@ export const advice = (s: Situation): Advice | undefined => {
 };
 
 /** How to turn copied volumes into a cluster of their own. Undefined while a backup tool may still be filling all of them. */
-export const adviceOnCopy = (s: Situation): Advice | undefined => {
+export const adviceOnCopy = (s: ClusterState): Advice | undefined => {
   const [best] = ableSurvivors(s);
   return best === undefined ? undefined : offerSurvivor(s, `give the copy a cluster ID of its own by ${ADD}`, best);
 };
@@ -116,15 +116,15 @@ const SOME_PLACE = '{s3: {endpoint: URL, bucket: BUCKET, key: KEY, credentialsSe
 /**
  * Where the schedule stores snapshots. A person fills in the end of the key, which only the store knows. JSON is valid YAML.
  */
-const placeIn = ({ seen }: Situation): string => {
-  const [destination] = seen.backups ?? [];
+const placeIn = ({ observed }: ClusterState): string => {
+  const [destination] = observed.backups ?? [];
   if (destination === undefined) return SOME_PLACE;
   const { key, withKey } = storeOf(destination);
-  return JSON.stringify(fieldsOf(withKey(`${artifactFolder(key, seen)}SNAPSHOT.db`)));
+  return JSON.stringify(fieldsOf(withKey(`${artifactFolder(key, observed)}SNAPSHOT.db`)));
 };
 
 /** For a cluster that has lost all data and has no complete EtcdSnapshot. */
-export const adviceOnPlace = (s: Situation): Advice =>
+export const adviceOnPlace = (s: ClusterState): Advice =>
   joinAdvice(
     'this cluster has no complete EtcdSnapshot',
     offer(s, `if a store has a snapshot all the same, name its place by ${ADD}`, `source: ${placeIn(s)}`),

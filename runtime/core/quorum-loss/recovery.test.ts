@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { EtcdQuorumSpec } from '../../../api/generated/etcdquorum.gen.ts';
 import { present } from '../../../api/present.ts';
-import { observed } from '../../../test/scenarios/world.ts';
+import { parseObserved } from '../../../test/scenarios/notation.ts';
 import { known } from '../cluster/fact.ts';
-import type { Observed, SeenPod } from '../cluster/observed.ts';
-import { classify, isFormed, type Situation } from '../cluster/situation.ts';
+import type { Observed, ObservedPod } from '../cluster/observed.ts';
+import { type ClusterState, classify, isBootstrapped } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
 import { brokenInvariant } from '../invariants.ts';
 import { bumpOver, REVISION_BUMP } from '../restore/seeding.ts';
@@ -45,42 +45,42 @@ type Change = {
   readonly snapshots?: readonly KnownSnapshot[];
   readonly backups?: readonly StoreLocation[];
   readonly status?: object;
-  readonly pod?: (pod: SeenPod) => Partial<SeenPod>;
+  readonly pod?: (pod: ObservedPod) => Partial<ObservedPod>;
   readonly agentImage?: string;
 };
 
-const scene = (notation: string, { recovery, status, pod, ...rest }: Change = {}): Situation => {
-  const seen = observed(notation);
-  assert.ok(seen.quorum);
+const setup = (notation: string, { recovery, status, pod, ...rest }: Change = {}): ClusterState => {
+  const observed = parseObserved(notation);
+  assert.ok(observed.quorum);
   return classify({
-    ...seen,
+    ...observed,
     agentImage: 'runtime:test',
     ...rest,
-    members: seen.members.map((member) => ({
+    members: observed.members.map((member) => ({
       ...member,
       pods: member.pods.map((one) => ({ ...one, ...pod?.(one) })),
     })),
     quorum: {
-      ...seen.quorum,
-      spec: { ...seen.quorum.spec, ...present({ recovery }) },
-      status: { ...seen.quorum.status, loss: { since }, ...status },
+      ...observed.quorum,
+      spec: { ...observed.quorum.spec, ...present({ recovery }) },
+      status: { ...observed.quorum.status, loss: { since }, ...status },
     },
   } satisfies Observed);
 };
 
-const why = (s: Situation): string => {
+const why = (s: ClusterState): string => {
   const answer = consentOf(s);
   return answer.is === 'refused' ? answer.why.message : answer.is;
 };
 
 describe('survivors', () => {
   it('are the members that answer for this cluster, highest revision first', () => {
-    const told = survivorsOf(scene(LOST)).map(({ slot, revision }) => `${slot.member.name}@${revision}`);
+    const told = survivorsOf(setup(LOST)).map(({ slot, revision }) => `${slot.member.name}@${revision}`);
     assert.deepEqual(told, ['demo-2@9', 'demo-0@7']);
   });
 
   it('are found by their metrics after a restart, since the client port does not serve then', () => {
-    const s = scene(LOST, {
+    const s = setup(LOST, {
       pod: ({ incarnation, etcd }) =>
         incarnation === 'ccccc'
           ? {
@@ -100,7 +100,7 @@ describe('survivors', () => {
     const status = { pastRestores: [{ outcome: 'Complete', lostClusterID: 'c0', verified }] };
     const snapshots = [snapshot('before', 4n, 'c0'), snapshot('restored', 5n, 'c0'), snapshot('accident', 9n, 'c0')];
     assert.deepEqual(
-      snapshotsOf(scene(LOST, { status, snapshots })).map(({ name }) => name),
+      snapshotsOf(setup(LOST, { status, snapshots })).map(({ name }) => name),
       ['restored', 'before'],
     );
   });
@@ -108,7 +108,7 @@ describe('survivors', () => {
   it('are not members with the data of another cluster', () => {
     const foreign = LOST.replace('answers c1/c1@9', 'answers c9/c1@900');
     assert.deepEqual(
-      survivorsOf(scene(foreign)).map(({ slot }) => slot.member.name),
+      survivorsOf(setup(foreign)).map(({ slot }) => slot.member.name),
       ['demo-0'],
     );
   });
@@ -116,34 +116,34 @@ describe('survivors', () => {
 
 describe('consent', () => {
   it('is followed if it names the survivor with the most data of the lost cluster', () =>
-    assert.equal(why(scene(LOST, { recovery: consent('demo-2') })), 'given'));
+    assert.equal(why(setup(LOST, { recovery: consent('demo-2') })), 'given'));
 
   it('does not count if it names another cluster, as one that Git still has from an earlier loss', () =>
-    assert.equal(why(scene(LOST, { recovery: consent('demo-2', 'c0') })), 'absent'));
+    assert.equal(why(setup(LOST, { recovery: consent('demo-2', 'c0') })), 'absent'));
 
   it('does not count before the loss is recorded, since it could be older than the loss', () =>
-    assert.equal(why(scene(LOST, { recovery: consent('demo-2'), status: { loss: undefined } })), 'absent'));
+    assert.equal(why(setup(LOST, { recovery: consent('demo-2'), status: { loss: undefined } })), 'absent'));
 
   it('to less data than another survivor has is refused, with the better line', () =>
     assert.match(
-      why(scene(LOST, { recovery: consent('demo-0') })),
+      why(setup(LOST, { recovery: consent('demo-0') })),
       /revision 7, and demo-2 up to 9.*survivor: demo-2/,
     ));
 
   it('to a member that does not answer is refused, with a valid line', () =>
     assert.match(
-      why(scene(LOST, { recovery: consent('demo-1') })),
+      why(setup(LOST, { recovery: consent('demo-1') })),
       /demo-1, which does not answer; a valid consent is recovery/,
     ));
 
   it('to a learner is refused, since a learner has no vote', () => {
     const learner = LOST.replace('answers c1/c1@9', 'answers c1/c1@9 learner');
-    assert.match(why(scene(learner, { recovery: consent('demo-2') })), /is a learner/);
+    assert.match(why(setup(learner, { recovery: consent('demo-2') })), /is a learner/);
   });
 
   it('to a member whose volume goes with its Pod is refused before that Pod is stopped', () => {
     const doomed = LOST.replace('volume ccccc', 'volume ccccc deleting');
-    assert.match(why(scene(doomed, { recovery: consent('demo-2') })), /is being deleted and goes when its Pod ends/);
+    assert.match(why(setup(doomed, { recovery: consent('demo-2') })), /is being deleted and goes when its Pod ends/);
   });
 });
 
@@ -156,12 +156,12 @@ slot 0 inc=aaaaa id=a1 phase=Voter begun=aaaaa
 slot 1 inc=bbbbb id=b1 phase=Voter begun=bbbbb
 slot 2 inc=ccccc id=c1 phase=Voter begun=ccccc`;
   const asked = (name: string, ...snapshots: KnownSnapshot[]): string =>
-    why(scene(LOST, { recovery: consentToSnapshot(name), snapshots }));
+    why(setup(LOST, { recovery: consentToSnapshot(name), snapshots }));
 
   it('is followed if the snapshot has more data than every survivor, or no member survives', () => {
     assert.equal(asked('far', snapshot('far', 10n)), 'given');
     assert.equal(asked('same', snapshot('same', 9n)), 'given');
-    const withoutSurvivors = scene(GONE, { recovery: consentToSnapshot('old'), snapshots: [snapshot('old', 3n)] });
+    const withoutSurvivors = setup(GONE, { recovery: consentToSnapshot('old'), snapshots: [snapshot('old', 3n)] });
     assert.equal(why(withoutSurvivors), 'given');
   });
 
@@ -183,7 +183,7 @@ slot 2 inc=ccccc id=c1 phase=Voter begun=ccccc`;
       ],
     };
     const recovery = consentToSnapshot('before');
-    assert.equal(why(scene(GONE, { recovery, status, snapshots: [snapshot('before', 1n, 'c0')] })), 'given');
+    assert.equal(why(setup(GONE, { recovery, status, snapshots: [snapshot('before', 1n, 'c0')] })), 'given');
   });
 
   it('is refused if the claim asks for an etcd that cannot read it, before anything is made', () => {
@@ -194,7 +194,7 @@ slot 2 inc=ccccc id=c1 phase=Voter begun=ccccc`;
 
   it('is refused if its source names no store', () => {
     const recovery = { source: {}, clusterID: 'c1', acceptDataLoss: true };
-    assert.match(why(scene(LOST, { recovery })), /^spec\.recovery\.source must have exactly one of s3 and pvc/);
+    assert.match(why(setup(LOST, { recovery })), /^spec\.recovery\.source must have exactly one of s3 and pvc/);
   });
 
   it('does not count if it was in the claim before the loss, by whatever name', () => {
@@ -207,37 +207,37 @@ slot 2 inc=ccccc id=c1 phase=Voter begun=ccccc`;
       ],
     ] as const) {
       const status = { loss: { since, priorConsent } };
-      assert.match(why(scene(LOST, { recovery, status, snapshots: [snapshot('far', 10n)] })), /before quorum was lost/);
+      assert.match(why(setup(LOST, { recovery, status, snapshots: [snapshot('far', 10n)] })), /before quorum was lost/);
       const other = { loss: { since, priorConsent: { survivor: 'demo-2', clusterID: 'c1' } } };
-      assert.equal(why(scene(LOST, { recovery, status: other, snapshots: [snapshot('far', 10n)] })), 'given');
+      assert.equal(why(setup(LOST, { recovery, status: other, snapshots: [snapshot('far', 10n)] })), 'given');
     }
   });
 
   it('is offered first if the snapshot has more data, with the survivor as well, since the snapshot may be unusable', () => {
-    const said = advice(scene(LOST, { snapshots: [snapshot('near', 8n), snapshot('far', 12n)] }))?.message ?? '';
+    const said = advice(setup(LOST, { snapshots: [snapshot('near', 8n), snapshot('far', 12n)] }))?.message ?? '';
     assert.match(
       said,
       /newest snapshot: far at revision 12.*the snapshot has more data.*snapshot: "far".*survivor: demo-2/,
     );
     assert.match(
-      advice(scene(GONE, { snapshots: [snapshot('old', 3n)] }))?.message ?? '',
+      advice(setup(GONE, { snapshots: [snapshot('old', 3n)] }))?.message ?? '',
       /after revision 3|revisions/,
     );
   });
 
   it('is offered with the place where a schedule stores, if no EtcdSnapshot is left', () => {
     const s3 = { endpoint: 'https://s3', bucket: 'b', key: 'etcd', credentialsSecretRef: { name: 's3' } };
-    const said = adviceOnPlace(scene(GONE, { backups: [{ kind: 's3', ...s3 }] })).message;
+    const said = adviceOnPlace(setup(GONE, { backups: [{ kind: 's3', ...s3 }] })).message;
     const line = /recovery: (\{.*\})$/.exec(said)?.[1] ?? '';
     assert.match(line, /"key":"etcd\/team-a\/demo\/SNAPSHOT.db"/);
     assert.match(line, /"credentialsSecretRef":\{"name":"s3"\}.*clusterID: "c1", acceptDataLoss: true\}$/);
-    assert.match(adviceOnPlace(scene(GONE)).message, /source: \{s3: \{endpoint: URL/);
+    assert.match(adviceOnPlace(setup(GONE)).message, /source: \{s3: \{endpoint: URL/);
   });
 
   it('begins with the highest revision that any record has', () => {
     const floor = GONE.replace('phase=Voter begun=ccccc', 'phase=Voter begun=ccccc | volume ccccc cluster=c1 floor=70');
     const lastOf = (notation: string, change: Change): bigint | undefined =>
-      lastSeenOf(scene(notation, change))?.revision;
+      lastSeenOf(setup(notation, change))?.revision;
     assert.equal(lastOf(GONE, {}), undefined, 'no record has a revision');
     assert.equal(lastOf(floor, {}), 70n);
     assert.equal(lastOf(floor, { status: { loss: { since, lastRevision: '71' } } }), 71n);
@@ -271,8 +271,8 @@ describe('a recovery that a newer runtime began from a store that this one does 
   it('is left to that runtime', () => {
     const recovery = { source: 'new://x', clusterID: 'c1', revision: '12', location: { new: {} } };
     const begun = { id: 'op-1', kind: 'RecoverQuorum', target: 'demo-0', step: 'filling', since, incarnation: 'ddddd' };
-    const s = scene(LOST, { status: { operation: { ...begun, recovery } } });
-    assert.ok(isFormed(s));
+    const s = setup(LOST, { status: { operation: { ...begun, recovery } } });
+    assert.ok(isBootstrapped(s));
     const step = recoverQuorum.answer(s);
     assert.ok(step?.do === 'AskHuman');
     assert.equal(step.reason, 'OperationUnknown');
@@ -298,12 +298,12 @@ describe('the veto', () => {
 
   it('protects everything of the lost cluster until the snapshot was verified', () => {
     const fence: Step = { do: 'Fence', why: '', pods: [{ name: 'demo-2-ccccc', uid: 'u' }] };
-    assert.match(brokenInvariant(scene(LOST, fromSnapshot('filling')), fence) ?? '', /has not been verified/);
-    assert.equal(brokenInvariant(scene(LOST, fromSnapshot('fencing')), fence), undefined);
+    assert.match(brokenInvariant(setup(LOST, fromSnapshot('filling')), fence) ?? '', /has not been verified/);
+    assert.equal(brokenInvariant(setup(LOST, fromSnapshot('fencing')), fence), undefined);
     const start: Step = { do: 'AdvanceRecovery', to: 'starting' };
-    assert.match(brokenInvariant(scene(LOST, fromSnapshot('fencing')), start) ?? '', /is still there/);
+    assert.match(brokenInvariant(setup(LOST, fromSnapshot('fencing')), start) ?? '', /is still there/);
     const advance: Step = { do: 'AdvanceRecovery', to: 'fencing', revision: 12n, snapshot: 'a' };
-    assert.equal(brokenInvariant(scene(LOST, fromSnapshot('filling')), advance), undefined);
+    assert.equal(brokenInvariant(setup(LOST, fromSnapshot('filling')), advance), undefined);
   });
 
   it('stops a recovery from another snapshot than the one that the consent names', () => {
@@ -317,7 +317,7 @@ describe('the veto', () => {
       replaces: undefined,
       lastRevision: undefined,
     });
-    const s = scene(LOST, { recovery: consentToSnapshot('far') });
+    const s = setup(LOST, { recovery: consentToSnapshot('far') });
     assert.match(brokenInvariant(s, begin('near')) ?? '', /no consent/);
     assert.equal(brokenInvariant(s, begin('far')), undefined);
   });
@@ -356,33 +356,33 @@ describe('the veto', () => {
       replaces: 'demo-2-ccccc',
       lastRevision: 9n,
     };
-    assert.match(brokenInvariant(scene(LOST), begin) ?? '', /no consent/);
-    assert.equal(brokenInvariant(scene(LOST, { recovery: consent('demo-2') }), begin), undefined);
+    assert.match(brokenInvariant(setup(LOST), begin) ?? '', /no consent/);
+    assert.equal(brokenInvariant(setup(LOST, { recovery: consent('demo-2') }), begin), undefined);
   });
 
   it('stops a recovery while a Pod of the lost cluster is left, since it could still take a write', () => {
-    assert.match(brokenInvariant(scene(LOST, recovering('seeding')), seed) ?? '', /demo-0-aaaaa .* is still there/);
-    assert.equal(brokenInvariant(scene(EMPTY, recovering('seeding')), seed), undefined);
+    assert.match(brokenInvariant(setup(LOST, recovering('seeding')), seed) ?? '', /demo-0-aaaaa .* is still there/);
+    assert.equal(brokenInvariant(setup(EMPTY, recovering('seeding')), seed), undefined);
   });
 
   it('stops every other step while quorum is being recovered', () => {
     const begin: Step = { do: 'BeginOperation', kind: 'AddMember', target: 'demo-1', why: '' };
-    assert.notEqual(brokenInvariant(scene(EMPTY, recovering('starting')), begin), undefined);
+    assert.notEqual(brokenInvariant(setup(EMPTY, recovering('starting')), begin), undefined);
     const step: Step = { do: 'SetBudget', minAvailable: undefined, alwaysEvictUnhealthy: true };
-    assert.match(brokenInvariant(scene(EMPTY, recovering('starting')), step) ?? '', /while quorum is being recovered/);
+    assert.match(brokenInvariant(setup(EMPTY, recovering('starting')), step) ?? '', /while quorum is being recovered/);
   });
 
   it('stops an option that would remove all other members from reaching a member that serves', () => {
     const config = 'name: "demo-2-ccccc"\nforce-new-cluster: true\n';
     const step: Step = { do: 'Configure', why: '', pods: [{ name: 'demo-2-ccccc', uid: 'u', config }] };
-    assert.match(brokenInvariant(scene(LOST), step) ?? '', /remove all others/);
+    assert.match(brokenInvariant(setup(LOST), step) ?? '', /remove all others/);
   });
 
   it('accepts a new cluster ID only from a member that was started for the recovery', () => {
     const complete: Step = { do: 'CompleteRecovery', clusterID: 'c2', revision: 1_000_000_009n, lost: '' };
-    assert.match(brokenInvariant(scene(EMPTY, recovering('seeding')), complete) ?? '', /in step seeding/);
-    assert.equal(brokenInvariant(scene(EMPTY, recovering('starting')), complete), undefined);
-    assert.match(brokenInvariant(scene(EMPTY), complete) ?? '', /no recovery is recorded/);
+    assert.match(brokenInvariant(setup(EMPTY, recovering('seeding')), complete) ?? '', /in step seeding/);
+    assert.equal(brokenInvariant(setup(EMPTY, recovering('starting')), complete), undefined);
+    assert.match(brokenInvariant(setup(EMPTY), complete) ?? '', /no recovery is recorded/);
   });
 
   it('lets only one rule delete volumes of a lost cluster, and only once all members serve', () => {
@@ -393,7 +393,7 @@ list 2-ddddd=d1
 slot 0 phase=Pending | volume aaaaa id=a1 cluster=c1
 slot 2 inc=ddddd id=d1 phase=Voter begun=ddddd | pod ddddd running ready voter proven locked | answers c2/d1@1000000009 leader=d1 | volume ddddd id=d1 cluster=c2`;
     const volume = { name: 'demo-0-aaaaa', uid: 'volume-demo-0-aaaaa' };
-    const s = scene(NEXT, { status: { loss: undefined } });
+    const s = setup(NEXT, { status: { loss: undefined } });
     assert.deepEqual(
       s.slots.map(({ lostVolumes }) => lostVolumes.map(({ name }) => name)),
       [['demo-0-aaaaa'], []],
@@ -402,7 +402,7 @@ slot 2 inc=ddddd id=d1 phase=Voter begun=ddddd | pod ddddd running ready voter p
     assert.match(brokenInvariant(s, retire) ?? '', /demo-0-aaaaa belongs to cluster c1/);
     const lost: Step = { do: 'RetireLost', volumes: [{ ...volume, retain: false }] };
     assert.match(brokenInvariant(s, lost) ?? '', /all its members yet/);
-    const whole = scene(NEXT.replace('want 2', 'want 1'), { status: { loss: undefined } });
+    const whole = setup(NEXT.replace('want 2', 'want 1'), { status: { loss: undefined } });
     assert.equal(brokenInvariant(whole, lost), undefined);
     const own = { name: 'demo-2-ddddd', uid: 'volume-demo-2-ddddd', retain: false };
     assert.match(brokenInvariant(whole, { do: 'RetireLost', volumes: [own] }) ?? '', /to the present cluster/);

@@ -8,9 +8,9 @@
  */
 import type { EtcdQuorumOperation, EtcdQuorumRecovery } from '../../../api/generated/etcdquorum.gen.ts';
 import { incarnationName } from '../../../api/names.ts';
-import type { SeenPod } from '../cluster/observed.ts';
+import type { ObservedPod } from '../cluster/observed.ts';
 import { named, RETRY_MS, type Rule, wait } from '../cluster/rule.ts';
-import type { Formed, Listed, Situation, Slot } from '../cluster/situation.ts';
+import type { Bootstrapped, ClusterState, Listed, Slot } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
 import { placesOf, STUCK_AFTER_MS } from '../pods/ending-pods.ts';
 import { allPods } from '../pods/member-predicates.ts';
@@ -43,7 +43,7 @@ type Recovery = {
 };
 
 /** Reads the recorded recovery. Returns a step instead if the record cannot be used. */
-const inFlight = (s: Situation, operation: EtcdQuorumOperation): Recovery | Step => {
+const inFlight = (s: ClusterState, operation: EtcdQuorumOperation): Recovery | Step => {
   const slot = s.slots.find(({ member }) => member.name === operation.target);
   if (operation.recovery === undefined || operation.incarnation === undefined || slot === undefined) {
     return wait('Recovering', `waiting for EtcdMember ${operation.target ?? '?'}`, RETRY_MS);
@@ -102,18 +102,18 @@ const isSameLocation = (a: unknown, b: unknown): boolean => {
  * A Pod that filled a volume from a store until its node became unavailable. It never had access to the lost cluster, so
  * nothing waits for its end.
  */
-const isIdle = ({ stored }: Recovery, pod: SeenPod): boolean =>
+const isIdle = ({ stored }: Recovery, pod: ObservedPod): boolean =>
   stored !== undefined && isSeedPod(pod) && isLeftBehind(pod);
 
 /** Ends all Pods of the lost cluster. A single Pod that still runs could take a write, or vote for one. */
-const fencing = (s: Situation, of: Recovery, pods: readonly SeenPod[]): Step | undefined => {
+const fencing = (s: ClusterState, of: Recovery, pods: readonly ObservedPod[]): Step | undefined => {
   if (pods.length === 0) return undefined;
   const running = pods.filter(({ deleting }) => !deleting);
   if (running.length > 0) {
     const from = of.stored === undefined ? of.slot.member.name : of.source;
     return { do: 'Fence', why: `recovery from ${from}`, pods: running.map(named) };
   }
-  return s.seen.now - (of.fencedSince ?? of.since) < STUCK_AFTER_MS
+  return s.observed.now - (of.fencedSince ?? of.since) < STUCK_AFTER_MS
     ? wait('Recovering', `waiting for the end of ${placesOf(pods)}`, RETRY_MS)
     : wait(
         'RecoveryBlocked',
@@ -140,7 +140,7 @@ const abandon = (of: Recovery, why: string): Step => {
 /**
  * Begins again when a node is lost. That is safe here: the lost cluster is untouched, and the consent is still in the claim.
  */
-const onLoss = (s: Situation, of: Recovery): OnLoss => beginAgain(s, (why) => abandon(of, why));
+const onLoss = (s: ClusterState, of: Recovery): OnLoss => beginAgain(s, (why) => abandon(of, why));
 
 /**
  * Waits for proof that the Pods on a lost node have ended, and only then begins again. A Pod that only seems to be gone may
@@ -185,7 +185,7 @@ const bumpOf = ({ lastRevision, revision }: Recovery): bigint => bumpOver(lastRe
  * may have come back meanwhile. For a snapshot that the claim names by its place, the revision is known only now. Without a
  * manifest it stays unknown, and the runtime follows the consent.
  */
-const lessThanSurvivor = (s: Situation, { source }: Recovery, revision: bigint): Step | undefined => {
+const lessThanSurvivor = (s: ClusterState, { source }: Recovery, revision: bigint): Step | undefined => {
   const [best] = ableSurvivors(s);
   if (best === undefined || revision === 0n || best.revision <= revision) return undefined;
   const { name } = best.slot.member;
@@ -196,7 +196,7 @@ const lessThanSurvivor = (s: Situation, { source }: Recovery, revision: bigint):
   };
 };
 
-const seeding = (s: Situation, of: Recovery): Step => {
+const seeding = (s: ClusterState, of: Recovery): Step => {
   const { slot, incarnation, source, clusterID, stored } = of;
   const make: Step = {
     do: 'Seed',
@@ -223,7 +223,7 @@ const seeding = (s: Situation, of: Recovery): Step => {
   };
 };
 
-const starting = (s: Situation, of: Recovery): Step => {
+const starting = (s: ClusterState, of: Recovery): Step => {
   const { slot, clusterID, revision } = of;
   const fill =
     of.stored === undefined
@@ -237,8 +237,8 @@ const starting = (s: Situation, of: Recovery): Step => {
   const lost = `the new ${slot.memory ? 'Pod' : 'volume'} of ${slot.member.name} was lost`;
   const next = started(s, of, wordsOf(of), abandon(of, lost), onLossLater(of), fill);
   if ('do' in next) return next;
-  const seen = of.lastRevision === undefined || of.lastRevision < revision ? revision : of.lastRevision;
-  if (next.clusterId === clusterID || !isBeyond(seen, { answered: next.revision, bump: bumpOf(of) })) {
+  const observed = of.lastRevision === undefined || of.lastRevision < revision ? revision : of.lastRevision;
+  if (next.clusterId === clusterID || !isBeyond(observed, { answered: next.revision, bump: bumpOf(of) })) {
     return {
       do: 'AskHuman',
       reason: 'ForeignData',
@@ -250,16 +250,16 @@ const starting = (s: Situation, of: Recovery): Step => {
   return { do: 'CompleteRecovery', clusterID: next.clusterId, revision: next.revision, lost: lostData };
 };
 
-export const recoverQuorum: Rule<Formed> = {
+export const recoverQuorum: Rule<Bootstrapped> = {
   about: 'Recovery',
   answer: (s) => {
-    const { quorum, seen } = s;
+    const { quorum, observed } = s;
     if (quorum.status.operation?.kind !== 'RecoverQuorum') return undefined;
     const of = inFlight(s, quorum.status.operation);
     if ('do' in of) return of;
     const { slot, source, step, stored } = of;
     if (step === 'fencing' || step === 'filling') {
-      if (seen.membership.known) return abandon(of, 'the cluster has a quorum again');
+      if (observed.membership.known) return abandon(of, 'the cluster has a quorum again');
       if (!isConsented(quorum.spec.recovery, of)) return abandon(of, 'the consent was removed or changed');
     }
     if (step === 'filling') return seeding(s, of);
@@ -282,11 +282,11 @@ export const recoverQuorum: Rule<Formed> = {
  */
 export const deleteLostVolumes: Rule<Listed> = {
   answer: (s) => {
-    const { quorum, seen, occupied } = s;
+    const { quorum, observed, occupied } = s;
     if (quorum.status.operation !== undefined) return undefined;
     const volumes = s.slots.flatMap(({ lostVolumes, member }) =>
       lostVolumes
-        .filter(({ deleting, clusterID }) => !deleting && !isKept(seen, clusterID))
+        .filter(({ deleting, clusterID }) => !deleting && !isKept(observed, clusterID))
         .map((volume) => ({ ...named(volume), retain: member.spec.storage.retention === 'Retain' })),
     );
     if (volumes.length === 0 || occupied.length === 0) return undefined;

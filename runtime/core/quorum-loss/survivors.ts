@@ -3,7 +3,7 @@
  * to have had.
  */
 import { present } from '../../../api/present.ts';
-import type { Situation, Slot } from '../cluster/situation.ts';
+import type { ClusterState, Slot } from '../cluster/state.ts';
 import { copiedFrom } from '../members/copied-volumes.ts';
 import { byRevision, type KnownSnapshot } from '../store/known-snapshots.ts';
 
@@ -21,14 +21,14 @@ export type Survivor = {
 /**
  * Whether the member was being added when quorum was lost, and has received nothing yet. An empty etcd is at revision 1.
  */
-const isStillEmpty = ({ quorum }: Situation, { slot: { member }, revision }: Survivor): boolean =>
+const isStillEmpty = ({ quorum }: ClusterState, { slot: { member }, revision }: Survivor): boolean =>
   quorum?.status.operation?.kind === 'AddMember' && quorum.status.operation.target === member.name && revision <= 1n;
 
 /**
  * Members that still answer and copied volumes, highest revision first. Leaves out Pods that are ending, and members with another
  * cluster's data or none.
  */
-export const survivorsOf = (s: Situation): readonly Survivor[] =>
+export const survivorsOf = (s: ClusterState): readonly Survivor[] =>
   s.occupied
     .flatMap((slot): Survivor[] => {
       const { pod, member, volume } = slot;
@@ -50,7 +50,7 @@ export const survivorsOf = (s: Situation): readonly Survivor[] =>
     );
 
 /** Survivors from which the cluster can be recovered. A learner is none: it has no vote, so it could not lead alone. */
-export const ableSurvivors = (s: Situation): readonly Survivor[] =>
+export const ableSurvivors = (s: ClusterState): readonly Survivor[] =>
   survivorsOf(s).filter(({ isLearner, slot }) => !isLearner && !slot.volatile && slot.volume?.deleting === false);
 
 /**
@@ -58,11 +58,11 @@ export const ableSurvivors = (s: Situation): readonly Survivor[] =>
  * only went up with it. After a restore in place, also snapshots of the cluster from which the restored data came. These count
  * only up to the restored revision: a person has consented to losing everything after it.
  */
-export const snapshotsOf = (s: Situation): readonly KnownSnapshot[] => {
+export const snapshotsOf = (s: ClusterState): readonly KnownSnapshot[] => {
   const { recovered = [], pastRestores = [] } = s.quorum?.status ?? {};
   const ownIDs = [s.clusterID, ...recovered.map(({ lostClusterID }) => lostClusterID)];
   const restored = pastRestores.flatMap(({ outcome, verified }) => (outcome === 'Complete' ? (verified ?? []) : []));
-  return (s.seen.snapshots ?? [])
+  return (s.observed.snapshots ?? [])
     .filter(
       ({ clusterID, revision }) =>
         clusterID !== undefined &&
@@ -82,7 +82,7 @@ export type LastSeen = {
  * The highest revision that the cluster is known to have had. The real one may be higher. The runtime writes no record of it
  * while the cluster is healthy. So this looks at records with another purpose, and at what this process remembers.
  */
-export const lastSeenOf = (s: Situation): LastSeen | undefined => {
+export const lastSeenOf = (s: ClusterState): LastSeen | undefined => {
   const { loss, survivors = [] } = s.quorum?.status ?? {};
   const recorded = loss?.lastRevision === undefined ? [] : [loss];
   const candidates: readonly LastSeen[] = [
@@ -90,9 +90,9 @@ export const lastSeenOf = (s: Situation): LastSeen | undefined => {
       revision: BigInt(lastRevision),
       ...present({ at: lastSeenAt }),
     })),
-    ...(s.seen.lastSeen === undefined || s.seen.lastSeen.clusterID !== s.clusterID
+    ...(s.observed.lastSeen === undefined || s.observed.lastSeen.clusterID !== s.clusterID
       ? []
-      : [{ revision: s.seen.lastSeen.revision, at: new Date(s.seen.lastSeen.at).toISOString() }]),
+      : [{ revision: s.observed.lastSeen.revision, at: new Date(s.observed.lastSeen.at).toISOString() }]),
     ...survivors.map(({ revision }) => ({ revision: BigInt(revision) })),
     ...survivorsOf(s).map(({ revision }) => ({ revision })),
     ...snapshotsOf(s).map(({ revision }) => ({ revision })),

@@ -5,7 +5,7 @@
  */
 import { agreementOf, alarmsIn } from '../cluster/alarms.ts';
 import type { Replacement, Rule } from '../cluster/rule.ts';
-import { type Listed, majority, type Situation, type Slot } from '../cluster/situation.ts';
+import { type ClusterState, type Listed, majority, type Slot } from '../cluster/state.ts';
 import { isCrashLooping } from '../pods/crash-loop.ts';
 import { lastExitOf } from '../pods/exit-reasons.ts';
 import { safeWithout } from '../pods/member-predicates.ts';
@@ -15,10 +15,10 @@ import { repairHeld } from './repair-budget.ts';
 const refusesToStart = ({ pod }: Slot): boolean =>
   pod !== undefined && isCrashLooping(pod) && lastExitOf(pod)?.reason === 'DataDiffers';
 
-export const hasCorruptAlarm = (s: Situation): boolean => alarmsIn(s).some(({ alarm }) => alarm === 'CORRUPT');
+export const hasCorruptAlarm = (s: ClusterState): boolean => alarmsIn(s).some(({ alarm }) => alarm === 'CORRUPT');
 
 /** Voters whose data differs from the majority's: their hash differs, or their etcd refuses to start for that reason. */
-export const differing = (s: Situation): readonly Replacement[] => {
+export const differing = (s: ClusterState): readonly Replacement[] => {
   const alarmed = hasCorruptAlarm(s);
   const refusing = s.occupied.filter(refusesToStart);
   if (!alarmed && refusing.length === 0) return [];

@@ -6,7 +6,7 @@
  */
 import type { Reason } from '../../../api/reasons.ts';
 import type { Replacement } from '../cluster/rule.ts';
-import type { Situation, Slot } from '../cluster/situation.ts';
+import type { ClusterState, Slot } from '../cluster/state.ts';
 import { isCrashLooping } from '../pods/crash-loop.ts';
 import type { ExitCause } from '../pods/exit-causes.ts';
 import { exitReasons, lastExitOf } from '../pods/exit-reasons.ts';
@@ -59,7 +59,7 @@ export const isRuinedLearner = (slot: Slot): boolean =>
 export const isWorthKeeping = (cause: string | undefined): boolean =>
   cause === 'VolumeEmpty' || cause === 'DataCorrupt' || cause === 'DataDiffers';
 
-export const damagedData = (s: Situation): readonly Replacement[] =>
+export const damagedData = (s: ClusterState): readonly Replacement[] =>
   s.occupied.flatMap((slot) => {
     const damage = damageOf(slot);
     if (damage === undefined) return [];

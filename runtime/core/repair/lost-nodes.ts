@@ -5,9 +5,9 @@
  */
 
 import type { Instant } from '../cluster/fact.ts';
-import type { Patience, SeenNode, SeenPod, SeenVolume } from '../cluster/observed.ts';
+import type { ObservedNode, ObservedPod, ObservedVolume, Patience } from '../cluster/observed.ts';
 import type { Replacement } from '../cluster/rule.ts';
-import type { Situation, Slot } from '../cluster/situation.ts';
+import type { ClusterState, Slot } from '../cluster/state.ts';
 import { isDataless, safeWithout } from '../pods/member-predicates.ts';
 import { repairHeld } from './repair-budget.ts';
 
@@ -33,7 +33,7 @@ export type NodeLoss = {
 
 const clockTime = (at: Instant): string => `${new Date(at).toISOString().slice(0, 19)}Z`;
 
-const stateOf = (node: Exclude<SeenNode, { is: 'ready' }>): string =>
+const stateOf = (node: Exclude<ObservedNode, { is: 'ready' }>): string =>
   node.is === 'gone'
     ? 'does not exist any more'
     : node.is === 'outOfService'
@@ -41,11 +41,11 @@ const stateOf = (node: Exclude<SeenNode, { is: 'ready' }>): string =>
       : `has not been ready since ${clockTime(node.since)}`;
 
 /** Whether the node is unavailable: not ready, out of service or deleted. */
-export const isAway = (node: SeenNode | undefined): node is Exclude<SeenNode, { is: 'ready' }> =>
+export const isAway = (node: ObservedNode | undefined): node is Exclude<ObservedNode, { is: 'ready' }> =>
   node !== undefined && node.is !== 'ready';
 
 const loss = (
-  node: Exclude<SeenNode, { is: 'ready' }>,
+  node: Exclude<ObservedNode, { is: 'ready' }>,
   patienceMs: number,
   what: string,
   name: string | undefined,
@@ -65,10 +65,10 @@ const loss = (
 };
 
 /** What the state of its node means for a member. Undefined if the node is ready. */
-export const nodeLoss = (s: Situation, slot: Slot): NodeLoss | undefined => {
+export const nodeLoss = (s: ClusterState, slot: Slot): NodeLoss | undefined => {
   const { pod, volume, volatile } = slot;
   if (pod === undefined) return undefined;
-  const { nodeMs, memoryNodeMs } = s.seen.patience ?? PATIENCE;
+  const { nodeMs, memoryNodeMs } = s.observed.patience ?? PATIENCE;
   const home = volume?.home;
   if (pod.node === undefined) {
     if (home?.known !== true || !isAway(home.value.node)) return undefined;
@@ -95,9 +95,9 @@ export const nodeLoss = (s: Situation, slot: Slot): NodeLoss | undefined => {
   };
 };
 
-export const isLostWithNode = (s: Situation, slot: Slot): boolean => {
+export const isLostWithNode = (s: ClusterState, slot: Slot): boolean => {
   const at = nodeLoss(s, slot)?.at;
-  return at !== undefined && at <= s.seen.now;
+  return at !== undefined && at <= s.observed.now;
 };
 
 /**
@@ -106,14 +106,14 @@ export const isLostWithNode = (s: Situation, slot: Slot): boolean => {
  * memory.
  */
 export const fillingLoss = (
-  s: Situation,
-  pod: SeenPod | undefined,
-  volume: SeenVolume | undefined,
+  s: ClusterState,
+  pod: ObservedPod | undefined,
+  volume: ObservedVolume | undefined,
 ): NodeLoss | undefined => {
   const home = volume?.home;
   const pinned = home?.known === true && isAway(home.value.node) ? home.value : undefined;
-  const { memoryNodeMs } = s.seen.patience ?? PATIENCE;
-  const lost = (node: Exclude<SeenNode, { is: 'ready' }>, what: string, name: string | undefined): NodeLoss => {
+  const { memoryNodeMs } = s.observed.patience ?? PATIENCE;
+  const lost = (node: Exclude<ObservedNode, { is: 'ready' }>, what: string, name: string | undefined): NodeLoss => {
     const at = node.is === 'notReady' ? node.since + memoryNodeMs : 0;
     const why = `${what} ${stateOf(node)}`;
     const then = node.is === 'notReady' ? `from ${clockTime(at)} on, unless the node returns` : 'now';
@@ -148,13 +148,13 @@ export const fillingLoss = (
  * Whether a Pod is being deleted on an unavailable node. It ends when the node returns or Kubernetes removes it. If no client
  * could reach its data yet, the runtime does not wait for it, because its name is never used again.
  */
-export const isLeftBehind = ({ deleting, host }: SeenPod): boolean => deleting && isAway(host);
+export const isLeftBehind = ({ deleting, host }: ObservedPod): boolean => deleting && isAway(host);
 
 /**
  * Voters to replace because of {@link nodeLoss}. The rule continueChange removes a learner on a lost node, and scale adds a new
  * one.
  */
-export const lostWithNodes = (s: Situation): readonly Replacement[] =>
+export const lostWithNodes = (s: ClusterState): readonly Replacement[] =>
   s.occupied.flatMap((slot) => {
     const { entry } = slot;
     if (!entry.known || entry.value === undefined || entry.value.isLearner) return [];
@@ -173,7 +173,7 @@ export const lostWithNodes = (s: Situation): readonly Replacement[] =>
  * Whether a Pod is being deleted on a lost node: deleted, out of service, or not ready for too long. Kubernetes may never confirm
  * that the Pod has ended. So a finalizer need not wait for it, but the runtime must never start another Pod on its volume.
  */
-export const isAbandoned = (s: Situation, { deleting, host }: SeenPod): boolean =>
+export const isAbandoned = (s: ClusterState, { deleting, host }: ObservedPod): boolean =>
   deleting &&
   isAway(host) &&
-  (host.is !== 'notReady' || host.since + (s.seen.patience ?? PATIENCE).nodeMs <= s.seen.now);
+  (host.is !== 'notReady' || host.since + (s.observed.patience ?? PATIENCE).nodeMs <= s.observed.now);

@@ -1,29 +1,31 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { observed, START } from '../../../test/scenarios/world.ts';
-import { classify, type Situation, type Slot } from '../cluster/situation.ts';
+import { parseObserved, START } from '../../../test/scenarios/notation.ts';
+import { type ClusterState, classify, type Slot } from '../cluster/state.ts';
 import { quorumStatus } from '../report/report.ts';
-import { MOST_REPAIRS, mayRepair, repairHeld, withRepair } from './repair-budget.ts';
+import { MAX_REPAIRS, mayRepair, repairHeld, withRepair } from './repair-budget.ts';
 
 /** Slot 0 of a cluster that broke `since` seconds ago, or is healthy. */
-const situation = (records: string, slot = 'reason=DataCorrupt since=10'): Situation =>
+const clusterState = (records: string, slot = 'reason=DataCorrupt since=10'): ClusterState =>
   classify(
-    observed(`formed c1\nwant 1\n${records}\nslot 0 inc=aaaaa id=a1 phase=Restarting ${slot} | volume aaaaa id=a1`),
+    parseObserved(
+      `formed c1\nwant 1\n${records}\nslot 0 inc=aaaaa id=a1 phase=Restarting ${slot} | volume aaaaa id=a1`,
+    ),
   );
-const first = (s: Situation): Slot => {
+const first = (s: ClusterState): Slot => {
   const [slot] = s.slots;
   assert.ok(slot);
   return slot;
 };
 const may = (records: string, slot?: string): unknown => {
-  const s = situation(records, slot);
+  const s = clusterState(records, slot);
   return mayRepair(s, first(s), 'DataCorrupt');
 };
 
 describe('the repair budget', () => {
   it('lets the first repair begin at once', () => {
     assert.deepEqual(may(''), { may: 'begin' });
-    assert.equal(repairHeld(situation(''), first(situation('')), 'DataCorrupt', 'why'), undefined);
+    assert.equal(repairHeld(clusterState(''), first(clusterState('')), 'DataCorrupt', 'why'), undefined);
   });
 
   it('counts each member and each cause separately', () => {
@@ -46,14 +48,14 @@ describe('the repair budget', () => {
     });
   }
 
-  it(`asks a person after ${MOST_REPAIRS} repairs that did not help, and begins no other one however long that takes`, () => {
-    const exhausted = { may: 'not', count: MOST_REPAIRS };
-    assert.deepEqual(may(`repaired demo-0 DataCorrupt count=${MOST_REPAIRS} ago=30`), exhausted);
+  it(`asks a person after ${MAX_REPAIRS} repairs that did not help, and begins no other one however long that takes`, () => {
+    const exhausted = { may: 'not', count: MAX_REPAIRS };
+    assert.deepEqual(may(`repaired demo-0 DataCorrupt count=${MAX_REPAIRS} ago=30`), exhausted);
     assert.deepEqual(
-      may(`repaired demo-0 DataCorrupt count=${MOST_REPAIRS} ago=90000`, 'reason=DataCorrupt since=89000'),
+      may(`repaired demo-0 DataCorrupt count=${MAX_REPAIRS} ago=90000`, 'reason=DataCorrupt since=89000'),
       exhausted,
     );
-    const s = situation(`repaired demo-0 DataCorrupt count=${MOST_REPAIRS} ago=30`);
+    const s = clusterState(`repaired demo-0 DataCorrupt count=${MAX_REPAIRS} ago=30`);
     const step = repairHeld(s, first(s), 'DataCorrupt', 'its database is damaged');
     assert.ok(step?.do === 'AskHuman');
     assert.equal(step.reason, 'RepairExhausted');
@@ -61,22 +63,21 @@ describe('the repair budget', () => {
   });
 
   it('does not count a repair after which the member was healthy for an hour', () => {
-    assert.deepEqual(
-      may(`repaired demo-0 DataCorrupt count=${MOST_REPAIRS} ago=90000`, 'reason=DataCorrupt since=10'),
-      { may: 'begin' },
-    );
+    assert.deepEqual(may(`repaired demo-0 DataCorrupt count=${MAX_REPAIRS} ago=90000`, 'reason=DataCorrupt since=10'), {
+      may: 'begin',
+    });
   });
 
   it('allows a new repair when a person has set the retry annotation', () => {
-    const records = `repaired demo-0 DataCorrupt count=${MOST_REPAIRS} ago=30`;
+    const records = `repaired demo-0 DataCorrupt count=${MAX_REPAIRS} ago=30`;
     assert.deepEqual(may(records, 'retry reason=DataCorrupt since=10'), { may: 'begin' });
-    assert.deepEqual(withRepair(situation(records, 'retry'), 'demo-0', 'DataCorrupt'), [
+    assert.deepEqual(withRepair(clusterState(records, 'retry'), 'demo-0', 'DataCorrupt'), [
       { member: 'demo-0', cause: 'DataCorrupt', count: 1, lastTime: new Date(START).toISOString() },
     ]);
   });
 
   it('names the time of the next repair, in a text that does not change until then', () => {
-    const s = situation('repaired demo-0 DataCorrupt ago=20');
+    const s = clusterState('repaired demo-0 DataCorrupt ago=20');
     const step = repairHeld(s, first(s), 'DataCorrupt', 'its database is damaged');
     assert.deepEqual(step, {
       do: 'Wait',
@@ -91,7 +92,7 @@ describe('the repair budget', () => {
 
 describe('the record of repairs', () => {
   it('adds one to the count, keeps other repairs that still count, and drops those that do not', () => {
-    const s = situation(
+    const s = clusterState(
       'repaired demo-0 DataCorrupt ago=100\nrepaired demo-0 VolumeEmpty ago=90\nrepaired demo-0 PodRefused ago=9000\nrepaired demo-7 DataCorrupt',
       'reason=DataCorrupt since=10',
     );
@@ -102,8 +103,8 @@ describe('the record of repairs', () => {
   });
 
   it('is part of each status that the runtime writes', () => {
-    const s = situation('repaired demo-0 DataCorrupt ago=100');
-    const due = quorumStatus({ rule: 'replacementBlocked', step: { do: 'Settled' }, sketch: '', situation: s });
+    const s = clusterState('repaired demo-0 DataCorrupt ago=100');
+    const due = quorumStatus({ rule: 'replacementBlocked', step: { do: 'Settled' }, sketch: '', clusterState: s });
     assert.deepEqual(due?.status.repairs, s.quorum?.status.repairs);
     assert.equal(due?.status.repairs?.length, 1);
   });

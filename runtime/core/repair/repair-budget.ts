@@ -8,7 +8,7 @@ import { ANNOTATIONS } from '../../../api/names.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import type { Instant } from '../cluster/fact.ts';
 import { wait } from '../cluster/rule.ts';
-import type { Situation, Slot } from '../cluster/situation.ts';
+import type { ClusterState, Slot } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
 
 export type RepairRecord = NonNullable<EtcdQuorumStatus['repairs']>[number];
@@ -16,31 +16,31 @@ export type RepairRecord = NonNullable<EtcdQuorumStatus['repairs']>[number];
 /** If a member stays healthy this long after a repair, the repair has helped. The next one is then counted as the first. */
 const HELPED_MS = 3_600_000;
 /** After so many repairs of one member for one cause that did not help, the runtime asks a person. */
-export const MOST_REPAIRS = 3;
+export const MAX_REPAIRS = 3;
 const BACK_OFF_MS = 60_000;
 const BACK_OFF_FACTOR = 4;
 /** The maximum in the schema of the status. Nine members have fewer causes. */
-const MOST_RECORDS = 64;
+const MAX_RECORDS = 64;
 
 /** When the member became unready. The present time if it is ready or has no record of that. */
-const unreadySince = ({ seen }: Situation, slot: Slot): Instant => {
+const unreadySince = ({ observed }: ClusterState, slot: Slot): Instant => {
   const ready = slot.member.status.conditions?.find(({ type }) => type === 'Ready');
   const since = ready?.status === 'False' ? Date.parse(ready.lastTransitionTime) : Number.NaN;
-  return Number.isNaN(since) ? seen.now : Math.min(since, seen.now);
+  return Number.isNaN(since) ? observed.now : Math.min(since, observed.now);
 };
 
 /**
  * Whether a repair no longer counts, because the member was healthy long enough after it. The age of the repair does not decide.
  * Otherwise, an hour of waiting for a person would allow the next three repairs.
  */
-const isOver = (s: Situation, { member, lastTime }: RepairRecord): boolean => {
+const isOver = (s: ClusterState, { member, lastTime }: RepairRecord): boolean => {
   const slot = s.slots.find((one) => one.member.name === member);
   if (slot === undefined) return true;
   const healthyFor = unreadySince(s, slot) - Date.parse(lastTime);
   return Number.isNaN(healthyFor) || healthyFor > HELPED_MS;
 };
 
-const recordOf = (s: Situation, member: string, cause: Reason): RepairRecord | undefined =>
+const recordOf = (s: ClusterState, member: string, cause: Reason): RepairRecord | undefined =>
   s.quorum?.status.repairs?.find((one) => one.member === member && one.cause === cause && !isOver(s, one));
 
 export type RepairAnswer =
@@ -50,17 +50,17 @@ export type RepairAnswer =
   | { readonly may: 'not'; readonly count: number };
 
 /** Whether a repair of this slot for this cause may begin now. */
-export const mayRepair = (s: Situation, slot: Slot, cause: Reason): RepairAnswer => {
+export const mayRepair = (s: ClusterState, slot: Slot, cause: Reason): RepairAnswer => {
   const past = recordOf(s, slot.member.name, cause);
   if (past === undefined || slot.member.retry) return { may: 'begin' };
   const { count } = past;
-  if (count >= MOST_REPAIRS) return { may: 'not', count };
+  if (count >= MAX_REPAIRS) return { may: 'not', count };
   const at = Date.parse(past.lastTime) + BACK_OFF_MS * BACK_OFF_FACTOR ** (count - 1);
-  return s.seen.now >= at ? { may: 'begin' } : { may: 'later', at, count };
+  return s.observed.now >= at ? { may: 'begin' } : { may: 'later', at, count };
 };
 
 /** The step to take instead of a repair that may not begin now. Undefined if it may begin. */
-export const repairHeld = (s: Situation, slot: Slot, cause: Reason, why: string): Step | undefined => {
+export const repairHeld = (s: ClusterState, slot: Slot, cause: Reason, why: string): Step | undefined => {
   const answer = mayRepair(s, slot, cause);
   const { name } = slot.member;
   switch (answer.may) {
@@ -70,7 +70,7 @@ export const repairHeld = (s: Situation, slot: Slot, cause: Reason, why: string)
       return wait(
         'RepairDelayed',
         `${name} was repaired ${answer.count === 1 ? 'once' : `${answer.count} times`} for ${cause} and is still not healthy (${why}); the next repair begins at ${new Date(answer.at).toISOString()}`,
-        Math.max(answer.at - s.seen.now, 1),
+        Math.max(answer.at - s.observed.now, 1),
         { members: [name] },
       );
     case 'not':
@@ -89,11 +89,11 @@ export const repairHeld = (s: Situation, slot: Slot, cause: Reason, why: string)
  * The repair records with one more repair, and without those that no longer count. The runtime writes them before the repair
  * begins.
  */
-export const withRepair = (s: Situation, member: string, cause: Reason): RepairRecord[] => {
+export const withRepair = (s: ClusterState, member: string, cause: Reason): RepairRecord[] => {
   const retried = s.slots.some((slot) => slot.member.name === member && slot.member.retry);
   const count = retried ? 1 : (recordOf(s, member, cause)?.count ?? 0) + 1;
   const others = (s.quorum?.status.repairs ?? []).filter(
     (one) => !(one.member === member && one.cause === cause) && !isOver(s, one),
   );
-  return [...others.slice(1 - MOST_RECORDS), { member, cause, count, lastTime: new Date(s.seen.now).toISOString() }];
+  return [...others.slice(1 - MAX_RECORDS), { member, cause, count, lastTime: new Date(s.observed.now).toISOString() }];
 };

@@ -8,7 +8,7 @@ import { bytes } from '../../../api/bytes.ts';
 import type { EtcdAlarm } from '../../ports/etcd.ts';
 import { alarmsIn, hasRoom, isFragmented, type Space, spaceOf } from '../cluster/alarms.ts';
 import { named, type Rule } from '../cluster/rule.ts';
-import { isHealthyVoter, isLeader, type Listed, type Situation, type Slot } from '../cluster/situation.ts';
+import { type ClusterState, isHealthyVoter, isLeader, type Listed, type Slot } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
 import { mayRepair, repairHeld } from './repair-budget.ts';
 
@@ -27,7 +27,7 @@ const counted = (all: readonly Measured[]): readonly Measured[] => {
 /** All members with their space, the leader last. Undefined unless each one is a healthy voter and reports its space. */
 export const measured = (s: Listed): readonly Measured[] | undefined => {
   const all: Measured[] = [];
-  for (const { id, isLearner } of s.seen.membership.value.members) {
+  for (const { id, isLearner } of s.observed.membership.value.members) {
     const slot = s.occupied.find(({ memberID }) => memberID === id);
     const space = slot === undefined ? undefined : spaceOf(slot);
     if (isLearner || slot === undefined || space === undefined || !isHealthyVoter(slot)) return undefined;
@@ -43,7 +43,7 @@ export const measured = (s: Listed): readonly Measured[] | undefined => {
  * Defragments one member at a time, because it does not answer meanwhile. Disarms the alarm once all have room: before that, etcd
  * would raise it again at once.
  */
-const makeRoom = (s: Situation, all: readonly Measured[]): Step | undefined => {
+const makeRoom = (s: ClusterState, all: readonly Measured[]): Step | undefined => {
   const full = all.filter(({ space }) => !hasRoom(space));
   if (full.some(({ space }) => !isFragmented(space))) return undefined;
   const [next] = full;
@@ -63,16 +63,16 @@ const makeRoom = (s: Situation, all: readonly Measured[]): Step | undefined => {
   };
 };
 
-const alarmsOfSpace = (s: Situation): readonly EtcdAlarm[] => alarmsIn(s).filter(({ alarm }) => alarm === 'NOSPACE');
+const alarmsOfSpace = (s: ClusterState): readonly EtcdAlarm[] => alarmsIn(s).filter(({ alarm }) => alarm === 'NOSPACE');
 
 /**
  * The member for which the repair budget counts the disarming. An alarm that returns again and again needs a person. Undefined if
  * the members that raised it have left.
  */
-const alarmedMember = (s: Situation, all: readonly Measured[]): Slot | undefined =>
+const alarmedMember = (s: ClusterState, all: readonly Measured[]): Slot | undefined =>
   alarmsOfSpace(s).flatMap(({ memberId }) => all.find(({ slot }) => slot.memberID === memberId)?.slot ?? [])[0];
 
-const disarm = (s: Situation, all: readonly Measured[]): Step | undefined => {
+const disarm = (s: ClusterState, all: readonly Measured[]): Step | undefined => {
   const alarms = alarmsOfSpace(s);
   const one = alarmedMember(s, all);
   if (one !== undefined && mayRepair(s, one, 'SpaceExhausted').may !== 'begin') return undefined;
@@ -95,7 +95,7 @@ export const clearSpaceAlarm: Rule<Listed> = {
 };
 
 /** The step to take instead of a repair that the repair budget does not allow now, or not without a person. */
-const repairRefused = (s: Situation, all: readonly Measured[]): Step | undefined => {
+const repairRefused = (s: ClusterState, all: readonly Measured[]): Step | undefined => {
   const full = all.filter(({ space: of }) => !hasRoom(of));
   const one = full.length === 0 ? alarmedMember(s, all) : undefined;
   if (one !== undefined) {

@@ -2,14 +2,14 @@
 import type { EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
 import { present } from '../../../api/present.ts';
 import { caChangeMessage, caChangeOf, unusable } from '../certificates/ca-change.ts';
-import type { Said } from '../cluster/conditions.ts';
+import type { ConditionValue } from '../cluster/conditions.ts';
 import { handshakeFailure } from '../cluster/handshakes.ts';
-import type { Situation } from '../cluster/situation.ts';
+import type { ClusterState } from '../cluster/state.ts';
 import { authoritiesOf, endingSoon, firstProblem, firstToEnd, trustBundle } from '../cluster/trust.ts';
 
 /** Whether the certificates can be used, and whether one ends soon. Undefined without TLS. */
-export const certificatesSaid = (s: Situation): Said | undefined => {
-  const { certificates, cluster, namespace, now } = s.seen;
+export const certificatesSaid = (s: ClusterState): ConditionValue | undefined => {
+  const { certificates, cluster, namespace, now } = s.observed;
   if (certificates === undefined) return undefined;
   const problem = firstProblem(certificates, cluster, namespace, now);
   if (problem !== undefined) return { status: 'False', reason: problem.reason, message: problem.message };
@@ -30,13 +30,13 @@ export const certificatesSaid = (s: Situation): Said | undefined => {
 };
 
 export const certificateStatus = (
-  s: Situation,
+  s: ClusterState,
 ): Pick<EtcdQuorumStatus, 'caChange' | 'certificatesExpireAt' | 'clientCA'> => {
-  const { certificates = [] } = s.seen;
+  const { certificates = [] } = s.observed;
   const first = firstToEnd(certificates);
   const clientCA = trustBundle(certificates.flatMap((one) => (one.role === 'server' ? authoritiesOf(one) : [])));
   const change = caChangeOf(s);
-  const since = s.quorum?.status.caChange?.since ?? new Date(s.seen.now).toISOString();
+  const since = s.quorum?.status.caChange?.since ?? new Date(s.observed.now).toISOString();
   return present({
     caChange: change === undefined ? undefined : { phase: change.phase, certificates: change.certificates, since },
     certificatesExpireAt: first === undefined ? undefined : new Date(first.notAfter).toISOString(),

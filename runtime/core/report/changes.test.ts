@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { observed } from '../../../test/scenarios/world.ts';
+import { parseObserved } from '../../../test/scenarios/notation.ts';
 import type { Step } from '../cluster/steps.ts';
 import { type Decision, plan } from '../plan.ts';
 import { changeBegunBy, outcomeRecorded, recordedChange } from './changes.ts';
 
 const since = '2030-01-01T00:00:00.000Z';
-const decided = (step: Step): Decision => ({ ...plan(observed('formed c1')), step });
+const decided = (step: Step): Decision => ({ ...plan(parseObserved('formed c1')), step });
 
 describe('the change that is recorded', () => {
   it('is the operation, with its ID', () => {
@@ -53,7 +53,7 @@ describe('the change that is recorded', () => {
 });
 
 describe('a change that is not recorded', () => {
-  const one = (slot: string): Decision => plan(observed(`formed c1\nlist 0-aaaaa=a1\nwant 1\n${slot}`));
+  const one = (slot: string): Decision => plan(parseObserved(`formed c1\nlist 0-aaaaa=a1\nwant 1\n${slot}`));
 
   it('is none if nothing stops or starts', () => {
     const settled = one(

@@ -9,7 +9,7 @@
 import type { EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
 import { present } from '../../../api/present.ts';
 import type { Instant } from '../cluster/fact.ts';
-import type { Situation, Slot } from '../cluster/situation.ts';
+import type { ClusterState, Slot } from '../cluster/state.ts';
 import type { ObjectName } from '../cluster/steps.ts';
 import type { Decision } from '../plan.ts';
 
@@ -69,7 +69,7 @@ const versionsOf = ({ member }: Slot): Change['versions'] => {
     : { from: version, to: member.spec.version };
 };
 
-const restart = (s: Situation, slots: readonly Slot[], kind: string, sameContainer: boolean): Change | undefined => {
+const restart = (s: ClusterState, slots: readonly Slot[], kind: string, sameContainer: boolean): Change | undefined => {
   const [first] = slots;
   if (first === undefined) return undefined;
   const versions = versionsOf(first);
@@ -78,22 +78,22 @@ const restart = (s: Situation, slots: readonly Slot[], kind: string, sameContain
   return {
     id: `pod/${restartedPodOf(first)}${container}`,
     kind: kind === 'Restart' && versions !== undefined ? 'Upgrade' : kind,
-    since: kind === 'Pause' || away === undefined ? s.seen.now : Math.min(s.seen.now, Date.parse(away)),
+    since: kind === 'Pause' || away === undefined ? s.observed.now : Math.min(s.observed.now, Date.parse(away)),
     targets: slots.map(({ member, incarnation }) => ({ member: member.name, incarnation })),
     ...present({ versions }),
   };
 };
 
 /** The change that this step begins or continues, if the status records none. */
-export const changeBegunBy = ({ situation: s, step }: Decision): Change | undefined => {
+export const changeBegunBy = ({ clusterState: s, step }: Decision): Change | undefined => {
   const withPods = (pods: readonly ObjectName[]): readonly Slot[] =>
     s.occupied.filter(({ pod }) => pods.some(({ uid }) => uid === pod?.uid));
   if (step.do === 'Teardown' && step.of === 'cluster') {
     const [first] = s.slots;
-    const claim = first?.member.firstClaim ?? s.quorum?.controllerUID;
-    return claim === undefined
+    const etcdCluster = first?.member.firstClusterUID ?? s.quorum?.controllerUID;
+    return etcdCluster === undefined
       ? undefined
-      : { id: `deletion/${claim}`, kind: 'Deletion', since: s.seen.now, targets: [] };
+      : { id: `deletion/${etcdCluster}`, kind: 'Deletion', since: s.observed.now, targets: [] };
   }
   if (s.clusterID === undefined) return undefined;
   switch (step.do) {
@@ -110,7 +110,7 @@ export const changeBegunBy = ({ situation: s, step }: Decision): Change | undefi
     }
     case 'DefragmentAsked': {
       const targets = withPods([step.pod]).map(({ member, incarnation }) => ({ member: member.name, incarnation }));
-      return { id: `defrag/${step.defrag.uid}/${step.target}`, kind: 'Defragment', since: s.seen.now, targets };
+      return { id: `defrag/${step.defrag.uid}/${step.target}`, kind: 'Defragment', since: s.observed.now, targets };
     }
     case 'CloseToClients':
     case 'OpenToClients': {
@@ -136,7 +136,7 @@ export type ChangeOutcome =
   | 'deleted';
 
 /** How a change ended whose end is not recorded. Undefined while it goes on. */
-export const outcomeSeen = ({ kind, targets }: Change, s: Situation): ChangeOutcome | undefined => {
+export const outcomeSeen = ({ kind, targets }: Change, s: ClusterState): ChangeOutcome | undefined => {
   if (kind === 'Deletion') return undefined;
   const asked = s.quorum?.spec.replicas;
   if (kind === 'Pause') {

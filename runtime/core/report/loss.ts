@@ -2,7 +2,7 @@
 import type { EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
 import { present } from '../../../api/present.ts';
 import type { Topic } from '../cluster/rule.ts';
-import type { Situation } from '../cluster/situation.ts';
+import type { ClusterState } from '../cluster/state.ts';
 import { isSame, remembered } from '../quorum-loss/consent.ts';
 import { lastSeenOf, snapshotsOf, survivorsOf } from '../quorum-loss/survivors.ts';
 
@@ -24,20 +24,20 @@ const furthestOf = (
  * only valid for this loss. The survivors stay as they were last seen, since a recovery stops them.
  */
 export const lossOf = (
-  s: Situation,
+  s: ClusterState,
   about: Topic | undefined,
 ): Pick<EtcdQuorumStatus, 'loss' | 'survivors' | 'snapshots' | 'furthest'> => {
   const { status, spec } = s.quorum ?? {};
   const isLost = about === 'QuorumLost' || about === 'DataLost';
   // While a snapshot is fetched, the members of the lost cluster keep running, and one that was silent may answer again.
   const isUntouched = isLost || (about === 'Recovery' && status?.operation?.step === 'filling');
-  if (s.seen.membership.known || (status?.loss === undefined && !isLost)) return {};
+  if (s.observed.membership.known || (status?.loss === undefined && !isLost)) return {};
   const consent = spec?.recovery?.clusterID === s.clusterID ? spec?.recovery : undefined;
   const prior =
     status?.loss !== undefined ? status.loss.priorConsent : consent === undefined ? undefined : remembered(consent);
   const last = lastSeenOf(s);
   const loss = {
-    since: status?.loss?.since ?? new Date(s.seen.now).toISOString(),
+    since: status?.loss?.since ?? new Date(s.observed.now).toISOString(),
     ...present({
       lastRevision: last === undefined ? undefined : String(last.revision),
       lastSeenAt: last?.at,

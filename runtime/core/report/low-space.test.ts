@@ -1,15 +1,15 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { databaseLimitOfVolume, quotaForVolume } from '../../../api/default-quota.ts';
-import { observed } from '../../../test/scenarios/world.ts';
-import { classify } from '../cluster/situation.ts';
+import { parseObserved } from '../../../test/scenarios/notation.ts';
+import { classify } from '../cluster/state.ts';
 import { memberReport } from './member-report.ts';
 
 const SERVING = 'pod aaaaa running ready voter proven | answers c1/a1@9 leader=a1';
 
 /** The report of an only member whose volume has this capacity, or whose tmpfs has this size. */
 const reportFor = (pod: string, size: string, medium: 'volume' | 'memory' = 'volume') => {
-  const seen = observed(`
+  const observed = parseObserved(`
     formed c1
     want 1
     shape ${medium}
@@ -17,8 +17,8 @@ const reportFor = (pod: string, size: string, medium: 'volume' | 'memory' = 'vol
     slot 0 inc=aaaaa id=a1 phase=Voter begun=aaaaa | ${pod}${medium === 'volume' ? ' | volume aaaaa id=a1' : ''}`);
   const tmpfs = medium === 'memory' ? [{ name: 'data', emptyDir: { medium: 'Memory', sizeLimit: size } }] : [];
   const s = classify({
-    ...seen,
-    members: seen.members.map(({ spec, volumes, ...member }) => ({
+    ...observed,
+    members: observed.members.map(({ spec, volumes, ...member }) => ({
       ...member,
       volumes: volumes.map((volume) => ({ ...volume, requested: '100Gi', capacity: size })),
       spec: { ...spec, template: { ...spec.template, spec: { ...spec.template.spec, volumes: tmpfs } } },

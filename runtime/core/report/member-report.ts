@@ -11,9 +11,9 @@ import type { Reason } from '../../../api/reasons.ts';
 import { agreementOf, alarmsIn, hasRoom, isNearQuota, type Space, spaceOf, volumeBytes } from '../cluster/alarms.ts';
 import { conditions, shortMessage, truth } from '../cluster/conditions.ts';
 import { handshakeMessage } from '../cluster/handshakes.ts';
-import type { SeenPod } from '../cluster/observed.ts';
+import type { ObservedPod } from '../cluster/observed.ts';
 import { isPaused } from '../cluster/old-members.ts';
-import { isLeader, type Situation, type Slot } from '../cluster/situation.ts';
+import { type ClusterState, isLeader, type Slot } from '../cluster/state.ts';
 import { copiedFrom, copyWarning } from '../members/copied-volumes.ts';
 import { isFailing } from '../pods/crash-loop.ts';
 import { exitReasons, lastExitOf } from '../pods/exit-reasons.ts';
@@ -81,7 +81,12 @@ const FULL_MEMORY =
 const hintFor = (slot: Slot, cause: string): string =>
   cause === 'OutOfMemory' ? limitOf(slot) : cause === 'DiskFull' && slot.volatile ? FULL_MEMORY : '';
 
-const exitReport = (slot: Slot, phase: MemberReport['phase'], pod: SeenPod, how: string): MemberReport | undefined => {
+const exitReport = (
+  slot: Slot,
+  phase: MemberReport['phase'],
+  pod: ObservedPod,
+  how: string,
+): MemberReport | undefined => {
   const cause = lastExitOf(pod, phase === 'Provisioning');
   if (cause === undefined) return undefined;
   const describe = (text: string): string => `etcd in Pod ${pod.name} ${how}: ${text}${hintFor(slot, cause.reason)}`;
@@ -100,31 +105,31 @@ const EARLY_RESTARTS = 2;
  * has started. So the others often refuse a new member once. If that were reported as a fault, every new member would
  * cause one.
  */
-const isTooEarly = (pod: SeenPod): boolean =>
+const isTooEarly = (pod: ObservedPod): boolean =>
   pod.container.restarts < EARLY_RESTARTS && lastExitOf(pod, true)?.reason === 'PeersNotReached';
 
 /** Why a container other than etcd keeps the Pod from clients. Undefined while it may still be starting. */
-const otherFailure = (s: Situation, { unreadyOther: other, container }: SeenPod): string | undefined => {
+const otherFailure = (s: ClusterState, { unreadyOther: other, container }: ObservedPod): string | undefined => {
   if (other === undefined) return undefined;
   const { name, waitingReason = '', waitingMessage = waitingReason, lastExit } = other;
   if (IMAGE_REASONS.has(waitingReason) || CREATE_REASONS.has(waitingReason))
     return `container ${name} cannot start: ${waitingMessage}`;
   if (isFailing(other)) return `container ${name} ends again and again, last with exit code ${lastExit?.code}`;
-  const runsForMs = s.seen.now - (other.startedAt ?? s.seen.now);
+  const runsForMs = s.observed.now - (other.startedAt ?? s.observed.now);
   return container.ready && runsForMs > OTHER_READY_MS
     ? `container ${name} runs, and does not become ready`
     : undefined;
 };
 
 /** The status of a Pod does not show why the kubelet cannot set it up. Only its events do. */
-const isStuckInSetup = (s: Situation, { container, scheduledAt = s.seen.now }: SeenPod): boolean =>
+const isStuckInSetup = (s: ClusterState, { container, scheduledAt = s.observed.now }: ObservedPod): boolean =>
   container.state === 'waiting' &&
   container.id === undefined &&
   container.lastExit === undefined &&
-  s.seen.now - scheduledAt > SETUP_MS;
+  s.observed.now - scheduledAt > SETUP_MS;
 
 /** Reports a Pod that something other than etcd holds back. */
-const heldReport = (s: Situation, phase: MemberReport['phase'], pod: SeenPod): MemberReport | undefined => {
+const heldReport = (s: ClusterState, phase: MemberReport['phase'], pod: ObservedPod): MemberReport | undefined => {
   // The steps of a restore are init containers of the operator itself. They may take long, and the restore reports them.
   if (pod.seed !== undefined && pod.container.id === undefined) return undefined;
   const failure = otherFailure(s, pod);
@@ -140,7 +145,7 @@ const RESTORING = new Set<string>(['Restore', 'RestoreInPlace', 'RecoverQuorum']
  * What is wrong with the node of this member. Undefined if the node is ready. A member that is being restored is not replaced
  * like others: the operation decides what happens to it, so its message comes from there.
  */
-const nodeReport = (s: Situation, slot: Slot, phase: MemberReport['phase']): MemberReport | undefined => {
+const nodeReport = (s: ClusterState, slot: Slot, phase: MemberReport['phase']): MemberReport | undefined => {
   const { kind = '', target, incarnation } = s.quorum?.status.operation ?? {};
   const isRestoring = RESTORING.has(kind) && target === slot.member.name && incarnation === slot.incarnation;
   const loss = isRestoring ? fillingLoss(s, slot.pod, slot.volume) : nodeLoss(s, slot);
@@ -153,7 +158,7 @@ const nodeReport = (s: Situation, slot: Slot, phase: MemberReport['phase']): Mem
   });
 };
 
-const startingReport = (s: Situation, slot: Slot, restarting: boolean): MemberReport => {
+const startingReport = (s: ClusterState, slot: Slot, restarting: boolean): MemberReport => {
   const { pod, volume } = slot;
   const phase = restarting ? 'Restarting' : 'Provisioning';
   if (pod === undefined) return report(phase, restarting ? 'Restarting' : 'Starting', 'the runtime is making its Pod');
@@ -161,7 +166,7 @@ const startingReport = (s: Situation, slot: Slot, restarting: boolean): MemberRe
   const away = nodeReport(s, slot, phase);
   if (away !== undefined) return away;
   if (pod.deleting) return report(phase, 'Restarting', `Pod ${pod.name} is ending`);
-  const patient = s.seen.now - pod.createdAt < PATIENCE_MS;
+  const patient = s.observed.now - pod.createdAt < PATIENCE_MS;
   if (volume?.trouble !== undefined && !patient) {
     return report(phase, 'VolumeNotProvisioned', `volume ${volume.name}: ${volume.trouble}`, true);
   }
@@ -226,7 +231,7 @@ const lowSpace = (slot: Slot, space: Space): string | undefined => {
 };
 
 /** What etcd's alarms mean for this member. The text has no sizes that change, since each new text costs a write. */
-const alarmReport = (s: Situation, slot: Slot): MemberReport | undefined => {
+const alarmReport = (s: ClusterState, slot: Slot): MemberReport | undefined => {
   const { entry, pod, memberID } = slot;
   if (!entry.known || entry.value?.isLearner !== false || pod?.container.state !== 'running') return undefined;
   const alarms = alarmsIn(s);
@@ -257,7 +262,7 @@ const alarmReport = (s: Situation, slot: Slot): MemberReport | undefined => {
 };
 
 /** The state of one slot. */
-export const memberReport = (s: Situation, slot: Slot): MemberReport => {
+export const memberReport = (s: ClusterState, slot: Slot): MemberReport => {
   const { member, incarnation, pod, volume, memory, identity, entry } = slot;
   const operation = s.quorum?.status.operation;
   const leaving =
@@ -281,7 +286,7 @@ export const memberReport = (s: Situation, slot: Slot): MemberReport => {
   }
   const origin = operation?.kind === 'RecoverQuorum' ? undefined : copiedFrom(s, slot);
   if (origin !== undefined) {
-    const then = s.seen.membership.known ? `: delete EtcdMember ${member.name} to replace it` : '';
+    const then = s.observed.membership.known ? `: delete EtcdMember ${member.name} to replace it` : '';
     return report('Failed', 'VolumeCopied', `its volume was ${copyWarning(origin)}${then}`, true);
   }
   const isReplaced = isOfReplacedCluster(s, slot) && !slot.serving;
@@ -364,7 +369,7 @@ const TROUBLE = new Set<string>([
 ] satisfies Reason[]);
 
 /** The status to write, or undefined if the present one can stay. */
-export const memberStatus = (s: Situation, slot: Slot): EtcdMemberStatus | undefined => {
+export const memberStatus = (s: ClusterState, slot: Slot): EtcdMemberStatus | undefined => {
   const { member, pod, incarnation } = slot;
   const before = member.status;
   const said = memberReport(s, slot);
@@ -381,7 +386,7 @@ export const memberStatus = (s: Situation, slot: Slot): EtcdMemberStatus | undef
   if (passing && old?.status === 'False' && !wasTrouble && before.phase !== 'Paused' && before.phase !== 'Pending')
     return undefined;
 
-  const claimUID = s.quorum?.controllerUID ?? before.clusterUID ?? member.firstClaim;
+  const clusterUID = s.quorum?.controllerUID ?? before.clusterUID ?? member.firstClusterUID;
   const name = incarnation === undefined ? undefined : incarnationName(member.name, incarnation);
   const answer = pod?.etcd.known === true ? pod.etcd.value : undefined;
   const isVoter = slot.entry.known ? slot.entry.value?.isLearner === false : (before.isVoter ?? false);
@@ -396,14 +401,14 @@ export const memberStatus = (s: Situation, slot: Slot): EtcdMemberStatus | undef
     phase: said.phase,
     ...present({ incarnation }),
     ...(memberID === undefined || incarnation === undefined ? {} : { memberID }),
-    ...present({ clusterID, clusterUID: claimUID, podName: name }),
+    ...present({ clusterID, clusterUID, podName: name }),
     ...(pod === undefined ? {} : { podUID: pod.uid }),
     ...(name === undefined || slot.memory ? {} : { pvcName: name }),
     ...(incarnation === undefined ? {} : { isVoter, isLeader: isLeader(s, slot) }),
     ...(version === undefined || incarnation === undefined ? {} : { version }),
     ...present({ readyDetails: said.details }),
     observedGeneration: member.generation,
-    conditions: conditions(before.conditions, s.seen.now, member.generation, {
+    conditions: conditions(before.conditions, s.observed.now, member.generation, {
       Ready: { status: truth(ready), reason: said.reason, message: said.message },
       Synced: { status: 'True', reason: 'Settled', message: 'the runtime manages this member' },
     }),

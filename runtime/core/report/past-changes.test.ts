@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
-import { observed } from '../../../test/scenarios/world.ts';
+import { parseObserved } from '../../../test/scenarios/notation.ts';
 import type { Step } from '../cluster/steps.ts';
 import { plan } from '../plan.ts';
 import { withPastChange } from './past-changes.ts';
@@ -12,16 +12,19 @@ const joined = { do: 'EndOperation', outcome: 'joined' } as unknown as Step;
 
 /** The past changes after a write that leaves `after`. */
 const after = (before: EtcdQuorumStatus, after: EtcdQuorumStatus, step = joined): EtcdQuorumStatus['pastChanges'] => {
-  const seen = observed('formed c1');
-  assert.ok(seen.quorum !== undefined);
-  const decision = plan({ ...seen, quorum: { ...seen.quorum, status: { ...seen.quorum.status, ...before } } });
+  const observed = parseObserved('formed c1');
+  assert.ok(observed.quorum !== undefined);
+  const decision = plan({
+    ...observed,
+    quorum: { ...observed.quorum, status: { ...observed.quorum.status, ...before } },
+  });
   return withPastChange({ ...decision, step }, after, 'abc').pastChanges;
 };
 
 describe('the past changes', () => {
   it('get an operation in the write that ends it, also if the next one begins in that write', () => {
     const { step: _, ...rest } = operation;
-    const at = new Date(observed('formed c1').now).toISOString();
+    const at = new Date(parseObserved('formed c1').now).toISOString();
     const ended = { ...rest, at, outcome: 'joined', traceID: 'abc' };
     assert.deepEqual(after({ operation }, {}), [ended]);
     assert.deepEqual(after({ operation }, { operation: { ...operation, id: 'y' } }), [ended]);

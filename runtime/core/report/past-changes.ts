@@ -6,9 +6,9 @@ import type { Decision } from '../plan.ts';
 import { outcomeRecorded, recordedChange } from './changes.ts';
 
 /** The definition of the EtcdQuorum has the same limit. */
-export const MOST_PAST_CHANGES = 20;
+export const MAX_PAST_CHANGES = 20;
 /** A reason may quote a name from etcd's member list. Twenty long ones would make each write of the status large. */
-const LONGEST_WHY = 300;
+const MAX_REASON_LENGTH = 300;
 
 /**
  * Adds the operation that the status `after` no longer has. The same write removes the operation and adds it here. So a crash can
@@ -19,16 +19,16 @@ export const withPastChange = (
   after: EtcdQuorumStatus,
   traceID: string | undefined,
 ): EtcdQuorumStatus => {
-  const { step, situation } = decision;
-  const { seen, quorum } = situation;
+  const { step, clusterState } = decision;
+  const { observed, quorum } = clusterState;
   const { operation, pastChanges = [] } = quorum?.status ?? {};
   const change = recordedChange(quorum?.status);
   if (operation === undefined || change === undefined || operation.id === after.operation?.id) return after;
   const { id, kind, target, since, why = 'why' in step ? step.why : undefined } = operation;
   const ended = {
-    ...{ id, kind, since, at: new Date(seen.now).toISOString() },
+    ...{ id, kind, since, at: new Date(observed.now).toISOString() },
     outcome: outcomeRecorded(change, decision, after),
-    ...present({ target, why: why === undefined ? undefined : shortMessage(why, LONGEST_WHY), traceID }),
+    ...present({ target, why: why === undefined ? undefined : shortMessage(why, MAX_REASON_LENGTH), traceID }),
   };
-  return { ...after, pastChanges: [...pastChanges, ended].slice(-MOST_PAST_CHANGES) };
+  return { ...after, pastChanges: [...pastChanges, ended].slice(-MAX_PAST_CHANGES) };
 };

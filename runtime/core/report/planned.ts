@@ -5,7 +5,7 @@
 import type { EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
 import type { Instant } from '../cluster/fact.ts';
 import { hasOldMembers, wantedSize } from '../cluster/old-members.ts';
-import { isCordoned, isHealthyVoter, type Situation, type Slot } from '../cluster/situation.ts';
+import { type ClusterState, isCordoned, isHealthyVoter, type Slot } from '../cluster/state.ts';
 import { isTerminal } from '../pods/member-predicates.ts';
 import { isOutdated } from '../pods/outdated.ts';
 import { trustsOthers } from '../updates/rollout.ts';
@@ -18,20 +18,20 @@ const RESTART_MS = 300_000;
 /** The phases in which a member is down as planned. The phase is the record of that after the member's old Pod is gone. */
 const PLANNED = new Set<Phase | undefined>(['Updating', 'Moving', 'Restoring', 'Resuming'] satisfies Phase[]);
 
-const phaseBefore = (s: Situation): Phase | undefined => s.quorum?.status.phase;
+const phaseBefore = (s: ClusterState): Phase | undefined => s.quorum?.status.phase;
 
 /** Whether the member does not run what the claim asks for, or trusts other CAs than it should. */
-const needsRestart = (s: Situation, slot: Slot): boolean =>
+const needsRestart = (s: ClusterState, slot: Slot): boolean =>
   isOutdated(slot) ||
   trustsOthers(s, slot) ||
   (s.quorum !== undefined && slot.member.spec.version !== s.quorum.spec.version);
 
 /** Whether the member needed a restart when its Pod began to end. */
-const neededRestart = (s: Situation, slot: Slot): boolean =>
+const neededRestart = (s: ClusterState, slot: Slot): boolean =>
   slot.pod !== undefined && needsRestart(s, { ...slot, pod: { ...slot.pod, deleting: false } });
 
 /** IDs of the clusters whose data a recovery or a restore has replaced. */
-const replacedClusters = ({ quorum, clusterID }: Situation): readonly string[] => {
+const replacedClusters = ({ quorum, clusterID }: ClusterState): readonly string[] => {
   const { recovered = [], pastRestores = [] } = quorum?.status ?? {};
   return [...recovered, ...pastRestores.filter(({ outcome }) => outcome === 'Complete')].flatMap(({ lostClusterID }) =>
     lostClusterID === undefined || lostClusterID === clusterID ? [] : [lostClusterID],
@@ -42,39 +42,39 @@ const replacedClusters = ({ quorum, clusterID }: Situation): readonly string[] =
  * Whether the member belongs to a cluster whose data was replaced. Its Pod has ended, and the runtime makes another member in its
  * place.
  */
-export const isOfReplacedCluster = (s: Situation, { member: { status }, incarnation }: Slot): boolean =>
+export const isOfReplacedCluster = (s: ClusterState, { member: { status }, incarnation }: Slot): boolean =>
   status.clusterID !== undefined &&
   incarnation !== undefined &&
   status.incarnation === incarnation &&
   replacedClusters(s).includes(status.clusterID);
 
 /** Since when the member has been down. Its Pod is newer than that if the runtime has made it again. */
-const downSince = (s: Situation, { member, pod }: Slot): Instant => {
+const downSince = (s: ClusterState, { member, pod }: Slot): Instant => {
   if (pod !== undefined && !pod.deleting) return pod.createdAt;
   // After a pause this is the time of the pause.
-  if (phaseBefore(s) === 'Paused' || phaseBefore(s) === 'Resuming') return s.seen.now;
+  if (phaseBefore(s) === 'Paused' || phaseBefore(s) === 'Resuming') return s.observed.now;
   const ready = member.status.conditions?.find(({ type }) => type === 'Ready');
-  return ready?.status === 'False' ? Date.parse(ready.lastTransitionTime) : s.seen.now;
+  return ready?.status === 'False' ? Date.parse(ready.lastTransitionTime) : s.observed.now;
 };
 
-const isLate = (s: Situation, slot: Slot): boolean => s.seen.now - downSince(s, slot) > RESTART_MS;
+const isLate = (s: ClusterState, slot: Slot): boolean => s.observed.now - downSince(s, slot) > RESTART_MS;
 
 /**
  * Whether a drain has evicted the member, and no node takes it yet. That is part of a drain: a member on a local disk waits until its
  * node is uncordoned, perhaps after a reboot. For an only member it is trouble, because its clients wait, too.
  */
-export const waitsAfterDrain = (s: Situation, slot: Slot): boolean =>
+export const waitsAfterDrain = (s: ClusterState, slot: Slot): boolean =>
   phaseBefore(s) === 'Moving' && s.occupied.length > 1 && slot.pod?.unschedulable !== undefined && !isLate(s, slot);
 
 /**
  * Whether the member votes again after its restart in a rollout. On a busy node, a new Pod can be ready and then not ready for a second.
  * The next member restarts by then, and two would seem to be down.
  */
-const isBackAlready = (s: Situation, slot: Slot): boolean =>
+const isBackAlready = (s: ClusterState, slot: Slot): boolean =>
   phaseBefore(s) === 'Updating' && isHealthyVoter(slot) && !needsRestart(s, slot) && !isLate(s, slot);
 
 /** Why a single member is down, if that was planned. */
-const plannedFor = (s: Situation, slot: Slot): Phase | undefined => {
+const plannedFor = (s: ClusterState, slot: Slot): Phase | undefined => {
   const { pod } = slot;
   if (pod?.deleting === true) {
     if (neededRestart(s, slot)) return 'Updating';
@@ -90,7 +90,7 @@ const plannedFor = (s: Situation, slot: Slot): Phase | undefined => {
  * The phase of a cluster without a quorum whose members all start again as planned: after a pause, or because its only member
  * restarts. Otherwise undefined, since such a quorum is lost.
  */
-export const plannedOutage = (s: Situation, troubled: ReadonlySet<string>): Phase | undefined => {
+export const plannedOutage = (s: ClusterState, troubled: ReadonlySet<string>): Phase | undefined => {
   const isOnTime = s.occupied.every((slot) => slot.serving || (!troubled.has(slot.member.name) && !isLate(s, slot)));
   if (!isOnTime || s.quorum?.status.operation !== undefined) return undefined;
   if (phaseBefore(s) === 'Paused' || phaseBefore(s) === 'Resuming') return 'Resuming';
@@ -99,7 +99,7 @@ export const plannedOutage = (s: Situation, troubled: ReadonlySet<string>): Phas
 };
 
 /** The phase while every member serves that should. */
-const changeUnderWay = (s: Situation): Phase => {
+const changeUnderWay = (s: ClusterState): Phase => {
   const { operation } = s.quorum?.status ?? {};
   const missing = wantedSize(s) - s.occupied.length;
   const isJoining = operation?.kind === 'AddMember' || missing > 0;
@@ -118,7 +118,7 @@ const changeUnderWay = (s: Situation): Phase => {
  * The phase of a cluster that has formed and has its quorum. `down` are the members that should serve and do not, `troubled` the
  * names of members with a trouble.
  */
-export const phaseInService = (s: Situation, down: readonly Slot[], troubled: ReadonlySet<string>): Phase => {
+export const phaseInService = (s: ClusterState, down: readonly Slot[], troubled: ReadonlySet<string>): Phase => {
   const { operation } = s.quorum?.status ?? {};
   // Crossplane makes the lost EtcdMembers again. During a takeover, the old members serve.
   if (s.occupied.length === 0) return hasOldMembers(s) ? 'Growing' : 'Degraded';

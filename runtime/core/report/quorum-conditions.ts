@@ -6,21 +6,21 @@ import type { Reason } from '../../../api/reasons.ts';
 import { anotherDatabase, isServedByOthers } from '../bootstrap/foreign-members.ts';
 import { caChangeMessage, caChangeOf } from '../certificates/ca-change.ts';
 import { alarmsIn } from '../cluster/alarms.ts';
-import type { Said } from '../cluster/conditions.ts';
+import type { ConditionValue } from '../cluster/conditions.ts';
 import { handshakeFailure } from '../cluster/handshakes.ts';
 import { hasOldMembers } from '../cluster/old-members.ts';
-import { majority } from '../cluster/situation.ts';
+import { majority } from '../cluster/state.ts';
 import { expiredInUse } from '../cluster/trust.ts';
 import { allPods, isTerminal, REFUSALS } from '../pods/member-predicates.ts';
-import { type Cause, DATA_ELSEWHERE, type Picture, summarize } from './picture.ts';
+import { type Cause, DATA_ELSEWHERE, type StatusInput, summarize } from './status-input.ts';
 import { type Progress, progressOf } from './waiting.ts';
 
-type State = Picture & Progress;
+type State = StatusInput & Progress;
 
 /** The Pod that fills a volume may wait this long for a node and for that volume. */
 const RESTORE_PATIENCE_MS = 10_000;
 
-const available = (state: State): Said => {
+const available = (state: State): ConditionValue => {
   const { s, decision, phase, replicas, serving, voters, whole, underway, waiting } = state;
   const { step, about } = decision;
   if (phase === 'Paused')
@@ -37,7 +37,7 @@ const available = (state: State): Said => {
       ...present({ details: 'message' in step ? step.details : undefined }),
     };
   }
-  const expired = expiredInUse(s.seen.certificates, s.seen.now);
+  const expired = expiredInUse(s.observed.certificates, s.observed.now);
   if (expired?.role === 'server') return { status: 'False', reason: expired.reason, message: expired.message };
   const failure = handshakeFailure(s);
   if (failure !== undefined && s.occupied.every((slot) => !slot.serving || slot.pod?.tlsFailure !== undefined)) {
@@ -52,7 +52,7 @@ const available = (state: State): Said => {
       message: isResizing ? 'a quorum serves while the size changes' : `${serving} of ${replicas} members serve`,
     };
   }
-  if (hasOldMembers(s) && s.seen.membership.known) {
+  if (hasOldMembers(s) && s.observed.membership.known) {
     return {
       status: 'True',
       reason: 'TakingOver',
@@ -63,7 +63,7 @@ const available = (state: State): Said => {
   // example because it has lost contact to their nodes.
   if (
     (phase === 'Degraded' || phase === 'Updating') &&
-    s.seen.membership.known &&
+    s.observed.membership.known &&
     serving > 0 &&
     alarmsIn(s).length === 0
   ) {
@@ -75,11 +75,11 @@ const available = (state: State): Said => {
 };
 
 /** Whether the present change takes longer than the claim allows. */
-const isLate = ({ s: { quorum, seen } }: Picture): boolean => {
+const isLate = ({ s: { quorum, observed } }: StatusInput): boolean => {
   const progressing = quorum?.status.conditions?.find(({ type }) => type === 'Progressing');
   if (progressing?.reason === 'DeadlineExceeded') return true;
   const seconds = quorum?.spec.progressDeadlineSeconds ?? 600;
-  return progressing?.status === 'True' && seen.now - Date.parse(progressing.lastTransitionTime) > seconds * 1_000;
+  return progressing?.status === 'True' && observed.now - Date.parse(progressing.lastTransitionTime) > seconds * 1_000;
 };
 
 /**
@@ -96,7 +96,7 @@ const presentWait = ({ decision: { about, step }, waiting }: State): string =>
     ? ''
     : `; now: ${step.message}`;
 
-const progressing = (state: State): Said => {
+const progressing = (state: State): ConditionValue => {
   const { s, decision, phase, whole, waiting } = state;
   if (decision.step.do === 'AskHuman') return { ...decision.step, status: 'False' };
   // Members serve while their volumes grow, but the cluster does not have the size that the spec asks for yet.
@@ -115,23 +115,23 @@ const progressing = (state: State): Said => {
 };
 
 /** A danger for clients or data that no member reports. */
-const dangerBeside = ({ s, serving, voters }: Picture): Cause | undefined => {
+const dangerBeside = ({ s, serving, voters }: StatusInput): Cause | undefined => {
   const other = s.clusterID !== undefined && serving > 0 ? anotherDatabase(s) : undefined;
   if (other !== undefined) return { reason: 'ForeignMembers', message: other };
-  return s.seen.budgetTaken === true && voters > 1
+  return s.observed.budgetTaken === true && voters > 1
     ? {
         reason: 'BudgetTaken',
-        message: `PodDisruptionBudget ${s.seen.cluster} was made for something else, so a drain may take a majority of the members at once: delete it and create it again under another name`,
+        message: `PodDisruptionBudget ${s.observed.cluster} was made for something else, so a drain may take a majority of the members at once: delete it and create it again under another name`,
       }
     : undefined;
 };
 
 /** Why the restore with which a new cluster begins does not go on. No member exists yet that could report it. */
-const failingRestore = ({ s, decision: { step } }: Picture): Cause | undefined => {
+const failingRestore = ({ s, decision: { step } }: StatusInput): Cause | undefined => {
   const { operation, conditions = [] } = s.quorum?.status ?? {};
   if (operation?.kind !== 'Restore') return undefined;
   const began = Date.parse(operation.since);
-  if (s.seen.now - began < RESTORE_PATIENCE_MS) return undefined;
+  if (s.observed.now - began < RESTORE_PATIENCE_MS) return undefined;
   if (step.do === 'Wait' && step.reason !== 'Restoring') return step;
   // Each new try looks good at first. If the condition became False for it, an alert would begin to count anew and never fire.
   const before = conditions.find(({ type, status }) => type === 'Degraded' && status === 'True');
@@ -141,7 +141,7 @@ const failingRestore = ({ s, decision: { step } }: Picture): Cause | undefined =
   return failedAt > began && isNewTry ? { reason: before.reason as Reason, message: before.message ?? '' } : undefined;
 };
 
-const degraded = (state: State): Said => {
+const degraded = (state: State): ConditionValue => {
   const { fault, phase, troubles, waiting } = state;
   const [trouble] = troubles;
   if (trouble !== undefined) return { ...summarize(troubles, trouble.said.reason), status: 'True' };
@@ -152,7 +152,7 @@ const degraded = (state: State): Said => {
   return { status: 'False', reason: phase === 'Paused' ? 'Paused' : 'Settled', message: 'no member is in trouble' };
 };
 
-const stalled = ({ s, decision: { about, step }, phase, troubles, underway }: State): Said => {
+const stalled = ({ s, decision: { about, step }, phase, troubles, underway }: State): ConditionValue => {
   if (step.do === 'AskHuman') return { ...step, status: 'True' };
   // Members that need a person. With a quorum, the runtime itself replaces a member that cannot come back.
   const stuck = troubles.find(
@@ -166,13 +166,13 @@ const stalled = ({ s, decision: { about, step }, phase, troubles, underway }: St
   return { status: 'False', reason: 'Settled', message: 'no manual action is needed' };
 };
 
-const ready = ({ phase, replicas, serving, whole, waiting }: State): Said => {
+const ready = ({ phase, replicas, serving, whole, waiting }: State): ConditionValue => {
   if (whole) return { status: 'True', reason: 'QuorumHealthy', message: `${serving} of ${replicas} members serve` };
   if (phase === 'Paused') return { status: 'False', reason: 'Paused', message: 'replicas is 0' };
   return { ...waiting, status: 'False' };
 };
 
-const synced = ({ s, decision: { about, step }, fault }: State): Said => {
+const synced = ({ s, decision: { about, step }, fault }: State): ConditionValue => {
   if (fault !== undefined) return { ...fault, status: 'False' };
   // Only if no member answers: a single call that ran into its deadline is not worth a report.
   const isCutOff =
@@ -187,8 +187,8 @@ const synced = ({ s, decision: { about, step }, fault }: State): Said => {
 
 type AlwaysPresent = ProjectedConditionType | 'Ready' | 'Synced';
 
-export const quorumConditions = (picture: Picture): Readonly<Record<AlwaysPresent, Said>> => {
-  const state = { ...picture, ...progressOf(picture) };
+export const quorumConditions = (input: StatusInput): Readonly<Record<AlwaysPresent, ConditionValue>> => {
+  const state = { ...input, ...progressOf(input) };
   return {
     Available: available(state),
     Progressing: progressing(state),

@@ -3,19 +3,27 @@ import { describe, it } from 'node:test';
 import type { EtcdMemberStatus } from '../../../api/generated/etcdmember.gen.ts';
 import type { EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
 import { REASONS } from '../../../api/reasons.ts';
-import { applyClaim, emptyWorld, observe, pass, run, turn, type World } from '../../../test/scenarios/simulate.ts';
-import { observed } from '../../../test/scenarios/world.ts';
+import { parseObserved } from '../../../test/scenarios/notation.ts';
+import {
+  applyCluster,
+  emptySimulation,
+  observe,
+  pass,
+  run,
+  type Simulation,
+  turn,
+} from '../../../test/scenarios/simulate.ts';
 import type { Observed } from '../cluster/observed.ts';
 import { plan } from '../plan.ts';
 import { memberReport } from './member-report.ts';
-import type { Cause } from './picture.ts';
 import { quorumStatus } from './report.ts';
+import type { Cause } from './status-input.ts';
 
 const reportOf = (notation: string): ReturnType<typeof memberReport> => {
-  const { situation } = plan(observed(notation));
-  const [slot] = situation.slots;
+  const { clusterState } = plan(parseObserved(notation));
+  const [slot] = clusterState.slots;
   assert.ok(slot !== undefined);
-  return memberReport(situation, slot);
+  return memberReport(clusterState, slot);
 };
 
 const condition = (
@@ -29,16 +37,16 @@ const condition = (
 
 describe('the status of a member', () => {
   it('blames no policy for the init containers by which a member in memory is restored', () => {
-    const { situation } = plan(
-      observed(
+    const { clusterState } = plan(
+      parseObserved(
         'formed c1\nwant 1\nslot 0 inc=aaaaa | pod aaaaa scheduled=600 waiting=PodInitializing other=CrashLoopBackOff',
       ),
     );
-    const [slot] = situation.slots;
+    const [slot] = clusterState.slots;
     assert.ok(slot?.pod !== undefined);
-    assert.equal(memberReport(situation, slot).reason, 'OtherContainerFails');
+    assert.equal(memberReport(clusterState, slot).reason, 'OtherContainerFails');
     const seed = { state: 'running', report: undefined, trouble: undefined, madeFrom: undefined } as const;
-    assert.equal(memberReport(situation, { ...slot, pod: { ...slot.pod, seed } }).trouble, false);
+    assert.equal(memberReport(clusterState, { ...slot, pod: { ...slot.pod, seed } }).trouble, false);
   });
 
   const recorded = 'formed c1\nwant 1\nlist 0-aaaaa=a1';
@@ -185,8 +193,8 @@ const three = (also: Readonly<Record<number, string>> = {}): string =>
     ),
   ].join('\n');
 
-const whole = (seen: Observed, fault?: Cause): EtcdQuorumStatus => {
-  const written = quorumStatus(plan(seen), fault);
+const whole = (observed: Observed, fault?: Cause): EtcdQuorumStatus => {
+  const written = quorumStatus(plan(observed), fault);
   assert.ok(written !== undefined);
   return written.status;
 };
@@ -203,7 +211,7 @@ describe('the status of the cluster', () => {
     ).replace(/list .*/, 'list unknown');
 
   it('is Running and Ready while every member serves', () => {
-    const status = whole(observed(three()));
+    const status = whole(parseObserved(three()));
     assert.equal(status.phase, 'Running');
     assert.equal(status.members, '3/3');
     assert.equal(status.leader, 'demo-0');
@@ -214,7 +222,7 @@ describe('the status of the cluster', () => {
 
   it('is Degraded and still Available while a majority serves, and names the member that does not', () => {
     const status = whole(
-      observed(
+      parseObserved(
         three({
           2: 'slot 2 inc=ccccc id=c1 phase=Voter begun=ccccc | pod ccccc crashed exit=137 restarts=3 | volume ccccc id=c1',
         }),
@@ -231,10 +239,10 @@ describe('the status of the cluster', () => {
     const volume = 'volume ccccc id=c1';
     /** The phase, if the one that is recorded is `before`, and `Degraded` of the conditions. */
     const told = (member: string, before: NonNullable<EtcdQuorumStatus['phase']>, laterMs = 0): string => {
-      const seen = observed(three({ 2: member }));
-      assert.ok(seen.quorum !== undefined);
-      const quorum = { ...seen.quorum, status: { ...seen.quorum.status, phase: before } };
-      const status = whole({ ...seen, now: seen.now + laterMs, quorum });
+      const observed = parseObserved(three({ 2: member }));
+      assert.ok(observed.quorum !== undefined);
+      const quorum = { ...observed.quorum, status: { ...observed.quorum.status, phase: before } };
+      const status = whole({ ...observed, now: observed.now + laterMs, quorum });
       return `${status.phase} ${condition(status, 'Degraded').status}`;
     };
     const starting = `${changed} | pod ccccc running age=1 | ${volume}`;
@@ -257,8 +265,8 @@ describe('the status of the cluster', () => {
     it('is no lost quorum if it is the only member and leaves a cordoned node', () => {
       const only = (host: string): string =>
         `formed c1\nwant 1\nlist unknown\nslot 0 inc=aaaaa id=a1 phase=Voter begun=aaaaa | pod aaaaa running deleting host=${host} | volume aaaaa id=a1`;
-      assert.equal(whole(observed(only('cordoned'))).phase, 'Moving');
-      assert.equal(whole(observed(only('ready'))).phase, 'QuorumLost');
+      assert.equal(whole(parseObserved(only('cordoned'))).phase, 'Moving');
+      assert.equal(whole(parseObserved(only('ready'))).phase, 'QuorumLost');
     });
 
     it('is Degraded after five minutes, and at once if the member has a trouble', () => {
@@ -274,10 +282,10 @@ describe('the status of the cluster', () => {
       `slot ${i} inc=${x.repeat(5)} id=${x}1 phase=Voter begun=${x.repeat(5)} | pod ${x.repeat(5)} running ready voter proven outdated | answers c1/${x}1@9 leader=a1 | volume ${x.repeat(5)} id=${x}1`;
     const starting = 'slot 2 inc=ccccc id=c1 phase=Voter begun=ccccc | pod ccccc running age=1 | volume ccccc id=c1';
     const progress = (also: Readonly<Record<number, string>>): string => {
-      const seen = observed(three(also));
-      assert.ok(seen.quorum !== undefined);
-      const quorum = { ...seen.quorum, status: { ...seen.quorum.status, phase: 'Updating' as const } };
-      return condition(whole({ ...seen, quorum }), 'Progressing').message ?? '';
+      const observed = parseObserved(three(also));
+      assert.ok(observed.quorum !== undefined);
+      const quorum = { ...observed.quorum, status: { ...observed.quorum.status, phase: 'Updating' as const } };
+      return condition(whole({ ...observed, quorum }), 'Progressing').message ?? '';
     };
     assert.match(progress({ 0: old(0, 'a'), 1: old(1, 'b'), 2: starting }), /^0 of 3 members run /);
     assert.match(progress({ 0: old(0, 'a'), 1: old(1, 'b') }), /^1 of 3 members run /);
@@ -287,22 +295,22 @@ describe('the status of the cluster', () => {
   it('is Available if etcd has its quorum, although Kubernetes calls most Pods not ready', () => {
     const silent = (i: number, x: string): string =>
       `slot ${i} inc=${x.repeat(5)} id=${x}1 phase=Voter begun=${x.repeat(5)} | pod ${x.repeat(5)} running voter proven host=60 | answers c1/${x}1@9 leader=a1 | volume ${x.repeat(5)} id=${x}1`;
-    const available = condition(whole(observed(three({ 1: silent(1, 'b'), 2: silent(2, 'c') }))), 'Available');
+    const available = condition(whole(parseObserved(three({ 1: silent(1, 'b'), 2: silent(2, 'c') }))), 'Available');
     assert.deepEqual([available.status, available.reason], ['True', 'PodsNotReady']);
     assert.match(available.message ?? '', /only 1 of 3 members/);
   });
 
   it('is not Ready during an operation, even if every member serves', () => {
-    const status = whole(observed(`operation AddMember demo-3 inc=ddddd\n${three()}`));
+    const status = whole(parseObserved(`operation AddMember demo-3 inc=ddddd\n${three()}`));
     assert.equal(condition(status, 'Ready').status, 'False');
     assert.equal(condition(status, 'Progressing').status, 'True');
   });
 
   it('has lost its quorum only if neither etcd nor the kubelet reports otherwise', () => {
-    const lost = whole(observed(silent('')));
+    const lost = whole(parseObserved(silent('')));
     assert.equal(lost.phase, 'QuorumLost');
     assert.equal(condition(lost, 'Available').status, 'False');
-    const cutOff = whole(observed(silent('ready')));
+    const cutOff = whole(parseObserved(silent('ready')));
     assert.equal(cutOff.phase, 'Running');
     assert.deepEqual(
       [condition(cutOff, 'Synced').status, condition(cutOff, 'Synced').reason],
@@ -312,17 +320,19 @@ describe('the status of the cluster', () => {
 
   it('waits for a person if data was refused, not if the runtime replaces a lost member itself', () => {
     const refused = whole(
-      observed(three({ 1: 'slot 1 inc=bbbbb id=b1 phase=Failed reason=ForeignData begun=bbbbb | volume bbbbb id=b1' })),
+      parseObserved(
+        three({ 1: 'slot 1 inc=bbbbb id=b1 phase=Failed reason=ForeignData begun=bbbbb | volume bbbbb id=b1' }),
+      ),
     );
     assert.equal(condition(refused, 'Stalled').reason, 'ForeignData');
-    const lost = whole(observed(three({ 1: 'slot 1 inc=bbbbb id=b1 phase=Voter begun=bbbbb' })));
+    const lost = whole(parseObserved(three({ 1: 'slot 1 inc=bbbbb id=b1 phase=Voter begun=bbbbb' })));
     assert.equal(condition(lost, 'Stalled').status, 'False');
     assert.equal(condition(lost, 'Degraded').reason, 'VolumeLost');
   });
 
   it('quotes the API server when it refuses something', () => {
     const status = whole(
-      observed(three({ 1: 'slot 1 inc=bbbbb id=b1 phase=Voter begun=bbbbb | volume bbbbb id=b1' })),
+      parseObserved(three({ 1: 'slot 1 inc=bbbbb id=b1 phase=Voter begun=bbbbb | volume bbbbb id=b1' })),
       {
         reason: 'PodRefused',
         message: 'exceeded quota',
@@ -337,15 +347,16 @@ describe('the status of the cluster', () => {
   });
 
   it('reports a change as late after the deadline of the claim, and goes on', () => {
-    const seen = observed(
+    const observed = parseObserved(
       three({ 2: 'slot 2 inc=ccccc id=c1 phase=Voter begun=ccccc | pod ccccc running | volume ccccc id=c1' }),
     );
-    const first = whole(seen);
+    const first = whole(observed);
     const later = (ms: number): EtcdQuorumStatus =>
       whole({
-        ...seen,
-        now: seen.now + ms,
-        quorum: seen.quorum === undefined ? undefined : { ...seen.quorum, status: { ...first, phase: 'Pending' } },
+        ...observed,
+        now: observed.now + ms,
+        quorum:
+          observed.quorum === undefined ? undefined : { ...observed.quorum, status: { ...first, phase: 'Pending' } },
       });
     assert.equal(condition(later(599_000), 'Progressing').status, 'True');
     assert.deepEqual(
@@ -355,14 +366,15 @@ describe('the status of the cluster', () => {
   });
 
   it('adds what the runtime waits for once a change is late', () => {
-    const seen = observed(`${three()}\nwant 5`);
-    const first = whole(seen);
+    const observed = parseObserved(`${three()}\nwant 5`);
+    const first = whole(observed);
     const later = (ms: number): string =>
       condition(
         whole({
-          ...seen,
-          now: seen.now + ms,
-          quorum: seen.quorum === undefined ? undefined : { ...seen.quorum, status: { ...first, phase: 'Pending' } },
+          ...observed,
+          now: observed.now + ms,
+          quorum:
+            observed.quorum === undefined ? undefined : { ...observed.quorum, status: { ...first, phase: 'Pending' } },
         }),
         'Progressing',
       ).message ?? '';
@@ -371,11 +383,11 @@ describe('the status of the cluster', () => {
   });
 
   it('changes the time of a transition only with the status value, not with reason or message', () => {
-    const seen = observed(three());
-    const first = whole(seen);
+    const observed = parseObserved(three());
+    const first = whole(observed);
     const hour = 3_600_000;
     const with_ = (notation: string): EtcdQuorumStatus => {
-      const next = observed(notation);
+      const next = parseObserved(notation);
       return whole({
         ...next,
         now: next.now + hour,
@@ -396,7 +408,7 @@ describe('the status of the cluster', () => {
 
   it('cuts a message that no condition could hold', () => {
     const status = whole(
-      observed(three({ 1: 'slot 1 inc=bbbbb id=b1 phase=Voter begun=bbbbb | volume bbbbb id=b1' })),
+      parseObserved(three({ 1: 'slot 1 inc=bbbbb id=b1 phase=Voter begun=bbbbb | volume bbbbb id=b1' })),
       {
         reason: 'PodRefused',
         message: 'x'.repeat(40_000),
@@ -406,9 +418,12 @@ describe('the status of the cluster', () => {
   });
 
   it('is not written a second time when nothing has changed', () => {
-    const seen = observed(three());
-    const settled = whole(seen);
-    const again = { ...seen, quorum: seen.quorum === undefined ? undefined : { ...seen.quorum, status: settled } };
+    const observed = parseObserved(three());
+    const settled = whole(observed);
+    const again = {
+      ...observed,
+      quorum: observed.quorum === undefined ? undefined : { ...observed.quorum, status: settled },
+    };
     assert.equal(quorumStatus(plan(again)), undefined);
     assert.equal(quorumStatus(plan({ ...again, now: again.now + 86_400_000 })), undefined);
   });
@@ -422,12 +437,12 @@ describe('the status of the cluster', () => {
             : part,
         ),
       ) as T;
-    const bare = observed(silent(''));
-    const seen = { ...bare, lastSeen: { clusterID: 'c1', revision: 41n, at: bare.now - 1_000 } };
-    const lost = whole(seen);
+    const bare = parseObserved(silent(''));
+    const observed = { ...bare, lastSeen: { clusterID: 'c1', revision: 41n, at: bare.now - 1_000 } };
+    const lost = whole(observed);
     assert.equal(lost.loss?.lastRevision, '41');
-    assert.ok(seen.quorum !== undefined);
-    const again = { ...seen, quorum: { ...seen.quorum, status: alphabetical(lost) } };
+    assert.ok(observed.quorum !== undefined);
+    const again = { ...observed, quorum: { ...observed.quorum, status: alphabetical(lost) } };
     assert.equal(quorumStatus(plan(again)), undefined);
   });
 });
@@ -435,9 +450,9 @@ describe('the status of the cluster', () => {
 // Few writes
 
 /** Pods that become ready one after the other, a second apart. */
-const bringUp = (replicas: number, shape: { medium?: 'Memory' }): World => {
-  const w = emptyWorld();
-  applyClaim(w, replicas, shape);
+const bringUp = (replicas: number, shape: { medium?: 'Memory' }): Simulation => {
+  const w = emptySimulation();
+  applyCluster(w, replicas, shape);
   for (let i = 0; i < 200; i += 1) {
     const { decision } = pass(w);
     const { step } = decision;

@@ -8,23 +8,23 @@ import { equalJson } from '../../../api/equal-json.ts';
 import type { EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
 import { present } from '../../../api/present.ts';
 import { compareMinors, minorOf } from '../../../api/upgrade-path.ts';
-import { conditions, type Said, shortMessage } from '../cluster/conditions.ts';
-import type { SeenQuorum } from '../cluster/observed.ts';
+import { type ConditionValue, conditions, shortMessage } from '../cluster/conditions.ts';
+import type { ObservedQuorum } from '../cluster/observed.ts';
 import { oldMembersIn } from '../cluster/old-members.ts';
-import { isLeader, type Situation } from '../cluster/situation.ts';
+import { type ClusterState, isLeader } from '../cluster/state.ts';
 import type { Decision } from '../plan.ts';
 import { isPreparedFor, runningVersions } from '../updates/rollout.ts';
 import { certificateStatus, certificatesSaid } from './certificate-report.ts';
 import { lossOf } from './loss.ts';
-import { type Cause, type Picture, pictureOf } from './picture.ts';
 import { quorumConditions } from './quorum-conditions.ts';
 import { securityCondition } from './security.ts';
+import { buildStatusInput, type Cause, type StatusInput } from './status-input.ts';
 
 /**
  * The lower minor for which the data of every member is ready. The field stays while a Pod that runs this minor is made again.
  * It goes when all members run it, or when the claim no longer asks for it.
  */
-const preparedMinor = (s: Situation, { spec, status }: SeenQuorum): string | undefined => {
+const preparedMinor = (s: ClusterState, { spec, status }: ObservedQuorum): string | undefined => {
   const minor = minorOf(spec.version);
   const answers = s.occupied.flatMap(({ pod }) => (pod?.etcd.known === true ? [pod.etcd.value.version] : []));
   if (answers.length === s.occupied.length) {
@@ -35,28 +35,28 @@ const preparedMinor = (s: Situation, { spec, status }: SeenQuorum): string | und
 };
 
 /** Names of the voters or of the learners. Undefined if the member list is not known. */
-const listed = (s: Situation, learners: boolean): string[] | undefined =>
-  s.seen.membership.known
+const listed = (s: ClusterState, learners: boolean): string[] | undefined =>
+  s.observed.membership.known
     ? s.occupied.flatMap(({ entry, member }) =>
         entry.known && entry.value?.isLearner === learners ? [member.name] : [],
       )
     : undefined;
 
 /** The record of the takeover, with the old members that are left. */
-const takingOver = (s: Situation): EtcdQuorumStatus['takingOver'] => {
+const takingOver = (s: ClusterState): EtcdQuorumStatus['takingOver'] => {
   const record = s.quorum?.status.takingOver;
-  return record === undefined || !s.seen.membership.known
+  return record === undefined || !s.observed.membership.known
     ? record
     : { ...record, oldMembers: oldMembersIn(s).map(({ id, name }) => ({ id, name })) };
 };
 
-const statusOf = (picture: Picture, quorum: SeenQuorum): EtcdQuorumStatus => {
-  const { s, decision, phase, replicas, serving } = picture;
+const statusOf = (input: StatusInput, quorum: ObservedQuorum): EtcdQuorumStatus => {
+  const { s, decision, phase, replicas, serving } = input;
   const { step, rule, about, sketch } = decision;
   const { status: before, generation } = quorum;
   const leader = s.occupied.find((slot) => isLeader(s, slot))?.member.name;
-  const values: Partial<Record<ConditionType<'EtcdQuorum'>, Said>> = {
-    ...quorumConditions(picture),
+  const values: Partial<Record<ConditionType<'EtcdQuorum'>, ConditionValue>> = {
+    ...quorumConditions(input),
     ...present({ CertificatesValid: certificatesSaid(s), SecurityEnforced: securityCondition(s) }),
   };
   return {
@@ -83,7 +83,7 @@ const statusOf = (picture: Picture, quorum: SeenQuorum): EtcdQuorumStatus => {
     ...lossOf(s, about === 'QuorumLost' && phase !== 'QuorumLost' ? undefined : about),
     ...present({ recovered: before.recovered, repairs: before.repairs }),
     decision: {
-      at: new Date(s.seen.now).toISOString(),
+      at: new Date(s.observed.now).toISOString(),
       rule,
       seen: sketch,
       next: shortMessage('message' in step ? `${step.do}: ${step.message}` : step.do),
@@ -91,7 +91,7 @@ const statusOf = (picture: Picture, quorum: SeenQuorum): EtcdQuorumStatus => {
     ...certificateStatus(s),
     ...present({ authEnabled: before.authEnabled }),
     observedGeneration: generation,
-    conditions: conditions(before.conditions, s.seen.now, generation, values),
+    conditions: conditions(before.conditions, s.observed.now, generation, values),
     conditionDetails: Object.entries(values).flatMap(([type, { details }]) =>
       details === undefined ? [] : [{ type, ...details }],
     ),
@@ -132,9 +132,9 @@ const detail = (status: EtcdQuorumStatus): unknown => ({
  * forming cluster can have a quorum before all members serve. And the EtcdQuorum gets another generation when the runtime writes
  * the name of the disruption budget into it.
  */
-const awaited = (status: EtcdQuorumStatus, isForming: boolean): unknown => {
+const awaited = (status: EtcdQuorumStatus, isBootstrapping: boolean): unknown => {
   const { generation: _, conditions: all, ...rest } = essence(status);
-  return { ...rest, conditions: isForming ? all.filter(([type]) => type !== 'Available') : all };
+  return { ...rest, conditions: isBootstrapping ? all.filter(([type]) => type !== 'Available') : all };
 };
 
 /**
@@ -145,13 +145,13 @@ export const quorumStatus = (
   decision: Decision,
   fault?: Cause,
 ): { readonly status: EtcdQuorumStatus; readonly urgent: boolean } | undefined => {
-  const { quorum } = decision.situation;
+  const { quorum } = decision.clusterState;
   if (quorum === undefined || quorum.deleting) return undefined;
   const before = quorum.status;
-  const status = statusOf(pictureOf(decision, quorum, fault), quorum);
+  const status = statusOf(buildStatusInput(decision, quorum, fault), quorum);
   if (!equalJson(essence(status), essence(before))) {
-    const isForming = status.phase === 'Bootstrapping' && before.phase === 'Bootstrapping';
-    return { status, urgent: !equalJson(awaited(status, isForming), awaited(before, isForming)) };
+    const isBootstrapping = status.phase === 'Bootstrapping' && before.phase === 'Bootstrapping';
+    return { status, urgent: !equalJson(awaited(status, isBootstrapping), awaited(before, isBootstrapping)) };
   }
   return status.phase === 'Bootstrapping' || equalJson(detail(status), detail(before))
     ? undefined

@@ -1,12 +1,12 @@
 /** Tells whether members enforce the TLS and the authentication that the spec asks for. */
-import type { Said } from '../cluster/conditions.ts';
+import type { ConditionValue } from '../cluster/conditions.ts';
 import { knownOr } from '../cluster/fact.ts';
-import type { SeenPod } from '../cluster/observed.ts';
-import type { Situation } from '../cluster/situation.ts';
-import type { Cause } from './picture.ts';
+import type { ObservedPod } from '../cluster/observed.ts';
+import type { ClusterState } from '../cluster/state.ts';
+import type { Cause } from './status-input.ts';
 
 /** Why a client can do without the password in the Secret. Undefined if it cannot, or if the spec asks for no authentication. */
-export const authGap = ({ quorum, seen: { auth } }: Situation): Cause | undefined => {
+export const authGap = ({ quorum, observed: { auth } }: ClusterState): Cause | undefined => {
   const { enabled, rootCredentialsSecretName: secret } = quorum?.spec.auth ?? {};
   if (enabled !== true || quorum?.spec.replicas === 0) return undefined;
   const reason = 'AuthNotEnforced';
@@ -21,10 +21,11 @@ export const authGap = ({ quorum, seen: { auth } }: Situation): Cause | undefine
 };
 
 /** A Pod keeps its TLS settings for its whole life, so members enforce new ones only after a rollout. */
-const tlsGap = ({ quorum, occupied }: Situation): Cause | undefined => {
+const tlsGap = ({ quorum, occupied }: ClusterState): Cause | undefined => {
   const { client, peer } = quorum?.spec.tls ?? {};
   const pods = occupied.flatMap(({ pod }) => (pod?.config === undefined ? [] : [pod]));
-  const lacks = (section: string) => (pod: SeenPod) => pod.config?.includes(`${section}-transport-security`) !== true;
+  const lacks = (section: string) => (pod: ObservedPod) =>
+    pod.config?.includes(`${section}-transport-security`) !== true;
   const [gap] = [
     client !== undefined && pods.some(lacks('client')) && 'serve clients without TLS',
     client?.mutual === true &&
@@ -39,7 +40,7 @@ const tlsGap = ({ quorum, occupied }: Situation): Cause | undefined => {
 };
 
 /** The condition SecurityEnforced. Undefined if the spec asks for neither TLS nor authentication. */
-export const securityCondition = (s: Situation): Said | undefined => {
+export const securityCondition = (s: ClusterState): ConditionValue | undefined => {
   const { tls, auth } = s.quorum?.spec ?? {};
   if (tls?.client === undefined && tls?.peer === undefined && auth?.enabled !== true) return undefined;
   const gap = tlsGap(s) ?? authGap(s);

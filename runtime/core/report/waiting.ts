@@ -4,14 +4,14 @@ import { caChangeMessage, caChangeOf } from '../certificates/ca-change.ts';
 import { alarmsIn } from '../cluster/alarms.ts';
 import { handshakeFailure } from '../cluster/handshakes.ts';
 import { hasConsent, hasOldMembers, isGivenBack } from '../cluster/old-members.ts';
-import type { Situation, Slot } from '../cluster/situation.ts';
+import type { ClusterState, Slot } from '../cluster/state.ts';
 import { expiredInUse } from '../cluster/trust.ts';
 import { isOutdated } from '../pods/outdated.ts';
 import { advice } from '../quorum-loss/recovery-options.ts';
 import { trustsOthers } from '../updates/rollout.ts';
-import { type Cause, DATA_ELSEWHERE, type Phase, type Picture, summarize } from './picture.ts';
 import { waitsAfterDrain } from './planned.ts';
 import { authGap } from './security.ts';
+import { type Cause, DATA_ELSEWHERE, type Phase, type StatusInput, summarize } from './status-input.ts';
 
 /** Reasons of members that do not answer. Without a quorum they say nothing new: they are the loss itself. */
 const AWAY = new Set<string>(['NodeLost', 'NotAnswering'] satisfies Reason[]);
@@ -22,16 +22,16 @@ const SLOW_JOIN_MS = 30_000;
 const COMPLETE = new Set<Phase>(['Running', 'Updating', 'Moving', 'Growing', 'Shrinking', 'Restoring']);
 
 /** What a joining member waits for. Most members join within seconds. If one does not, the cause is worth the tokens. */
-const slowJoin = ({ s, decision: { step } }: Picture): string => {
+const slowJoin = ({ s, decision: { step } }: StatusInput): string => {
   const since = s.quorum?.status.operation?.since;
-  const isSlow = since !== undefined && s.seen.now - Date.parse(since) > SLOW_JOIN_MS;
+  const isSlow = since !== undefined && s.observed.now - Date.parse(since) > SLOW_JOIN_MS;
   return isSlow && step.do === 'Wait' ? `; now: ${step.message}` : '';
 };
 
 /** How far a takeover is. Undefined if there is none, or if a person wants the old members to stay for now. */
-const takeoverOf = (picture: Picture): Cause | undefined => {
-  const { s, replicas } = picture;
-  const { step } = picture.decision;
+const takeoverOf = (input: StatusInput): Cause | undefined => {
+  const { s, replicas } = input;
+  const { step } = input.decision;
   if (!hasOldMembers(s)) return undefined;
   // A person may have to start an old member.
   if (step.do === 'Wait' && (step.reason === 'TakingOver' || step.reason === 'Removing')) return step;
@@ -48,7 +48,7 @@ const takeoverOf = (picture: Picture): Cause | undefined => {
   if (stay && s.occupied.length >= replicas) return undefined;
   return {
     reason,
-    message: `new members join the cluster that ran before${stay ? '' : ', then its old members leave'}${slowJoin(picture)}`,
+    message: `new members join the cluster that ran before${stay ? '' : ', then its old members leave'}${slowJoin(input)}`,
   };
 };
 
@@ -56,10 +56,10 @@ const takeoverOf = (picture: Picture): Cause | undefined => {
  * The message stays the same while the size changes, because each change of a condition costs the claim tokens (see
  * docs/design/architecture.md). Other fields of the status tell how many members there are and which one is next.
  */
-const underwayOf = (picture: Picture): Cause | undefined => {
-  const { s, phase, replicas } = picture;
+const underwayOf = (input: StatusInput): Cause | undefined => {
+  const { s, phase, replicas } = input;
   const { kind, target } = s.quorum?.status.operation ?? {};
-  const takeover = takeoverOf(picture);
+  const takeover = takeoverOf(input);
   if (takeover !== undefined) return takeover;
   const missing = s.clusterID !== undefined && COMPLETE.has(phase) ? replicas - s.occupied.length : 0;
   if (kind === 'RemoveOrphan') {
@@ -73,7 +73,7 @@ const underwayOf = (picture: Picture): Cause | undefined => {
       details: { members: target === undefined ? [] : [target] },
     };
   if (kind === 'AddMember' || missing > 0) {
-    return { reason: 'Adding', message: `members are added until there are ${replicas}${slowJoin(picture)}` };
+    return { reason: 'Adding', message: `members are added until there are ${replicas}${slowJoin(input)}` };
   }
   if (kind === 'RemoveMember' || missing < 0) {
     return { reason: 'Removing', message: `members are removed until ${replicas} are left` };
@@ -82,7 +82,7 @@ const underwayOf = (picture: Picture): Cause | undefined => {
 };
 
 /** The message stays the same during the restore. Only a step that has to wait for something else gives another one. */
-const restoringInPlace = ({ s, decision: { step } }: Picture): Cause | undefined => {
+const restoringInPlace = ({ s, decision: { step } }: StatusInput): Cause | undefined => {
   const { operation, restoring } = s.quorum?.status ?? {};
   if (operation?.kind !== 'RestoreInPlace') return undefined;
   if (step.do === 'Wait' && step.reason !== 'Restoring') return step;
@@ -100,7 +100,7 @@ const hasOtherClientAuth = ({ pod, member }: Slot): boolean =>
  * Members that do not run what the claim asks for. Crossplane changes the EtcdQuorum and the EtcdMembers one after the other, and
  * gives members a lower minor only later.
  */
-const countOutdated = ({ quorum, occupied }: Situation): number =>
+const countOutdated = ({ quorum, occupied }: ClusterState): number =>
   occupied.filter(
     (slot) =>
       isOutdated(slot) ||
@@ -112,7 +112,7 @@ const countOutdated = ({ quorum, occupied }: Situation): number =>
  * How many members the change has reached. A member counts when it serves again, so the message changes once for each. The recorded
  * version also tells what a member ran that is just restarting.
  */
-const updating = (s: Situation): Cause => {
+const updating = (s: ClusterState): Cause => {
   const { occupied, quorum } = s;
   if (countOutdated(s) === 0) {
     const change = caChangeOf(s);
@@ -135,23 +135,23 @@ const updating = (s: Situation): Cause => {
 };
 
 /** While no member answers, the runtime cannot see whether alarms are raised. So Ready keeps its last value. */
-const hasNoAlarm = (s: Situation): boolean =>
+const hasNoAlarm = (s: ClusterState): boolean =>
   s.occupied.some(({ pod }) => pod?.etcd.known === true)
     ? alarmsIn(s).length === 0
     : s.quorum?.status.conditions?.some(({ type, status }) => type === 'Ready' && status === 'True') === true;
 
 /** Why a new client cannot connect with the security that the spec asks for, even if all members serve. */
-const accessProblem = (s: Situation): Cause | undefined =>
-  expiredInUse(s.seen.certificates, s.seen.now) ?? handshakeFailure(s) ?? authGap(s);
+const accessProblem = (s: ClusterState): Cause | undefined =>
+  expiredInUse(s.observed.certificates, s.observed.now) ?? handshakeFailure(s) ?? authGap(s);
 
 /** Why the cluster is not as the claim asks. The most important cause comes first, and only that one is reported. */
-const waitingFor = (picture: Picture, whole: boolean, underway: Cause | undefined): Cause => {
-  const { s, decision, fault, phase, replicas, serving, troubles } = picture;
+const waitingFor = (input: StatusInput, whole: boolean, underway: Cause | undefined): Cause => {
+  const { s, decision, fault, phase, replicas, serving, troubles } = input;
   const { step, about } = decision;
   const [trouble] = troubles;
   if (step.do === 'AskHuman') return step;
   if (fault !== undefined) return fault;
-  const replacing = restoringInPlace(picture);
+  const replacing = restoringInPlace(input);
   if (replacing !== undefined) return replacing;
   const wait = step.do === 'Wait' ? step : undefined;
   if (wait !== undefined && DATA_ELSEWHERE.has(wait.reason)) return wait;
@@ -193,8 +193,8 @@ export type Progress = {
   readonly waiting: Cause;
 };
 
-export const progressOf = (picture: Picture): Progress => {
-  const { s, phase, serving, replicas } = picture;
+export const progressOf = (input: StatusInput): Progress => {
+  const { s, phase, serving, replicas } = input;
   const outdated = countOutdated(s);
   const whole =
     COMPLETE.has(phase) &&
@@ -202,9 +202,9 @@ export const progressOf = (picture: Picture): Progress => {
     serving === replicas &&
     s.quorum?.status.operation === undefined &&
     outdated === 0 &&
-    takeoverOf(picture) === undefined &&
+    takeoverOf(input) === undefined &&
     hasNoAlarm(s) &&
     accessProblem(s) === undefined;
-  const underway = underwayOf(picture);
-  return { whole, underway, waiting: waitingFor(picture, whole, underway) };
+  const underway = underwayOf(input);
+  return { whole, underway, waiting: waitingFor(input, whole, underway) };
 };

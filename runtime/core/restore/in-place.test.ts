@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
-import { observed } from '../../../test/scenarios/world.ts';
+import { parseObserved } from '../../../test/scenarios/notation.ts';
 import { known, unknown } from '../cluster/fact.ts';
-import type { Observed, SeenMember, SeenNode, SeenRestore } from '../cluster/observed.ts';
-import { classify } from '../cluster/situation.ts';
+import type { Observed, ObservedMember, ObservedNode, ObservedRestore } from '../cluster/observed.ts';
+import { classify } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
 import { brokenInvariant } from '../invariants.ts';
 import { plan } from '../plan.ts';
@@ -21,7 +21,7 @@ slot 1 inc=bbbbb id=b1 phase=Voter begun=bbbbb | pod bbbbb running ready voter p
 slot 2 inc=ccccc id=c1 phase=Voter begun=ccccc | pod ccccc running ready voter proven locked | answers c1/c1@57 leader=c1 | volume ccccc id=c1 cluster=c1`;
 
 const at = new Date(0).toISOString();
-const asked = (change: Partial<SeenRestore> = {}): SeenRestore => ({
+const asked = (change: Partial<ObservedRestore> = {}): ObservedRestore => ({
   name: 'back',
   uid: 'r1',
   createdAt: 0,
@@ -41,47 +41,47 @@ const overtaking = (step: string) => ({
 });
 
 type Change = {
-  readonly restores?: readonly SeenRestore[];
+  readonly restores?: readonly ObservedRestore[];
   readonly status?: Partial<EtcdQuorumStatus>;
   readonly replicas?: number;
   readonly medium?: '' | 'Memory';
-  readonly member?: (member: SeenMember) => Partial<SeenMember>;
-  readonly claim?: Observed['claim'];
+  readonly member?: (member: ObservedMember) => Partial<ObservedMember>;
+  readonly etcdCluster?: Observed['etcdCluster'];
   readonly agentImage?: string | undefined;
   readonly now?: number;
 };
 
-const scene = (change: Change = {}, notation = RUNNING): Observed => {
-  const seen = observed(notation);
-  assert.ok(seen.quorum);
+const setup = (change: Change = {}, notation = RUNNING): Observed => {
+  const observed = parseObserved(notation);
+  assert.ok(observed.quorum);
   const { status, replicas = 3, medium = '', member, restores = [asked()], ...rest } = change;
   return {
-    ...seen,
+    ...observed,
     agentImage: 'runtime:test',
-    claim: known({ exists: true, uid: 'u', deleting: false, clusterID: 'c1' }),
+    etcdCluster: known({ exists: true, uid: 'u', deleting: false, clusterID: 'c1' }),
     namespaceTerminating: known(false),
     ...rest,
     restores,
-    members: seen.members.map((one) => ({ ...one, ...member?.(one) })),
+    members: observed.members.map((one) => ({ ...one, ...member?.(one) })),
     quorum: {
-      ...seen.quorum,
-      spec: { ...seen.quorum.spec, replicas, medium },
-      status: { ...seen.quorum.status, ...status },
+      ...observed.quorum,
+      spec: { ...observed.quorum.spec, replicas, medium },
+      status: { ...observed.quorum.status, ...status },
     },
   };
 };
 
-const decided = (seen: Observed): { rule: string; step: Step } => {
-  const { rule, step, situation } = plan(seen);
-  assert.equal(brokenInvariant(situation, step), undefined, step.do);
+const decided = (observed: Observed): { rule: string; step: Step } => {
+  const { rule, step, clusterState } = plan(observed);
+  assert.equal(brokenInvariant(clusterState, step), undefined, step.do);
   return { rule, step };
 };
-const step = (change: Change = {}, notation?: string): Step => decided(scene(change, notation)).step;
+const step = (change: Change = {}, notation?: string): Step => decided(setup(change, notation)).step;
 
 /** Adds the new volume and the Pod that fills it. */
 const beside =
   (seed?: 'running' | { report: string } | { trouble: string }) =>
-  (member: SeenMember): Partial<SeenMember> => {
+  (member: ObservedMember): Partial<ObservedMember> => {
     const [pod] = member.pods;
     const [volume] = member.volumes;
     if (member.name !== 'demo-0' || pod === undefined || volume === undefined) return {};
@@ -164,12 +164,12 @@ describe('a restore in place', () => {
         { restores: [asked({ source: { is: 'unknown', reason: 'SnapshotNotComplete', why: '', never: false } })] },
       ],
       ['paused', { replicas: 0 }],
-      ['claim not read', { claim: { known: false, why: 'Timeout' } }],
-      ['claim goes', { claim: known({ exists: true, uid: 'u', deleting: true, clusterID: 'c1' }) }],
+      ['claim not read', { etcdCluster: { known: false, why: 'Timeout' } }],
+      ['claim goes', { etcdCluster: known({ exists: true, uid: 'u', deleting: true, clusterID: 'c1' }) }],
       ['no image', { agentImage: undefined }],
     ];
     for (const [what, change] of cases) {
-      const { do: done } = plan(scene(change)).step;
+      const { do: done } = plan(setup(change)).step;
       assert.ok(!done.includes('RestoreInPlace'), `${what}: ${done}`);
     }
   });
@@ -185,7 +185,7 @@ describe('a restore in place', () => {
   });
 
   it('does not keep other rules from their work while the snapshot is restored', () => {
-    const { rule } = decided(scene({ status: { restoring: restoring() }, member: beside('running') }));
+    const { rule } = decided(setup({ status: { restoring: restoring() }, member: beside('running') }));
     assert.ok(!['restore in place', 'prepare restore', 'strays'].includes(rule), rule);
   });
 
@@ -197,7 +197,7 @@ describe('a restore in place', () => {
     assert.equal(step(change).do, 'BeginCutOver');
     const adding = { id: 'x', kind: 'AddMember', target: 'demo-1', step: 'begun', since: at };
     assert.notEqual(
-      plan(scene({ ...change, status: { ...change.status, operation: adding } })).step.do,
+      plan(setup({ ...change, status: { ...change.status, operation: adding } })).step.do,
       'BeginCutOver',
     );
   });
@@ -242,8 +242,8 @@ describe('a restore in place', () => {
 
   /** Sets the state of the node of some Pods. Without Pods, that of the node with the new volume. */
   const onNode =
-    (host: SeenNode, of: (pod: string) => boolean, seed?: Parameters<typeof beside>[0], home?: SeenNode) =>
-    (member: SeenMember): Partial<SeenMember> => {
+    (host: ObservedNode, of: (pod: string) => boolean, seed?: Parameters<typeof beside>[0], home?: ObservedNode) =>
+    (member: ObservedMember): Partial<ObservedMember> => {
       const all = { ...member, ...beside(seed)(member) };
       return {
         ...all,
@@ -304,7 +304,7 @@ describe('a restore in place', () => {
   });
 
   it('goes back if the node of a member goes away while that member ends', () => {
-    const member = (one: SeenMember): Partial<SeenMember> => {
+    const member = (one: ObservedMember): Partial<ObservedMember> => {
       const all = { ...one, ...onNode(silent, (name) => name === 'demo-1-bbbbb')(one) };
       return { ...all, pods: all.pods.map((pod) => ({ ...pod, deleting: true, voterRole: false })) };
     };
@@ -314,7 +314,7 @@ describe('a restore in place', () => {
   });
 
   it('ends without waiting for Pods and volumes on a lost node', () => {
-    const left = (one: SeenMember): Partial<SeenMember> => {
+    const left = (one: ObservedMember): Partial<ObservedMember> => {
       const all = { ...one, ...onNode(silent, isFiller, 'running')(one) };
       const going = <T extends { name: string }>(thing: T): T =>
         thing.name.includes('zzzzz') ? { ...thing, deleting: true } : thing;
@@ -332,7 +332,7 @@ describe('a restore in place', () => {
     };
     const first = step(change);
     assert.equal(first.do === 'CloseToClients' ? first.pods.length : first.do, 3);
-    const shut = (member: SeenMember): Partial<SeenMember> => {
+    const shut = (member: ObservedMember): Partial<ObservedMember> => {
       const all = { ...member, ...beside()(member) };
       return { ...all, pods: all.pods.map((pod) => ({ ...pod, voterRole: false })) };
     };
@@ -347,7 +347,7 @@ describe('a restore in place', () => {
   });
 
   it('records the last revision when etcd can take no more writes, and only then stops the last member', () => {
-    const alone = (member: SeenMember): Partial<SeenMember> => {
+    const alone = (member: ObservedMember): Partial<ObservedMember> => {
       const all = { ...member, ...beside()(member) };
       return { ...all, pods: member.name === 'demo-2' ? all.pods.map((pod) => ({ ...pod, voterRole: false })) : [] };
     };
@@ -362,7 +362,7 @@ describe('a restore in place', () => {
   });
 
   it('tells what to do if a Pod does not end, and that deleting the EtcdRestore ends the restore', () => {
-    const ending = (member: SeenMember): Partial<SeenMember> => {
+    const ending = (member: ObservedMember): Partial<ObservedMember> => {
       const all = { ...member, ...beside()(member) };
       return { ...all, pods: member.name === 'demo-1' ? all.pods.map((pod) => ({ ...pod, deleting: true })) : [] };
     };
@@ -401,17 +401,17 @@ describe('a restore in place', () => {
 
 describe('the veto on a restore in place', () => {
   const vetoed = (change: Change, wrong: Step): string =>
-    brokenInvariant(classify(scene(change)), wrong) ?? assert.fail(`${wrong.do} is let through`);
+    brokenInvariant(classify(setup(change)), wrong) ?? assert.fail(`${wrong.do} is let through`);
   const ready: Change = { status: { restoring: restoring({ verified }) }, member: beside({ report }) };
   const cutOver: Step = { do: 'BeginCutOver', target: 'demo-0', incarnation: 'zzzzz' };
 
   it('keeps the cluster open to clients if the data is not verified or is gone, or without consent', () => {
-    assert.equal(brokenInvariant(classify(scene(ready)), cutOver), undefined);
+    assert.equal(brokenInvariant(classify(setup(ready)), cutOver), undefined);
     assert.match(vetoed({ ...ready, status: { restoring: restoring() } }, cutOver), /nothing was verified/);
     assert.match(vetoed({ ...ready, restores: [] }, cutOver), /no EtcdRestore has consent/);
     assert.match(vetoed({ ...ready, restores: [asked({ clusterID: 'c0' })] }, cutOver), /no EtcdRestore has consent/);
     assert.match(vetoed({ status: ready.status ?? {} }, cutOver), /no restored data/);
-    const unreachable = (member: SeenMember): Partial<SeenMember> => {
+    const unreachable = (member: ObservedMember): Partial<ObservedMember> => {
       const all = { ...member, ...beside({ report })(member) };
       return { ...all, pods: all.pods.map((pod) => ({ ...pod, host: { is: 'notReady', since: 0 } as const })) };
     };
@@ -425,7 +425,7 @@ describe('the veto on a restore in place', () => {
       vetoed(starting, { do: 'CompleteRestoreInPlace', clusterID: 'c2', revision: 2_000_000_000n }),
       /are not gone/,
     );
-    const alone = (member: SeenMember): Partial<SeenMember> => ({
+    const alone = (member: ObservedMember): Partial<ObservedMember> => ({
       pods: [],
       volumes: member.volumes.map((volume) => ({ ...volume, revisionFloor: 70n })),
     });
@@ -445,9 +445,9 @@ describe('the veto on a restore in place', () => {
       done: false,
       unwanted: false,
     });
-    const { uid = '' } = scene(ready).members[1]?.volumes[0] ?? {};
+    const { uid = '' } = setup(ready).members[1]?.volumes[0] ?? {};
     assert.match(vetoed(ready, giveUp('demo-1-bbbbb', uid)), /was not made by this restore/);
-    const kept = (member: SeenMember): Partial<SeenMember> => ({
+    const kept = (member: ObservedMember): Partial<ObservedMember> => ({
       volumes: member.volumes.map((volume) => ({ ...volume, clusterID: 'c0', incarnation: 'old' })),
     });
     assert.match(

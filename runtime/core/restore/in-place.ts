@@ -9,9 +9,9 @@
 import { fitsQuota } from '../../../api/default-quota.ts';
 import { incarnationName } from '../../../api/names.ts';
 import type { Reason } from '../../../api/reasons.ts';
-import type { RestoreSource, SeenPod } from '../cluster/observed.ts';
+import type { ObservedPod, RestoreSource } from '../cluster/observed.ts';
 import { named, RETRY_MS, type Rule, wait } from '../cluster/rule.ts';
-import { isLeader, type Listed, type Recorded, type Situation, type Slot } from '../cluster/situation.ts';
+import { type ClusterState, isLeader, type Listed, type Recorded, type Slot } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
 import { placesOf, STUCK_AFTER_MS } from '../pods/ending-pods.ts';
 import { allPods, isRefused, isTerminal, refusedSpec } from '../pods/member-predicates.ts';
@@ -50,7 +50,7 @@ const isFinal = (reason: Reason, source: RestoreSource): boolean =>
  * The slot of the target. It treats the prepared Pods and volumes as the member's own, since the restored member starts on
  * them.
  */
-const targetOf = (s: Situation, { target }: Restoring): Slot | undefined => {
+const targetOf = (s: ClusterState, { target }: Restoring): Slot | undefined => {
   const slot = s.slots.find(({ member }) => member.name === target);
   if (slot === undefined) return undefined;
   const { member, prepared } = slot;
@@ -78,7 +78,7 @@ export const highest = (revisions: readonly bigint[]): bigint =>
   revisions.toSorted((a, b) => (a < b ? 1 : -1))[0] ?? 0n;
 
 /** The highest revision that the present data is known to have. */
-const reached = (s: Situation): bigint =>
+const reached = (s: ClusterState): bigint =>
   highest(
     s.slots.flatMap(({ member }) => [
       ...member.volumes.flatMap(({ revisionFloor, clusterID }) =>
@@ -93,11 +93,11 @@ const reached = (s: Situation): bigint =>
 type End = { readonly reason: Reason; readonly why: string; readonly unwanted?: boolean };
 
 /** Every Pod that could take a write. Leaves out Pods that fill a volume on a lost node: they have no clients. */
-const membersPods = (s: Situation): readonly SeenPod[] =>
+const membersPods = (s: ClusterState): readonly ObservedPod[] =>
   allPods(s).filter((pod) => !(isSeedPod(pod) && isLeftBehind(pod)));
 
 /** Deletes first the Pods of the restore, then its volumes, and its record last. Undefined while they are being deleted. */
-const giveUp = (s: Situation, of: Restoring, { reason, why, unwanted = false }: End): Step | undefined => {
+const giveUp = (s: ClusterState, of: Restoring, { reason, why, unwanted = false }: End): Step | undefined => {
   const slot = targetOf(s, of);
   const left = slot === undefined ? { pods: [], volumes: [] } : made(slot, of);
   const { pods, volumes, done } = nextToDelete(left.pods, left.volumes);
@@ -106,9 +106,9 @@ const giveUp = (s: Situation, of: Restoring, { reason, why, unwanted = false }: 
     : { do: 'GiveUpRestore', reason, why, pods, volumes, done, unwanted };
 };
 
-const endOf = (s: Situation, of: Restoring): End | undefined => {
+const endOf = (s: ClusterState, of: Restoring): End | undefined => {
   if (of.failed !== undefined) return { reason: (of.failedReason ?? 'RestoreFailed') as Reason, why: of.failed };
-  if (!isWanted(s.seen, of)) {
+  if (!isWanted(s.observed, of)) {
     return { reason: 'RestoreGivenUp', why: `EtcdRestore ${of.restore} was deleted`, unwanted: true };
   }
   if (s.quorum?.status.operation?.kind === 'RecoverQuorum') {
@@ -134,7 +134,7 @@ const wordsOf = ({ uri, target, restore }: Restoring): SeedWords => ({
  * majority, so it takes no write. It still answers, so the runtime can record the last revision before it stops this member
  * too.
  */
-const stopping = (s: Situation, of: Restoring, since: number): Step => {
+const stopping = (s: ClusterState, of: Restoring, since: number): Step => {
   const pods = membersPods(s);
   const open = pods.filter(({ voterRole, deleting }) => voterRole && !deleting);
   const why = `EtcdRestore ${of.restore} replaces the data of this cluster`;
@@ -155,7 +155,7 @@ const stopping = (s: Situation, of: Restoring, since: number): Step => {
     return giveUp(s, of, { reason: 'NodeLost', why: words }) ?? wait('Restoring', words, RETRY_MS);
   }
   if (ending.length > 0) {
-    return s.seen.now - since < STUCK_AFTER_MS
+    return s.observed.now - since < STUCK_AFTER_MS
       ? wait('Restoring', `waiting for the end of ${placesOf(ending)}`, RETRY_MS)
       : wait(
           'RestoreBlocked',
@@ -168,7 +168,7 @@ const stopping = (s: Situation, of: Restoring, since: number): Step => {
   return { do: 'StopReplaced', why, pods: running.map(named) };
 };
 
-const starting = (s: Situation, of: Restoring): Step => {
+const starting = (s: ClusterState, of: Restoring): Step => {
   const slot = targetOf(s, of);
   if (slot === undefined) return wait('Restoring', `waiting for EtcdMember ${of.target}`, RETRY_MS);
   const own = made(slot, of);
@@ -195,8 +195,8 @@ const starting = (s: Situation, of: Restoring): Step => {
         )
       : { do: 'CompleteRestoreInPlace', clusterID: next.clusterId, revision: next.revision };
   }
-  const since = of.stoppedAt === undefined ? s.seen.now : Date.parse(of.stoppedAt);
-  if (next.do === 'GiveUpRestore' || s.seen.now - since < STARTING_MS) return next;
+  const since = of.stoppedAt === undefined ? s.observed.now : Date.parse(of.stoppedAt);
+  if (next.do === 'GiveUpRestore' || s.observed.now - since < STARTING_MS) return next;
   const { container } = slot.pod ?? {};
   const last = container?.lastExit?.message.trim().split('\n').at(-1);
   return back(
@@ -238,10 +238,11 @@ export const restoreInPlace: Rule<Recorded> = {
 
 const begin = (s: Listed): Step | undefined => {
   const restore = nextRestore(s);
-  const { claim, namespaceTerminating } = s.seen;
+  const { etcdCluster, namespaceTerminating } = s.observed;
   if (restore === undefined || restore.source.is === 'unknown') return undefined;
   // Do not begin a restore if the claim or the namespace is being deleted.
-  if (!claim.known || !claim.value.exists || claim.value.deleting || !namespaceTerminating.known) return undefined;
+  if (!etcdCluster.known || !etcdCluster.value.exists || etcdCluster.value.deleting || !namespaceTerminating.known)
+    return undefined;
   const slot = s.occupied.find((one) => !one.member.deleting && !isRefused(one) && refusedSpec([one]) === undefined);
   if (slot === undefined) return undefined;
   return {
@@ -257,18 +258,18 @@ const begin = (s: Listed): Step | undefined => {
 /**
  * Prepares the snapshot again on another node. Nothing is lost with the first volume, since the store still has the snapshot.
  */
-const elsewhere = (s: Situation, { target }: Restoring) =>
+const elsewhere = (s: ClusterState, { target }: Restoring) =>
   beginAgain(s, (why) => ({ do: 'PrepareElsewhere', target, why, bump: bumpOver(reached(s), 0n) }));
 
 /** Whether the prepared volume is on an unavailable node. The cluster must not stop for data that it cannot reach. */
-const preparedLoss = (s: Situation, of: Restoring): NodeLoss | undefined => {
+const preparedLoss = (s: ClusterState, of: Restoring): NodeLoss | undefined => {
   const { pods, volumes } = targetOf(s, of)?.prepared ?? { pods: [], volumes: [] };
   return fillingLoss(s, pods[0], volumes[0]);
 };
 
-const filling = (s: Situation, of: Restoring): Step | undefined => {
+const filling = (s: ClusterState, of: Restoring): Step | undefined => {
   const slot = targetOf(s, of);
-  const source = s.seen.restores?.find(({ uid }) => uid === of.restoreUID)?.source;
+  const source = s.observed.restores?.find(({ uid }) => uid === of.restoreUID)?.source;
   if (slot === undefined || source === undefined) return undefined;
   const seed = slot.prepared.pods.find(({ name }) => name === seedPodName(of.target, of.incarnation));
   if (seed === undefined && source.is === 'unknown') {
@@ -310,7 +311,7 @@ const filling = (s: Situation, of: Restoring): Step | undefined => {
  */
 export const prepareRestore: Rule<Listed> = {
   answer: (s) => {
-    const { quorum, clusterID, seen } = s;
+    const { quorum, clusterID, observed } = s;
     const { restoring } = quorum.status;
     if (restoring === undefined) return begin(s);
     if (restoring.failed !== undefined) return undefined;
@@ -321,8 +322,9 @@ export const prepareRestore: Rule<Listed> = {
       });
     }
     if (restoring.verified === undefined) return filling(s, restoring);
-    if (hindranceNow(quorum) !== undefined || !seen.claim.known || !seen.claim.value.exists) return undefined;
-    if (seen.claim.value.deleting || !seen.namespaceTerminating.known) return undefined;
+    if (hindranceNow(quorum) !== undefined || !observed.etcdCluster.known || !observed.etcdCluster.value.exists)
+      return undefined;
+    if (observed.etcdCluster.value.deleting || !observed.namespaceTerminating.known) return undefined;
     const volume = targetOf(s, restoring)?.prepared.volumes[0];
     if (volume === undefined || volume.deleting) {
       return giveUp(s, restoring, { reason: 'VolumeLost', why: 'the volume with the restored data was lost' });
@@ -353,7 +355,7 @@ export const prepareRestore: Rule<Listed> = {
 };
 
 /** Fails a verified restore instead of stopping the cluster for it. Waiting would hold up the repairs that come after this rule. */
-export const refuseCutOver = (s: Situation, reason: Reason, why: string): Step => {
+export const refuseCutOver = (s: ClusterState, reason: Reason, why: string): Step => {
   const restoring = s.quorum?.status.restoring;
   return (restoring === undefined ? undefined : giveUp(s, restoring, { reason, why })) ?? wait(reason, why, RETRY_MS);
 };

@@ -17,7 +17,7 @@ const past: EtcdQuorumPastRestore = {
   verified,
 };
 
-const seen = (status: Partial<EtcdQuorumStatus>, change: Partial<RestoreObserved> = {}): RestoreObserved => ({
+const observed = (status: Partial<EtcdQuorumStatus>, change: Partial<RestoreObserved> = {}): RestoreObserved => ({
   now: 0,
   uid: 'r1',
   generation: 1,
@@ -47,29 +47,29 @@ describe('the status of an EtcdRestore', () => {
   test('tells what the restore waits for', () => {
     const adding = { id: 'x', kind: 'AddMember', target: 'demo-2', step: 'begun', since: at };
     const cases: [RestoreObserved, string][] = [
-      [seen({}, { quorum: undefined }), 'Pending False ClusterNotFound'],
-      [seen({ operation: adding }), 'Pending False RestoreWaiting'],
-      [seen({ phase: 'QuorumLost' }), 'Pending False QuorumLost'],
-      [seen({ restoring: restoring({ restoreUID: 'r0', restore: 'first' }) }), 'Pending False RestoreWaiting'],
-      [seen({}, { agentImage: undefined }), 'Pending False AgentImageUnknown'],
-      [seen({ clusterID: 'c2' }), 'Failed False RestoreRefused'],
-      [seen({ restoring: restoring() }), 'Verifying False RestoreVerifying'],
-      [seen({ restoring: restoring({ verified }), operation: adding }), 'Verifying False RestoreWaiting'],
+      [observed({}, { quorum: undefined }), 'Pending False ClusterNotFound'],
+      [observed({ operation: adding }), 'Pending False RestoreWaiting'],
+      [observed({ phase: 'QuorumLost' }), 'Pending False QuorumLost'],
+      [observed({ restoring: restoring({ restoreUID: 'r0', restore: 'first' }) }), 'Pending False RestoreWaiting'],
+      [observed({}, { agentImage: undefined }), 'Pending False AgentImageUnknown'],
+      [observed({ clusterID: 'c2' }), 'Failed False RestoreRefused'],
+      [observed({ restoring: restoring() }), 'Verifying False RestoreVerifying'],
+      [observed({ restoring: restoring({ verified }), operation: adding }), 'Verifying False RestoreWaiting'],
       [
-        seen(
+        observed(
           { restoring: restoring() },
           { seed: { state: 'failed', report: undefined, trouble: 'fetch ended with 1: Unavailable: 503' } },
         ),
         'Verifying False StoreUnreachable',
       ],
       [
-        seen({ restoring: restoring(), operation: { ...adding, kind: 'RestoreInPlace', id: 'op1' } }),
+        observed({ restoring: restoring(), operation: { ...adding, kind: 'RestoreInPlace', id: 'op1' } }),
         'Switching False Restoring',
       ],
-      [seen({ clusterID: 'c2', pastRestores: [past], readyMembers: 1 }), 'Joining False Restoring'],
-      [seen({ clusterID: 'c2', pastRestores: [past] }), 'Complete True RestoreComplete'],
+      [observed({ clusterID: 'c2', pastRestores: [past], readyMembers: 1 }), 'Joining False Restoring'],
+      [observed({ clusterID: 'c2', pastRestores: [past] }), 'Complete True RestoreComplete'],
       [
-        seen({ pastRestores: [{ ...past, outcome: 'Failed', reason: 'SnapshotDamaged', message: 'altered' }] }),
+        observed({ pastRestores: [{ ...past, outcome: 'Failed', reason: 'SnapshotDamaged', message: 'altered' }] }),
         'Failed False SnapshotDamaged',
       ],
     ];
@@ -78,22 +78,25 @@ describe('the status of an EtcdRestore', () => {
 
   test('tells which node is unavailable, before and after the snapshot was verified', () => {
     const one = { seedNode: 'n2', members: ['demo-1-bbbbb on node n2'] };
-    const filling = seen({ restoring: restoring() }, { away: one });
+    const filling = observed({ restoring: restoring() }, { away: one });
     assert.equal(said(filling), 'Verifying False NodeLost');
     assert.match(message(filling), /node n2.* begins again on another node/);
-    const waiting = seen({ restoring: restoring({ verified }) }, { away: { ...one, seedNode: undefined } });
+    const waiting = observed({ restoring: restoring({ verified }) }, { away: { ...one, seedNode: undefined } });
     assert.equal(said(waiting), 'Verifying False NodeLost');
     assert.match(message(waiting), /the snapshot is good.*demo-1-bbbbb on node n2.*out-of-service/);
   });
 
   test('names the cluster ID that a valid consent needs, and recognises a restore that is over', () => {
-    assert.match(message(seen({ clusterID: 'c2' })), /gives up cluster c1, but the running cluster is c2/);
+    assert.match(message(observed({ clusterID: 'c2' })), /gives up cluster c1, but the running cluster is c2/);
     const before = { ...past, restoreUID: 'r0' };
-    assert.match(message(seen({ clusterID: 'c2', pastRestores: [before] })), /an earlier restore has replaced already/);
+    assert.match(
+      message(observed({ clusterID: 'c2', pastRestores: [before] })),
+      /an earlier restore has replaced already/,
+    );
   });
 
   test('names both clusters, the lost revisions and the volumes with the replaced data', () => {
-    const status = restoreStatus(seen({ clusterID: 'c2', pastRestores: [past] }));
+    const status = restoreStatus(observed({ clusterID: 'c2', pastRestores: [past] }));
     assert.deepEqual(status?.before, { clusterID: 'c1', revision: '57', volumes: ['demo-0-aaaaa'] });
     assert.deepEqual(status?.after, { clusterID: 'c2', revision: '1000000077' });
     assert.equal(status?.lost, 'revisions 21 to 57 of cluster c1');
@@ -101,15 +104,15 @@ describe('the status of an EtcdRestore', () => {
 
   test('is complete after the data was replaced, even if the EtcdQuorum with the record was deleted', () => {
     const status = { phase: 'Joining', uri: past.uri, after: { clusterID: 'c2', revision: '1000000077' } } as const;
-    assert.equal(said(seen({ clusterID: 'c2' }, { status })), 'Complete True RestoreComplete');
+    assert.equal(said(observed({ clusterID: 'c2' }, { status })), 'Complete True RestoreComplete');
   });
 
   test('changes after the end only if a volume goes', () => {
-    const of = seen({ clusterID: 'c2', pastRestores: [past] });
+    const of = observed({ clusterID: 'c2', pastRestores: [past] });
     const status = restoreStatus(of);
     assert.ok(status);
     assert.equal(restoreStatus({ ...of, status }), undefined);
-    assert.equal(restoreStatus({ ...seen({ phase: 'QuorumLost' }), status, now: 9_999 }), undefined);
+    assert.equal(restoreStatus({ ...observed({ phase: 'QuorumLost' }), status, now: 9_999 }), undefined);
     assert.deepEqual(restoreStatus({ ...of, status, volumes: [] })?.before?.volumes, []);
   });
 

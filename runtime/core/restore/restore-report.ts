@@ -10,7 +10,7 @@ import { present } from '../../../api/present.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import { conditions } from '../cluster/conditions.ts';
 import type { Instant } from '../cluster/fact.ts';
-import type { RestoreSource, SeenSeed } from '../cluster/observed.ts';
+import type { ObservedSeed, RestoreSource } from '../cluster/observed.ts';
 import { hindranceNow, hindranceTo, type Restoring } from './restores.ts';
 import { seedFailure } from './seed-failures.ts';
 
@@ -24,7 +24,7 @@ export type RestoreObserved = {
   readonly source: RestoreSource;
   readonly quorum: { readonly spec: EtcdQuorumSpec; readonly status: EtcdQuorumStatus } | undefined;
   /** The Pod that fills the new volume. */
-  readonly seed: SeenSeed | undefined;
+  readonly seed: ObservedSeed | undefined;
   /** Unavailable nodes: that of the Pod above, and Pods of the cluster on such nodes. */
   readonly away?: { readonly seedNode: string | undefined; readonly members: readonly string[] };
   /** Volumes with data of the cluster that is given up, sorted by name. */
@@ -114,8 +114,8 @@ const verifying = (of: Restoring, { seed, quorum, away }: RestoreObserved): Said
   };
 };
 
-const ofCurrent = (of: Restoring, seen: RestoreObserved): Said => {
-  const isSwitching = seen.quorum?.status.operation?.kind === 'RestoreInPlace';
+const ofCurrent = (of: Restoring, observed: RestoreObserved): Said => {
+  const isSwitching = observed.quorum?.status.operation?.kind === 'RestoreInPlace';
   if (of.failed !== undefined) {
     return {
       phase: isSwitching ? 'Switching' : 'Verifying',
@@ -123,8 +123,8 @@ const ofCurrent = (of: Restoring, seen: RestoreObserved): Said => {
       message: `${of.failed}; the runtime deletes the Pods and the volume that it made for this restore`,
     };
   }
-  if (!isSwitching) return verifying(of, seen);
-  const step = seen.quorum?.status.operation?.step;
+  if (!isSwitching) return verifying(of, observed);
+  const step = observed.quorum?.status.operation?.step;
   return {
     phase: 'Switching',
     reason: 'Restoring',
@@ -135,14 +135,14 @@ const ofCurrent = (of: Restoring, seen: RestoreObserved): Said => {
   };
 };
 
-const saidOf = (seen: RestoreObserved): Said => {
-  const { restoring, pastRestores = [] } = seen.quorum?.status ?? {};
-  const past = pastRestores.findLast(({ restoreUID }) => restoreUID === seen.uid);
-  if (past !== undefined) return ofPast(past, seen);
-  if (restoring?.restoreUID === seen.uid) return ofCurrent(restoring, seen);
+const saidOf = (observed: RestoreObserved): Said => {
+  const { restoring, pastRestores = [] } = observed.quorum?.status ?? {};
+  const past = pastRestores.findLast(({ restoreUID }) => restoreUID === observed.uid);
+  if (past !== undefined) return ofPast(past, observed);
+  if (restoring?.restoreUID === observed.uid) return ofCurrent(restoring, observed);
   // The EtcdQuorum with the record was deleted. This status still has the result: the restore was complete.
-  if (seen.status.after !== undefined) return complete(seen.status.uri);
-  const hindrance = hindranceTo(seen, seen.quorum, seen.agentImage);
+  if (observed.status.after !== undefined) return complete(observed.status.uri);
+  const hindrance = hindranceTo(observed, observed.quorum, observed.agentImage);
   if (hindrance === undefined) {
     return { phase: 'Pending', reason: 'RestoreWaiting', message: 'the restore begins in a few seconds' };
   }
@@ -155,12 +155,12 @@ const saidOf = (seen: RestoreObserved): Said => {
 const isOver = (phase: EtcdRestoreStatus['phase']): boolean => phase === 'Complete' || phase === 'Failed';
 
 /** The fields that the EtcdQuorum still records. Fields that it no longer records keep their last value. */
-const facts = (seen: RestoreObserved): Partial<EtcdRestoreStatus> => {
-  const { restoring, pastRestores = [] } = seen.quorum?.status ?? {};
-  const past = pastRestores.findLast(({ restoreUID }) => restoreUID === seen.uid);
-  const of = past ?? (restoring?.restoreUID === seen.uid ? restoring : undefined);
+const facts = (observed: RestoreObserved): Partial<EtcdRestoreStatus> => {
+  const { restoring, pastRestores = [] } = observed.quorum?.status ?? {};
+  const past = pastRestores.findLast(({ restoreUID }) => restoreUID === observed.uid);
+  const of = past ?? (restoring?.restoreUID === observed.uid ? restoring : undefined);
   if (of === undefined) return {};
-  const { before } = seen.status;
+  const { before } = observed.status;
   const lost = past?.outcome === 'Complete' ? lostOf(past) : undefined;
   const replaced = past?.lostClusterID ?? restoring?.clusterID;
   return {
@@ -174,7 +174,7 @@ const facts = (seen: RestoreObserved): Partial<EtcdRestoreStatus> => {
             ...before,
             ...present({ clusterID: replaced }),
             revision: of.revisionBefore,
-            ...(past?.outcome === 'Complete' ? { volumes: [...seen.volumes] } : {}),
+            ...(past?.outcome === 'Complete' ? { volumes: [...observed.volumes] } : {}),
           },
         }),
     ...present({ stoppedAt: of.stoppedAt }),
@@ -186,25 +186,27 @@ const facts = (seen: RestoreObserved): Partial<EtcdRestoreStatus> => {
 };
 
 /** The status to write, or undefined if nothing has changed. */
-export const restoreStatus = (seen: RestoreObserved): EtcdRestoreStatus | undefined => {
-  const before = seen.status;
+export const restoreStatus = (observed: RestoreObserved): EtcdRestoreStatus | undefined => {
+  const before = observed.status;
   if (isOver(before.phase)) {
     // After the end of a restore, only the list of volumes that are left may still change.
     const kept = before.before?.volumes;
-    return kept === undefined || equalJson(kept, seen.volumes)
+    return kept === undefined || equalJson(kept, observed.volumes)
       ? undefined
-      : { ...before, before: { ...before.before, volumes: [...seen.volumes] } };
+      : { ...before, before: { ...before.before, volumes: [...observed.volumes] } };
   }
-  const { phase, reason, message } = saidOf(seen);
-  const at = new Date(seen.now).toISOString();
+  const { phase, reason, message } = saidOf(observed);
+  const at = new Date(observed.now).toISOString();
   const status = phase === 'Complete' ? 'True' : 'False';
   const next: EtcdRestoreStatus = {
     ...before,
-    ...facts(seen),
+    ...facts(observed),
     phase,
     ...(isOver(phase) ? { completionTime: at } : {}),
-    observedGeneration: seen.generation,
-    conditions: conditions(before.conditions, seen.now, seen.generation, { Ready: { status, reason, message } }),
+    observedGeneration: observed.generation,
+    conditions: conditions(before.conditions, observed.now, observed.generation, {
+      Ready: { status, reason, message },
+    }),
   };
   return equalJson(next, before) ? undefined : next;
 };

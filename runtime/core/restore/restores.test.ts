@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { EtcdSnapshot } from '../../../api/generated/etcdsnapshot.gen.ts';
-import { observed } from '../../../test/scenarios/world.ts';
-import { classify, isUnformed } from '../cluster/situation.ts';
+import { parseObserved } from '../../../test/scenarios/notation.ts';
+import { classify, isUnbootstrapped } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
 import { hindranceNow, sourceOf } from './restores.ts';
 import { formFromSnapshot } from './rules.ts';
@@ -53,7 +53,7 @@ describe('the source of an EtcdRestore that names two stores', () => {
 
 describe('a restore in place', () => {
   it('waits for the end of a takeover, since old members would go on with the replaced data', () => {
-    const { quorum } = observed('formed c1\nwant 3\nslot 0');
+    const { quorum } = parseObserved('formed c1\nwant 3\nslot 0');
     assert.ok(quorum);
     const takingOver = { clusterID: 'c1', since: '2030-01-01T00:00:00Z', size: 1 };
     const hindrance = (oldMembers: { id: string; name: string }[]) =>
@@ -65,11 +65,11 @@ describe('a restore in place', () => {
 
 describe('a cluster that is to begin with a snapshot', () => {
   it('asks a person if its source names no store', () => {
-    const seen = observed('want 3\nslot 0');
-    assert.ok(seen.quorum);
-    const quorum = { ...seen.quorum, spec: { ...seen.quorum.spec, restore: { source: {} } } };
-    const s = classify({ ...seen, quorum });
-    assert.ok(isUnformed(s));
+    const observed = parseObserved('want 3\nslot 0');
+    assert.ok(observed.quorum);
+    const quorum = { ...observed.quorum, spec: { ...observed.quorum.spec, restore: { source: {} } } };
+    const s = classify({ ...observed, quorum });
+    assert.ok(isUnbootstrapped(s));
     const step = formFromSnapshot.answer(s);
     assert.ok(step?.do === 'AskHuman');
     assert.match(step.message, /^spec\.bootstrap\.restore\.source must have exactly one of s3 and pvc/);
@@ -77,12 +77,12 @@ describe('a cluster that is to begin with a snapshot', () => {
 
   /** What follows when the restored member answers, if the snapshot was taken at the revision `taken`. */
   const after = (taken: string, answered: string): Step | undefined => {
-    const seen = observed(`want 3
+    const observed = parseObserved(`want 3
 slot 0 begun=aaaaa | pod aaaaa running ready locked | answers c2/a1@${answered} leader=a1 | volume aaaaa`);
-    assert.ok(seen.quorum);
-    const { spec, status } = seen.quorum;
+    assert.ok(observed.quorum);
+    const { spec, status } = observed.quorum;
     const quorum = {
-      ...seen.quorum,
+      ...observed.quorum,
       spec: { ...spec, restore: { source: { pvc: { claimName: 'backups', subPath: 'a.db' } } } },
       status: {
         ...status,
@@ -97,8 +97,8 @@ slot 0 begun=aaaaa | pod aaaaa running ready locked | answers c2/a1@${answered} 
         } as const,
       },
     };
-    const s = classify({ ...seen, quorum });
-    assert.ok(isUnformed(s));
+    const s = classify({ ...observed, quorum });
+    assert.ok(isUnbootstrapped(s));
     return formFromSnapshot.answer(s);
   };
 

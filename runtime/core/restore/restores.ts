@@ -4,8 +4,8 @@ import type { EtcdQuorumRestoring, EtcdQuorumSpec, EtcdQuorumStatus } from '../.
 import type { EtcdRestoreSpec } from '../../../api/generated/etcdrestore.gen.ts';
 import type { EtcdSnapshot } from '../../../api/generated/etcdsnapshot.gen.ts';
 import type { Reason } from '../../../api/reasons.ts';
-import type { Observed, RestoreSource, SeenRestore } from '../cluster/observed.ts';
-import type { Situation } from '../cluster/situation.ts';
+import type { Observed, ObservedRestore, RestoreSource } from '../cluster/observed.ts';
+import type { ClusterState } from '../cluster/state.ts';
 import { agentImageUnknown } from '../store/agent-image.ts';
 import { knownSnapshot } from '../store/known-snapshots.ts';
 import { locationName, readLocation } from '../store/stores.ts';
@@ -51,7 +51,7 @@ const refused = (why: string): Hindrance => ({ reason: 'RestoreRefused', why, ne
 
 /** Why a restore cannot begin, or undefined if it can. */
 export const hindranceTo = (
-  restore: Pick<SeenRestore, 'uid' | 'clusterID' | 'source'>,
+  restore: Pick<ObservedRestore, 'uid' | 'clusterID' | 'source'>,
   quorum: { readonly spec: EtcdQuorumSpec; readonly status: EtcdQuorumStatus } | undefined,
   agentImage: string | undefined,
 ): Hindrance | undefined => {
@@ -112,14 +112,14 @@ export const hindranceNow = ({
     : waits('RestoreWaiting', `${operation.kind} of ${operation.target ?? 'a member'} has to end first`);
 };
 
-const isOver = ({ phase }: SeenRestore): boolean => phase === 'Complete' || phase === 'Failed';
+const isOver = ({ phase }: ObservedRestore): boolean => phase === 'Complete' || phase === 'Failed';
 
 /** The next restore: the oldest one that can begin. */
-export const nextRestore = (s: Situation): SeenRestore | undefined => {
+export const nextRestore = (s: ClusterState): ObservedRestore | undefined => {
   const past = s.quorum?.status.pastRestores ?? [];
-  return (s.seen.restores ?? [])
+  return (s.observed.restores ?? [])
     .filter((one) => !isOver(one) && !one.deleting && !past.some(({ restoreUID }) => restoreUID === one.uid))
-    .filter((one) => hindranceTo(one, s.quorum, s.seen.agentImage) === undefined)
+    .filter((one) => hindranceTo(one, s.quorum, s.observed.agentImage) === undefined)
     .toSorted((a, b) => a.createdAt - b.createdAt || (a.name < b.name ? -1 : 1))[0];
 };
 

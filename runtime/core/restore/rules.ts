@@ -5,10 +5,10 @@
  */
 import { incarnationName, seedOf } from '../../../api/names.ts';
 import { foreignSaid } from '../bootstrap/foreign-members.ts';
-import { clearing, formed, isOtherVolume } from '../bootstrap/rules.ts';
-import type { SeenPod } from '../cluster/observed.ts';
+import { bootstrapped, clearing, isOtherVolume } from '../bootstrap/rules.ts';
+import type { ObservedPod } from '../cluster/observed.ts';
 import { named, RETRY_MS, type Rule, wait } from '../cluster/rule.ts';
-import type { Situation, Slot, Unformed } from '../cluster/situation.ts';
+import type { ClusterState, Slot, Unbootstrapped } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
 import { allPods, allVolumes, refusedSpec } from '../pods/member-predicates.ts';
 import { isLeftBehind } from '../repair/lost-nodes.ts';
@@ -19,7 +19,7 @@ import { isBeyond, REVISION_BUMP, restoreRecord, seedPodName } from './seeding.t
 
 type Restore = { readonly slot: Slot; readonly incarnation: string; readonly step: string; readonly revision: bigint };
 
-const inFlight = (s: Situation): Restore | undefined => {
+const inFlight = (s: ClusterState): Restore | undefined => {
   const { operation } = s.quorum?.status ?? {};
   const slot = s.slots.find(({ member }) => member.name === operation?.target);
   if (operation?.recovery === undefined || operation.incarnation === undefined || slot === undefined) return undefined;
@@ -31,17 +31,17 @@ const inFlight = (s: Situation): Restore | undefined => {
   };
 };
 
-const fills = ({ name }: SeenPod, volume: string): boolean => name === volume || name === seedOf(volume);
+const fills = ({ name }: ObservedPod, volume: string): boolean => name === volume || name === seedOf(volume);
 
-const begin = (s: Situation, location: StoreLocation): Step => {
-  const { claim, namespaceTerminating } = s.seen;
+const begin = (s: ClusterState, location: StoreLocation): Step => {
+  const { etcdCluster, namespaceTerminating } = s.observed;
   const attempt = s.quorum?.status.bootstrap;
   if (attempt !== undefined && attempt.abandoned === undefined) {
     return { do: 'AbandonAttempt', reason: 'BootstrapRestarted', why: 'the claim now names a snapshot to begin with' };
   }
-  const exists = formed(s, attempt);
+  const exists = bootstrapped(s, attempt);
   if (exists !== undefined) return exists;
-  if (!claim.known) return wait('Restoring', `the EtcdCluster cannot be read: ${claim.why}`, RETRY_MS);
+  if (!etcdCluster.known) return wait('Restoring', `the EtcdCluster cannot be read: ${etcdCluster.why}`, RETRY_MS);
   if (!namespaceTerminating.known) {
     return wait('Restoring', `the namespace cannot be read: ${namespaceTerminating.why}`, RETRY_MS);
   }
@@ -60,7 +60,7 @@ const begin = (s: Situation, location: StoreLocation): Step => {
   );
   if (clear !== undefined) return clear;
   if (s.quorum?.spec.replicas === 0) return wait('Paused', 'replicas is 0: raise it, then the restore begins');
-  if (!claim.value.exists) return wait('Creating', 'the EtcdCluster does not exist');
+  if (!etcdCluster.value.exists) return wait('Creating', 'the EtcdCluster does not exist');
   const slot = s.slots.find(({ member }) => !member.deleting);
   if (slot === undefined) return wait('Creating', 'waiting for Crossplane to make the EtcdMembers', RETRY_MS);
   return refusedSpec([slot]) ?? { do: 'BeginRestore', target: slot.member.name, uri: locationName(location) };
@@ -85,7 +85,11 @@ const wordsOf = ({ slot: { member } }: Restore, location: StoreLocation): SeedWo
 });
 
 /** What the claim has changed since the restore began, if that stops or spoils it. */
-const changeOf = (s: Situation, { slot, incarnation, step }: Restore, location: StoreLocation): string | undefined => {
+const changeOf = (
+  s: ClusterState,
+  { slot, incarnation, step }: Restore,
+  location: StoreLocation,
+): string | undefined => {
   const { member } = slot;
   if (s.quorum?.status.operation?.recovery?.source !== locationName(location))
     return 'the claim names another snapshot';
@@ -105,9 +109,9 @@ const corrected = ({ slot: { member, pod } }: Restore): Step | undefined =>
     ? undefined
     : { do: 'DeletePods', reason: 'Restarting', why: `the claim changed what ${member.name} runs`, pods: [named(pod)] };
 
-const onLoss = (s: Situation, of: Restore) => beginAgain(s, (why) => giveUp(of, why));
+const onLoss = (s: ClusterState, of: Restore) => beginAgain(s, (why) => giveUp(of, why));
 
-const filling = (s: Situation, of: Restore, location: StoreLocation): Step => {
+const filling = (s: ClusterState, of: Restore, location: StoreLocation): Step => {
   const { slot, incarnation } = of;
   const clusterToken = `${s.quorum?.controllerUID ?? s.quorum?.uid ?? ''}-${incarnation}`;
   const make: Step = { do: 'SeedFromSnapshot', member: named(slot.member), incarnation, location, clusterToken };
@@ -115,7 +119,7 @@ const filling = (s: Situation, of: Restore, location: StoreLocation): Step => {
   return 'do' in next ? next : { do: 'AdvanceRestore', revision: next.revision, snapshot: next.sha256 };
 };
 
-const starting = (s: Situation, of: Restore, location: StoreLocation): Step => {
+const starting = (s: ClusterState, of: Restore, location: StoreLocation): Step => {
   const { slot, revision } = of;
   const again = corrected(of);
   if (again !== undefined) return again;
@@ -132,7 +136,7 @@ const starting = (s: Situation, of: Restore, location: StoreLocation): Step => {
   return { do: 'CompleteRestore', clusterID: next.clusterId, revision: next.revision };
 };
 
-export const formFromSnapshot: Rule<Unformed> = {
+export const formFromSnapshot: Rule<Unbootstrapped> = {
   about: 'RestoreAtStart',
   answer: (s) => {
     const { quorum } = s;

@@ -4,9 +4,9 @@ import { incarnationName } from '../../../api/names.ts';
 import { present } from '../../../api/present.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import type { EtcdMemberStatus } from '../../ports/etcd.ts';
-import type { SeenPod, SeenVolume } from '../cluster/observed.ts';
+import type { ObservedPod, ObservedVolume } from '../cluster/observed.ts';
 import { named, RETRY_MS, STARTING_RECHECK_MS, wait } from '../cluster/rule.ts';
-import type { Situation, Slot } from '../cluster/situation.ts';
+import type { ClusterState, Slot } from '../cluster/state.ts';
 import type { MemoryFill, ObjectName, Step } from '../cluster/steps.ts';
 import { settledConfig } from '../pods/member-config.ts';
 import { isTerminal, placement, refusedSpec, wasBegun } from '../pods/member-predicates.ts';
@@ -42,9 +42,9 @@ export type OnLoss = (loss: NodeLoss) => Step;
 
 /** Takes `step` once the node has been unavailable for long enough, and waits until then. */
 export const beginAgain =
-  (s: Situation, step: (why: string) => Step): OnLoss =>
+  (s: ClusterState, step: (why: string) => Step): OnLoss =>
   ({ at, why, says, node }) =>
-    at !== undefined && at <= s.seen.now ? step(why) : wait('NodeLost', says, RETRY_MS, present({ node }));
+    at !== undefined && at <= s.observed.now ? step(why) : wait('NodeLost', says, RETRY_MS, present({ node }));
 
 export type Remains = {
   readonly pods: readonly ObjectName[];
@@ -54,7 +54,7 @@ export type Remains = {
 };
 
 /** What to delete next after something was given up: first the Pods, then the volumes. */
-export const nextToDelete = (pods: readonly SeenPod[], volumes: readonly SeenVolume[]): Remains => {
+export const nextToDelete = (pods: readonly ObservedPod[], volumes: readonly ObservedVolume[]): Remains => {
   const left = pods.filter((pod) => !isLeftBehind(pod));
   const gone = volumes.length === 0 || (left.length < pods.length && volumes.every(({ deleting }) => deleting));
   return {
@@ -68,7 +68,13 @@ export const nextToDelete = (pods: readonly SeenPod[], volumes: readonly SeenVol
  * Returns the report of the Pod that has filled the volume, or the next step until there is one. The step `make` makes that
  * Pod.
  */
-export const filled = (s: Situation, of: Seeded, words: SeedWords, make: Step, onLoss: OnLoss): SeedReport | Step => {
+export const filled = (
+  s: ClusterState,
+  of: Seeded,
+  words: SeedWords,
+  make: Step,
+  onLoss: OnLoss,
+): SeedReport | Step => {
   const seed = seedOf(of);
   if (seed === undefined) return refusedSpec([of.slot]) ?? make;
   const { member } = of.slot;
@@ -84,9 +90,9 @@ export const filled = (s: Situation, of: Seeded, words: SeedWords, make: Step, o
   const way = words.failing === undefined ? '' : `; ${words.failing}`;
   if (isTerminal(seed)) {
     const reason = seedFailure(trouble);
-    const againMs = WRONG.includes(reason) ? DAMAGED_AGAIN_MS : SEED_AGAIN_MS;
+    const requeueAfterMs = WRONG.includes(reason) ? DAMAGED_AGAIN_MS : SEED_AGAIN_MS;
     const why = `Pod ${seed.name}: ${trouble ?? 'the Pod ended without a report'}${way}`;
-    return s.seen.now - seed.createdAt < againMs
+    return s.observed.now - seed.createdAt < requeueAfterMs
       ? wait(reason, why, RETRY_MS)
       : { do: 'DeletePods', reason, why, pods: [named(seed)] };
   }
@@ -101,7 +107,7 @@ export const filled = (s: Situation, of: Seeded, words: SeedWords, make: Step, o
  * it ends.
  */
 export const started = (
-  s: Situation,
+  s: ClusterState,
   of: Seeded,
   words: SeedWords,
   lost: Step,

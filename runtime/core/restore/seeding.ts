@@ -53,8 +53,8 @@ export const bumpOver = (known: bigint | undefined, revision: bigint): bigint =>
  * Whether restored data answers at a revision that no client has `seen`. Do not add the revision of the snapshot to the bump: etcdutl adds
  * the bump to the highest revision that a key in the database has. An empty cluster has revision 1 but no key, and could never be restored.
  */
-export const isBeyond = (seen: bigint, { answered, bump }: { readonly answered: bigint; readonly bump: bigint }) =>
-  answered >= bump && answered > seen;
+export const isBeyond = (observed: bigint, { answered, bump }: { readonly answered: bigint; readonly bump: bigint }) =>
+  answered >= bump && answered > observed;
 
 export type Seeding = {
   readonly namespace: string;

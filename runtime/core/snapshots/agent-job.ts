@@ -17,7 +17,7 @@ export const SNAPSHOT_OF_LABEL = LABELS.snapshotOf;
 export const HOPELESS = 3;
 
 /** Last limit for a Job that hangs. The agent has shorter deadlines of its own, for example for a stalled stream. */
-export const LONGEST_SECONDS = 4 * 3_600;
+export const MAX_SECONDS = 4 * 3_600;
 
 export type AgentJobOf = {
   /** Name of the Job. */
@@ -95,7 +95,7 @@ export const agentJob = (of: AgentJobOf): Job => {
     },
     spec: {
       backoffLimit: of.triesAfterTheFirst,
-      activeDeadlineSeconds: LONGEST_SECONDS,
+      activeDeadlineSeconds: MAX_SECONDS,
       ttlSecondsAfterFinished: of.keptSeconds,
       podFailurePolicy: {
         rules: [

@@ -10,7 +10,7 @@ import { AGENT } from '../restore/seeding.ts';
 import { type KnownSnapshot, knownSnapshot } from '../store/known-snapshots.ts';
 import type { StoreAccess } from '../store/location.ts';
 import { storeAccess } from '../store/stores.ts';
-import { LONGEST_SECONDS, RESTRICTED_CONTAINER, RESTRICTED_POD } from './agent-job.ts';
+import { MAX_SECONDS, RESTRICTED_CONTAINER, RESTRICTED_POD } from './agent-job.ts';
 
 /** The order for the agent, as JSON in its environment. It has no secrets. */
 export type SendOrder = Pick<KnownSnapshot, 'location' | 'sha256'>;
@@ -54,7 +54,7 @@ export const downloadPod = (
     },
     spec: {
       restartPolicy: 'Never',
-      activeDeadlineSeconds: LONGEST_SECONDS,
+      activeDeadlineSeconds: MAX_SECONDS,
       terminationGracePeriodSeconds: 0,
       automountServiceAccountToken: false,
       enableServiceLinks: false,

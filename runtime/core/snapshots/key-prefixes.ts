@@ -18,7 +18,7 @@ const DEEPEST = 4;
 const PARTS = 2;
 const NEARLY_ALL = 0.8;
 /** The agent reports all prefixes in a termination message, for which Kubernetes has 4096 bytes. */
-const LONGEST = 80;
+const MAX_LENGTH = 80;
 
 const emptyGroup = (prefix: string): Group => ({ prefix, sizeBytes: 0, keys: 0, writes: 0, below: [] });
 
@@ -92,7 +92,7 @@ export const createKeyPrefixes = (): KeyPrefixes => {
     largest: () => {
       while (open.length > 0) closeLast();
       const prefixes = largestOf(divided(all, 0, all.sizeBytes), SHOWN).map(({ prefix, ...rest }) => ({
-        prefix: plainText(Buffer.from(prefix, 'latin1').toString(), LONGEST),
+        prefix: plainText(Buffer.from(prefix, 'latin1').toString(), MAX_LENGTH),
         ...rest,
       }));
       return { sizeBytes: all.sizeBytes, prefixes };

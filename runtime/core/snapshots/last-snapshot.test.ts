@@ -8,7 +8,7 @@ const BEGUN = Date.parse('2026-11-30T12:00:00Z');
 const MINUTE = 60_000;
 const destination = { pvc: { claimName: 'backups' } };
 
-const seen = (change: Partial<LastSnapshotObserved> = {}): LastSnapshotObserved => ({
+const observed = (change: Partial<LastSnapshotObserved> = {}): LastSnapshotObserved => ({
   now: BEGUN + 1_000,
   cluster: 'demo',
   uid: '7c2f4a1e-0000-4000-8000-000000000000',
@@ -31,8 +31,8 @@ const stored = snapshot('Complete', 'SnapshotStored', 'stored and verified: s3:/
 const refused = snapshot('Failed', 'StoreAccessDenied', 'the store answers 403');
 const copying = snapshot('Started', 'SnapshotRunning', 'the snapshot is being taken');
 
-const stepOf = (change: Partial<LastSnapshotObserved>) => planLastSnapshot(seen(change)).step.do;
-const toldOf = (change: Partial<LastSnapshotObserved>) => planLastSnapshot(seen(change)).event;
+const stepOf = (change: Partial<LastSnapshotObserved>) => planLastSnapshot(observed(change)).step.do;
+const toldOf = (change: Partial<LastSnapshotObserved>) => planLastSnapshot(observed(change)).event;
 
 describe('a cluster that runs', () => {
   const running = { deletion: undefined, held: false } as const;
@@ -57,7 +57,7 @@ describe('a cluster that runs', () => {
 
 describe('a deleted cluster', () => {
   test('keeps its members until the last snapshot is stored', () => {
-    const { step, event } = planLastSnapshot(seen());
+    const { step, event } = planLastSnapshot(observed());
     assert.deepEqual(step, { do: 'Begin', name: 'demo-last-7c2f4a1e', destination });
     assert.equal(event?.reason, 'LastSnapshotRunning');
     assert.match(event?.message ?? '', new RegExp(`annotate etcdcluster demo ${ANNOTATIONS.skipLastSnapshot}=`));
@@ -79,7 +79,7 @@ describe('a deleted cluster', () => {
       { deletion: 'orphan' },
       { namespaceTerminating: true },
     ] as const) {
-      assert.deepEqual(planLastSnapshot(seen(change)), { step: { do: 'Release' } }, JSON.stringify(change));
+      assert.deepEqual(planLastSnapshot(observed(change)), { step: { do: 'Release' } }, JSON.stringify(change));
     }
   });
 
@@ -99,7 +99,7 @@ describe('a deleted cluster', () => {
   });
 
   test('waits ten minutes for a store that refuses, so that a person can correct it', () => {
-    const { step, event } = planLastSnapshot(seen({ snapshot: refused }));
+    const { step, event } = planLastSnapshot(observed({ snapshot: refused }));
     assert.deepEqual(step, { do: 'Wait', recheckMs: 10 * MINUTE - 1_000 });
     assert.equal(event?.type, 'Warning');
     assert.match(

@@ -6,7 +6,7 @@
 import { ageMs } from '../../../api/age.ts';
 import type { EtcdMemberStorage } from '../../../api/generated/etcdmember.gen.ts';
 import type { EtcdSnapshotSpec, EtcdSnapshotStatus } from '../../../api/generated/etcdsnapshot.gen.ts';
-import { ANNOTATIONS, LONGEST_SNAPSHOT_NAME, nameEnding } from '../../../api/names.ts';
+import { ANNOTATIONS, MAX_SNAPSHOT_NAME_LENGTH, nameEnding } from '../../../api/names.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import type { Instant } from '../cluster/fact.ts';
 
@@ -49,14 +49,14 @@ export type LastSnapshotDecision = {
 /** How long a snapshot may wait for a quorum, or for a person to correct its store. Without a limit, a deletion could hang for ever. */
 const PATIENCE_MS = 600_000;
 /** The same while data is being copied. */
-const LONGEST_COPY_MS = 3_600_000;
+const MAX_COPY_MS = 3_600_000;
 
 /** Whether the data of a member is lost when its EtcdCluster is deleted. */
 export const losesData = ({ medium, retention, retainFor }: EtcdMemberStorage): boolean =>
   medium === 'Memory' || (retention !== 'Retain' && (ageMs(retainFor) ?? 0) === 0);
 
 export const lastSnapshotName = (cluster: string, uid: string): string =>
-  nameEnding(cluster, `-last-${uid.slice(0, 8)}`, LONGEST_SNAPSHOT_NAME);
+  nameEnding(cluster, `-last-${uid.slice(0, 8)}`, MAX_SNAPSHOT_NAME_LENGTH);
 
 const without = (why: string): LastSnapshotDecision => ({
   step: { do: 'Release' },
@@ -67,9 +67,9 @@ const without = (why: string): LastSnapshotDecision => ({
   },
 });
 
-const whileHeld = (seen: LastSnapshotObserved): LastSnapshotDecision => {
-  const { now, cluster, destination, snapshot } = seen;
-  const name = lastSnapshotName(cluster, seen.uid);
+const whileHeld = (observed: LastSnapshotObserved): LastSnapshotDecision => {
+  const { now, cluster, destination, snapshot } = observed;
+  const name = lastSnapshotName(cluster, observed.uid);
   const skip = `To delete the members now: kubectl annotate etcdcluster ${cluster} ${ANNOTATIONS.skipLastSnapshot}=`;
   if (snapshot === undefined) {
     if (destination === undefined) return without('the EtcdCluster has no EtcdSnapshotSchedule, which names the store');
@@ -85,7 +85,7 @@ const whileHeld = (seen: LastSnapshotObserved): LastSnapshotDecision => {
     const message = `EtcdSnapshot ${name} has the data of the deleted EtcdCluster; ${ready?.message}`;
     return { step: { do: 'Release' }, event: { type: 'Normal', reason: 'LastSnapshotTaken', message } };
   }
-  const end = snapshot.createdAt + (ready?.reason === 'SnapshotRunning' ? LONGEST_COPY_MS : PATIENCE_MS);
+  const end = snapshot.createdAt + (ready?.reason === 'SnapshotRunning' ? MAX_COPY_MS : PATIENCE_MS);
   if (now >= end) return without(ready?.message ?? `EtcdSnapshot ${name} was not begun`);
   const step = { do: 'Wait', recheckMs: end - now } as const;
   if (phase !== 'Failed') return { step };
@@ -95,20 +95,20 @@ const whileHeld = (seen: LastSnapshotObserved): LastSnapshotDecision => {
   return { step, event: { type: 'Warning', reason: 'LastSnapshotFailed', message } };
 };
 
-export const planLastSnapshot = (seen: LastSnapshotObserved): LastSnapshotDecision => {
-  const { held, deletion, members } = seen;
-  const hasData = seen.losesData === true && members !== 'unformed';
+export const planLastSnapshot = (observed: LastSnapshotObserved): LastSnapshotDecision => {
+  const { held, deletion, members } = observed;
+  const hasData = observed.losesData === true && members !== 'unformed';
   if (deletion === undefined) {
-    return { step: { do: !held && hasData && seen.destination !== undefined ? 'Hold' : 'Nothing' } };
+    return { step: { do: !held && hasData && observed.destination !== undefined ? 'Hold' : 'Nothing' } };
   }
   if (!held) return { step: { do: 'Nothing' } };
   // In a namespace that is being deleted, Kubernetes accepts neither a snapshot nor an Event.
-  if (seen.declined || deletion === 'orphan' || seen.namespaceTerminating) return { step: { do: 'Release' } };
+  if (observed.declined || deletion === 'orphan' || observed.namespaceTerminating) return { step: { do: 'Release' } };
   // The other objects of the cluster may be gone already, so this must not depend on them.
-  if (deletion === 'foreground' && seen.losesData !== false) {
+  if (deletion === 'foreground' && observed.losesData !== false) {
     return without('the EtcdCluster was deleted in the foreground, and Kubernetes then ends the members at once');
   }
   if (!hasData) return { step: { do: 'Release' } };
   if (members === 'paused') return without('replicas is 0, so no member runs');
-  return whileHeld(seen);
+  return whileHeld(observed);
 };

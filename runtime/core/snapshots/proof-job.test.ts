@@ -84,8 +84,8 @@ describe('the Job of a proof', () => {
 
   test('works on a volume that goes with the Pod and has room for the snapshot twice', () => {
     const [volume] = podOf({ sizeBytes: 3n << 30n })?.spec?.volumes ?? [];
-    const claim = volume?.ephemeral?.volumeClaimTemplate?.spec;
-    assert.deepEqual([claim?.resources?.requests?.storage, claim?.storageClassName], ['7Gi', 'fast']);
+    const etcdCluster = volume?.ephemeral?.volumeClaimTemplate?.spec;
+    assert.deepEqual([etcdCluster?.resources?.requests?.storage, etcdCluster?.storageClassName], ['7Gi', 'fast']);
     const [memory] = podOf({ placement: { inMemory: true } })?.spec?.volumes ?? [];
     assert.deepEqual(memory?.emptyDir, { sizeLimit: '1Gi' });
     assert.equal(proofVolumeGiB(384n << 20n), 1n);

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import type { EtcdSnapshotStatus } from '../../../api/generated/etcdsnapshot.gen.ts';
 import { known, unknown } from '../cluster/fact.ts';
-import { type ProofObserved, type ProofReport, planProof, type SeenProofJob } from './proof-plan.ts';
+import { type ObservedProofJob, type ProofObserved, type ProofReport, planProof } from './proof-plan.ts';
 
 const now = Date.parse('2026-11-30T12:10:00Z');
 const began = Date.parse('2026-11-30T12:09:00Z');
@@ -18,7 +18,7 @@ const stored: EtcdSnapshotStatus = {
     },
   ],
 };
-const job = (change: Partial<SeenProofJob> = {}): SeenProofJob => ({
+const job = (change: Partial<ObservedProofJob> = {}): ObservedProofJob => ({
   uid: 'j1',
   deleting: false,
   createdAt: began,
@@ -30,7 +30,7 @@ const job = (change: Partial<SeenProofJob> = {}): SeenProofJob => ({
   ended: undefined,
   ...change,
 });
-const seen = (change: Partial<ProofObserved> = {}): ProofObserved => ({
+const observation = (change: Partial<ProofObserved> = {}): ProofObserved => ({
   now,
   generation: 1,
   deleting: false,
@@ -50,26 +50,26 @@ const passed: ProofReport = {
   hash: 9,
   compared: ['sha256', 'revision', 'keys', 'hashKv'],
 };
-const ended = (report: ProofReport): SeenProofJob =>
+const ended = (report: ProofReport): ObservedProofJob =>
   job({ state: report.done ? 'complete' : 'failed', report: known(report) });
-const failing = (reason: string): SeenProofJob => ended({ done: false, reason, message: 'words' });
+const failing = (reason: string): ObservedProofJob => ended({ done: false, reason, message: 'words' });
 const proven = (status: EtcdSnapshotStatus | undefined) => status?.conditions?.find(({ type }) => type === 'Proven');
 
 describe('the proof of an EtcdSnapshot', () => {
   test('begins only if the annotation asks for it', () => {
-    assert.deepEqual(planProof(seen()).step, { do: 'CreateJob', request: 'now' });
+    assert.deepEqual(planProof(observation()).step, { do: 'CreateJob', request: 'now' });
     for (const change of [
       { request: undefined },
       { deleting: true },
       { status: { ...stored, phase: 'Started' as const } },
       { status: { ...stored, phase: 'Failed' as const } },
     ]) {
-      assert.deepEqual(planProof(seen(change)), { step: { do: 'Nothing' }, status: undefined });
+      assert.deepEqual(planProof(observation(change)), { step: { do: 'Nothing' }, status: undefined });
     }
   });
 
   test('is recorded before its Job is deleted, and is not repeated for the same request', () => {
-    const { step, status } = planProof(seen({ job: ended(passed) }));
+    const { step, status } = planProof(observation({ job: ended(passed) }));
     assert.equal(step.do, 'Wait');
     assert.deepEqual(status?.proof, {
       request: 'now',
@@ -89,7 +89,7 @@ describe('the proof of an EtcdSnapshot', () => {
       status?.conditions?.some(({ type }) => type === 'Ready'),
       'it is as complete as it was',
     );
-    const after = seen({ status: status ?? {} });
+    const after = observation({ status: status ?? {} });
     assert.deepEqual(planProof({ ...after, job: ended(passed) }).step, { do: 'DeleteJob', uid: 'j1' });
     assert.deepEqual(planProof(after), { step: { do: 'Nothing' }, status: undefined });
     assert.deepEqual(planProof({ ...after, request: 'again' }).step, { do: 'CreateJob', request: 'again' });
@@ -108,40 +108,40 @@ describe('the proof of an EtcdSnapshot', () => {
       ['TypeError', 'Blocked', 'ProofBlocked', 'Unknown'],
     ];
     for (const [said, result, reason, status] of cases) {
-      const decision = planProof(seen({ job: failing(said) }));
+      const decision = planProof(observation({ job: failing(said) }));
       assert.deepEqual(
         [decision.status?.proof?.result, decision.status?.proof?.reason, proven(decision.status)?.status],
         [result, reason, status],
         said,
       );
     }
-    const lost = planProof(seen({ job: job({ state: 'failed', message: 'DeadlineExceeded' }) }));
+    const lost = planProof(observation({ job: job({ state: 'failed', message: 'DeadlineExceeded' }) }));
     assert.deepEqual([lost.status?.proof?.result, lost.status?.proof?.reason], ['Blocked', 'ProofBlocked']);
     assert.match(lost.status?.proof?.message ?? '', /DeadlineExceeded/);
   });
 
   test('ignores data that the retention has deleted, and waits while the retention may delete it', () => {
     const observed = { job: failing('NotFound') };
-    assert.deepEqual(planProof(seen({ ...observed, retention: 'removed it' })), {
+    assert.deepEqual(planProof(observation({ ...observed, retention: 'removed it' })), {
       step: { do: 'Nothing' },
       status: undefined,
     });
-    const maybe = planProof(seen({ ...observed, retention: 'may run' }));
+    const maybe = planProof(observation({ ...observed, retention: 'may run' }));
     assert.deepEqual([maybe.step.do, maybe.status], ['Wait', undefined]);
-    const damaged = planProof(seen({ job: failing('SnapshotDamaged'), retention: 'may run' }));
+    const damaged = planProof(observation({ job: failing('SnapshotDamaged'), retention: 'may run' }));
     assert.equal(damaged.status?.proof?.result, 'Failed', 'retention damages nothing');
   });
 
   test('fails as soon as etcd ends on the data again and again', () => {
-    const { status } = planProof(seen({ job: job({ ended: 'exit code 2: panic: page 7 already freed' }) }));
+    const { status } = planProof(observation({ job: job({ ended: 'exit code 2: panic: page 7 already freed' }) }));
     assert.deepEqual([status?.proof?.result, status?.proof?.reason], ['Failed', 'SnapshotUnrestorable']);
     assert.match(status?.proof?.message ?? '', /page 7 already freed/);
   });
 
   test('is repeated if its result is lost, and is deleted if the annotation has changed', () => {
-    assert.equal(planProof(seen({ job: job({ state: 'complete' }) })).step.do, 'DeleteJob');
-    assert.equal(planProof(seen({ job: job({ request: 'before' }) })).step.do, 'DeleteJob');
-    assert.equal(planProof(seen({ job: job({ deleting: true }) })).step.do, 'Wait');
+    assert.equal(planProof(observation({ job: job({ state: 'complete' }) })).step.do, 'DeleteJob');
+    assert.equal(planProof(observation({ job: job({ request: 'before' }) })).step.do, 'DeleteJob');
+    assert.equal(planProof(observation({ job: job({ deleting: true }) })).step.do, 'Wait');
   });
 
   test('waits for the proof of another snapshot of the cluster, and for a runtime that knows its image', () => {
@@ -149,7 +149,7 @@ describe('the proof of an EtcdSnapshot', () => {
       [{ busyWith: 'nightly-1' }, 'ProofWaiting'],
       [{ agentImage: undefined }, 'AgentImageUnknown'],
     ] as const) {
-      const { step, status } = planProof(seen(change));
+      const { step, status } = planProof(observation(change));
       assert.equal(step.do, 'Wait');
       assert.deepEqual([proven(status)?.status, proven(status)?.reason], ['Unknown', reason]);
     }
@@ -157,26 +157,30 @@ describe('the proof of an EtcdSnapshot', () => {
 
   test('tells after a while why its Pod does not start, and writes the status only if it changes', () => {
     const waiting = { waiting: 'ImagePullBackOff: no such image' };
-    const late = planProof(seen({ job: job(waiting) })).status;
+    const late = planProof(observation({ job: job(waiting) })).status;
     assert.deepEqual([proven(late)?.reason, proven(late)?.message], ['ProofWaiting', waiting.waiting]);
-    const early = planProof(seen({ job: job({ ...waiting, createdAt: now - 5_000 }) })).status;
+    const early = planProof(observation({ job: job({ ...waiting, createdAt: now - 5_000 }) })).status;
     assert.equal(proven(early)?.reason, 'ProofRunning');
-    assert.equal(planProof(seen({ job: job(), status: early ?? {}, now: now + 3_000 })).status, undefined);
+    assert.equal(planProof(observation({ job: job(), status: early ?? {}, now: now + 3_000 })).status, undefined);
     const retried = job({ report: known({ done: false, reason: 'Unreachable', message: 'no route' }) });
-    assert.match(proven(planProof(seen({ job: retried })).status)?.message ?? '', /the previous try failed: no route/);
+    assert.match(
+      proven(planProof(observation({ job: retried })).status)?.message ?? '',
+      /the previous try failed: no route/,
+    );
   });
 
   test('leaves the condition of the last proof, or none, if the annotation is removed', () => {
-    const running = planProof(seen({ job: job() })).status ?? {};
-    assert.equal(planProof(seen({ status: running, request: undefined, job: job() })).step.do, 'DeleteJob');
-    const called = planProof(seen({ status: running, request: undefined })).status;
+    const running = planProof(observation({ job: job() })).status ?? {};
+    assert.equal(planProof(observation({ status: running, request: undefined, job: job() })).step.do, 'DeleteJob');
+    const called = planProof(observation({ status: running, request: undefined })).status;
     assert.deepEqual(
       called?.conditions?.map(({ type }) => type),
       ['Ready'],
     );
-    const before = planProof(seen({ job: failing('Different') })).status ?? {};
-    const again = planProof(seen({ status: before, request: 'again', job: job({ request: 'again' }) })).status ?? {};
+    const before = planProof(observation({ job: failing('Different') })).status ?? {};
+    const again =
+      planProof(observation({ status: before, request: 'again', job: job({ request: 'again' }) })).status ?? {};
     assert.equal(proven(again)?.reason, 'ProofRunning');
-    assert.equal(proven(planProof(seen({ status: again, request: 'now' })).status)?.reason, 'SnapshotDiffers');
+    assert.equal(proven(planProof(observation({ status: again, request: 'now' })).status)?.reason, 'SnapshotDiffers');
   });
 });

@@ -7,7 +7,7 @@ import { equalJson } from '../../../api/equal-json.ts';
 import type { EtcdSnapshotStatus } from '../../../api/generated/etcdsnapshot.gen.ts';
 import { present } from '../../../api/present.ts';
 import type { Reason } from '../../../api/reasons.ts';
-import { conditions, type Said } from '../cluster/conditions.ts';
+import { type ConditionValue, conditions } from '../cluster/conditions.ts';
 import type { Fact, Instant } from '../cluster/fact.ts';
 import { agentImageUnknown } from '../store/agent-image.ts';
 
@@ -30,7 +30,7 @@ export type ProofReport =
     }
   | { readonly done: false; readonly reason: string; readonly message: string };
 
-export type SeenProofJob = {
+export type ObservedProofJob = {
   readonly uid: string;
   readonly deleting: boolean;
   readonly createdAt: Instant;
@@ -52,7 +52,7 @@ export type ProofObserved = {
   readonly status: EtcdSnapshotStatus;
   /** Value of the annotation that asks for a proof. Undefined if there is none. */
   readonly request: string | undefined;
-  readonly job: SeenProofJob | undefined;
+  readonly job: ObservedProofJob | undefined;
   /**
    * Whether the retention of the schedule has deleted the stored data. `may run`: the Job of a later snapshot runs now and may
    * delete it. `removed it`: the retention has reported that, and the EtcdSnapshot will be deleted too.
@@ -99,35 +99,35 @@ const verdicts: Record<string, Verdict> = {
 const verdictOn = (reason: string): Verdict => verdicts[reason] ?? { result: 'Blocked', reason: 'ProofBlocked' };
 
 const withProven = (
-  seen: ProofObserved,
-  said: Said | undefined,
+  observed: ProofObserved,
+  said: ConditionValue | undefined,
   change: Partial<EtcdSnapshotStatus> = {},
 ): EtcdSnapshotStatus | undefined => {
-  const before = seen.status.conditions ?? [];
+  const before = observed.status.conditions ?? [];
   const others = before.filter(({ type }) => type !== PROVEN);
   if (others.length === before.length && said === undefined) return undefined;
   const next: EtcdSnapshotStatus = {
-    ...seen.status,
+    ...observed.status,
     ...change,
     conditions: [
       ...others,
-      ...(said === undefined ? [] : conditions(before, seen.now, seen.generation, { [PROVEN]: said })),
+      ...(said === undefined ? [] : conditions(before, observed.now, observed.generation, { [PROVEN]: said })),
     ],
   };
-  return equalJson(next, seen.status) ? undefined : next;
+  return equalJson(next, observed.status) ? undefined : next;
 };
 
-const saidOf = (proof: Proof): Said => ({
+const saidOf = (proof: Proof): ConditionValue => ({
   status: proof.result === 'Passed' ? 'True' : proof.result === 'Failed' ? 'False' : 'Unknown',
   reason: proof.reason as Reason,
   message: proof.message ?? '',
 });
 
-const concluded = (seen: ProofObserved, job: SeenProofJob, report: ProofReport): ProofDecision => {
+const concluded = (observed: ProofObserved, job: ObservedProofJob, report: ProofReport): ProofDecision => {
   const base = {
     request: job.request,
     startTime: new Date(job.createdAt).toISOString(),
-    time: new Date(seen.now).toISOString(),
+    time: new Date(observed.now).toISOString(),
   };
   const proof: Proof = report.done
     ? {
@@ -142,27 +142,27 @@ const concluded = (seen: ProofObserved, job: SeenProofJob, report: ProofReport):
       }
     : { ...base, ...verdictOn(report.reason), message: report.message.slice(0, 1_000) };
   // Record the result before the Job is deleted, since the result would be lost with it.
-  return { step: { do: 'Wait', recheckMs: 0 }, status: withProven(seen, saidOf(proof), { proof }) };
+  return { step: { do: 'Wait', recheckMs: 0 }, status: withProven(observed, saidOf(proof), { proof }) };
 };
 
-const underway = (seen: ProofObserved, job: SeenProofJob): ProofDecision => {
+const underway = (observed: ProofObserved, job: ObservedProofJob): ProofDecision => {
   const retried =
     job.report.known && !job.report.value.done ? `; the previous try failed: ${job.report.value.message}` : '';
-  const said: Said =
-    job.waiting === undefined || seen.now - job.createdAt < STARTS_WITHIN_MS
+  const said: ConditionValue =
+    job.waiting === undefined || observed.now - job.createdAt < STARTS_WITHIN_MS
       ? { status: 'Unknown', reason: 'ProofRunning', message: `the runtime restores the snapshot to test it${retried}` }
       : { status: 'Unknown', reason: 'ProofWaiting', message: job.waiting };
-  return { step: { do: 'Wait', recheckMs: RECHECK_MS }, status: withProven(seen, said) };
+  return { step: { do: 'Wait', recheckMs: RECHECK_MS }, status: withProven(observed, said) };
 };
 
-const waits = (seen: ProofObserved, reason: Reason, message: string): ProofDecision => ({
+const waits = (observed: ProofObserved, reason: Reason, message: string): ProofDecision => ({
   step: { do: 'Wait', recheckMs: BUSY_MS },
-  status: withProven(seen, { status: 'Unknown', reason, message }),
+  status: withProven(observed, { status: 'Unknown', reason, message }),
 });
 
-export const planProof = (seen: ProofObserved): ProofDecision => {
-  const { status, job, request } = seen;
-  if (seen.deleting || status.phase !== 'Complete') return { step: { do: 'Nothing' }, status: undefined };
+export const planProof = (observed: ProofObserved): ProofDecision => {
+  const { status, job, request } = observed;
+  if (observed.deleting || status.phase !== 'Complete') return { step: { do: 'Nothing' }, status: undefined };
   const answered = request === undefined || status.proof?.request === request;
 
   if (job !== undefined) {
@@ -171,8 +171,8 @@ export const planProof = (seen: ProofObserved): ProofDecision => {
     if (answered || job.request !== request) return { step: { do: 'DeleteJob', uid: job.uid }, status: undefined };
     if (job.state === 'running') {
       return job.ended === undefined
-        ? underway(seen, job)
-        : concluded(seen, job, {
+        ? underway(observed, job)
+        : concluded(observed, job, {
             done: false,
             reason: 'Unrestorable',
             message: `etcd ends on the restored data: ${job.ended}`,
@@ -182,13 +182,13 @@ export const planProof = (seen: ProofObserved): ProofDecision => {
       const report = job.report.value;
       // Missing data is no failure if the retention has deleted it.
       const missing = !report.done && verdictOn(report.reason).reason === 'SnapshotMissing';
-      if (missing && seen.retention === 'removed it') return { step: { do: 'Nothing' }, status: undefined };
-      if (missing && seen.retention === 'may run')
+      if (missing && observed.retention === 'removed it') return { step: { do: 'Nothing' }, status: undefined };
+      if (missing && observed.retention === 'may run')
         return { step: { do: 'Wait', recheckMs: BUSY_MS }, status: undefined };
-      return concluded(seen, job, report);
+      return concluded(observed, job, report);
     }
     return job.state === 'failed'
-      ? concluded(seen, job, {
+      ? concluded(observed, job, {
           done: false,
           reason: 'Unknown',
           message: `${job.message ?? 'the Job of the proof failed'}; ${job.report.why}`,
@@ -201,11 +201,12 @@ export const planProof = (seen: ProofObserved): ProofDecision => {
     // "running" for ever.
     return {
       step: { do: 'Nothing' },
-      status: withProven(seen, status.proof === undefined ? undefined : saidOf(status.proof)),
+      status: withProven(observed, status.proof === undefined ? undefined : saidOf(status.proof)),
     };
   }
-  if (seen.agentImage === undefined) return waits(seen, agentImageUnknown.reason, agentImageUnknown.message);
+  if (observed.agentImage === undefined) return waits(observed, agentImageUnknown.reason, agentImageUnknown.message);
   // Only one proof at a time for each cluster, since each needs as much disk and memory as a member.
-  if (seen.busyWith !== undefined) return waits(seen, 'ProofWaiting', `the proof of ${seen.busyWith} has to end first`);
+  if (observed.busyWith !== undefined)
+    return waits(observed, 'ProofWaiting', `the proof of ${observed.busyWith} has to end first`);
   return { step: { do: 'CreateJob', request }, status: undefined };
 };

@@ -5,7 +5,7 @@ import { present } from '../../../api/present.ts';
 import { planSchedule, retentionRules, type ScheduledSnapshot, type ScheduleObserved } from './schedule-plan.ts';
 
 const at = (text: string): number => Date.parse(`2026-11-30T${text}Z`);
-const seen = (change: Partial<ScheduleObserved> = {}): ScheduleObserved => ({
+const observed = (change: Partial<ScheduleObserved> = {}): ScheduleObserved => ({
   now: at('12:10:00'),
   name: 'nightly',
   generation: 1,
@@ -41,13 +41,13 @@ const snapshot = (name: string, phase: EtcdSnapshotStatus['phase'], created: str
       : {}),
   },
 });
-const stepOf = (change: Partial<ScheduleObserved>): string => planSchedule(seen(change)).step.do;
+const stepOf = (change: Partial<ScheduleObserved>): string => planSchedule(observed(change)).step.do;
 const said = (change: Partial<ScheduleObserved>, type: string): string | undefined =>
-  planSchedule(seen(change)).status?.conditions?.find((one) => one.type === type)?.reason;
+  planSchedule(observed(change)).status?.conditions?.find((one) => one.type === type)?.reason;
 
 describe('a schedule', () => {
   test('begins a snapshot at its time, with a name that comes from the time', () => {
-    assert.deepEqual(planSchedule(seen()).step, {
+    assert.deepEqual(planSchedule(observed()).step, {
       do: 'Begin',
       name: `nightly-${at('12:00:00') / 1_000}`,
       due: at('12:00:00'),
@@ -56,7 +56,7 @@ describe('a schedule', () => {
   });
 
   test('takes the first snapshot as soon as the cluster serves', () => {
-    assert.deepEqual(planSchedule(seen({ status: {} })).step, {
+    assert.deepEqual(planSchedule(observed({ status: {} })).step, {
       do: 'Begin',
       name: `nightly-${at('08:00:00') / 1_000}`,
       due: at('08:00:00'),
@@ -67,7 +67,7 @@ describe('a schedule', () => {
 
   test('begins the first snapshot only once, and it stays due until the status records it', () => {
     const first = snapshot(`nightly-${at('08:00:00') / 1_000}`, 'Complete', '08:00:05');
-    const { step, status } = planSchedule(seen({ status: {}, snapshots: [first] }));
+    const { step, status } = planSchedule(observed({ status: {}, snapshots: [first] }));
     assert.equal(step.do, 'Wait');
     assert.equal(status?.lastScheduleTime, '2026-11-30T08:00:00.000Z');
     assert.equal(status?.lastSnapshot, first.name);
@@ -87,35 +87,35 @@ describe('a schedule', () => {
   test('records a snapshot that an earlier pass has made but not recorded, and makes no second one', () => {
     const made = snapshot(`nightly-${at('12:00:00') / 1_000}`, undefined, '12:00:01');
     const { step, status } = planSchedule(
-      seen({ snapshots: [made], spec: { ...seen().spec, concurrencyPolicy: 'Allow' } }),
+      observed({ snapshots: [made], spec: { ...observed().spec, concurrencyPolicy: 'Allow' } }),
     );
     assert.equal(step.do, 'Wait');
     assert.equal(status?.lastScheduleTime, '2026-11-30T12:00:00.000Z');
   });
 
   test('waits for its next time after it has begun a snapshot', () => {
-    const { step } = planSchedule(seen({ status: { lastScheduleTime: '2026-11-30T12:00:00.000Z' } }));
+    const { step } = planSchedule(observed({ status: { lastScheduleTime: '2026-11-30T12:00:00.000Z' } }));
     assert.deepEqual(step, { do: 'Wait', recheckMs: 50 * 60_000 });
   });
 
   test('takes a snapshot for the last missed time, but for no earlier one, and not after the deadline', () => {
     assert.equal(stepOf({ status: { lastScheduleTime: '2026-11-30T03:00:00.000Z' } }), 'Begin');
-    assert.equal(stepOf({ spec: { ...seen().spec, startingDeadlineSeconds: 60 } }), 'Wait');
+    assert.equal(stepOf({ spec: { ...observed().spec, startingDeadlineSeconds: 60 } }), 'Wait');
   });
 
   test('begins no snapshot while another one runs, unless concurrencyPolicy allows it', () => {
     const running = [snapshot('nightly-1', 'Started', '11:00:00')];
     assert.equal(stepOf({ snapshots: running }), 'Wait');
-    assert.equal(stepOf({ snapshots: running, spec: { ...seen().spec, concurrencyPolicy: 'Allow' } }), 'Begin');
+    assert.equal(stepOf({ snapshots: running, spec: { ...observed().spec, concurrencyPolicy: 'Allow' } }), 'Begin');
   });
 
   test('tells why it takes no snapshots', () => {
-    assert.equal(stepOf({ spec: { ...seen().spec, suspend: true } }), 'Wait');
-    assert.equal(said({ spec: { ...seen().spec, suspend: true } }, 'Active'), 'ScheduleSuspended');
+    assert.equal(stepOf({ spec: { ...observed().spec, suspend: true } }), 'Wait');
+    assert.equal(said({ spec: { ...observed().spec, suspend: true } }, 'Active'), 'ScheduleSuspended');
     assert.equal(said({ times: { invalid: 'field 2' } }, 'Active'), 'ScheduleInvalid');
     const good = [snapshot('nightly-2', 'Complete', '12:00:00')];
     assert.equal(said({ times: { invalid: 'field 2' }, snapshots: good }, 'BackupHealthy'), 'ScheduleInvalid');
-    const spec = { ...seen().spec, suspend: true };
+    const spec = { ...observed().spec, suspend: true };
     assert.equal(said({ times: { invalid: 'field 2' }, snapshots: good, spec }, 'BackupHealthy'), 'ScheduleSuspended');
     assert.equal(said({ cluster: 'absent' }, 'Active'), 'ClusterNotFound');
     assert.equal(said({ cluster: 'paused' }, 'Active'), 'ClusterPaused');
@@ -128,7 +128,7 @@ describe('a schedule', () => {
     assert.equal(said({ ...done, snapshots: [good] }, 'BackupHealthy'), 'BackupFresh');
     assert.equal(said({ ...done, snapshots: [] }, 'BackupHealthy'), 'BackupPending');
     const forgotten = { status: { ...done.status, lastSuccessfulTime: '2026-11-30T12:00:05.000Z' }, snapshots: [] };
-    const health = planSchedule(seen(forgotten)).status?.conditions?.find(({ type }) => type === 'BackupHealthy');
+    const health = planSchedule(observed(forgotten)).status?.conditions?.find(({ type }) => type === 'BackupHealthy');
     assert.equal(health?.status, 'Unknown', 'deleted EtcdSnapshots do not mean that no snapshot was taken');
     const bad = snapshot('nightly-3', 'Failed', '12:05:00');
     assert.equal(said({ ...done, snapshots: [good, bad] }, 'BackupHealthy'), 'BackupFailed');
@@ -159,7 +159,7 @@ describe('a schedule', () => {
     };
     const healthAt = (now: string, change: Partial<ScheduleObserved> = {}) =>
       planSchedule(
-        seen({
+        observed({
           now: at(now),
           times: { last: undefined, before: undefined, next: at('23:00:00') },
           snapshots: [stuck],
@@ -193,7 +193,7 @@ describe('a schedule', () => {
 
   test('gets another pass after its first ten minutes, even if its next time is far away', () => {
     const { step } = planSchedule(
-      seen({
+      observed({
         now: at('08:02:00'),
         times: { last: undefined, before: undefined, next: at('23:00:00') },
         snapshots: [snapshot('nightly-1', 'Started', '08:00:01')],
@@ -205,7 +205,7 @@ describe('a schedule', () => {
   test('deletes only EtcdSnapshots whose data the retention has deleted, and old failed ones', () => {
     const failures = Array.from({ length: 7 }, (_, n) => snapshot(`f${n}`, 'Failed', `0${n}:00:00`));
     const { step } = planSchedule(
-      seen({
+      observed({
         snapshots: [...failures, snapshot('old', 'Complete', '01:00:00'), snapshot('new', 'Complete', '11:00:00')],
         removed: ['old', 'of-another'],
       }),
@@ -230,7 +230,7 @@ describe('a schedule', () => {
 type Proof = NonNullable<EtcdSnapshotStatus['proof']>;
 
 describe('the proofs of a schedule', () => {
-  const every = (n: number) => ({ ...seen().spec, proof: { every: n } });
+  const every = (n: number) => ({ ...observed().spec, proof: { every: n } });
   const asked = (one: ScheduledSnapshot, proof?: Partial<Proof>): ScheduledSnapshot => ({
     ...one,
     asked: true,
@@ -251,7 +251,7 @@ describe('the proofs of a schedule', () => {
     },
   });
   const begins = (change: Partial<ScheduleObserved>): boolean => {
-    const { step } = planSchedule(seen(change));
+    const { step } = planSchedule(observed(change));
     assert.equal(step.do, 'Begin');
     return step.do === 'Begin' && step.prove;
   };
@@ -259,7 +259,7 @@ describe('the proofs of a schedule', () => {
   const rested = { lastScheduleTime: '2026-11-30T12:00:00.000Z' };
 
   test('cover the first snapshot and every n-th after it', () => {
-    assert.equal(begins({ spec: seen().spec }), false, 'the spec asks for no proofs');
+    assert.equal(begins({ spec: observed().spec }), false, 'the spec asks for no proofs');
     assert.equal(begins({ spec: every(3) }), true);
     assert.equal(
       begins({ spec: every(3), snapshots: [asked(good('a', '10:00:00'))] }),
@@ -274,15 +274,15 @@ describe('the proofs of a schedule', () => {
       const now = at('12:00:00') + n * 3_600_000;
       const times = { last: now, before: now - 3_600_000, next: now + 3_600_000 };
       const common = { now, times, spec: every(3), createdAt: at('12:00:00') };
-      const { step } = planSchedule(seen({ ...common, status, snapshots }));
+      const { step } = planSchedule(observed({ ...common, status, snapshots }));
       assert.ok(step.do === 'Begin');
       const made: ScheduledSnapshot = { ...good(step.name, '12:00:00'), createdAt: now + 1_000, asked: step.prove };
-      status = planSchedule(seen({ ...common, status, snapshots: [...snapshots, made] })).status ?? {};
+      status = planSchedule(observed({ ...common, status, snapshots: [...snapshots, made] })).status ?? {};
       const time = new Date(now + 60_000).toISOString();
       if (step.prove) proven.push(n);
       // The retention leaves only two EtcdSnapshots.
       snapshots = [...snapshots.slice(-1), step.prove ? asked(made, { time }) : made];
-      status = planSchedule(seen({ ...common, now: now + 90_000, status, snapshots })).status ?? {};
+      status = planSchedule(observed({ ...common, now: now + 90_000, status, snapshots })).status ?? {};
     }
     assert.deepEqual(proven, [0, 3, 6, 9]);
   });
@@ -310,7 +310,7 @@ describe('the proofs of a schedule', () => {
       message: 's3://b/k has another SHA-256',
     });
     const healthOf = (change: Partial<ScheduleObserved>) => {
-      const { status } = planSchedule(seen({ spec: every(3), status: rested, ...change }));
+      const { status } = planSchedule(observed({ spec: every(3), status: rested, ...change }));
       return { status, health: status?.conditions?.find(({ type }) => type === 'BackupHealthy') };
     };
     const after = healthOf({ snapshots: [bad, good('newer', '12:00:00')] });
@@ -340,7 +340,7 @@ describe('the proofs of a schedule', () => {
     const change = { spec: every(3), status: rested };
     assert.equal(said({ ...change, snapshots: [blocked] }, 'BackupHealthy'), 'ProofBlocked');
     const failed = snapshot('b', 'Failed', '12:05:00');
-    const { status } = planSchedule(seen({ ...change, snapshots: [blocked, failed] }));
+    const { status } = planSchedule(observed({ ...change, snapshots: [blocked, failed] }));
     const health = status?.conditions?.find(({ type }) => type === 'BackupHealthy');
     assert.equal(health?.reason, 'BackupFailed');
     assert.match(health?.message ?? '', /also ProofBlocked: a: StoreUnreachable: no route/);
@@ -353,7 +353,7 @@ describe('the proofs of a schedule', () => {
     assert.equal(healthBy(4), 'BackupFresh');
     assert.equal(healthBy(5), 'ProofOverdue');
     assert.equal(
-      said({ ...change, spec: seen().spec, status: { ...rested, snapshotsSinceProof: 50 } }, 'BackupHealthy'),
+      said({ ...change, spec: observed().spec, status: { ...rested, snapshotsSinceProof: 50 } }, 'BackupHealthy'),
       'BackupFresh',
       'the spec no longer asks for proofs',
     );
@@ -363,7 +363,7 @@ describe('the proofs of a schedule', () => {
 describe('BackupHealthy is not True', () => {
   const health = (change: Partial<ScheduleObserved>): string => {
     const status = { lastScheduleTime: '2026-11-30T12:00:00.000Z' };
-    const found = planSchedule(seen({ status, ...change })).status?.conditions?.find(
+    const found = planSchedule(observed({ status, ...change })).status?.conditions?.find(
       ({ type }) => type === 'BackupHealthy',
     );
     return `${found?.status} ${found?.reason}`;
@@ -377,7 +377,7 @@ describe('BackupHealthy is not True', () => {
   });
 
   test('if a suspended schedule has missed two times while the cluster ran', () => {
-    const spec = { ...seen().spec, suspend: true };
+    const spec = { ...observed().spec, suspend: true };
     const snapshots = [snapshot('a', 'Complete', '09:00:05')];
     assert.equal(health({ spec, snapshots }), 'Unknown ScheduleSuspended');
     assert.equal(health({ spec, snapshots, cluster: 'paused' }), 'True BackupFresh');

@@ -11,10 +11,10 @@ import type {
   EtcdSnapshotScheduleSpec,
   EtcdSnapshotScheduleStatus,
 } from '../../../api/generated/etcdsnapshotschedule.gen.ts';
-import { LONGEST_SNAPSHOT_NAME, nameEnding } from '../../../api/names.ts';
+import { MAX_SNAPSHOT_NAME_LENGTH, nameEnding } from '../../../api/names.ts';
 import { present } from '../../../api/present.ts';
 import type { Reason } from '../../../api/reasons.ts';
-import { conditions, type Said } from '../cluster/conditions.ts';
+import { type ConditionValue, conditions } from '../cluster/conditions.ts';
 import type { Instant } from '../cluster/fact.ts';
 import type { Times } from '../cluster/times.ts';
 import type { RetentionRules } from './retention.ts';
@@ -65,7 +65,7 @@ const STARTING_DEADLINE_SECONDS = 3_600;
 const FAILURES_KEPT = 5;
 const BUSY_MS = 10_000;
 /** The longest wait between two passes. Timers of Node.js end at 24 days, and a monthly schedule has to wait longer. */
-const LONGEST_REST_MS = 3_600_000;
+const MAX_REST_MS = 3_600_000;
 /** How long a new schedule may have no snapshot before the condition reports that. A new cluster takes a while to form. */
 const FIRST_WITHIN_MS = 600_000;
 /** Proofs are overdue if this many times the allowed number of snapshots were begun since the last one. */
@@ -87,7 +87,7 @@ export const retentionRules = (retention: EtcdSnapshotScheduleSpec['retention'])
 };
 
 export const scheduledName = (schedule: string, due: Instant): string =>
-  nameEnding(schedule, `-${Math.floor(due / 1_000)}`, LONGEST_SNAPSHOT_NAME);
+  nameEnding(schedule, `-${Math.floor(due / 1_000)}`, MAX_SNAPSHOT_NAME_LENGTH);
 
 const isRunning = ({ status }: ScheduledSnapshot): boolean => status.phase !== 'Complete' && status.phase !== 'Failed';
 const takenAt = ({ status }: ScheduledSnapshot): number =>
@@ -98,15 +98,15 @@ const laterFirst = (a: ScheduledSnapshot, b: ScheduledSnapshot): number =>
 const time = (instant: Instant): string => new Date(instant).toISOString();
 
 /** The time for which a snapshot is due now, or undefined if none is due. */
-const dueNow = (seen: ScheduleObserved): Instant | undefined => {
-  const { times, now, spec, status, snapshots } = seen;
+const dueNow = (observed: ScheduleObserved): Instant | undefined => {
+  const { times, now, spec, status, snapshots } = observed;
   if ('invalid' in times) return undefined;
   const { last } = times;
   const recorded = status.lastScheduleTime === undefined ? undefined : Date.parse(status.lastScheduleTime);
   // Take the first snapshot at once, so that a new cluster need not wait until night for a backup. It stays due until the
   // status records it.
-  const first = scheduledName(seen.name, seen.createdAt);
-  if (recorded === undefined && snapshots.every(({ name }) => name === first)) return seen.createdAt;
+  const first = scheduledName(observed.name, observed.createdAt);
+  if (recorded === undefined && snapshots.every(({ name }) => name === first)) return observed.createdAt;
   // A schedule that was deleted and made again has no record. Use the snapshots of the former one, so that it does not take
   // another at once.
   const begun = recorded ?? Math.max(...snapshots.map(({ createdAt }) => createdAt));
@@ -139,11 +139,11 @@ const lastProofOf = ({ status, snapshots }: ScheduleObserved): LastProof | undef
 };
 
 /** Whether to ask for a proof of the snapshot that begins now. */
-const asksForProof = (seen: ScheduleObserved): boolean => {
-  const every = seen.spec.proof?.every;
+const asksForProof = (observed: ScheduleObserved): boolean => {
+  const every = observed.spec.proof?.every;
   if (every === undefined) return false;
-  const asked = seen.snapshots.filter((one) => one.asked).toSorted(laterFirst);
-  const last = lastProofOf(seen);
+  const asked = observed.snapshots.filter((one) => one.asked).toSorted(laterFirst);
+  const last = lastProofOf(observed);
   // Ask for proofs until one passes. A blocked proof has shown nothing, and after a failed proof people need a snapshot that is
   // good.
   if (last !== undefined && last.result !== 'Passed') return true;
@@ -151,17 +151,17 @@ const asksForProof = (seen: ScheduleObserved): boolean => {
   if (asked[0]?.status.phase === 'Failed') return true;
   if (every === 1) return true;
   if (last === undefined) return asked.length === 0;
-  return ((seen.status.snapshotsSinceProof ?? 0) + 1) % every === 0;
+  return ((observed.status.snapshotsSinceProof ?? 0) + 1) % every === 0;
 };
 
 /** Everything that is wrong with the backups, the worst first. */
-const troublesOf = (seen: ScheduleObserved, newest: ScheduledSnapshot | undefined): readonly Said[] => {
-  const { times, now, snapshots, spec, status } = seen;
-  const troubles: Said[] = [];
+const troublesOf = (observed: ScheduleObserved, newest: ScheduledSnapshot | undefined): readonly ConditionValue[] => {
+  const { times, now, snapshots, spec, status } = observed;
+  const troubles: ConditionValue[] = [];
   const trouble = (reason: Reason, message: string): void => {
     troubles.push({ status: 'False', reason, message });
   };
-  const proof = lastProofOf(seen);
+  const proof = lastProofOf(observed);
   const found = `${proof?.snapshot}: ${proof?.reason}: ${proof?.message ?? ''}`;
   if (proof?.result === 'Failed') trouble('ProofFailed', found);
 
@@ -171,7 +171,7 @@ const troublesOf = (seen: ScheduleObserved, newest: ScheduledSnapshot | undefine
     trouble('BackupFailed', `${latest.name}: ${cause?.reason ?? 'failed'}: ${cause?.message ?? ''}`);
   }
 
-  const isIdle = spec.suspend === true || seen.cluster === 'paused';
+  const isIdle = spec.suspend === true || observed.cluster === 'paused';
   // Report an invalid schedule here too. Without its times, the last good snapshot would count as recent for ever.
   if (!isIdle && 'invalid' in times) trouble('ScheduleInvalid', times.invalid);
   if (newest === undefined) {
@@ -179,9 +179,9 @@ const troublesOf = (seen: ScheduleObserved, newest: ScheduledSnapshot | undefine
     const doing = running?.status.conditions?.find(({ type }) => type === 'Ready');
     // If a person has deleted all EtcdSnapshots, snapshots were taken all the same. Then wait for the next one.
     const none = latest === undefined && status.lastSuccessfulTime === undefined;
-    if (!isIdle && none && now - seen.createdAt >= FIRST_WITHIN_MS) {
+    if (!isIdle && none && now - observed.createdAt >= FIRST_WITHIN_MS) {
       const words = doing === undefined ? '' : `; ${running?.name}: ${doing.reason}: ${doing.message ?? ''}`;
-      trouble('BackupPending', `no snapshot has been taken since ${time(seen.createdAt)}${words}`);
+      trouble('BackupPending', `no snapshot has been taken since ${time(observed.createdAt)}${words}`);
     }
   } else if (!isIdle && !('invalid' in times) && times.before !== undefined && takenAt(newest) < times.before) {
     trouble(
@@ -202,8 +202,8 @@ const troublesOf = (seen: ScheduleObserved, newest: ScheduledSnapshot | undefine
   return troubles;
 };
 
-const healthOf = (seen: ScheduleObserved, newest: ScheduledSnapshot | undefined): Said => {
-  const [worst, ...others] = troublesOf(seen, newest);
+const healthOf = (observed: ScheduleObserved, newest: ScheduledSnapshot | undefined): ConditionValue => {
+  const [worst, ...others] = troublesOf(observed, newest);
   if (worst !== undefined) {
     const more = others.map(({ reason, message }) => `${reason}: ${message}`);
     return { ...worst, message: [worst.message, ...more].join('; also ') };
@@ -211,7 +211,7 @@ const healthOf = (seen: ScheduleObserved, newest: ScheduledSnapshot | undefined)
   if (newest === undefined) {
     return { status: 'Unknown', reason: 'BackupPending', message: 'the runtime has not taken a snapshot yet' };
   }
-  const { clusterID = newest.status.clusterID, times, spec, cluster } = seen;
+  const { clusterID = newest.status.clusterID, times, spec, cluster } = observed;
   if (newest.status.clusterID !== undefined && newest.status.clusterID !== clusterID) {
     const message = `the last good snapshot, ${newest.name}, is of cluster ${newest.status.clusterID}; none of cluster ${clusterID} has been taken yet`;
     return { status: 'Unknown', reason: 'BackupPending', message };
@@ -221,7 +221,7 @@ const healthOf = (seen: ScheduleObserved, newest: ScheduledSnapshot | undefined)
     const message = `spec.suspend is true; the last good snapshot is ${newest.name}, taken at ${newest.status.completionTime}`;
     return { status: 'Unknown', reason: 'ScheduleSuspended', message };
   }
-  const proof = lastProofOf(seen);
+  const proof = lastProofOf(observed);
   const proven = proof === undefined ? '' : `; ${proof.snapshot} was proven at ${proof.time}`;
   return {
     status: 'True',
@@ -230,7 +230,7 @@ const healthOf = (seen: ScheduleObserved, newest: ScheduledSnapshot | undefined)
   };
 };
 
-const activityOf = ({ spec, times, cluster }: ScheduleObserved): Said => {
+const activityOf = ({ spec, times, cluster }: ScheduleObserved): ConditionValue => {
   if ('invalid' in times) return { status: 'False', reason: 'ScheduleInvalid', message: times.invalid };
   if (spec.suspend === true) return { status: 'False', reason: 'ScheduleSuspended', message: 'spec.suspend is true' };
   if (cluster === 'absent') {
@@ -243,38 +243,39 @@ const activityOf = ({ spec, times, cluster }: ScheduleObserved): Said => {
 };
 
 /** The condition Ready, which `crossplane resource trace` shows. */
-const readinessOf = (activity: Said, health: Said): Said => (activity.status === 'True' ? health : activity);
+const readinessOf = (activity: ConditionValue, health: ConditionValue): ConditionValue =>
+  activity.status === 'True' ? health : activity;
 
 /**
  * Counts the snapshots that were begun since the last proof. It adds to the count of the last pass, since EtcdSnapshots may
  * have been deleted meanwhile.
  */
 const sinceProof = (
-  seen: ScheduleObserved,
+  observed: ScheduleObserved,
   proof: LastProof | undefined,
   begun: boolean,
 ): Pick<EtcdSnapshotScheduleStatus, 'snapshotsSinceProof'> => {
-  if (seen.spec.proof === undefined) return {};
-  const { lastProof, snapshotsSinceProof = 0 } = seen.status;
+  if (observed.spec.proof === undefined) return {};
+  const { lastProof, snapshotsSinceProof = 0 } = observed.status;
   if (proof?.time === lastProof?.time) return { snapshotsSinceProof: snapshotsSinceProof + (begun ? 1 : 0) };
-  const proven = seen.snapshots.find(({ name }) => name === proof?.snapshot);
-  const after = seen.snapshots.filter(({ createdAt }) => createdAt > (proven?.createdAt ?? 0));
+  const proven = observed.snapshots.find(({ name }) => name === proof?.snapshot);
+  const after = observed.snapshots.filter(({ createdAt }) => createdAt > (proven?.createdAt ?? 0));
   return { snapshotsSinceProof: after.length };
 };
 
-const statusOf = (seen: ScheduleObserved, begun: Instant | undefined, name: string | undefined) => {
-  const [newest] = seen.snapshots
+const statusOf = (observed: ScheduleObserved, begun: Instant | undefined, name: string | undefined) => {
+  const [newest] = observed.snapshots
     .filter(({ status }) => status.phase === 'Complete')
     .toSorted((a, b) => takenAt(b) - takenAt(a));
-  const activity = activityOf(seen);
-  const health = healthOf(seen, newest);
-  const said: Record<ConditionType<'EtcdSnapshotSchedule'>, Said> = {
+  const activity = activityOf(observed);
+  const health = healthOf(observed, newest);
+  const said: Record<ConditionType<'EtcdSnapshotSchedule'>, ConditionValue> = {
     Active: activity,
     BackupHealthy: health,
     Ready: readinessOf(activity, health),
   };
-  const { snapshotsSinceProof: _, ...before } = seen.status;
-  const proof = lastProofOf(seen);
+  const { snapshotsSinceProof: _, ...before } = observed.status;
+  const proof = lastProofOf(observed);
   const next: EtcdSnapshotScheduleStatus = {
     ...before,
     ...(begun === undefined ? {} : { lastScheduleTime: time(begun) }),
@@ -282,16 +283,16 @@ const statusOf = (seen: ScheduleObserved, begun: Instant | undefined, name: stri
     ...(newest?.status.completionTime === undefined ? {} : { lastSuccessfulTime: newest.status.completionTime }),
     ...present({ lastProof: proof }),
     ...(proof?.result === 'Passed' ? { lastProvenTime: proof.time } : {}),
-    ...sinceProof(seen, proof, begun !== undefined),
-    observedGeneration: seen.generation,
-    conditions: conditions(seen.status.conditions, seen.now, seen.generation, said),
+    ...sinceProof(observed, proof, begun !== undefined),
+    observedGeneration: observed.generation,
+    conditions: conditions(observed.status.conditions, observed.now, observed.generation, said),
   };
-  return equalJson(next, seen.status) ? undefined : next;
+  return equalJson(next, observed.status) ? undefined : next;
 };
 
-export const planSchedule = (seen: ScheduleObserved): ScheduleDecision => {
-  const { times, now, spec, snapshots, removed } = seen;
-  if (seen.deleting) return { step: { do: 'Wait', recheckMs: undefined }, status: undefined };
+export const planSchedule = (observed: ScheduleObserved): ScheduleDecision => {
+  const { times, now, spec, snapshots, removed } = observed;
+  if (observed.deleting) return { step: { do: 'Wait', recheckMs: undefined }, status: undefined };
 
   const failures = snapshots.filter(({ status }) => status.phase === 'Failed').toSorted(laterFirst);
   const gone = snapshots.filter(
@@ -302,26 +303,24 @@ export const planSchedule = (seen: ScheduleObserved): ScheduleDecision => {
   }
 
   const next =
-    'invalid' in times || times.next === undefined
-      ? undefined
-      : Math.min(LONGEST_REST_MS, Math.max(100, times.next - now));
+    'invalid' in times || times.next === undefined ? undefined : Math.min(MAX_REST_MS, Math.max(100, times.next - now));
   // Come back ten minutes after the schedule was made, to check for the first snapshot. No event would start a pass then.
-  const first = seen.createdAt + FIRST_WITHIN_MS - now;
+  const first = observed.createdAt + FIRST_WITHIN_MS - now;
   const rest: ScheduleDecision = {
     step: { do: 'Wait', recheckMs: first > 0 ? Math.min(first, next ?? first) : next },
-    status: statusOf(seen, undefined, undefined),
+    status: statusOf(observed, undefined, undefined),
   };
-  if ('invalid' in times || spec.suspend === true || seen.cluster === 'absent' || seen.cluster === 'paused')
+  if ('invalid' in times || spec.suspend === true || observed.cluster === 'absent' || observed.cluster === 'paused')
     return rest;
 
-  const due = dueNow(seen);
+  const due = dueNow(observed);
   if (due === undefined) return rest;
-  const name = scheduledName(seen.name, due);
+  const name = scheduledName(observed.name, due);
   // An earlier pass has made this snapshot, but could not record it.
-  if (snapshots.some((one) => one.name === name)) return { step: rest.step, status: statusOf(seen, due, name) };
+  if (snapshots.some((one) => one.name === name)) return { step: rest.step, status: statusOf(observed, due, name) };
   // The cluster does not serve now. The snapshot stays due until the starting deadline has passed.
-  if (seen.cluster === 'silent') return { ...rest, step: { do: 'Wait', recheckMs: BUSY_MS } };
+  if (observed.cluster === 'silent') return { ...rest, step: { do: 'Wait', recheckMs: BUSY_MS } };
   const busy = snapshots.some(isRunning);
   if (busy && spec.concurrencyPolicy !== 'Allow') return { ...rest, step: { do: 'Wait', recheckMs: BUSY_MS } };
-  return { step: { do: 'Begin', name, due, prove: asksForProof(seen) }, status: undefined };
+  return { step: { do: 'Begin', name, due, prove: asksForProof(observed) }, status: undefined };
 };

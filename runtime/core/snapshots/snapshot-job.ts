@@ -10,7 +10,7 @@ import type { Installation } from '../store/installation.ts';
 import type { StoreLocation } from '../store/location.ts';
 import { storeAccess } from '../store/stores.ts';
 import { agentJob, RESTRICTED_CONTAINER } from './agent-job.ts';
-import type { MemberAccess, SeenSource } from './snapshot-plan.ts';
+import type { MemberAccess, ObservedSource } from './snapshot-plan.ts';
 
 /** On an EtcdSnapshot: name of the EtcdSnapshotSchedule that made it. */
 export const SCHEDULE_LABEL = `${GROUP}/snapshot-schedule`;
@@ -37,7 +37,7 @@ export type SnapshotAgentOrder = {
     /** etcd's cluster ID. The agent takes no snapshot from a member with another one. */
     readonly clusterID: string;
   };
-  readonly members: readonly SeenSource[];
+  readonly members: readonly ObservedSource[];
   readonly destination: StoreLocation;
   /** The schedule that asked for this snapshot, with its retention. */
   readonly schedule?: { readonly name: string; readonly retention: EtcdSnapshotScheduleSpec['retention'] };
@@ -53,7 +53,7 @@ export type SnapshotJobOf = {
   readonly uid: string;
   readonly cluster: string;
   readonly destination: StoreLocation;
-  readonly sources: readonly SeenSource[];
+  readonly sources: readonly ObservedSource[];
   readonly clusterID: string;
   readonly clusterUID: string;
   readonly access: MemberAccess;

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { known, unknown } from '../cluster/fact.ts';
 import type { SnapshotManifest } from '../store/manifest.ts';
-import { planSnapshot, type SeenCluster, type SeenJob, type SnapshotObserved } from './snapshot-plan.ts';
+import { type ObservedCluster, type ObservedJob, planSnapshot, type SnapshotObserved } from './snapshot-plan.ts';
 
 const now = Date.parse('2026-11-30T12:00:30Z');
 const manifest: SnapshotManifest = {
@@ -21,7 +21,7 @@ const manifest: SnapshotManifest = {
   sha256: 'a'.repeat(64),
   takenAt: '2026-11-30T12:00:12.000Z',
 };
-const cluster: SeenCluster = {
+const cluster: ObservedCluster = {
   clusterUID: 'c1',
   clusterID: 'cdf818194e3a8c32',
   paused: false,
@@ -29,7 +29,7 @@ const cluster: SeenCluster = {
   sources: [{ member: 'orders-0', url: 'http://orders-0-abcde.orders.shop.svc:2379' }],
   access: {},
 };
-const job = (change: Partial<SeenJob> = {}): SeenJob => ({
+const job = (change: Partial<ObservedJob> = {}): ObservedJob => ({
   uid: 'j1',
   deleting: false,
   createdAt: Date.parse('2026-11-30T12:00:00Z'),
@@ -40,7 +40,7 @@ const job = (change: Partial<SeenJob> = {}): SeenJob => ({
   lost: undefined,
   ...change,
 });
-const seen = (change: Partial<SnapshotObserved> = {}): SnapshotObserved => ({
+const observation = (change: Partial<SnapshotObserved> = {}): SnapshotObserved => ({
   now,
   name: 'nightly',
   uid: 'u1',
@@ -63,7 +63,7 @@ const reasonOf = (observed: SnapshotObserved): string | undefined =>
 
 describe('an EtcdSnapshot', () => {
   test('gets a Job that knows the serving members', () => {
-    assert.deepEqual(planSnapshot(seen()).step, {
+    assert.deepEqual(planSnapshot(observation()).step, {
       do: 'CreateJob',
       destination: { kind: 's3', endpoint: 'http://s3', bucket: 'b', credentialsSecretRef: { name: 's' } },
       sources: cluster.sources,
@@ -74,7 +74,7 @@ describe('an EtcdSnapshot', () => {
   });
 
   test('fails if its destination names no store, since its spec cannot change', () => {
-    const { status } = planSnapshot(seen({ spec: { ...seen().spec, destination: {} } }));
+    const { status } = planSnapshot(observation({ spec: { ...observation().spec, destination: {} } }));
     assert.equal(status?.phase, 'Failed');
     assert.match(status.conditions?.[0]?.message ?? '', /^spec\.destination must have exactly one of s3 and pvc/);
   });
@@ -89,7 +89,7 @@ describe('an EtcdSnapshot', () => {
       [{ agentImage: undefined }, 'AgentImageUnknown'],
     ];
     for (const [change, reason] of waiting) {
-      const { step, status } = planSnapshot(seen(change));
+      const { step, status } = planSnapshot(observation(change));
       assert.equal(step.do, 'Wait', reason);
       assert.deepEqual([status?.phase, status?.conditions?.[0]?.reason], ['Pending', reason]);
     }
@@ -97,7 +97,7 @@ describe('an EtcdSnapshot', () => {
 
   test('is complete only with a manifest, and shows what that says', () => {
     const { step, status } = planSnapshot(
-      seen({
+      observation({
         job: job({ state: 'complete', report: known(stored) }),
         status: { phase: 'Started', startTime: '2026-11-30T12:00:00.000Z', progress: { bytes: 1 } },
       }),
@@ -125,14 +125,14 @@ describe('an EtcdSnapshot', () => {
   });
 
   test('gets another Job if the first was successful but its report is lost', () => {
-    const { step, status } = planSnapshot(seen({ job: job({ state: 'complete' }) }));
+    const { step, status } = planSnapshot(observation({ job: job({ state: 'complete' }) }));
     assert.deepEqual(step, { do: 'DeleteJob', uid: 'j1' });
     assert.equal(status?.phase, undefined);
   });
 
   test('gets another Job if a person has deleted the first, and that Job finds the stored snapshot', () => {
-    assert.equal(planSnapshot(seen({ status: { phase: 'Started' } })).step.do, 'CreateJob');
-    assert.equal(planSnapshot(seen({ job: job({ deleting: true }) })).step.do, 'Wait');
+    assert.equal(planSnapshot(observation({ status: { phase: 'Started' } })).step.do, 'CreateJob');
+    assert.equal(planSnapshot(observation({ job: job({ deleting: true }) })).step.do, 'Wait');
   });
 
   test('fails with the reason of the store or of the member', () => {
@@ -145,7 +145,7 @@ describe('an EtcdSnapshot', () => {
       ['TypeError', 'SnapshotFailed'],
     ];
     for (const [reason, expected] of failing) {
-      const observed = seen({
+      const observed = observation({
         job: job({ state: 'failed', report: known({ done: false, reason, message: 'words' }) }),
       });
       const { step, status } = planSnapshot(observed);
@@ -153,26 +153,29 @@ describe('an EtcdSnapshot', () => {
       assert.deepEqual([status?.phase, status?.conditions?.[0]?.reason], ['Failed', expected]);
       assert.equal(status?.conditions?.[0]?.message, 'words');
     }
-    assert.equal(reasonOf(seen({ job: job({ state: 'failed', message: 'DeadlineExceeded' }) })), 'SnapshotFailed');
+    assert.equal(
+      reasonOf(observation({ job: job({ state: 'failed', message: 'DeadlineExceeded' }) })),
+      'SnapshotFailed',
+    );
   });
 
   test('shows its progress, the last failure, and why its Pod does not start', () => {
-    const { status } = planSnapshot(seen({ job: job(), progress: { bytes: 3_000n, expected: 9_000n } }));
+    const { status } = planSnapshot(observation({ job: job(), progress: { bytes: 3_000n, expected: 9_000n } }));
     assert.partialDeepStrictEqual(status?.progress, { bytes: 3000, expectedBytes: 9000, bytesPerSecond: 100 });
     const told = planSnapshot(
-      seen({ job: job(), progress: { bytes: 3_000n, expected: 9_000n, bytesPerSecond: 700n } }),
+      observation({ job: job(), progress: { bytes: 3_000n, expected: 9_000n, bytesPerSecond: 700n } }),
     );
     assert.equal(told.status?.progress?.bytesPerSecond, 700, 'the speed of the agent counts, not the age of the Job');
     const again = job({ report: known({ done: false, reason: 'Unreachable', message: 'no route' }) });
     assert.match(
-      planSnapshot(seen({ job: again })).status?.conditions?.[0]?.message ?? '',
+      planSnapshot(observation({ job: again })).status?.conditions?.[0]?.message ?? '',
       /the previous try failed: no route/,
     );
-    assert.equal(reasonOf(seen({ job: job({ waiting: 'ImagePullBackOff: x' }) })), 'SnapshotJobWaiting');
+    assert.equal(reasonOf(observation({ job: job({ waiting: 'ImagePullBackOff: x' }) })), 'SnapshotJobWaiting');
   });
 
   test('writes its progress only every three seconds, however many passes there are', () => {
-    const first = seen({ job: job(), progress: { bytes: 1n, expected: 9n } });
+    const first = observation({ job: job(), progress: { bytes: 1n, expected: 9n } });
     const status = planSnapshot(first).status ?? {};
     const after = (ms: number) =>
       planSnapshot({ ...first, status, now: first.now + ms, progress: { bytes: 2n, expected: 9n } }).status;
@@ -181,7 +184,7 @@ describe('an EtcdSnapshot', () => {
   });
 
   test('is taken again on another node if its node does not answer, since Kubernetes would wait for that node', () => {
-    const { step, status } = planSnapshot(seen({ job: job({ lost: 'n2' }) }));
+    const { step, status } = planSnapshot(observation({ job: job({ lost: 'n2' }) }));
     assert.deepEqual(step, { do: 'DeleteJob', uid: 'j1' });
     assert.match(status?.conditions?.[0]?.message ?? '', /n2/);
     assert.equal(status?.phase, 'Started');
@@ -190,7 +193,7 @@ describe('an EtcdSnapshot', () => {
   test('does not change after it is complete or failed, whatever happens to Job and cluster', () => {
     for (const phase of ['Complete', 'Failed'] as const) {
       for (const change of [{}, { job: job() }, { cluster: undefined }]) {
-        assert.deepEqual(planSnapshot(seen({ status: { phase }, ...change })), {
+        assert.deepEqual(planSnapshot(observation({ status: { phase }, ...change })), {
           step: { do: 'Nothing' },
           status: undefined,
         });
@@ -199,8 +202,8 @@ describe('an EtcdSnapshot', () => {
   });
 
   test('is written only if something has changed', () => {
-    const first = planSnapshot(seen({ cluster: undefined })).status;
+    const first = planSnapshot(observation({ cluster: undefined })).status;
     assert.ok(first !== undefined);
-    assert.equal(planSnapshot(seen({ cluster: undefined, status: first, now: now + 5_000 })).status, undefined);
+    assert.equal(planSnapshot(observation({ cluster: undefined, status: first, now: now + 5_000 })).status, undefined);
   });
 });

@@ -7,7 +7,7 @@ import { equalJson } from '../../../api/equal-json.ts';
 import type { EtcdSnapshotSpec, EtcdSnapshotStatus } from '../../../api/generated/etcdsnapshot.gen.ts';
 import { present } from '../../../api/present.ts';
 import type { Reason } from '../../../api/reasons.ts';
-import { conditions, type Said } from '../cluster/conditions.ts';
+import { type ConditionValue, conditions } from '../cluster/conditions.ts';
 import type { Fact, Instant } from '../cluster/fact.ts';
 import { agentImageUnknown } from '../store/agent-image.ts';
 import type { StoreLocation } from '../store/location.ts';
@@ -26,7 +26,7 @@ export type AgentReport =
     }
   | { readonly done: false; readonly reason: string; readonly message: string };
 
-export type SeenJob = {
+export type ObservedJob = {
   readonly uid: string;
   readonly deleting: boolean;
   readonly createdAt: Instant;
@@ -50,7 +50,7 @@ export type SnapshotProgress = {
   readonly bytesPerSecond?: bigint | undefined;
 };
 
-export type SeenSource = { readonly member: string; readonly url: string };
+export type ObservedSource = { readonly member: string; readonly url: string };
 
 /** Names of the Secrets that a client of the members needs. The content of the Secrets is not here. */
 export type MemberAccess = {
@@ -62,14 +62,14 @@ export type MemberAccess = {
   readonly rootSecret?: string;
 };
 
-export type SeenCluster = {
+export type ObservedCluster = {
   readonly clusterUID: string;
   /** etcd's cluster ID. Undefined before the cluster has formed. */
   readonly clusterID: string | undefined;
   readonly paused: boolean;
   readonly deleting: boolean;
   /** Members that are open to clients now. */
-  readonly sources: readonly SeenSource[];
+  readonly sources: readonly ObservedSource[];
   readonly access: MemberAccess;
 };
 
@@ -81,8 +81,8 @@ export type SnapshotObserved = {
   readonly deleting: boolean;
   readonly spec: EtcdSnapshotSpec;
   readonly status: EtcdSnapshotStatus;
-  readonly cluster: SeenCluster | undefined;
-  readonly job: SeenJob | undefined;
+  readonly cluster: ObservedCluster | undefined;
+  readonly job: ObservedJob | undefined;
   /** The agent reports this while it runs. */
   readonly progress: SnapshotProgress | undefined;
   /** The image with the agent. Undefined if the runtime does not know it. */
@@ -94,7 +94,7 @@ export type SnapshotStep =
   | {
       readonly do: 'CreateJob';
       readonly destination: StoreLocation;
-      readonly sources: readonly SeenSource[];
+      readonly sources: readonly ObservedSource[];
       readonly clusterID: string;
       readonly clusterUID: string;
       readonly access: MemberAccess;
@@ -134,24 +134,24 @@ const failures: Record<string, Reason> = {
 };
 
 const withCondition = (
-  seen: SnapshotObserved,
-  said: Said,
+  observed: SnapshotObserved,
+  said: ConditionValue,
   change: Partial<EtcdSnapshotStatus>,
 ): EtcdSnapshotStatus | undefined => {
   const next: EtcdSnapshotStatus = {
-    ...seen.status,
+    ...observed.status,
     ...change,
-    observedGeneration: seen.generation,
-    conditions: conditions(seen.status.conditions, seen.now, seen.generation, { Ready: said }),
+    observedGeneration: observed.generation,
+    conditions: conditions(observed.status.conditions, observed.now, observed.generation, { Ready: said }),
   };
-  return equalJson(next, seen.status) ? undefined : next;
+  return equalJson(next, observed.status) ? undefined : next;
 };
 
 const seconds = (ms: number): string => `${Math.max(0, Math.round(ms / 1_000))}s`;
 
-const pending = (seen: SnapshotObserved, reason: Reason, message: string): SnapshotDecision => ({
+const pending = (observed: SnapshotObserved, reason: Reason, message: string): SnapshotDecision => ({
   step: { do: 'Wait', recheckMs: RECHECK_MS },
-  status: withCondition(seen, { status: 'False', reason, message }, { phase: 'Pending' }),
+  status: withCondition(observed, { status: 'False', reason, message }, { phase: 'Pending' }),
 });
 
 /** Each write starts another pass, in which the agent tells a higher number. So recent progress stays as it is. */
@@ -167,29 +167,29 @@ const newProgress = (
   };
 };
 
-const failed = (seen: SnapshotObserved, reason: Reason, message: string): SnapshotDecision => {
-  const { progress: _, ...rest } = seen.status;
+const failed = (observed: SnapshotObserved, reason: Reason, message: string): SnapshotDecision => {
+  const { progress: _, ...rest } = observed.status;
   return {
     step: { do: 'Nothing' },
     status: withCondition(
-      { ...seen, status: rest },
+      { ...observed, status: rest },
       { status: 'False', reason, message },
-      { phase: 'Failed', completionTime: new Date(seen.now).toISOString() },
+      { phase: 'Failed', completionTime: new Date(observed.now).toISOString() },
     ),
   };
 };
 
 const complete = (
-  seen: SnapshotObserved,
+  observed: SnapshotObserved,
   { uri, manifest, retention }: Extract<AgentReport, { done: true }>,
 ): SnapshotDecision => {
-  const { progress: _, ...rest } = seen.status;
-  const began = rest.startTime === undefined ? seen.now : Date.parse(rest.startTime);
+  const { progress: _, ...rest } = observed.status;
+  const began = rest.startTime === undefined ? observed.now : Date.parse(rest.startTime);
   const ended = Date.parse(manifest.takenAt);
   return {
     step: { do: 'Nothing' },
     status: withCondition(
-      { ...seen, status: rest },
+      { ...observed, status: rest },
       { status: 'True', reason: 'SnapshotStored', message: `stored and verified: ${uri}` },
       {
         phase: 'Complete',
@@ -206,29 +206,29 @@ const complete = (
         memberID: manifest.memberID,
         completionTime: manifest.takenAt,
         duration: seconds(ended - began),
-        ...present({ retention, agentImage: seen.agentImage }),
+        ...present({ retention, agentImage: observed.agentImage }),
       },
     ),
   };
 };
 
-const running = (seen: SnapshotObserved, job: SeenJob): SnapshotDecision => {
+const running = (observed: SnapshotObserved, job: ObservedJob): SnapshotDecision => {
   const began = job.createdAt;
   const base: Partial<EtcdSnapshotStatus> = {
     phase: 'Started',
-    startTime: seen.status.startTime ?? new Date(began).toISOString(),
+    startTime: observed.status.startTime ?? new Date(began).toISOString(),
   };
   if (job.lost !== undefined) {
     const message = `node ${job.lost}, on which the snapshot was being taken, does not answer: the runtime begins again on another node`;
     return {
       step: { do: 'DeleteJob', uid: job.uid },
-      status: withCondition(seen, { status: 'False', reason: 'SnapshotRunning', message }, base),
+      status: withCondition(observed, { status: 'False', reason: 'SnapshotRunning', message }, base),
     };
   }
   if (job.waiting !== undefined) {
     return {
       step: { do: 'Wait', recheckMs: RECHECK_MS },
-      status: withCondition(seen, { status: 'False', reason: 'SnapshotJobWaiting', message: job.waiting }, base),
+      status: withCondition(observed, { status: 'False', reason: 'SnapshotJobWaiting', message: job.waiting }, base),
     };
   }
   const retried =
@@ -236,31 +236,31 @@ const running = (seen: SnapshotObserved, job: SeenJob): SnapshotDecision => {
   return {
     step: { do: 'Wait', recheckMs: PROGRESS_MS },
     status: withCondition(
-      seen,
+      observed,
       { status: 'False', reason: 'SnapshotRunning', message: `the snapshot is being taken${retried}` },
       {
         ...base,
-        ...newProgress(seen, began),
+        ...newProgress(observed, began),
       },
     ),
   };
 };
 
-export const planSnapshot = (seen: SnapshotObserved): SnapshotDecision => {
-  const { status, job, cluster } = seen;
+export const planSnapshot = (observed: SnapshotObserved): SnapshotDecision => {
+  const { status, job, cluster } = observed;
   // A result is final: an EtcdSnapshot is never taken twice. The stored snapshot also stays when the EtcdSnapshot is deleted.
-  if (seen.deleting || FINAL.has(status.phase ?? '')) return { step: { do: 'Nothing' }, status: undefined };
+  if (observed.deleting || FINAL.has(status.phase ?? '')) return { step: { do: 'Nothing' }, status: undefined };
 
   if (job !== undefined && !job.deleting) {
-    if (job.state === 'running') return running(seen, job);
+    if (job.state === 'running') return running(observed, job);
     if (!job.report.known) {
       return job.state === 'failed'
-        ? failed(seen, 'SnapshotFailed', `${job.message ?? 'its Job failed'}; ${job.report.why}`)
+        ? failed(observed, 'SnapshotFailed', `${job.message ?? 'its Job failed'}; ${job.report.why}`)
         : // The Job was successful, but its report is lost. Another Job finds the stored snapshot and reports it, without taking it again.
           {
             step: { do: 'DeleteJob', uid: job.uid },
             status: withCondition(
-              seen,
+              observed,
               {
                 status: 'False',
                 reason: 'SnapshotRunning',
@@ -271,26 +271,26 @@ export const planSnapshot = (seen: SnapshotObserved): SnapshotDecision => {
           };
     }
     const report = job.report.value;
-    if (report.done) return complete(seen, report);
-    return failed(seen, failures[report.reason] ?? 'SnapshotFailed', report.message);
+    if (report.done) return complete(observed, report);
+    return failed(observed, failures[report.reason] ?? 'SnapshotFailed', report.message);
   }
 
-  const { clusterRef } = seen.spec;
-  const destination = readLocation(seen.spec.destination);
-  if (destination.kind === 'unclear') return failed(seen, 'SnapshotFailed', `spec.destination ${destination.why}`);
+  const { clusterRef } = observed.spec;
+  const destination = readLocation(observed.spec.destination);
+  if (destination.kind === 'unclear') return failed(observed, 'SnapshotFailed', `spec.destination ${destination.why}`);
   if (cluster === undefined || cluster.deleting) {
-    return pending(seen, 'ClusterNotFound', `there is no EtcdCluster ${clusterRef.name} in this namespace`);
+    return pending(observed, 'ClusterNotFound', `there is no EtcdCluster ${clusterRef.name} in this namespace`);
   }
   if (cluster.paused) {
-    return pending(seen, 'ClusterPaused', `EtcdCluster ${clusterRef.name} is paused (replicas 0): no member runs`);
+    return pending(observed, 'ClusterPaused', `EtcdCluster ${clusterRef.name} is paused (replicas 0): no member runs`);
   }
   if (cluster.clusterID === undefined) {
-    return pending(seen, 'NoSnapshotSource', `EtcdCluster ${clusterRef.name} has not formed yet`);
+    return pending(observed, 'NoSnapshotSource', `EtcdCluster ${clusterRef.name} has not formed yet`);
   }
   if (cluster.sources.length === 0) {
-    return pending(seen, 'NoSnapshotSource', `no member of EtcdCluster ${clusterRef.name} serves`);
+    return pending(observed, 'NoSnapshotSource', `no member of EtcdCluster ${clusterRef.name} serves`);
   }
-  if (seen.agentImage === undefined) return pending(seen, agentImageUnknown.reason, agentImageUnknown.message);
+  if (observed.agentImage === undefined) return pending(observed, agentImageUnknown.reason, agentImageUnknown.message);
   if (job !== undefined) return { step: { do: 'Wait', recheckMs: 1_000 }, status: undefined };
   return {
     step: {

@@ -5,9 +5,9 @@
 import type { EtcdMember } from '../../ports/etcd.ts';
 import { hasConsent, hasOldMembers, mayHaveOldMembers, oldService } from '../cluster/old-members.ts';
 import type { Rule } from '../cluster/rule.ts';
-import { isListed, type Recorded } from '../cluster/situation.ts';
+import { isListed, type Recorded } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
-import { listedIncarnation, strangersIn } from '../cluster/strangers.ts';
+import { listedIncarnation, unknownMembersIn } from '../cluster/unknown-members.ts';
 import { deleteLeftovers } from '../members/replacement.ts';
 import { allPods, allVolumes } from '../pods/member-predicates.ts';
 import { check } from './checks.ts';
@@ -42,16 +42,16 @@ const hasJoined = (s: Recorded): boolean => s.occupied.some(({ entry }) => entry
  * strangers in this cluster, or a second cluster would be formed.
  */
 const recordAgain = (s: Recorded): Step | undefined => {
-  const { membership } = s.seen;
+  const { membership } = s.observed;
   const clusterID = s.quorum.spec.takeover?.clusterID;
   if (!membership.known || membership.value.clusterId !== clusterID) return undefined;
   if (s.clusterID !== clusterID && !hasJoined(s)) return undefined;
-  const old = strangersIn(s).filter((stranger) => listedIncarnation(s.seen, stranger) === undefined);
+  const old = unknownMembersIn(s).filter((unknownMember) => listedIncarnation(s.observed, unknownMember) === undefined);
   return old.length === 0 ? undefined : beginning(clusterID, old);
 };
 
 /** Whether a deleted EtcdCluster had taken that cluster over already. The rule `bringBack` continues on its volumes. */
-const comesBack = ({ quorum: { spec, status }, seen: { retained } }: Recorded): boolean =>
+const comesBack = ({ quorum: { spec, status }, observed: { retained } }: Recorded): boolean =>
   status.returning !== undefined ||
   (retained?.known === true &&
     retained.value.some(({ of }) => of !== undefined && of.clusterID === spec.takeover?.clusterID));
@@ -67,13 +67,13 @@ export const takeOver: Rule<Recorded> = {
       const again = recordAgain(s);
       if (again !== undefined || s.clusterID !== undefined) return again;
     }
-    if (hasJoined(s) && s.seen.membership.known) {
-      const { clusterId } = s.seen.membership.value;
+    if (hasJoined(s) && s.observed.membership.known) {
+      const { clusterId } = s.observed.membership.value;
       const message = `a new member has joined cluster ${clusterId} already. To go on, set spec.takeover.clusterID to "${clusterId}"`;
       return ask('TakeoverConsent', message);
     }
     // The rule formCluster deletes what an attempt to form a cluster has left.
-    if (own > 0 && s.seen.membership.known) return undefined;
+    if (own > 0 && s.observed.membership.known) return undefined;
     if (spec.replicas === 0) return ask('TakeoverBlocked', 'replicas is 0: set it to the number of new members');
     const checked = check(s);
     if (checked.is === 'blocked') return ask('TakeoverBlocked', checked.why);
@@ -81,7 +81,7 @@ export const takeOver: Rule<Recorded> = {
     if (s.clusterID !== undefined && s.clusterID !== clusterID) {
       return ask(
         'TakeoverBlocked',
-        `Service ${oldService(s.quorum, s.seen.cluster)} leads to cluster ${clusterID}, but the data of this EtcdCluster is in cluster ${s.clusterID}`,
+        `Service ${oldService(s.quorum, s.observed.cluster)} leads to cluster ${clusterID}, but the data of this EtcdCluster is in cluster ${s.clusterID}`,
       );
     }
     if (spec.takeover.clusterID !== clusterID) {

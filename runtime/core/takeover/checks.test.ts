@@ -1,15 +1,15 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { answer, observed } from '../../../test/scenarios/world.ts';
+import { answer, parseObserved } from '../../../test/scenarios/notation.ts';
 import type { EtcdMember, EtcdMemberStatus } from '../../ports/etcd.ts';
 import { known, unknown } from '../cluster/fact.ts';
-import type { Observed, SeenAuth, SeenOldMember, SeenOldPeer } from '../cluster/observed.ts';
-import { classify, isRecorded } from '../cluster/situation.ts';
+import type { Observed, ObservedAuth, ObservedOldMember, ObservedOldPeer } from '../cluster/observed.ts';
+import { classify, isRecorded } from '../cluster/state.ts';
 import { check } from './checks.ts';
 
 const ids = ['a1', 'b1', 'c1'];
 
-const place = (id: string, change: Partial<EtcdMemberStatus> = {}): SeenOldMember => ({
+const place = (id: string, change: Partial<EtcdMemberStatus> = {}): ObservedOldMember => ({
   name: `mydb-${id}`,
   ip: `10.0.0.${ids.indexOf(id)}`,
   etcd: known({ ...answer({ clusterId: 'beef', memberId: id, leaderId: 'a1', revision: 9n }), ...change }),
@@ -26,7 +26,7 @@ const entry = (id: string, change: Partial<EtcdMember> = {}): EtcdMember => ({
 
 /** What the check says about a cluster of three that could be taken over, but for the given difference. */
 const said = (change: Partial<Observed>, spec: object = {}): string => {
-  const plain = observed('want 3\nslot 0\nslot 1\nslot 2');
+  const plain = parseObserved('want 3\nslot 0\nslot 1\nslot 2');
   assert.ok(plain.quorum);
   const s = classify({
     ...plain,
@@ -41,14 +41,14 @@ const said = (change: Partial<Observed>, spec: object = {}): string => {
   return checked.is === 'ready' ? 'ready' : checked.why;
 };
 
-const places = (...some: readonly SeenOldMember[]): Partial<Observed> => ({ oldMembers: known(some) });
+const places = (...some: readonly ObservedOldMember[]): Partial<Observed> => ({ oldMembers: known(some) });
 const listing = (...members: readonly EtcdMember[]): Partial<Observed> => ({
   membership: known({ clusterId: 'beef', members: [...members] }),
 });
 
 /** Another operator that renewed its Lease so long ago. */
 const operator = (lease: string, ago: number): Partial<Observed> => ({
-  oldOperators: known([{ namespace: 'etcd-system', lease, renewedAt: observed('want 3').now - ago }]),
+  oldOperators: known([{ namespace: 'etcd-system', lease, renewedAt: parseObserved('want 3').now - ago }]),
 });
 const GO_OPERATOR = 'aa20b3a9.etcd-operator.cozystack.io';
 const PREDECESSOR = '1b04a718.etcd.aenix.io';
@@ -57,7 +57,7 @@ const peerTls = { tls: { peer: { source: 'Secret', secretName: 'peer' } } };
 
 const withTls = listing(...ids.map((id) => entry(id, { peerURLs: [`https://mydb-${id}.mydb:2380`] })));
 
-const meeting = (peer: Partial<SeenOldPeer>, takeover: object = {}): string =>
+const meeting = (peer: Partial<ObservedOldPeer>, takeover: object = {}): string =>
   said(
     { ...withTls, oldPeers: [{ name: 'mydb-a1', url: 'https://a:2380', nameIsMissing: known(false), ...peer }] },
     { ...peerTls, takeover },
@@ -65,7 +65,11 @@ const meeting = (peer: Partial<SeenOldPeer>, takeover: object = {}): string =>
 const greeted = (distrusted: string | undefined, refuses = false) => ({ greeting: known({ distrusted, refuses }) });
 const AUTO = { peerAutoTLS: true };
 
-const loggingIn = (accepted: SeenAuth['accepted'], auth?: object, enabled: SeenAuth['enabled'] = known(true)): string =>
+const loggingIn = (
+  accepted: ObservedAuth['accepted'],
+  auth?: object,
+  enabled: ObservedAuth['enabled'] = known(true),
+): string =>
   said(
     { auth: { accepted, enabled, password: { known: true }, kept: known('missing') } },
     { auth, tls: { client: {} } },
@@ -74,7 +78,7 @@ const PASSWORD = { enabled: true, rootCredentialsSecretName: 'root' };
 
 const sized = (dbSize: bigint): string => {
   const volumeClaimTemplate = { metadata: {}, spec: { resources: { requests: { storage: '1Gi' } } } };
-  const members = observed('want 3\nslot 0').members.map((one) => ({
+  const members = parseObserved('want 3\nslot 0').members.map((one) => ({
     ...one,
     spec: { ...one.spec, volumeClaimTemplate },
   }));

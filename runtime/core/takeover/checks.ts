@@ -4,16 +4,16 @@
  */
 import { compareVersions, needsDowngrade, upgradeRefusal } from '../../../api/upgrade-path.ts';
 import type { EtcdMemberStatus, EtcdMembership } from '../../ports/etcd.ts';
-import type { SeenOldMember } from '../cluster/observed.ts';
+import type { ObservedOldMember } from '../cluster/observed.ts';
 import { oldService } from '../cluster/old-members.ts';
-import type { Recorded } from '../cluster/situation.ts';
+import type { Recorded } from '../cluster/state.ts';
 import { firstProblem } from '../cluster/trust.ts';
 import { operatorProblem } from './old-operators.ts';
 import { peerProblem } from './peers.ts';
 import { authProblem, loginProblem, tokenProblem } from './rights.ts';
 import { roomProblem } from './room.ts';
 
-type Answering = SeenOldMember & { readonly answer: EtcdMemberStatus };
+type Answering = ObservedOldMember & { readonly answer: EtcdMemberStatus };
 
 export type Checked =
   | { readonly is: 'ready'; readonly membership: EtcdMembership; readonly versions: string }
@@ -37,7 +37,7 @@ const versionProblem = (running: string, wanted: string): string | undefined =>
     : undefined);
 
 const checkCluster = (s: Recorded, answering: readonly Answering[], service: string): Checked => {
-  const { membership } = s.seen;
+  const { membership } = s.observed;
   if (!membership.known) return blocked(`the old members have no quorum: ${membership.why}`);
   const { members } = membership.value;
   const learner = members.find(({ isLearner }) => isLearner);
@@ -66,7 +66,7 @@ const checkCluster = (s: Recorded, answering: readonly Answering[], service: str
 };
 
 export const check = (s: Recorded): Checked => {
-  const { oldMembers, certificates, cluster, namespace, now } = s.seen;
+  const { oldMembers, certificates, cluster, namespace, now } = s.observed;
   const service = oldService(s.quorum, cluster);
   if (oldMembers?.known !== true)
     return blocked(`the runtime cannot read where Service ${service} leads: ${oldMembers?.why}`);

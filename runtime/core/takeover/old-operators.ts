@@ -1,6 +1,6 @@
 /** Finds out whether the operator that made the old members still runs. It would remove new members, or bring old ones back. */
-import type { SeenOldMember } from '../cluster/observed.ts';
-import type { Recorded } from '../cluster/situation.ts';
+import type { ObservedOldMember } from '../cluster/observed.ts';
+import type { Recorded } from '../cluster/state.ts';
 
 /** The Leases with which the Go operator of this API and its predecessor choose their leader. */
 const GO_OPERATOR = 'aa20b3a9.etcd-operator.cozystack.io';
@@ -11,11 +11,11 @@ export const OLD_OPERATOR_LEASES = [GO_OPERATOR, PREDECESSOR];
 const RUNS_WITHIN_MS = 60_000;
 
 /** The predecessor acts only on clusters that it made. Their Services have this label. */
-const isOfPredecessor = ({ managedBy }: SeenOldMember): boolean => managedBy === 'etcd-operator';
+const isOfPredecessor = ({ managedBy }: ObservedOldMember): boolean => managedBy === 'etcd-operator';
 
 export const operatorProblem = (
-  { quorum, seen: { oldOperators: operators, now } }: Recorded,
-  oldMembers: readonly SeenOldMember[],
+  { quorum, observed: { oldOperators: operators, now } }: Recorded,
+  oldMembers: readonly ObservedOldMember[],
 ): string | undefined => {
   if (operators?.known !== true) {
     return `the runtime cannot see whether the operator of the old members still runs: ${operators?.why}`;

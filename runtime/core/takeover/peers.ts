@@ -1,7 +1,7 @@
 /** Checks whether new members and old ones could connect to each other. Otherwise the first new member would never get the data. */
 import type { EtcdMember } from '../../ports/etcd.ts';
-import type { SeenOldPeer } from '../cluster/observed.ts';
-import type { Recorded } from '../cluster/situation.ts';
+import type { ObservedOldPeer } from '../cluster/observed.ts';
+import type { Recorded } from '../cluster/state.ts';
 
 const IF_AUTO_TLS =
   'If the old members run with --peer-auto-tls, any CA will do: set spec.takeover.peerAutoTLS to true';
@@ -19,13 +19,13 @@ const urlProblem = (name: string, url: string, encrypted: boolean): string | und
     : `the old members reach each other with TLS (${url}); set spec.tls.peer to certificates of the same CA. ${IF_AUTO_TLS}`;
 };
 
-const nameProblem = ({ name, url, nameIsMissing }: SeenOldPeer): string | undefined => {
+const nameProblem = ({ name, url, nameIsMissing }: ObservedOldPeer): string | undefined => {
   if (nameIsMissing.known && !nameIsMissing.value) return undefined;
   const why = nameIsMissing.known ? '' : ` (${nameIsMissing.why})`;
   return `old member ${name} is at ${url}, and this name does not resolve for new members${why}; add it to DNS, or give the member another one with "etcdctl member update"`;
 };
 
-const trustProblem = ({ name, url, greeting }: SeenOldPeer, autoTls: boolean): string | undefined => {
+const trustProblem = ({ name, url, greeting }: ObservedOldPeer, autoTls: boolean): string | undefined => {
   if (greeting === undefined) return undefined;
   if (!greeting.known) {
     return `the runtime cannot try the certificate of new members at ${url}: ${greeting.why}; allow it to connect to this port of old member ${name}`;
@@ -45,7 +45,7 @@ const trustProblem = ({ name, url, greeting }: SeenOldPeer, autoTls: boolean): s
 };
 
 export const peerProblem = (
-  { quorum: { spec }, seen: { oldPeers = [] } }: Recorded,
+  { quorum: { spec }, observed: { oldPeers = [] } }: Recorded,
   members: readonly EtcdMember[],
 ): string | undefined =>
   [

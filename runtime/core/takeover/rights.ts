@@ -1,11 +1,11 @@
 /** Checks that the runtime is root in the old cluster, and that the claim would not change how its clients log in. */
 import type { EtcdMemberStatus } from '../../ports/etcd.ts';
-import type { Recorded } from '../cluster/situation.ts';
+import type { Recorded } from '../cluster/state.ts';
 
 const AS_ROOT =
   "set spec.auth.enabled, and name root's password in spec.auth.rootCredentialsSecretRef. If root has none, set spec.auth.rootWithoutPassword, and give the operator a client certificate with the common name root";
 
-export const loginProblem = ({ quorum: { spec }, seen: { auth } }: Recorded): string | undefined => {
+export const loginProblem = ({ quorum: { spec }, observed: { auth } }: Recorded): string | undefined => {
   if (auth?.accepted !== 'none') return undefined;
   if (spec.tls?.client === undefined) {
     return 'the old members ask for a password, and the runtime sends none without TLS; give them TLS for clients and set spec.tls.client and spec.auth, or run "etcdctl auth disable"';
@@ -15,7 +15,10 @@ export const loginProblem = ({ quorum: { spec }, seen: { auth } }: Recorded): st
     : auth.password.why;
 };
 
-export const authProblem = ({ quorum: { spec }, seen: { auth } }: Recorded, versions: string): string | undefined => {
+export const authProblem = (
+  { quorum: { spec }, observed: { auth } }: Recorded,
+  versions: string,
+): string | undefined => {
   if (auth === undefined) return undefined;
   if (!auth.enabled.known) {
     // etcd 3.4 has no call for this question. If the runtime is not root there, etcd refuses to add the first member.

@@ -5,7 +5,7 @@ import type { EtcdMemberSpec } from '../../../api/generated/etcdmember.gen.ts';
 import { DATA_VOLUME } from '../../../api/names.ts';
 import { amountOf } from '../../../api/quantity.ts';
 import type { EtcdMemberStatus } from '../../ports/etcd.ts';
-import type { Situation } from '../cluster/situation.ts';
+import type { ClusterState } from '../cluster/state.ts';
 
 const MIB = 1 << 20;
 
@@ -13,7 +13,10 @@ const storageOf = ({ volumeClaimTemplate, template }: EtcdMemberSpec): string | 
   volumeClaimTemplate?.spec.resources?.requests?.storage ??
   template.spec.volumes?.find(({ name }) => name === DATA_VOLUME)?.emptyDir?.sizeLimit;
 
-export const roomProblem = ({ slots: [slot] }: Situation, answers: readonly EtcdMemberStatus[]): string | undefined => {
+export const roomProblem = (
+  { slots: [slot] }: ClusterState,
+  answers: readonly EtcdMemberStatus[],
+): string | undefined => {
   if (slot === undefined) return 'Crossplane has made no EtcdMember yet, which tells how much room new members have';
   const { spec } = slot.member;
   // A new member gets the whole file of the leader, with its free pages.

@@ -4,7 +4,7 @@
  */
 import { compareMinors, minorOf, needsDowngrade } from '../../../api/upgrade-path.ts';
 import { type Rule, STARTING_RECHECK_MS, wait } from '../cluster/rule.ts';
-import { isHealthyVoter, type Listed } from '../cluster/situation.ts';
+import { isHealthyVoter, type Listed } from '../cluster/state.ts';
 import { downgradeUnderWay, isPreparedFor, rolloutRefusal, runningVersions } from './rollout.ts';
 
 export const downgrade: Rule<Listed> = {

@@ -1,7 +1,7 @@
 /** Moves leadership off a node that is being drained, before the leader's Pod is evicted. */
 
 import type { Rule } from '../cluster/rule.ts';
-import { isCordoned, isHealthyVoter, isLeader, type Listed, type Situation, type Slot } from '../cluster/situation.ts';
+import { type ClusterState, isCordoned, isHealthyVoter, isLeader, type Listed, type Slot } from '../cluster/state.ts';
 import { isOutdated } from '../pods/outdated.ts';
 
 /** Whether the member serves, and nothing is about to end it. */
@@ -14,7 +14,7 @@ export const canLead = (slot: Slot): boolean =>
   slot.volume?.deleting !== true;
 
 /** The member that can lead longest: its node is not being drained, and a rollout will not restart it soon. */
-const successor = (s: Situation): Slot | undefined => {
+const successor = (s: ClusterState): Slot | undefined => {
   const able = s.occupied.filter((slot) => !isLeader(s, slot) && canLead(slot));
   return able.find((slot) => !isOutdated(slot)) ?? able[0];
 };

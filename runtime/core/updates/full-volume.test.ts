@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { observed } from '../../../test/scenarios/world.ts';
+import { parseObserved } from '../../../test/scenarios/notation.ts';
 import type { Observed } from '../cluster/observed.ts';
 import { plan } from '../plan.ts';
 
 /** Three members on volumes of 1Gi, and a claim that asks for `size`. The last member ended with the output `said`. */
-const picture = (said: string, size: string): Observed => {
-  const seen = observed(`
+const input = (said: string, size: string): Observed => {
+  const observed = parseObserved(`
     formed c1
     want 3
     list 0-aaaaa=a1 1-bbbbb=b1 2-ccccc=c1
@@ -15,8 +15,8 @@ const picture = (said: string, size: string): Observed => {
     slot 1 inc=bbbbb id=b1 phase=Voter begun=bbbbb | pod bbbbb running ready voter proven | answers c1/b1@9 leader=a1 | volume bbbbb id=b1
     slot 2 inc=ccccc id=c1 phase=Restarting begun=ccccc | pod ccccc crashed restarts=9 message="back-off 5m0s restarting failed container=etcd" said="${said}" | volume ccccc id=c1`);
   return {
-    ...seen,
-    members: seen.members.map((member) => ({
+    ...observed,
+    members: observed.members.map((member) => ({
       ...member,
       volumes: member.volumes.map((volume) => ({ ...volume, requested: '1Gi' })),
       spec: {
@@ -30,7 +30,7 @@ const FULL = 'write /var/lib/etcd/wal: no space left on device';
 
 describe('a member that ends because its volume is full', () => {
   it('gets the larger volume that the claim asks for, although it does not serve', () => {
-    const { rule, step } = plan(picture(FULL, '2Gi'));
+    const { rule, step } = plan(input(FULL, '2Gi'));
     assert.equal(rule, 'growFullVolume');
     assert.ok(step.do === 'GrowVolumes');
     assert.deepEqual(
@@ -44,10 +44,10 @@ describe('a member that ends because its volume is full', () => {
   });
 
   it('stays until the claim asks for a larger volume, since a new member would fill the next volume as well', () => {
-    assert.equal(plan(picture(FULL, '1Gi')).rule, 'waitForMembers');
+    assert.equal(plan(input(FULL, '1Gi')).rule, 'waitForMembers');
   });
 
   it('is the only member whose volume grows before all members serve', () => {
-    assert.equal(plan(picture('etcd ended', '2Gi')).rule, 'waitForMembers');
+    assert.equal(plan(input('etcd ended', '2Gi')).rule, 'waitForMembers');
   });
 });

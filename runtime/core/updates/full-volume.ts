@@ -1,7 +1,7 @@
 /** Enlarges the volume of a member that cannot run because its volume is full. */
 
 import type { Rule } from '../cluster/rule.ts';
-import type { Listed } from '../cluster/situation.ts';
+import type { Listed } from '../cluster/state.ts';
 import { lastExitOf } from '../pods/exit-reasons.ts';
 import { volumesToGrow } from './volume-expansion.ts';
 

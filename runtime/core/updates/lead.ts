@@ -1,7 +1,7 @@
 /** Moves leadership to the member that a person has chosen with `kubectl etcd lead`. */
 
 import type { Rule } from '../cluster/rule.ts';
-import { isHealthyVoter, isLeader, type Listed } from '../cluster/situation.ts';
+import { isHealthyVoter, isLeader, type Listed } from '../cluster/state.ts';
 import { canLead } from './drain.ts';
 
 /** A change of the leader is an election. So the request waits until every member can vote. */

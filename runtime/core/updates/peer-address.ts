@@ -1,7 +1,7 @@
 /** Corrects peer URLs in etcd's member list after members have changed to TLS. */
 import { hasPeerURL } from '../../../api/names.ts';
 import type { Rule } from '../cluster/rule.ts';
-import type { Listed } from '../cluster/situation.ts';
+import type { Listed } from '../cluster/state.ts';
 import { advertisedPeerURL } from '../pods/member-config.ts';
 
 /**
@@ -11,7 +11,7 @@ import { advertisedPeerURL } from '../pods/member-config.ts';
  */
 export const updatePeerAddress: Rule<Listed> = {
   answer: (s) => {
-    const { cluster, namespace } = s.seen;
+    const { cluster, namespace } = s.observed;
     if (s.quorum.status.operation !== undefined) return undefined;
     for (const { member, pod, entry, serving, memberID } of s.occupied) {
       if (!serving || pod?.config === undefined || memberID === undefined) continue;

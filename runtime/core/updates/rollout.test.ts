@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import type { Situation, Slot } from '../cluster/situation.ts';
+import type { ClusterState, Slot } from '../cluster/state.ts';
 import { isOutdated } from '../pods/outdated.ts';
 import { nextToRoll } from './rollout.ts';
 
@@ -21,30 +21,30 @@ const slot = (ordinal: number, runs: string, asked: string, deleting = false): S
     pod: { name: `demo-${ordinal}-aaaaa`, templateHash: runs, restartHash: runs, deleting },
   }) as unknown as Slot;
 
-const situation = (leader: number, ...occupied: readonly Slot[]): Situation =>
-  ({ seen: {}, occupied, leaderID: `${leader}` }) as unknown as Situation;
+const clusterState = (leader: number, ...occupied: readonly Slot[]): ClusterState =>
+  ({ observed: {}, occupied, leaderID: `${leader}` }) as unknown as ClusterState;
 
-const next = (s: Situation): string | undefined => nextToRoll(s)?.member.name;
+const next = (s: ClusterState): string | undefined => nextToRoll(s)?.member.name;
 
 describe('the next member of a rollout', () => {
   test('is a follower, from the highest ordinal down', () => {
-    assert.equal(next(situation(2, slot(0, OLD, NEW), slot(1, OLD, NEW), slot(2, OLD, NEW))), 'demo-1');
-    assert.equal(next(situation(2, slot(0, OLD, NEW), slot(1, NEW, NEW), slot(2, OLD, NEW))), 'demo-0');
+    assert.equal(next(clusterState(2, slot(0, OLD, NEW), slot(1, OLD, NEW), slot(2, OLD, NEW))), 'demo-1');
+    assert.equal(next(clusterState(2, slot(0, OLD, NEW), slot(1, NEW, NEW), slot(2, OLD, NEW))), 'demo-0');
   });
 
   test('is the leader when all others are up to date', () => {
-    assert.equal(next(situation(2, slot(0, NEW, NEW), slot(1, NEW, NEW), slot(2, OLD, NEW))), 'demo-2');
+    assert.equal(next(clusterState(2, slot(0, NEW, NEW), slot(1, NEW, NEW), slot(2, OLD, NEW))), 'demo-2');
   });
 
   test('is none while Crossplane has changed only some EtcdMembers, so that the order does not depend on it', () => {
     for (const leader of [0, 1]) {
-      assert.equal(next(situation(leader, slot(0, OLD, NEW), slot(1, OLD, OLD), slot(2, OLD, OLD))), undefined);
+      assert.equal(next(clusterState(leader, slot(0, OLD, NEW), slot(1, OLD, OLD), slot(2, OLD, OLD))), undefined);
     }
   });
 
   test('is none whose Pod is ending already, and none if all are up to date', () => {
-    assert.equal(next(situation(0, slot(0, NEW, NEW), slot(1, OLD, NEW, true), slot(2, NEW, NEW))), undefined);
-    assert.equal(next(situation(0, slot(0, NEW, NEW), slot(1, NEW, NEW), slot(2, NEW, NEW))), undefined);
+    assert.equal(next(clusterState(0, slot(0, NEW, NEW), slot(1, OLD, NEW, true), slot(2, NEW, NEW))), undefined);
+    assert.equal(next(clusterState(0, slot(0, NEW, NEW), slot(1, NEW, NEW), slot(2, NEW, NEW))), undefined);
   });
 });
 

@@ -4,7 +4,7 @@ import { equalJson } from '../../../api/equal-json.ts';
 import { ANNOTATIONS } from '../../../api/names.ts';
 import { compareMinors, compareVersions, upgradeRefusal } from '../../../api/upgrade-path.ts';
 import { answersOfOld } from '../cluster/old-members.ts';
-import { isLeader, type Situation, type Slot } from '../cluster/situation.ts';
+import { type ClusterState, isLeader, type Slot } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
 import { isFailing } from '../pods/crash-loop.ts';
 import { trustOf } from '../pods/member-config.ts';
@@ -16,9 +16,9 @@ import { type Metadata, metadataPatch, metadataRecord } from '../pods/template-m
  * has to restart. A change of CA therefore has one rollout to trust both CAs, and another one to trust only the new CA. New
  * certificates need no restart.
  */
-export const trustsOthers = (s: Situation, slot: Slot): boolean => {
+export const trustsOthers = (s: ClusterState, slot: Slot): boolean => {
   const { pod } = slot;
-  if (pod === undefined || pod.deleting || isOutdated(slot) || s.seen.certificates === undefined) return false;
+  if (pod === undefined || pod.deleting || isOutdated(slot) || s.observed.certificates === undefined) return false;
   const wanted = trustOf(s, slot);
   // The old members of a takeover have left, for whose sake this member checks less.
   if (pod.trust?.unchecked !== undefined && wanted?.unchecked === undefined) return true;
@@ -32,7 +32,7 @@ export const trustsOthers = (s: Situation, slot: Slot): boolean => {
  * Writes changed labels and annotations to Pods and volumes in place. Also writes what an older runtime left out: the hashes of
  * a Pod that is up to date, and the namespace of a volume whose member serves.
  */
-export const metadataToWrite = (s: Situation): Step | undefined => {
+export const metadataToWrite = (s: ClusterState): Step | undefined => {
   const changes = (record: string | undefined, wanted: Metadata): boolean => record !== metadataRecord(wanted);
   const pods = s.occupied.flatMap((slot) => {
     const { pod, member } = slot;
@@ -50,7 +50,7 @@ export const metadataToWrite = (s: Situation): Step | undefined => {
     const lacksNamespace = volume.namespace === undefined && serving;
     if (!lacksNamespace && !changes(volume.metadata, wanted)) return [];
     const { labels, annotations } = metadataPatch(volume.metadata, wanted);
-    const note = lacksNamespace ? { [ANNOTATIONS.namespace]: s.seen.namespace } : {};
+    const note = lacksNamespace ? { [ANNOTATIONS.namespace]: s.observed.namespace } : {};
     return [{ name: volume.name, uid: volume.uid, labels, annotations: { ...annotations, ...note } }];
   });
   return pods.length + volumes.length === 0 ? undefined : { do: 'WriteMetadata', pods, volumes };
@@ -60,7 +60,7 @@ export const metadataToWrite = (s: Situation): Step | undefined => {
  * The version that members run, or `lowest-highest` if they differ, as in the status. Old members of a takeover count: a 3.6 member
  * would end those with 3.4 for good.
  */
-export const runningVersions = (s: Situation): string | undefined => {
+export const runningVersions = (s: ClusterState): string | undefined => {
   const versions = [
     ...s.occupied.flatMap(({ pod }) => (pod?.etcd.known === true ? [pod.etcd.value.version] : [])),
     ...answersOfOld(s).flatMap(({ answer }) => (answer === undefined ? [] : [answer.version])),
@@ -71,7 +71,7 @@ export const runningVersions = (s: Situation): string | undefined => {
 };
 
 /** Why etcd cannot change to the wanted version. The functions refuse such a claim earlier; this is a second check. */
-export const rolloutRefusal = (s: Situation): string | undefined => {
+export const rolloutRefusal = (s: ClusterState): string | undefined => {
   const running = runningVersions(s);
   for (const { member } of s.occupied) {
     const why = upgradeRefusal(running ?? member.status.version, member.spec.version);
@@ -81,7 +81,7 @@ export const rolloutRefusal = (s: Situation): string | undefined => {
 };
 
 /** The version to which etcd is being downgraded. Only members that still run the higher version report it. */
-export const downgradeUnderWay = (s: Situation): string | undefined =>
+export const downgradeUnderWay = (s: ClusterState): string | undefined =>
   s.occupied.flatMap(({ pod }) => (pod?.etcd.known === true ? (pod.etcd.value.downgradeTarget ?? []) : []))[0];
 
 /**
@@ -89,7 +89,7 @@ export const downgradeUnderWay = (s: Situation): string | undefined =>
  * rewritten its data for the lower one. It must also keep the data so: either a downgrade is enabled, or another member runs
  * the lower minor already.
  */
-export const isPreparedFor = (s: Situation, version: string): boolean => {
+export const isPreparedFor = (s: ClusterState, version: string): boolean => {
   const answers = s.occupied.flatMap(({ pod }) => (pod?.etcd.known === true ? [pod.etcd.value] : []));
   if (answers.length < s.occupied.length) return false;
   const runsIt = answers.some((answer) => compareMinors(answer.version, version) <= 0);
@@ -103,7 +103,7 @@ export const isPreparedFor = (s: Situation, version: string): boolean => {
 };
 
 /** Whether etcd has not yet written its data for the running minor. Until then, members must not change to the next minor. */
-export const isMigrating = (s: Situation, version: string): boolean =>
+export const isMigrating = (s: ClusterState, version: string): boolean =>
   s.occupied.some(
     ({ pod }) =>
       pod?.etcd.known === true &&
@@ -117,7 +117,7 @@ export const isMigrating = (s: Situation, version: string): boolean =>
  * a rollout, the next edit of the claim then repairs the member. A member that runs but does not answer stays: the others may
  * need its vote.
  */
-export const outdatedIdle = (s: Situation): Step | undefined => {
+export const outdatedIdle = (s: ClusterState): Step | undefined => {
   const pods = s.occupied.flatMap((slot) =>
     slot.pod !== undefined &&
     // The CAs of a Pod are fixed, so a member that crashes on one of them needs a new Pod too.
@@ -141,7 +141,7 @@ export const outdatedIdle = (s: Situation): Step | undefined => {
  * Crossplane changes one EtcdMember after another. No member restarts before all have the same template. Otherwise the order would
  * depend on which EtcdMember changed first, and `kubectl etcd plan` could not foretell it.
  */
-export const nextToRoll = (s: Situation): Slot | undefined => {
+export const nextToRoll = (s: ClusterState): Slot | undefined => {
   const outdated = s.occupied.filter((slot) => isOutdated(slot) || trustsOthers(s, slot));
   const [next] = outdated.toSorted(
     (a, b) =>

@@ -3,7 +3,7 @@
 import { present } from '../../../api/present.ts';
 import { compareMinors, minorOf } from '../../../api/upgrade-path.ts';
 import { named, RETRY_MS, type Rule, STARTING_RECHECK_MS, wait } from '../cluster/rule.ts';
-import { type Formed, isCordoned, isHealthyVoter, isLeader, type Listed, type Slot } from '../cluster/situation.ts';
+import { type Bootstrapped, isCordoned, isHealthyVoter, isLeader, type Listed, type Slot } from '../cluster/state.ts';
 import type { ObjectName, Step } from '../cluster/steps.ts';
 import { isRefused, livesOnlyIn, refusalOf, safeWithout } from '../pods/member-predicates.ts';
 import { awaitsCorrection } from '../pods/outdated.ts';
@@ -22,7 +22,7 @@ import {
  * If a change of the claim has stopped a member, the next change repairs it at once. It need not wait for the kubelet's
  * back-off.
  */
-export const remakeOutdatedPods: Rule<Formed> = { answer: outdatedIdle };
+export const remakeOutdatedPods: Rule<Bootstrapped> = { answer: outdatedIdle };
 
 /** Writes labels and annotations in place. No Pod restarts, so this rule does not wait for unhealthy members. */
 export const writeMetadata: Rule<Listed> = { answer: metadataToWrite };

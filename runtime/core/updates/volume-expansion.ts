@@ -1,7 +1,7 @@
 /** Expands the volumes of members, and follows each expansion until the volume really has the new size. */
 import { compare } from '../../../api/quantity.ts';
 import { named, type Rule, wait } from '../cluster/rule.ts';
-import type { Listed, Situation, Slot } from '../cluster/situation.ts';
+import type { ClusterState, Listed, Slot } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
 
 /** Cloud disks grow within a minute or two, and the kubelet then resizes the file system at its next sync. */
@@ -15,7 +15,7 @@ const shortOf = ({ member, volume }: Slot, actual: string | undefined): string |
   return isShort ? size : undefined;
 };
 
-export const volumesToGrow = (s: Situation): Step | undefined => {
+export const volumesToGrow = (s: ClusterState): Step | undefined => {
   const volumes = s.occupied.flatMap((slot) => {
     const size = shortOf(slot, slot.volume?.requested);
     return size === undefined || slot.volume === undefined ? [] : [{ ...named(slot.volume), size }];
@@ -30,12 +30,12 @@ const isExpanding = (slot: Slot): boolean =>
   shortOf(slot, slot.volume?.requested) === undefined && shortOf(slot, slot.volume?.capacity) !== undefined;
 
 /** Why the volume has not reached its requested size. Undefined if it has, or if its expansion is still on time. */
-export const expansionFailure = (s: Situation, slot: Slot): string | undefined => {
+export const expansionFailure = (s: ClusterState, slot: Slot): string | undefined => {
   const { volume } = slot;
   if (volume === undefined || !isExpanding(slot)) return undefined;
   const { type, message } = volume.resize ?? {};
   // An expansion that an older runtime requested has no time, and counts as overdue.
-  const isOnTime = s.seen.now - (volume.resizeRequestedAt ?? 0) < EXPANSION_TIMEOUT_MS;
+  const isOnTime = s.observed.now - (volume.resizeRequestedAt ?? 0) < EXPANSION_TIMEOUT_MS;
   if (isOnTime && type?.endsWith('Error') !== true) return undefined;
   const state = `volume ${volume.name} has ${volume.capacity} of the requested ${volume.requested}`;
   if (type === undefined) return `${state}, and no storage driver has begun to expand it`;

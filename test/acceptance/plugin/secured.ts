@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import type { Secret } from 'kubernetes-types/core/v1.js';
 import { bucketIn } from '../../e2e/bucket.ts';
-import { claim, ready } from '../../e2e/claim.ts';
+import { etcdCluster, ready } from '../../e2e/etcd-cluster.ts';
 import { issuedBy, issuers } from '../../e2e/issuers.ts';
 import type { Place } from '../../e2e/place.ts';
 
@@ -25,7 +25,7 @@ export const securedCluster = async (place: Place): Promise<readonly string[]> =
     bucket.secret('s3'),
     secret('root', 'kubernetes.io/basic-auth', { username: 'root', password }),
     secret('backup-keys', 'Opaque', { key }),
-    claim('demo', {
+    etcdCluster('demo', {
       tls: issuedBy('clients', 'peers'),
       auth: { enabled: true, rootCredentialsSecretRef: { name: 'root' } },
       backup: {

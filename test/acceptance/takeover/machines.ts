@@ -8,7 +8,7 @@ import { run } from '../../../scripts/lib/command.ts';
 import { bridge, hostAddress } from '../../cluster/places.ts';
 import { EtcdWorkbench, etcdBinary } from '../../contract/etcd-process.ts';
 import { serverIdentity } from '../../e2e/own-secrets.ts';
-import { type Place, seenKinds } from '../../e2e/place.ts';
+import { allKinds, type Place } from '../../e2e/place.ts';
 import { ca } from './shapes.ts';
 
 /** A Service without a selector, and the addresses to which it leads. */
@@ -27,7 +27,7 @@ const serviceTo = (name: string, ips: readonly string[]): KubeObject[] =>
 
 /** Old members have to resolve the names of new ones, which end in `.svc`. */
 const resolvConf = async ({ kube }: Place): Promise<string> => {
-  const { items } = await kube.list(seenKinds.pods, { namespace: 'kube-system', labelSelector: 'k8s-app=kube-dns' });
+  const { items } = await kube.list(allKinds.pods, { namespace: 'kube-system', labelSelector: 'k8s-app=kube-dns' });
   return `${items.map(({ status }) => `nameserver ${status?.podIP}\n`).join('')}search cluster.local\noptions ndots:5\n`;
 };
 

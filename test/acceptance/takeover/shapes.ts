@@ -2,7 +2,7 @@
 import type { Secret } from 'kubernetes-types/core/v1.js';
 import type { EtcdClusterSpec } from '../../../api/generated/etcdcluster.gen.ts';
 import type { EtcdTls } from '../../../runtime/ports/etcd.ts';
-import { OLDER_VERSION } from '../../e2e/claim.ts';
+import { OLDER_VERSION } from '../../e2e/etcd-cluster.ts';
 import { eventually } from '../../e2e/eventually.ts';
 import { oldCluster, type Shape } from '../../e2e/old-cluster.ts';
 import {

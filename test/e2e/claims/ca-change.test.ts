@@ -6,18 +6,18 @@ import type { EtcdCluster } from '../../../api/generated/etcdcluster.gen.ts';
 import type { EtcdQuorum } from '../../../api/generated/etcdquorum.gen.ts';
 import { clientServiceName, inUseName, PORTS } from '../../../api/names.ts';
 import type { KubeObject, Resource } from '../../../runtime/ports/kube.ts';
-import { claim, claimIn, conditionOf, membersOf, podsOf, quorumIn, ready, said } from '../claim.ts';
+import { clusterIn, conditionOf, etcdCluster, membersOf, podsOf, quorumIn, ready, said } from '../etcd-cluster.ts';
 import { eventually, notYet } from '../eventually.ts';
 import { follow } from '../history.ts';
 import { issuedBy } from '../issuers.ts';
 import { anotherAuthority, bringIntermediateCertificates, bringOwnCertificates, ownTls } from '../own-certificates.ts';
 import { intermediateAuthority, tlsSecret } from '../own-secrets.ts';
-import { inNamespace, type Place, seenKinds } from '../place.ts';
+import { allKinds, inNamespace, type Place } from '../place.ts';
 import { secureTraffic, shownAt, wayOf } from '../secure-traffic.ts';
 import { variant } from '../variants.ts';
 
 const NAME = 'demo';
-const quorums = seenKinds.etcdquorums as Resource<EtcdQuorum>;
+const quorums = allKinds.etcdquorums as Resource<EtcdQuorum>;
 
 /** A busy machine answers within this time. A wrong order of certificates would refuse clients for minutes. */
 const patienceMs = 30_000;
@@ -100,7 +100,7 @@ const readyEndpoints = async (place: Place): Promise<string[]> => {
 const exchange = ({ tls, bring, client, pods }: Way) =>
   inNamespace('ca-change', async (place) => {
     await bring(place, false);
-    await place.apply(claim(NAME, { tls }));
+    await place.apply(etcdCluster(NAME, { tls }));
     await ready(place, NAME, { deadlineMs: 150_000 });
     const before = {
       clusterID: (await quorumIn(place, NAME)).status?.clusterID,
@@ -109,7 +109,7 @@ const exchange = ({ tls, bring, client, pods }: Way) =>
     };
     const made = new Set<string>();
     const phases: string[] = [];
-    await using _pods = await follow(place.kube, seenKinds.pods, place, ({ object }) => {
+    await using _pods = await follow(place.kube, allKinds.pods, place, ({ object }) => {
       if (object.metadata.name.startsWith(`${NAME}-`)) made.add(object.metadata.uid);
     });
     await using _quorums = await follow(place.kube, quorums, place, ({ object }) => {
@@ -142,7 +142,7 @@ const exchange = ({ tls, bring, client, pods }: Way) =>
       'the change is over',
       async () => {
         const { status } = await quorumIn(place, NAME);
-        const now = await claimIn(place, NAME);
+        const now = await clusterIn(place, NAME);
         if (status?.caChange !== undefined || conditionOf(now, 'CertificatesValid')?.reason !== 'CertificatesValid') {
           notYet(`${status?.caChange?.phase}: ${said(now, 'CertificatesValid')}`);
         }

@@ -4,12 +4,13 @@ import { describe, test } from 'node:test';
 import { LABELS, peerURL } from '../../../api/names.ts';
 import type { Resource } from '../../../runtime/ports/kube.ts';
 import { CommandFailed } from '../../../scripts/lib/command.ts';
+import { etcdctl, servedThroughout, writer } from '../client.ts';
 import {
-  claim,
-  claimIn,
+  clusterIn,
   clusterSelector,
   condition,
   conditionOf,
+  etcdCluster,
   inMemory,
   memberIn,
   OLDER_VERSION,
@@ -20,20 +21,19 @@ import {
   uidsOf,
   VERSION,
   volumesOf,
-} from '../claim.ts';
-import { etcdctl, servedThroughout, writer } from '../client.ts';
+} from '../etcd-cluster.ts';
 import { eventually, notYet, throughout } from '../eventually.ts';
 import { forecast, restartsIn } from '../forecast.ts';
 import { follow } from '../history.ts';
 import { leaderAndFollower, listOf, oneCluster, reachable } from '../identity.ts';
-import { inNamespace, onSameCluster, seenKinds } from '../place.ts';
+import { allKinds, inNamespace, onSameCluster } from '../place.ts';
 import { variant } from '../variants.ts';
 
 describe('a running cluster', () => {
   test(
     'of three members',
     inNamespace('running', async (place, t) => {
-      await place.apply(claim('demo'));
+      await place.apply(etcdCluster('demo'));
       await ready(place, 'demo');
       const here = { place, t };
       await onSameCluster(
@@ -78,7 +78,7 @@ describe('a running cluster', () => {
             'the new member has a new ID',
           );
           await eventually('the old volume is gone', async () => {
-            if ((await place.get(seenKinds.persistentvolumeclaims, old)) !== undefined) notYet('it is there');
+            if ((await place.get(allKinds.persistentvolumeclaims, old)) !== undefined) notYet('it is there');
           });
           await servedThroughout(writes, t);
         },
@@ -89,8 +89,8 @@ describe('a running cluster', () => {
         async (t) => {
           const before = await oneCluster(place, 'demo', 3);
           await using writes = await writer(place, 'demo');
-          await place.apply(claim('demo', { version: '3.6.99' }));
-          const { message } = await condition(() => claimIn(place, 'demo'), 'Degraded', {
+          await place.apply(etcdCluster('demo', { version: '3.6.99' }));
+          const { message } = await condition(() => clusterIn(place, 'demo'), 'Degraded', {
             status: 'True',
             reason: 'ImagePullFailed',
             words: /3\.6\.99/,
@@ -100,8 +100,8 @@ describe('a running cluster', () => {
             const open = await openPods(place, 'demo');
             assert.ok(open.length >= 2, `open to clients: ${open.join(', ')}`);
           });
-          assert.equal(conditionOf(await claimIn(place, 'demo'), 'Available')?.status, 'True');
-          await place.apply(claim('demo'));
+          assert.equal(conditionOf(await clusterIn(place, 'demo'), 'Available')?.status, 'True');
+          await place.apply(etcdCluster('demo'));
           await ready(place, 'demo', { deadlineMs: 120_000 });
           assert.deepEqual(await oneCluster(place, 'demo', 3), before);
           await servedThroughout(writes, t);
@@ -119,13 +119,13 @@ describe('a running cluster', () => {
             autoCompactionRetention: '1000',
             snapshotCount: 5_000,
           } as const;
-          await place.apply(claim('demo', { resources, options: { ...options, snapshotCount: 4_000 } }));
+          await place.apply(etcdCluster('demo', { resources, options: { ...options, snapshotCount: 4_000 } }));
           await eventually('the first member has another Pod', async () => {
             const now = uidsOf(await podsOf(place, 'demo'));
             if (before.every((uid) => now.includes(uid))) notYet('no member has');
           });
           const more = { ...resources, limits: { memory: '640Mi' } };
-          await place.apply(claim('demo', { resources: more, options }));
+          await place.apply(etcdCluster('demo', { resources: more, options }));
           await ready(place, 'demo', { deadlineMs: 180_000 });
           const pods = await podsOf(place, 'demo');
           for (const { metadata, spec } of pods) {
@@ -143,7 +143,7 @@ describe('a running cluster', () => {
             }
           }
           await place.apply(
-            claim('demo', {
+            etcdCluster('demo', {
               resources: { ...more, requests: { cpu: '0.02', memory: '65536Ki' } },
               options,
               progressDeadlineSeconds: 700,
@@ -151,16 +151,16 @@ describe('a running cluster', () => {
             }),
           );
           const labelled = async (wanted: string | undefined): Promise<void> => {
-            const kinds = [seenKinds.pods, seenKinds.persistentvolumeclaims, seenKinds.services] as const;
+            const kinds = [allKinds.pods, allKinds.persistentvolumeclaims, allKinds.services] as const;
             const named = [
               ...(await Promise.all(kinds.map((kind) => place.list(kind as Resource, clusterSelector('demo'))))).flat(),
-              await place.get(seenKinds.poddisruptionbudgets, 'demo'),
+              await place.get(allKinds.poddisruptionbudgets, 'demo'),
             ];
             const wrong = named.filter((object) => object?.metadata?.labels?.team !== wanted);
             if (wrong.length > 0) notYet(`${wrong.length} of ${named.length} do not say so`);
           };
           await eventually('the label is on everything', () => labelled('a'));
-          await place.apply(claim('demo', { resources: more, options }));
+          await place.apply(etcdCluster('demo', { resources: more, options }));
           await eventually('the label is gone again', () => labelled(undefined));
           await ready(place, 'demo');
           assert.deepEqual(
@@ -168,7 +168,7 @@ describe('a running cluster', () => {
             uidsOf(pods),
             'a new label or another spelling of a value restarted a member',
           );
-          t.diagnostic(`${(await claimIn(place, 'demo')).status?.leader} leads`);
+          t.diagnostic(`${(await clusterIn(place, 'demo')).status?.leader} leads`);
         },
       );
     }),
@@ -177,7 +177,7 @@ describe('a running cluster', () => {
   variant(
     'removes a listed member that has no objects, and asks a person about one with a foreign name',
     inNamespace('stranger', async (place) => {
-      await place.apply(claim('demo', { replicas: 1, storage: inMemory }));
+      await place.apply(etcdCluster('demo', { replicas: 1, storage: inMemory }));
       await ready(place, 'demo');
       const add = async (url: string): Promise<string> => {
         const said = await etcdctl(place, 'demo', 'member', 'add', 'by-hand', '--learner', `--peer-urls=${url}`);
@@ -197,7 +197,7 @@ describe('a running cluster', () => {
       });
       const strange = await add('http://elsewhere.example:2380');
       const words = new RegExp(`${strange}.*No other member is added or replaced`);
-      await condition(() => claimIn(place, 'demo'), 'Stalled', { status: 'True', words });
+      await condition(() => clusterIn(place, 'demo'), 'Stalled', { status: 'True', words });
       assert.ok((await listed()).includes(strange));
     }),
   );
@@ -205,11 +205,11 @@ describe('a running cluster', () => {
   variant(
     'with data in memory has no volumes, its budget protects unhealthy members, and a member whose Pod was deleted is replaced',
     inNamespace('memory-pod', async (place, t) => {
-      await place.apply(claim('quick', { storage: inMemory }));
+      await place.apply(etcdCluster('quick', { storage: inMemory }));
       await ready(place, 'quick');
       const before = await oneCluster(place, 'quick', 3);
       assert.deepEqual(await volumesOf(place, 'quick'), []);
-      const budget = await place.get(seenKinds.poddisruptionbudgets, 'quick');
+      const budget = await place.get(allKinds.poddisruptionbudgets, 'quick');
       assert.equal(budget?.spec?.minAvailable, 2);
       // The data of an unhealthy member is on no disk.
       assert.equal(budget?.spec?.unhealthyPodEvictionPolicy, 'IfHealthyBudget');
@@ -230,23 +230,23 @@ describe('a running cluster', () => {
   test(
     "changes to a new minor version one member at a time while clients write, and returns with etcd's downgrade",
     inNamespace('upgrade', async (place, t) => {
-      await place.apply(claim('demo', { version: OLDER_VERSION }));
+      await place.apply(etcdCluster('demo', { version: OLDER_VERSION }));
       await ready(place, 'demo');
       const before = await oneCluster(place, 'demo', 3);
       const to = async (version: string): Promise<void> => {
-        const leader = (await claimIn(place, 'demo')).status?.leader;
+        const leader = (await clusterIn(place, 'demo')).status?.leader;
         const order: string[] = [];
-        await using _restarts = await follow(place.kube, seenKinds.pods, place, ({ type, object }) => {
+        await using _restarts = await follow(place.kube, allKinds.pods, place, ({ type, object }) => {
           if (type === 'DELETED') order.push(object.metadata.labels?.[LABELS.member] ?? '?');
         });
         await using writes = await writer(place, 'demo', 20);
-        const foretold = await forecast(place, claim('demo', { version }));
+        const foretold = await forecast(place, etcdCluster('demo', { version }));
         assert.deepEqual(order, [], 'the forecast has restarted a member');
-        await place.apply(claim('demo', { version }));
+        await place.apply(etcdCluster('demo', { version }));
         await eventually(
           `all run ${version}`,
           async () => {
-            const { status } = await claimIn(place, 'demo');
+            const { status } = await clusterIn(place, 'demo');
             if (status?.version !== version) notYet(`they run ${status?.version}`);
           },
           { deadlineMs: 180_000 },
@@ -262,8 +262,8 @@ describe('a running cluster', () => {
         assert.ok(written.longestGapMs < 3_000, `clients waited ${written.longestGapMs} ms`);
       };
       const refused = { name: CommandFailed.name, exitCode: 2 };
-      await assert.rejects(forecast(place, claim('demo', { version: '4.0.0' })), refused, 'by the operator');
-      await assert.rejects(forecast(place, claim('demo', { storage: inMemory })), refused, 'by the API server');
+      await assert.rejects(forecast(place, etcdCluster('demo', { version: '4.0.0' })), refused, 'by the operator');
+      await assert.rejects(forecast(place, etcdCluster('demo', { storage: inMemory })), refused, 'by the API server');
       await to(VERSION);
       await to(OLDER_VERSION);
     }),

@@ -5,7 +5,7 @@
 import { describe, test } from 'node:test';
 import type { EtcdClusterSpec } from '../../../api/generated/etcdcluster.gen.ts';
 import type { Reason } from '../../../api/reasons.ts';
-import { claim, claimIn, condition, inMemory, ready, volumesOf } from '../claim.ts';
+import { clusterIn, condition, etcdCluster, inMemory, ready, volumesOf } from '../etcd-cluster.ts';
 import { eventually, notYet } from '../eventually.ts';
 import { oneCluster } from '../identity.ts';
 import { issuers } from '../issuers.ts';
@@ -108,14 +108,14 @@ describe('one edit brings a cluster up when its claim named', { concurrency: tru
       what,
       inNamespace(`corrected-${topic}`, async (place, t) => {
         await given?.(place);
-        await place.apply(claim('demo', { replicas: 1, ...wrong }));
-        const { reason, message } = await condition(() => claimIn(place, 'demo'), 'Available', {
+        await place.apply(etcdCluster('demo', { replicas: 1, ...wrong }));
+        const { reason, message } = await condition(() => clusterIn(place, 'demo'), 'Available', {
           status: 'False',
           reason: reasons,
           words,
         });
         t.diagnostic(`Available=False ${reason}: ${message}`);
-        await place.apply(claim('demo', { replicas: 1, ...right }));
+        await place.apply(etcdCluster('demo', { replicas: 1, ...right }));
         await ready(place, 'demo', { deadlineMs: 120_000 });
         await oneCluster(place, 'demo', 1);
         await eventually('only the volume of the right claim is left', async () => {

@@ -5,13 +5,13 @@ import { describe, test } from 'node:test';
 import type { EtcdDefrag } from '../../../api/generated/etcddefrag.gen.ts';
 import { API_VERSION } from '../../../api/names.ts';
 import { root } from '../../../scripts/release/bundle.ts';
-import { claim, conditionOf, ready } from '../claim.ts';
 import { writer } from '../client.ts';
+import { conditionOf, etcdCluster, ready } from '../etcd-cluster.ts';
 import { eventually, notYet } from '../eventually.ts';
 import { filesOf, isAtWork, MIB, wasteSpace } from '../free-space.ts';
 import { follow } from '../history.ts';
 import { oneCluster } from '../identity.ts';
-import { inNamespace, onSameCluster, seenKinds } from '../place.ts';
+import { allKinds, inNamespace, onSameCluster } from '../place.ts';
 
 const EVERY_MINUTE = JSON.stringify({ spec: { schedule: '* * * * *' } });
 
@@ -19,12 +19,12 @@ describe('an EtcdDefrag', () => {
   test(
     'gives the space of deleted keys back, never at two members at once, and no acknowledged write is lost',
     inNamespace('defrag', async (place, t) => {
-      await place.apply(claim('demo'));
+      await place.apply(etcdCluster('demo'));
       await ready(place, 'demo');
       const before = await oneCluster(place, 'demo', 3);
       await wasteSpace(place);
 
-      await using history = await follow<EtcdDefrag>(place.kube, seenKinds.etcddefrags, place);
+      await using history = await follow<EtcdDefrag>(place.kube, allKinds.etcddefrags, place);
       await using writes = await writer(place, 'demo');
       const defrag: EtcdDefrag = {
         apiVersion: API_VERSION,
@@ -34,7 +34,7 @@ describe('an EtcdDefrag', () => {
       };
       await place.apply(defrag);
       const ended = await eventually('the run has ended', async () => {
-        const found = (await place.get(seenKinds.etcddefrags, 'after-a-deletion')) ?? notYet('there is none');
+        const found = (await place.get(allKinds.etcddefrags, 'after-a-deletion')) ?? notYet('there is none');
         const { phase } = found.status ?? {};
         return phase === 'Complete' || phase === 'Failed' ? found : notYet(`it is ${phase}`);
       });
@@ -60,13 +60,12 @@ describe('an EtcdDefrag', () => {
           await place.kubectl(['apply', '-f', join(root, 'examples', file)]);
         }
         await place.kubectl(['patch', 'etcddefragpolicy', 'weekly', '--type=merge', '-p', EVERY_MINUTE]);
-        await place.apply(claim('demo', { defragmentation: { schedule: '* * * * *' } }));
+        await place.apply(etcdCluster('demo', { defragmentation: { schedule: '* * * * *' } }));
         await eventually(
           'a run of each schedule has ended',
           async () => {
             for (const name of ['weekly', 'demo-of-claim']) {
-              const { status } =
-                (await place.get(seenKinds.etcddefragpolicies, name)) ?? notYet(`${name} is not there`);
+              const { status } = (await place.get(allKinds.etcddefragpolicies, name)) ?? notYet(`${name} is not there`);
               if (status?.lastSuccessfulTime === undefined) notYet(JSON.stringify(status));
             }
           },

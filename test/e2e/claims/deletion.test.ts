@@ -7,10 +7,11 @@ import { describe, type TestContext, test } from 'node:test';
 import type { PersistentVolumeClaim } from 'kubernetes-types/core/v1.js';
 import { LABELS } from '../../../api/names.ts';
 import type { Stored } from '../../../runtime/ports/kube.ts';
+import { writer } from '../client.ts';
 import {
-  claim,
-  claimIn,
+  clusterIn,
   clusterSelector,
+  etcdCluster,
   membersOf,
   nothingLeft,
   podsOf,
@@ -18,11 +19,10 @@ import {
   ready,
   uidsOf,
   volumesOf,
-} from '../claim.ts';
-import { writer } from '../client.ts';
+} from '../etcd-cluster.ts';
 import { eventually, notYet, throughout } from '../eventually.ts';
 import { oneCluster } from '../identity.ts';
-import { inNamespace, namespaceGone, onSameCluster, type Place, seenKinds } from '../place.ts';
+import { allKinds, inNamespace, namespaceGone, onSameCluster, type Place } from '../place.ts';
 import { variant } from '../variants.ts';
 
 const remove = (place: Place, name: string, cascade: 'background' | 'foreground' | 'orphan'): Promise<string> =>
@@ -33,18 +33,18 @@ const gone = { storage: { size: '1Gi', retainFor: '0h' } };
 
 const claimGone = (place: Place): Promise<void> =>
   eventually('the claim is gone', async () => {
-    if ((await place.get(seenKinds.etcdclusters, 'demo')) !== undefined) notYet('it is still there');
+    if ((await place.get(allKinds.etcdclusters, 'demo')) !== undefined) notYet('it is still there');
   });
 
 const retained = (place: Place): Promise<Stored<PersistentVolumeClaim>[]> =>
-  place.list(seenKinds.persistentvolumeclaims, `${LABELS.retained}=demo`);
+  place.list(allKinds.persistentvolumeclaims, `${LABELS.retained}=demo`);
 
 /** Waits until Crossplane no longer changes the claim. */
 const quiet = async (place: Place, name: string): Promise<void> => {
   let last = '';
   let since = 0;
   await eventually(`EtcdCluster ${name} has not changed for 4 s`, async () => {
-    const { resourceVersion } = (await claimIn(place, name)).metadata;
+    const { resourceVersion } = (await clusterIn(place, name)).metadata;
     if (resourceVersion !== last) since = performance.now();
     last = resourceVersion;
     if (performance.now() - since < 4_000) notYet('it changes');
@@ -83,7 +83,7 @@ describe('a deleted claim', () => {
     test(
       `leaves no objects after a deletion in the ${cascade} while the cluster forms`,
       inNamespace(`half-${cascade.slice(0, 4)}`, async (place) => {
-        await place.apply(claim('demo', { ...gone, replicas }));
+        await place.apply(etcdCluster('demo', { ...gone, replicas }));
         await halfway(place, 'demo');
         await remove(place, 'demo', cascade);
         await nothingLeft(place, 'demo');
@@ -94,7 +94,7 @@ describe('a deleted claim', () => {
   variant(
     'does not delay the deletion of its namespace while the cluster forms',
     inNamespace('half-ns', async (place) => {
-      await place.apply(claim('demo', { replicas: 1 }));
+      await place.apply(etcdCluster('demo', { replicas: 1 }));
       await halfway(place, 'demo');
       await place.cluster.kubectl(['delete', 'namespace', place.namespace, '--wait=false']);
       await namespaceGone(place);
@@ -104,14 +104,14 @@ describe('a deleted claim', () => {
   variant(
     'becomes a new cluster without old objects if its volumes do not stay and it is applied again at once',
     inNamespace('again', async (place, t) => {
-      await place.apply(claim('demo', { ...gone, replicas: 1 }));
+      await place.apply(etcdCluster('demo', { ...gone, replicas: 1 }));
       await ready(place, 'demo');
       const before = await oneCluster(place, 'demo', 1);
       const old = uidsOf([...(await podsOf(place, 'demo')), ...(await volumesOf(place, 'demo'))]);
       await remove(place, 'demo', 'background');
       // A new claim can have the name as soon as the old one is gone. The old members may still be ending then.
       await claimGone(place);
-      await place.apply(claim('demo', { ...gone, replicas: 1 }));
+      await place.apply(etcdCluster('demo', { ...gone, replicas: 1 }));
       await ready(place, 'demo', { deadlineMs: 120_000 });
       const after = await oneCluster(place, 'demo', 1);
       assert.notEqual(after.clusterID, before.clusterID);
@@ -128,7 +128,7 @@ describe('a deleted claim', () => {
   test(
     'comes back as the same cluster with every key when it is applied again, at once or later',
     inNamespace('return', async (place, t) => {
-      await place.apply(claim('demo'));
+      await place.apply(etcdCluster('demo'));
       await ready(place, 'demo');
       const before = await oneCluster(place, 'demo', 3);
       const volumes = uidsOf(await volumesOf(place, 'demo'));
@@ -138,7 +138,7 @@ describe('a deleted claim', () => {
         await claimGone(place);
         if (cascade === 'foreground') await nothingLeft(place, 'demo');
         const started = performance.now();
-        await place.apply(claim('demo'));
+        await place.apply(etcdCluster('demo'));
         await ready(place, 'demo', { deadlineMs: 120_000 });
         t.diagnostic(
           `after a deletion in the ${cascade}, it was back in ${Math.round(performance.now() - started)} ms`,
@@ -156,7 +156,7 @@ describe('a deleted claim', () => {
   test(
     'leaves volumes with the time at which the runtime deletes them, and a person can change that time',
     inNamespace('until', async (place) => {
-      await place.apply(claim('demo', { replicas: 1, storage: { size: '1Gi', retainFor: '2h' } }));
+      await place.apply(etcdCluster('demo', { replicas: 1, storage: { size: '1Gi', retainFor: '2h' } }));
       await ready(place, 'demo');
       const volumes = uidsOf(await volumesOf(place, 'demo'));
       await remove(place, 'demo', 'background');
@@ -178,7 +178,7 @@ describe('an orphaned claim', () => {
   test(
     'becomes the same cluster when it is applied again, with the same ID, members and Pods',
     inNamespace('orphan', async (place) => {
-      await place.apply(claim('demo'));
+      await place.apply(etcdCluster('demo'));
       const first = await ready(place, 'demo');
       const before = await oneCluster(place, 'demo', 3);
       const pods = uidsOf(await podsOf(place, 'demo'));
@@ -194,13 +194,13 @@ describe('an orphaned claim', () => {
       });
       assert.deepEqual(uidsOf(await podsOf(place, 'demo')), pods, 'the orphaned cluster runs on');
 
-      await place.apply(claim('demo'));
+      await place.apply(etcdCluster('demo'));
       const second = await ready(place, 'demo');
       assert.notEqual(second.metadata.uid, first.metadata.uid);
       assert.deepEqual(await oneCluster(place, 'demo', 3), before);
       assert.deepEqual(uidsOf(await podsOf(place, 'demo')), pods);
       await eventually('the new claim controls Pods, budget, members and quorum', async () => {
-        const budget = await place.list(seenKinds.poddisruptionbudgets, clusterSelector('demo'));
+        const budget = await place.list(allKinds.poddisruptionbudgets, clusterSelector('demo'));
         const objects = [
           ...(await podsOf(place, 'demo')),
           ...budget,
@@ -222,18 +222,18 @@ describe('an orphaned claim', () => {
   variant(
     'loses no data while Crossplane reconciles it, and becomes the same cluster when it is applied again',
     inNamespace('orphan-busy', async (place) => {
-      await place.apply(claim('demo', { replicas: 1 }));
+      await place.apply(etcdCluster('demo', { replicas: 1 }));
       await ready(place, 'demo');
       const before = await oneCluster(place, 'demo', 1);
       const volumes = uidsOf(await volumesOf(place, 'demo'));
       // A running reconcile of Crossplane writes the owner references back that the garbage collector removes. So Kubernetes
       // deletes the members with the claim, although a person asked to keep them.
       await place.kube.mergePatch(
-        { resource: seenKinds.etcdclusters, namespace: place.namespace, name: 'demo' },
+        { resource: allKinds.etcdclusters, namespace: place.namespace, name: 'demo' },
         { spec: { progressDeadlineSeconds: 601 } },
       );
       await place.kube.delete(
-        { resource: seenKinds.etcdclusters, namespace: place.namespace, name: 'demo' },
+        { resource: allKinds.etcdclusters, namespace: place.namespace, name: 'demo' },
         { propagationPolicy: 'Orphan' },
       );
       await claimGone(place);
@@ -243,7 +243,7 @@ describe('an orphaned claim', () => {
         assert.deepEqual(kept, volumes, 'volumes');
         assert.equal((await volumesOf(place, 'demo')).filter(({ metadata }) => metadata.deletionTimestamp).length, 0);
       });
-      await place.apply(claim('demo', { replicas: 1 }));
+      await place.apply(etcdCluster('demo', { replicas: 1 }));
       await ready(place, 'demo', { deadlineMs: 120_000 });
       assert.deepEqual(await oneCluster(place, 'demo', 1), before);
       assert.deepEqual(uidsOf(await volumesOf(place, 'demo')), volumes);
@@ -253,11 +253,11 @@ describe('an orphaned claim', () => {
   variant(
     'becomes one cluster if it is orphaned while the cluster forms and then applied again',
     inNamespace('half-orph', async (place) => {
-      await place.apply(claim('demo'));
+      await place.apply(etcdCluster('demo'));
       await halfway(place, 'demo');
       await remove(place, 'demo', 'orphan');
       await claimGone(place);
-      await place.apply(claim('demo'));
+      await place.apply(etcdCluster('demo'));
       await ready(place, 'demo');
       await oneCluster(place, 'demo', 3);
       await remove(place, 'demo', 'foreground');
@@ -270,7 +270,7 @@ describe('an EtcdQuorum that a person deletes', () => {
   variant(
     'comes back with the same cluster ID, and no new cluster is formed',
     inNamespace('quorum', async (place, t) => {
-      await place.apply(claim('demo', { replicas: 1 }));
+      await place.apply(etcdCluster('demo', { replicas: 1 }));
       await ready(place, 'demo');
       const before = await oneCluster(place, 'demo', 1);
       const pods = uidsOf(await podsOf(place, 'demo'));
@@ -285,7 +285,7 @@ describe('an EtcdQuorum that a person deletes', () => {
       await ready(place, 'demo');
       assert.deepEqual(await oneCluster(place, 'demo', 1), before);
       assert.deepEqual(uidsOf(await podsOf(place, 'demo')), pods);
-      assert.equal((await claimIn(place, 'demo')).status?.clusterID, before.clusterID);
+      assert.equal((await clusterIn(place, 'demo')).status?.clusterID, before.clusterID);
 
       await onSameCluster({ place, t }, 'the cluster does not delay the deletion of its namespace', async () => {
         await place.cluster.kubectl(['delete', 'namespace', place.namespace, '--wait=false']);
@@ -297,7 +297,7 @@ describe('an EtcdQuorum that a person deletes', () => {
   variant(
     'comes back if the cluster has not formed yet, and one cluster forms',
     inNamespace('quorum-half', async (place, t) => {
-      await place.apply(claim('demo', gone));
+      await place.apply(etcdCluster('demo', gone));
       await halfway(place, 'demo');
       await place.kubectl(['delete', 'etcdquorum', 'demo', '--wait=false']);
       await ready(place, 'demo', { deadlineMs: 120_000 });

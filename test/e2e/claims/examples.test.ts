@@ -6,9 +6,9 @@ import { describe, test } from 'node:test';
 import { parseAllDocuments } from 'yaml';
 import type { EtcdCluster } from '../../../api/generated/etcdcluster.gen.ts';
 import { ANNOTATIONS, networkPolicyName } from '../../../api/names.ts';
-import { podsOf, ready, uidsOf } from '../claim.ts';
+import { podsOf, ready, uidsOf } from '../etcd-cluster.ts';
 import { oneCluster } from '../identity.ts';
-import { inNamespace, seenKinds } from '../place.ts';
+import { allKinds, inNamespace } from '../place.ts';
 import { cases } from '../variants.ts';
 
 const folder = join(import.meta.dirname, '../../../examples');
@@ -48,7 +48,7 @@ describe('examples/', () => {
             await place.kubectl(['get', 'networkpolicy', networkPolicyName(metadata.name), '-o', 'json']),
           );
           const selector = Object.entries(policy.spec.podSelector.matchLabels).map((label) => label.join('='));
-          const guarded = await place.list(seenKinds.pods, selector.join(','));
+          const guarded = await place.list(allKinds.pods, selector.join(','));
           assert.deepEqual(uidsOf(guarded), uidsOf(pods), 'the policy selects only the members');
         }
         for (const pod of pods) {

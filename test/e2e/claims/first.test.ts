@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { clientServiceName, LABELS, PORTS } from '../../../api/names.ts';
-import { claim, claimIn, openPods, podsOf, ready, volumesOf } from '../claim.ts';
 import { etcdctl } from '../client.ts';
+import { clusterIn, etcdCluster, openPods, podsOf, ready, volumesOf } from '../etcd-cluster.ts';
 import { oneCluster } from '../identity.ts';
-import { inNamespace, onSameCluster, type Place, seenKinds } from '../place.ts';
+import { allKinds, inNamespace, onSameCluster, type Place } from '../place.ts';
 
 /** Checks the commands with which a person looks at the cluster. */
 const isShown = async (place: Place): Promise<void> => {
@@ -52,7 +52,7 @@ const isShown = async (place: Place): Promise<void> => {
     ]),
   ) as { status: { replicas: number; selector: string } };
   assert.equal(scale.status.replicas, 3);
-  const selected = await place.list(seenKinds.pods, scale.status.selector);
+  const selected = await place.list(allKinds.pods, scale.status.selector);
   assert.deepEqual(selected.map(({ metadata }) => metadata.name).toSorted(), pods);
   // The texts of all fields are checked in test/schema/definitions.test.ts.
   assert.match(await place.kubectl(['explain', 'etcdcluster.spec.version']), /DESCRIPTION:\s+(?!<empty>)\S/);
@@ -62,7 +62,7 @@ describe('a claim', () => {
   test(
     'becomes a cluster of three in a namespace with the restricted Pod security standard, and serves through its Service',
     inNamespace('first', async (place, t) => {
-      await place.apply(claim('demo'));
+      await place.apply(etcdCluster('demo'));
       const found = await ready(place, 'demo');
       const { clusterID } = await oneCluster(place, 'demo', 3);
 
@@ -87,17 +87,17 @@ describe('a claim', () => {
         assert.equal(spec?.resources?.requests?.storage, '1Gi');
       }
 
-      const budget = await place.get(seenKinds.poddisruptionbudgets, 'demo');
+      const budget = await place.get(allKinds.poddisruptionbudgets, 'demo');
       assert.equal(budget?.spec?.minAvailable, 2);
       assert.equal(budget?.spec?.unhealthyPodEvictionPolicy, 'AlwaysAllow');
       assert.equal(budget?.spec?.selector?.matchLabels?.[LABELS.role], 'voter');
 
-      const service = await place.get(seenKinds.services, clientServiceName('demo'));
+      const service = await place.get(allKinds.services, clientServiceName('demo'));
       assert.deepEqual(
         service?.spec?.ports?.map(({ port }) => port),
         [PORTS.client],
       );
-      assert.equal((await claimIn(place, 'demo')).status?.clusterID, clusterID);
+      assert.equal((await clusterIn(place, 'demo')).status?.clusterID, clusterID);
 
       await onSameCluster(
         { place, t },

@@ -6,8 +6,18 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { ANNOTATIONS } from '../../../api/names.ts';
 import { OPERATOR_ACCOUNTS } from '../../../functions/policy/admission.ts';
 import { CommandFailed } from '../../cluster/cluster.ts';
-import { claim, claimIn, condition, conditionOf, nothingLeft, podsOf, ready, uidsOf, volumesOf } from '../claim.ts';
 import { etcdctl } from '../client.ts';
+import {
+  clusterIn,
+  condition,
+  conditionOf,
+  etcdCluster,
+  nothingLeft,
+  podsOf,
+  ready,
+  uidsOf,
+  volumesOf,
+} from '../etcd-cluster.ts';
 import { eventually, notYet } from '../eventually.ts';
 import { foreignMembers, letGo } from '../foreign-members.ts';
 import { inNamespace, type Place } from '../place.ts';
@@ -32,9 +42,9 @@ const isRecognised = async (place: Place): Promise<void> => {
     reason: 'ForeignMembers',
     words: /Pods prod-bq7zk, prod-n4dwp, prod-x7k2p/,
   } as const;
-  await condition(() => claimIn(place, 'prod'), 'Stalled', wanted, { deadlineMs: 60_000 });
+  await condition(() => clusterIn(place, 'prod'), 'Stalled', wanted, { deadlineMs: 60_000 });
   // Members of the other operator may serve clients.
-  await condition(() => claimIn(place, 'prod'), 'Available', { status: 'Unknown' });
+  await condition(() => clusterIn(place, 'prod'), 'Available', { status: 'Unknown' });
 };
 
 describe('members that another operator made', () => {
@@ -42,9 +52,9 @@ describe('members that another operator made', () => {
     test(
       `keep serving under a claim ${recorded ? 'that has their cluster ID' : 'without a status'}, even if it is deleted and applied again`,
       inNamespace(recorded ? 'foreign-id' : 'foreign', async (place, t) => {
-        const prod = claim('prod');
+        const prod = etcdCluster('prod');
         await place.apply({ ...prod, metadata: { ...prod.metadata, annotations: { [PAUSED]: 'true' } } });
-        const { metadata } = await claimIn(place, 'prod');
+        const { metadata } = await clusterIn(place, 'prod');
         const names = await foreignMembers(place, 'prod', { kind: 'EtcdCluster', name: 'prod', uid: metadata.uid });
         try {
           await place.kubectl(['wait', 'pods', '--all', '--for=condition=Ready', '--timeout=90s']);
@@ -64,7 +74,7 @@ describe('members that another operator made', () => {
           // From here on, our functions reconcile the claim.
           await patch(place, { metadata: { annotations: { [PAUSED]: null } } });
           await isRecognised(place);
-          t.diagnostic(conditionOf(await claimIn(place, 'prod'), 'Stalled')?.message ?? '');
+          t.diagnostic(conditionOf(await clusterIn(place, 'prod'), 'Stalled')?.message ?? '');
           await pause(10_000);
           assert.deepEqual(await untouched(place), before);
           assert.match(await etcdctl(place, 'prod', 'get', 'order'), /from before/);

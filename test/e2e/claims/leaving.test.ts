@@ -4,8 +4,8 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, test } from 'node:test';
 import { stringify } from 'yaml';
-import { claim, openPods, podsOf, ready, uidsOf } from '../claim.ts';
 import { servedThroughout, writer } from '../client.ts';
+import { etcdCluster, openPods, podsOf, ready, uidsOf } from '../etcd-cluster.ts';
 import { eventually, notYet } from '../eventually.ts';
 import { oneCluster } from '../identity.ts';
 import { inNamespace, type Place } from '../place.ts';
@@ -19,8 +19,8 @@ describe('docs/guides/migrating-away.md', () => {
     'a cluster goes on without the operator and comes back, with the same Pods and without a lost write',
     inNamespace('leaving', async (place, t) => {
       await using reader = await readerIn(place);
-      await writeFile(join(reader.folder, 'claim.yaml'), stringify(claim('demo')));
-      await place.apply(claim('demo'));
+      await writeFile(join(reader.folder, 'claim.yaml'), stringify(etcdCluster('demo')));
+      await place.apply(etcdCluster('demo'));
       await ready(place, 'demo');
       const before = await oneCluster(place, 'demo', 3);
       const pods = await podsOf(place, 'demo');

@@ -12,7 +12,7 @@ import { root } from '../../../scripts/release/bundle.ts';
 import { ensureProgram } from '../../cluster/debian.ts';
 import { freePorts } from '../../free-ports.ts';
 import { bucketIn } from '../bucket.ts';
-import { claim, inMemory, ready } from '../claim.ts';
+import { etcdCluster, inMemory, ready } from '../etcd-cluster.ts';
 import { eventually, notYet } from '../eventually.ts';
 import { issuedBy, issuers } from '../issuers.ts';
 import { connected, inNamespace } from '../place.ts';
@@ -110,7 +110,7 @@ test(
     const bucket = await bucketIn(cluster, 'e2e-monitoring');
     const backup = { schedule: '0 0 1 1 *', destination: { s3: bucket.location } };
     await place.apply(bucket.secret('s3'), ...issuers('clients'), ...issuers('members'));
-    await place.apply(claim('demo', { storage: inMemory, tls: issuedBy('clients', 'members'), backup }));
+    await place.apply(etcdCluster('demo', { storage: inMemory, tls: issuedBy('clients', 'members'), backup }));
     await ready(place, 'demo', { deadlineMs: 180_000 });
     const { items } = JSON.parse(await cluster.kubectl(['get', 'pods', '-A', '-o', 'json'])) as { items: Pod[] };
     await using server = await prometheus(items);

@@ -2,13 +2,17 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { KubeObject } from '../../../runtime/ports/kube.ts';
-import { claim, claimIn, condition, podsOf, ready, uidsOf } from '../claim.ts';
+import { clusterIn, condition, etcdCluster, podsOf, ready, uidsOf } from '../etcd-cluster.ts';
 import { eventually } from '../eventually.ts';
 import { forecast } from '../forecast.ts';
-import { inNamespace, seenKinds } from '../place.ts';
+import { allKinds, inNamespace } from '../place.ts';
 
 const withMemory = (memory: string, more = {}) =>
-  claim('demo', { replicas: 1, resources: { requests: { cpu: '20m', memory: '64Mi' }, limits: { memory } }, ...more });
+  etcdCluster('demo', {
+    replicas: 1,
+    resources: { requests: { cpu: '20m', memory: '64Mi' }, limits: { memory } },
+    ...more,
+  });
 
 test(
   'an only member keeps running while its new Pod could not start, and restarts within a quota that has no headroom',
@@ -35,13 +39,13 @@ test(
       [withMemory('256Mi', { nodeSelector: { disk: 'none-such' } }), 'Unschedulable', /nodeSelector/],
     ] as const) {
       await place.apply(edited);
-      await condition(() => claimIn(place, 'demo'), 'Stalled', { status: 'True', reason, words });
+      await condition(() => clusterIn(place, 'demo'), 'Stalled', { status: 'True', reason, words });
       assert.deepEqual(uidsOf(await podsOf(place, 'demo')), before);
     }
 
     await place.apply(withMemory('512Mi'));
     await ready(place, 'demo');
-    const [pod] = await place.list(seenKinds.pods);
+    const [pod] = await place.list(allKinds.pods);
     assert.equal(pod?.spec?.containers[0]?.resources?.limits?.memory, '512Mi');
   }),
 );

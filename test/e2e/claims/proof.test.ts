@@ -13,11 +13,11 @@ import { proofJobName } from '../../../runtime/core/snapshots/proof-job.ts';
 import { SCHEDULE_LABEL } from '../../../runtime/core/snapshots/snapshot-job.ts';
 import type { Stored } from '../../../runtime/ports/kube.ts';
 import { type Bucket, bucketIn } from '../bucket.ts';
-import { conditionOf, podOf, ready } from '../claim.ts';
 import { put } from '../client.ts';
+import { conditionOf, podOf, ready } from '../etcd-cluster.ts';
 import { eventually, notYet } from '../eventually.ts';
 import { reachable } from '../identity.ts';
-import { connected, inNamespace, type Place, seenKinds } from '../place.ts';
+import { allKinds, connected, inNamespace, type Place } from '../place.ts';
 
 const { cluster } = await connected();
 const example = join(import.meta.dirname, '../../../examples/backup.yaml');
@@ -29,7 +29,7 @@ const proofOf = (place: Place, name: string, request: string) =>
   eventually(
     `the proof of ${name} that ${request} asked for has ended`,
     async () => {
-      const { status } = (await place.get(seenKinds.etcdsnapshots, name)) ?? notYet('the snapshot is not there');
+      const { status } = (await place.get(allKinds.etcdsnapshots, name)) ?? notYet('the snapshot is not there');
       const proven = status?.conditions?.find(({ type }) => type === 'Proven');
       if (status?.proof?.request !== request) notYet(`${proven?.reason}: ${proven?.message}`);
       return status?.proof ?? notYet('no proof');
@@ -42,8 +42,8 @@ const health = (place: Place, status: string, reason: string): Promise<string> =
   eventually(
     `the claim's BackupHealthy is ${status} for ${reason}`,
     async () => {
-      const claim = await place.get(seenKinds.etcdclusters, NAME);
-      const condition = claim?.status?.conditions?.find(({ type }) => type === 'BackupHealthy');
+      const etcdCluster = await place.get(allKinds.etcdclusters, NAME);
+      const condition = etcdCluster?.status?.conditions?.find(({ type }) => type === 'BackupHealthy');
       if (condition?.status !== status || condition.reason !== reason) notYet(JSON.stringify(condition));
       return condition?.message ?? '';
     },
@@ -69,19 +69,22 @@ const exampleIn = async (bucket: Bucket): Promise<EtcdCluster> => {
   const documents = parseAllDocuments(await readFile(example, 'utf8')).map(
     (document) => document.toJS() as EtcdCluster,
   );
-  const claim = documents.find(({ kind }) => kind === 'EtcdCluster');
-  assert.ok(claim?.spec.backup?.proof !== undefined, 'the example asks for proofs');
-  return { ...claim, spec: { ...claim.spec, backup: { ...claim.spec.backup, destination: { s3: bucket.location } } } };
+  const etcdCluster = documents.find(({ kind }) => kind === 'EtcdCluster');
+  assert.ok(etcdCluster?.spec.backup?.proof !== undefined, 'the example asks for proofs');
+  return {
+    ...etcdCluster,
+    spec: { ...etcdCluster.spec, backup: { ...etcdCluster.spec.backup, destination: { s3: bucket.location } } },
+  };
 };
 
 const snapshotsOf = (place: Place): Promise<Stored<EtcdSnapshot>[]> =>
-  place.list(seenKinds.etcdsnapshots, `${SCHEDULE_LABEL}=${NAME}`);
+  place.list(allKinds.etcdsnapshots, `${SCHEDULE_LABEL}=${NAME}`);
 
 const traces = async (place: Place, snapshot: string): Promise<string[]> => {
   const [jobs, pods, volumes] = await Promise.all([
-    place.list(seenKinds.jobs),
-    place.list(seenKinds.pods, `${SNAPSHOT_LABEL}=${snapshot}`),
-    place.list(seenKinds.persistentvolumeclaims),
+    place.list(allKinds.jobs),
+    place.list(allKinds.pods, `${SNAPSHOT_LABEL}=${snapshot}`),
+    place.list(allKinds.persistentvolumeclaims),
   ]);
   const job = proofJobName(snapshot);
   return [...jobs, ...pods, ...volumes].map(({ metadata }) => metadata.name).filter((name) => name.startsWith(job));
@@ -93,8 +96,8 @@ describe('backups of a claim', { skip: cluster.s3 === undefined ? 'needs an S3 s
     inNamespace('proof', async (place, t) => {
       const bucket = await bucketIn(cluster, 'e2e-proofs');
       await place.apply(bucket.secret('s3'), await exampleIn(bucket));
-      const claim = await ready(place, NAME, THEIRS);
-      const served = Date.parse(conditionOf(claim, 'Available')?.lastTransitionTime ?? '');
+      const etcdCluster = await ready(place, NAME, THEIRS);
+      const served = Date.parse(conditionOf(etcdCluster, 'Available')?.lastTransitionTime ?? '');
 
       const first = await eventually(
         'the first snapshot is complete',
@@ -114,7 +117,7 @@ describe('backups of a claim', { skip: cluster.s3 === undefined ? 'needs an S3 s
       const pod = await eventually(
         'the Pod of the proof has begun',
         async () => {
-          const pods = await place.list(seenKinds.pods, `${SNAPSHOT_LABEL}=${name}`);
+          const pods = await place.list(allKinds.pods, `${SNAPSHOT_LABEL}=${name}`);
           const found: Stored<Pod> | undefined = pods.find(({ metadata }) =>
             metadata.name.startsWith(proofJobName(name)),
           );
@@ -124,7 +127,7 @@ describe('backups of a claim', { skip: cluster.s3 === undefined ? 'needs an S3 s
       );
       assert.equal(pod.spec?.automountServiceAccountToken, false);
       const slices = await place.list(
-        seenKinds.endpointslices,
+        allKinds.endpointslices,
         `kubernetes.io/service-name in (${NAME},${clientServiceName(NAME)})`,
       );
       const targets = slices.flatMap(({ endpoints }) => (endpoints ?? []).map(({ targetRef }) => targetRef?.name));
@@ -155,7 +158,7 @@ describe('backups of a claim', { skip: cluster.s3 === undefined ? 'needs an S3 s
       const events = await place.kubectl(['get', 'events', '-o', 'jsonpath={.items[*].reason}']);
       for (const reason of ['ProofPassed', 'SnapshotDamaged', 'ProofFailed'])
         assert.ok(events.includes(reason), events);
-      const backups = (await place.get(seenKinds.etcdclusters, NAME))?.status?.backups;
+      const backups = (await place.get(allKinds.etcdclusters, NAME))?.status?.backups;
       assert.equal(backups?.lastProofResult, 'Failed', JSON.stringify(backups));
       assert.equal(backups?.lastProvenTime, passed.time, 'the time of the last passed proof stays');
 

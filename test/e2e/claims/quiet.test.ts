@@ -9,13 +9,13 @@ import type { EtcdSnapshot } from '../../../api/generated/etcdsnapshot.gen.ts';
 import { API_VERSION } from '../../../api/names.ts';
 import type { Resource } from '../../../runtime/ports/kube.ts';
 import { bucketIn } from '../bucket.ts';
-import { claim, claimIn, OLDER_VERSION, podOf, podsOf, ready, VERSION } from '../claim.ts';
 import { fillLog, put } from '../client.ts';
+import { clusterIn, etcdCluster, OLDER_VERSION, podOf, podsOf, ready, VERSION } from '../etcd-cluster.ts';
 import { eventually, notYet } from '../eventually.ts';
 import { certificatesOf, guarded, guards, heldBy, passwords, rootSecret } from '../guarded.ts';
 import { leaderAndFollower, oneCluster, reachable } from '../identity.ts';
 import { authority, peerIdentity, tlsSecret } from '../own-secrets.ts';
-import { connected, inNamespace, type Place, seenKinds } from '../place.ts';
+import { allKinds, connected, inNamespace, type Place } from '../place.ts';
 import { variant } from '../variants.ts';
 
 const { cluster } = await connected();
@@ -36,7 +36,7 @@ const completed = async (
     `${name} is complete`,
     async () => {
       const { status } =
-        (await place.get(seenKinds[kind] as Resource<EtcdSnapshot | EtcdRestore>, name)) ?? notYet('it is not there');
+        (await place.get(allKinds[kind] as Resource<EtcdSnapshot | EtcdRestore>, name)) ?? notYet('it is not there');
       if (status?.phase !== 'Complete') notYet(JSON.stringify(status?.conditions));
     },
     PATIENCE,
@@ -54,7 +54,7 @@ describe('a cluster without writes of clients', () => {
         await oneCluster(place, 'demo', size);
         t.diagnostic(`${what}: ${((performance.now() - began) / 1_000).toFixed(1)} s`);
       };
-      await place.apply(claim('demo', { replicas: 1 }));
+      await place.apply(etcdCluster('demo', { replicas: 1 }));
       await ready(place, 'demo');
       const [only] = reachable(await podsOf(place, 'demo'));
       assert.ok(only);
@@ -89,7 +89,7 @@ describe('a cluster without writes of clients', () => {
       const bucket = await bucketIn(cluster, 'e2e-quiet');
       await place.apply(bucket.secret('s3'), rootSecret(PASSWORD), ...certificatesOf(place, 'demo'));
       await place.apply(
-        claim('demo', {
+        etcdCluster('demo', {
           replicas: 1,
           version: OLDER_VERSION,
           options: { snapshotCount: 1_000 },
@@ -105,7 +105,7 @@ describe('a cluster without writes of clients', () => {
         await eventually(
           'all run it',
           async () => {
-            const { version } = (await claimIn(place, 'demo')).status ?? {};
+            const { version } = (await clusterIn(place, 'demo')).status ?? {};
             if (version !== VERSION) notYet(`${version} runs`);
           },
           PATIENCE,
@@ -115,7 +115,7 @@ describe('a cluster without writes of clients', () => {
         const ca = authority(`peers-${Math.random().toString(36).slice(2, 8)}`);
         const identity = peerIdentity(ca, { cluster: 'demo', namespace: place.namespace });
         await place.apply(tlsSecret('demo-peer', identity, ca.certificate));
-        const phase = async (): Promise<string | undefined> => (await claimIn(place, 'demo')).status?.caChange;
+        const phase = async (): Promise<string | undefined> => (await clusterIn(place, 'demo')).status?.caChange;
         await eventually('it has begun', async () => (await phase()) ?? notYet('no phase is told'), PATIENCE);
         await eventually('it is over', async () => ((await phase()) === undefined ? true : notYet('')), PATIENCE);
       });

@@ -8,22 +8,22 @@ import { describe, test } from 'node:test';
 import type { EtcdCluster } from '../../../api/generated/etcdcluster.gen.ts';
 import { present } from '../../../api/present.ts';
 import type { Reason } from '../../../api/reasons.ts';
-import { claim, claimIn, condition, inMemory, ready, uidsOf, VERSION, volumesOf } from '../claim.ts';
+import { clusterIn, condition, etcdCluster, inMemory, ready, uidsOf, VERSION, volumesOf } from '../etcd-cluster.ts';
 import { oneCluster } from '../identity.ts';
-import { inNamespace, type Place, refusal, seenKinds } from '../place.ts';
+import { allKinds, inNamespace, type Place, refusal } from '../place.ts';
 import { variant } from '../variants.ts';
 
 /** Claims that the API server must refuse, and a part of the message that explains what to do. */
 const REFUSED: readonly (readonly [string, EtcdCluster, RegExp])[] = [
-  ['a name of 56 characters', claim('a'.repeat(56)), /metadata\.name.*55/s],
-  ['a name that begins with a digit', claim('3etcd'), /must begin with a letter/],
-  ['replicas below zero', claim('demo', { replicas: -1 }), /spec\.replicas/],
-  ['a hundred replicas', claim('demo', { replicas: 100 }), /spec\.replicas/],
-  ['memory with zero replicas', claim('demo', { replicas: 0, storage: inMemory }), /spec\.replicas.*Memory/s],
-  ['a version with a v', claim('demo', { version: 'v3.6.16' }), /spec\.version/],
-  ['a version of two numbers', claim('demo', { version: '3.6' }), /spec\.version/],
-  ['a medium that does not exist', claim('demo', { storage: { medium: 'Disk' as 'Memory' } }), /medium/],
-  ['a size of zero', claim('demo', { storage: { size: '0' } }), /spec\.storage\.size.*> 0/s],
+  ['a name of 56 characters', etcdCluster('a'.repeat(56)), /metadata\.name.*55/s],
+  ['a name that begins with a digit', etcdCluster('3etcd'), /must begin with a letter/],
+  ['replicas below zero', etcdCluster('demo', { replicas: -1 }), /spec\.replicas/],
+  ['a hundred replicas', etcdCluster('demo', { replicas: 100 }), /spec\.replicas/],
+  ['memory with zero replicas', etcdCluster('demo', { replicas: 0, storage: inMemory }), /spec\.replicas.*Memory/s],
+  ['a version with a v', etcdCluster('demo', { version: 'v3.6.16' }), /spec\.version/],
+  ['a version of two numbers', etcdCluster('demo', { version: '3.6' }), /spec\.version/],
+  ['a medium that does not exist', etcdCluster('demo', { storage: { medium: 'Disk' as 'Memory' } }), /medium/],
+  ['a size of zero', etcdCluster('demo', { storage: { size: '0' } }), /spec\.storage\.size.*> 0/s],
 ];
 
 describe('the API server refuses', () => {
@@ -33,20 +33,20 @@ describe('the API server refuses', () => {
       for (const [what, wrong, words] of REFUSED) {
         assert.match(await refusal(place.apply(wrong)), words, what);
       }
-      assert.deepEqual(await place.list(seenKinds.etcdclusters), [], 'no claim was created');
+      assert.deepEqual(await place.list(allKinds.etcdclusters), [], 'no claim was created');
     }),
   );
 
   test(
     'a change that would destroy data, and the cluster keeps running unchanged',
     inNamespace('immutable', async (place) => {
-      const right = claim('demo', { replicas: 1, storage: { size: '2Gi' } });
+      const right = etcdCluster('demo', { replicas: 1, storage: { size: '2Gi' } });
       await place.apply(right);
       await ready(place, 'demo');
       const before = await oneCluster(place, 'demo', 1);
       const volumes = uidsOf(await volumesOf(place, 'demo'));
       const changed = (storage: EtcdCluster['spec']['storage']): Promise<string> =>
-        refusal(place.apply(claim('demo', { replicas: 1, ...present({ storage }) })));
+        refusal(place.apply(etcdCluster('demo', { replicas: 1, ...present({ storage }) })));
       assert.match(await changed({ size: '1Gi' }), /spec\.storage\.size/);
       assert.match(await changed({ size: '2Gi', medium: 'Memory' }), /medium/);
       assert.match(await changed({ size: '2Gi', storageClassName: 'other' }), /storageClassName/);
@@ -66,7 +66,7 @@ const recovers = async (
   tell: (line: string) => void,
 ): Promise<void> => {
   await place.apply(wrong);
-  const { type, reason, message } = await condition(() => claimIn(place, 'demo'), 'Available', {
+  const { type, reason, message } = await condition(() => clusterIn(place, 'demo'), 'Available', {
     status: 'False',
     reason: wanted.reason,
     words: wanted.words,
@@ -85,8 +85,8 @@ describe('a condition reports the cause, and the cluster starts after the cause 
     inNamespace('image', (place, t) =>
       recovers(
         place,
-        claim('demo', { replicas: 1, version: '3.6.99' }),
-        claim('demo', { replicas: 1 }),
+        etcdCluster('demo', { replicas: 1, version: '3.6.99' }),
+        etcdCluster('demo', { replicas: 1 }),
         { reason: 'ImagePullFailed', words: /3\.6\.99/ },
         (line) => t.diagnostic(line),
       ),
@@ -98,8 +98,8 @@ describe('a condition reports the cause, and the cluster starts after the cause 
     inNamespace('unsched', (place, t) =>
       recovers(
         place,
-        claim('demo', { replicas: 1, nodeSelector: { 'example.com/disk': 'none-such' } }),
-        claim('demo', { replicas: 1 }),
+        etcdCluster('demo', { replicas: 1, nodeSelector: { 'example.com/disk': 'none-such' } }),
+        etcdCluster('demo', { replicas: 1 }),
         { reason: 'Unschedulable', words: /node/ },
         (line) => t.diagnostic(line),
       ),
@@ -112,11 +112,14 @@ describe('a condition reports the cause, and the cluster starts after the cause 
       recovers(
         place,
         // The schema accepts this duration, but etcd cannot read such a large one.
-        claim('demo', {
+        etcdCluster('demo', {
           replicas: 1,
           options: { autoCompactionMode: 'periodic', autoCompactionRetention: '9999999999999h' },
         }),
-        claim('demo', { replicas: 1, options: { autoCompactionMode: 'periodic', autoCompactionRetention: '1h' } }),
+        etcdCluster('demo', {
+          replicas: 1,
+          options: { autoCompactionMode: 'periodic', autoCompactionRetention: '1h' },
+        }),
         { reason: 'OptionsRefused', words: /CompactionRetention.*9999999999999h/ },
         (line) => t.diagnostic(line),
       ),
@@ -128,8 +131,8 @@ describe('a condition reports the cause, and the cluster starts after the cause 
     inNamespace('version', (place, t) =>
       recovers(
         place,
-        claim('demo', { replicas: 1, version: '2.3.8' }),
-        claim('demo', { replicas: 1, version: VERSION }),
+        etcdCluster('demo', { replicas: 1, version: '2.3.8' }),
+        etcdCluster('demo', { replicas: 1, version: VERSION }),
         { reason: 'VersionUnsupported', words: /2\.3\.8/ },
         (line) => t.diagnostic(line),
       ),
@@ -140,14 +143,14 @@ describe('a condition reports the cause, and the cluster starts after the cause 
     'a quota of the namespace refuses the Pods',
     inNamespace('quota', async (place, t) => {
       await place.kubectl(['create', 'quota', 'narrow', '--hard=pods=1']);
-      await place.apply(claim('demo'));
-      const { reason, message } = await condition(() => claimIn(place, 'demo'), 'Available', {
+      await place.apply(etcdCluster('demo'));
+      const { reason, message } = await condition(() => clusterIn(place, 'demo'), 'Available', {
         status: 'False',
         reason: 'PodRefused',
         words: /quota/,
       });
       t.diagnostic(`Available=False ${reason}: ${message}`);
-      await condition(() => claimIn(place, 'demo'), 'Degraded', { status: 'True', reason: 'PodRefused' });
+      await condition(() => clusterIn(place, 'demo'), 'Degraded', { status: 'True', reason: 'PodRefused' });
       await place.kubectl(['delete', 'quota', 'narrow']);
       await ready(place, 'demo', { deadlineMs: 120_000 });
       await oneCluster(place, 'demo', 3);

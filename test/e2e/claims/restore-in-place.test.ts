@@ -11,12 +11,12 @@ import { parse } from 'yaml';
 import type { EtcdRestore } from '../../../api/generated/etcdrestore.gen.ts';
 import type { EtcdSnapshot, EtcdSnapshotStatus } from '../../../api/generated/etcdsnapshot.gen.ts';
 import { API_VERSION, incarnationName } from '../../../api/names.ts';
-import { EtcdFault } from '../../../runtime/ports/etcd.ts';
+import { EtcdError } from '../../../runtime/ports/etcd.ts';
 import { bucketIn } from '../bucket.ts';
 import {
-  claim,
-  claimIn,
+  clusterIn,
   condition,
+  etcdCluster,
   OLDER_VERSION,
   podOf,
   podsOf,
@@ -24,11 +24,11 @@ import {
   ready,
   VERSION,
   volumesOf,
-} from '../claim.ts';
+} from '../etcd-cluster.ts';
 import { eventually, notYet } from '../eventually.ts';
 import { certificatesOf, guarded, guards, heldBy, keySecret, passwords, rootSecret } from '../guarded.ts';
 import { reachable } from '../identity.ts';
-import { connected, inNamespace, type Place, seenKinds } from '../place.ts';
+import { allKinds, connected, inNamespace, type Place } from '../place.ts';
 
 const { cluster } = await connected();
 const EXAMPLE = join(import.meta.dirname, '../../../examples/restore-in-place.yaml');
@@ -43,7 +43,7 @@ const restoreOf = (name: string, clusterID: string, source: EtcdRestore['spec'][
 });
 
 const statusOf = async (place: Place, name: string): Promise<NonNullable<EtcdRestore['status']>> =>
-  ((await place.get(seenKinds.etcdrestores, name)) ?? notYet(`EtcdRestore ${name} is not there`)).status ?? {};
+  ((await place.get(allKinds.etcdrestores, name)) ?? notYet(`EtcdRestore ${name} is not there`)).status ?? {};
 
 const inPhase = (
   place: Place,
@@ -72,7 +72,7 @@ const taken = async (place: Place, name: string, destination: EtcdSnapshot['spec
   return eventually<EtcdSnapshotStatus>(
     `snapshot ${name} is complete`,
     async () => {
-      const { status } = (await place.get(seenKinds.etcdsnapshots, name)) ?? notYet('it is not there');
+      const { status } = (await place.get(allKinds.etcdsnapshots, name)) ?? notYet('it is not there');
       return status?.phase === 'Complete' ? status : notYet(JSON.stringify(status?.conditions));
     },
     PATIENCE,
@@ -102,7 +102,7 @@ describe('an EtcdRestore', { skip }, () => {
       const destination = { s3: bucket.location, encryption };
       const secretOfKeys = keySecret('keys');
       await place.apply(bucket.secret('s3'), secretOfKeys, rootSecret(THEN), ...certificatesOf(place, 'demo'));
-      await place.apply(claim('demo', { version: OLDER_VERSION, tls: guards('demo'), auth: passwords }));
+      await place.apply(etcdCluster('demo', { version: OLDER_VERSION, tls: guards('demo'), auth: passwords }));
       const demo = guarded(place, 'demo', PATIENCE);
       await demo.asks();
       const keys = Array.from({ length: 20 }, (_, n) => `key-${n}`);
@@ -218,10 +218,10 @@ describe('an EtcdRestore', { skip }, () => {
       assert.ok(now.revision > revision + 999_999_999n, 'no revision is given a second time');
       await assert.rejects(
         demo.asRoot(NOW, (root) => root.countKeys(revision)),
-        (error) => error instanceof EtcdFault && error.reason === 'Compacted',
+        (error) => error instanceof EtcdError && error.reason === 'Compacted',
         'who goes on from before is told',
       );
-      await condition(() => claimIn(place, 'demo'), 'Accepted', { status: 'True' });
+      await condition(() => clusterIn(place, 'demo'), 'Accepted', { status: 'True' });
 
       // The replaced volumes exist as long as the EtcdRestore.
       assert.deepEqual(complete.before?.volumes, old);

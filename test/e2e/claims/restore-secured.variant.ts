@@ -8,11 +8,11 @@ import type { EtcdClusterSpec } from '../../../api/generated/etcdcluster.gen.ts'
 import type { EtcdSnapshot } from '../../../api/generated/etcdsnapshot.gen.ts';
 import { API_VERSION } from '../../../api/names.ts';
 import { bucketIn } from '../bucket.ts';
-import { claim, claimIn, condition, membersOf, OLDER_VERSION, quorumIn, ready } from '../claim.ts';
+import { clusterIn, condition, etcdCluster, membersOf, OLDER_VERSION, quorumIn, ready } from '../etcd-cluster.ts';
 import { eventually, notYet } from '../eventually.ts';
 import { passwords as auth, certificatesOf, guards, keySecret, rootSecret } from '../guarded.ts';
 import { issuedBy, issuers } from '../issuers.ts';
-import { connected, inNamespace, type Place, seenKinds } from '../place.ts';
+import { allKinds, connected, inNamespace, type Place } from '../place.ts';
 import { type Flags, secureEtcdctl } from '../secure-client.ts';
 
 const { cluster } = await connected();
@@ -22,7 +22,7 @@ const issued = issuedBy('clients', 'peers');
 
 /** Applies a claim together with its certificates. */
 const apply = (place: Place, name: string, spec: Partial<EtcdClusterSpec>): Promise<void> =>
-  place.apply(...certificatesOf(place, name), claim(name, { tls: guards(name), ...spec }));
+  place.apply(...certificatesOf(place, name), etcdCluster(name, { tls: guards(name), ...spec }));
 
 const certificates = (name: string): Flags =>
   name === 'three'
@@ -75,7 +75,7 @@ describe('a claim that begins with a snapshot of a cluster with passwords and mu
       const taken = await eventually(
         'the snapshot is complete',
         async () => {
-          const { status } = (await place.get(seenKinds.etcdsnapshots, 'guarded')) ?? notYet('it is not there');
+          const { status } = (await place.get(allKinds.etcdsnapshots, 'guarded')) ?? notYet('it is not there');
           return status?.phase === 'Complete' ? status : notYet(JSON.stringify(status?.conditions));
         },
         PATIENCE,
@@ -94,12 +94,12 @@ describe('a claim that begins with a snapshot of a cluster with passwords and mu
         },
       });
       // cert-manager issues the certificates of this cluster while the runtime fills its volume.
-      await place.apply(claim('three', { auth, tls: issued, ...from('keys') }));
+      await place.apply(etcdCluster('three', { auth, tls: issued, ...from('keys') }));
       await apply(place, 'silent', { replicas: 1, ...from('keys') });
       await apply(place, 'wrong', { replicas: 1, auth, ...from('other-keys') });
 
       const { message } = await condition(
-        () => claimIn(place, 'wrong'),
+        () => clusterIn(place, 'wrong'),
         'Available',
         { status: 'False', reason: 'SnapshotKeyMissing' },
         PATIENCE,
@@ -126,7 +126,7 @@ describe('a claim that begins with a snapshot of a cluster with passwords and mu
       assert.ok(BigInt(restored?.revisionAfter ?? '0') > BigInt(taken.revision ?? '0'), JSON.stringify(restored));
 
       const found = await condition(
-        () => claimIn(place, 'silent'),
+        () => clusterIn(place, 'silent'),
         'Available',
         { reason: 'AuthRequiredNotConfigured' },
         PATIENCE,

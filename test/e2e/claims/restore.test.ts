@@ -4,10 +4,11 @@ import { describe, test } from 'node:test';
 import type { EtcdSnapshot } from '../../../api/generated/etcdsnapshot.gen.ts';
 import { API_VERSION } from '../../../api/names.ts';
 import { bucketIn } from '../bucket.ts';
+import { put, read } from '../client.ts';
 import {
-  claim,
-  claimIn,
+  clusterIn,
   condition,
+  etcdCluster,
   membersOf,
   OLDER_VERSION,
   podOf,
@@ -15,11 +16,10 @@ import {
   quorumIn,
   ready,
   volumesOf,
-} from '../claim.ts';
-import { put, read } from '../client.ts';
+} from '../etcd-cluster.ts';
 import { eventually, notYet } from '../eventually.ts';
 import { askMember, oneCluster, reachable } from '../identity.ts';
-import { connected, inNamespace, seenKinds } from '../place.ts';
+import { allKinds, connected, inNamespace } from '../place.ts';
 
 const { cluster } = await connected();
 
@@ -38,7 +38,7 @@ describe('a claim with spec.bootstrap.restore', {
         spec: { clusterRef: { name: 'source' }, destination: { s3 } },
       };
       // The snapshot comes from the older minor version, and the new cluster has the newer one.
-      await place.apply(bucket.secret('s3'), claim('source', { replicas: 1, version: OLDER_VERSION }));
+      await place.apply(bucket.secret('s3'), etcdCluster('source', { replicas: 1, version: OLDER_VERSION }));
       await ready(place, 'source');
       const [member] = reachable([await podOf(place, 'source-0')]);
       assert.ok(member !== undefined);
@@ -46,7 +46,7 @@ describe('a claim with spec.bootstrap.restore', {
       for (const key of keys) await put(place, member, key, `value of ${key}`);
       await place.apply(snapshot);
       const taken = await eventually('the snapshot is complete', async () => {
-        const { status } = (await place.get(seenKinds.etcdsnapshots, 'last')) ?? notYet('it is not there');
+        const { status } = (await place.get(allKinds.etcdsnapshots, 'last')) ?? notYet('it is not there');
         return status?.phase === 'Complete' ? status : notYet(JSON.stringify(status?.conditions));
       });
       const key = bucket.keyOf(taken.artifact?.uri);
@@ -63,10 +63,10 @@ describe('a claim with spec.bootstrap.restore', {
       objects.close();
 
       await place.apply(
-        claim('copy', { replicas: 5, bootstrap: { restore: { source: { s3: { ...s3, key } } } } }),
-        claim('altered', { bootstrap: { restore: { source: { s3: { ...s3, key: 'altered.db' } } } } }),
+        etcdCluster('copy', { replicas: 5, bootstrap: { restore: { source: { s3: { ...s3, key } } } } }),
+        etcdCluster('altered', { bootstrap: { restore: { source: { s3: { ...s3, key: 'altered.db' } } } } }),
       );
-      const { message } = await condition(() => claimIn(place, 'altered'), 'Available', {
+      const { message } = await condition(() => clusterIn(place, 'altered'), 'Available', {
         status: 'False',
         reason: 'SnapshotDamaged',
       });

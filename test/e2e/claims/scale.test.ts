@@ -3,12 +3,22 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { ANNOTATIONS, API_VERSION } from '../../../api/names.ts';
 import type { Resource } from '../../../runtime/ports/kube.ts';
-import { claim, claimIn, leftovers, membersOf, podsOf, type quorumIn, ready, uidsOf, volumesOf } from '../claim.ts';
 import { everything, writer } from '../client.ts';
+import {
+  clusterIn,
+  etcdCluster,
+  leftovers,
+  membersOf,
+  podsOf,
+  type quorumIn,
+  ready,
+  uidsOf,
+  volumesOf,
+} from '../etcd-cluster.ts';
 import { eventually, notYet } from '../eventually.ts';
 import { follow } from '../history.ts';
 import { type Identity, oneCluster, reachable, watchMembership } from '../identity.ts';
-import { inNamespace, type Place, seenKinds } from '../place.ts';
+import { allKinds, inNamespace, type Place } from '../place.ts';
 import { BREAKER_TOKENS, watchBreaker } from '../traffic.ts';
 import { cases } from '../variants.ts';
 
@@ -40,14 +50,14 @@ describe('the size of a cluster', () => {
   test(
     'goes up and down while clients write, then to 0 and back, and stays one cluster with all its data',
     inNamespace('scale', async (place, t) => {
-      await place.apply(claim('demo', { replicas: 1 }), claim('later', { replicas: 0 }));
+      await place.apply(etcdCluster('demo', { replicas: 1 }), etcdCluster('later', { replicas: 0 }));
       await ready(place, 'demo');
       let before = await oneCluster(place, 'demo', 1);
       const { clusterID } = before;
 
       await t.test('up and down', async (t) => {
         await using membership = watchMembership(place, 'demo');
-        await using records = await follow(place.kube, seenKinds.etcdquorums as Resource, place);
+        await using records = await follow(place.kube, allKinds.etcdquorums as Resource, place);
         await using breaker = await watchBreaker(place);
         await using writes = await writer(place, 'demo', 20, 500);
         for (const size of cases([3, 5, 3], [1, 3])) {
@@ -68,7 +78,7 @@ describe('the size of a cluster', () => {
           await eventually(`all that is there is ${size} of each, and a majority is protected`, async () => {
             const parts = [await membersOf(place, 'demo'), await podsOf(place, 'demo'), await volumesOf(place, 'demo')];
             if (parts.some(({ length }) => length !== size)) notYet(parts.map(({ length }) => length).join(', '));
-            const budget = await place.get(seenKinds.poddisruptionbudgets, 'demo');
+            const budget = await place.get(allKinds.poddisruptionbudgets, 'demo');
             const protectedPods = size === 1 ? undefined : Math.floor(size / 2) + 1;
             if (budget?.spec?.minAvailable !== protectedPods) notYet(`minAvailable is ${budget?.spec?.minAvailable}`);
           });
@@ -98,7 +108,7 @@ describe('the size of a cluster', () => {
         const { spec, status } = await scaleOf(place, 'demo');
         assert.deepEqual([spec.replicas, status.replicas], [3, 3]);
         assert.ok(status.selector, 'without a selector an autoscaler does nothing');
-        const selected = await place.list(seenKinds.pods, status.selector);
+        const selected = await place.list(allKinds.pods, status.selector);
         assert.deepEqual(namesOf(selected), [...before.members.keys()].toSorted());
       });
 
@@ -108,7 +118,7 @@ describe('the size of a cluster', () => {
         const stopping = performance.now();
         await scale(place, 'demo', 0);
         await eventually('it is paused', async () => {
-          const { status } = await claimIn(place, 'demo');
+          const { status } = await clusterIn(place, 'demo');
           if (status?.phase !== 'Paused') notYet(`it is ${status?.phase}`);
           const pods = await podsOf(place, 'demo');
           if (pods.length > 0) notYet(`${pods.length} Pods are there`);
@@ -127,7 +137,7 @@ describe('the size of a cluster', () => {
       });
 
       await t.test('up from zero for the first time', async () => {
-        const { status } = await claimIn(place, 'later');
+        const { status } = await clusterIn(place, 'later');
         assert.equal(status?.phase, 'Paused');
         assert.equal(status?.clusterID, undefined, 'no other cluster was formed');
         const running = (await leftovers(place, 'later')).filter((name) => /^(Pod|PersistentVolumeClaim) /.test(name));

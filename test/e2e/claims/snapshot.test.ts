@@ -8,11 +8,11 @@ import { API_VERSION, clientServiceName } from '../../../api/names.ts';
 import { readManifest } from '../../../runtime/agent/take-snapshot.ts';
 import { SCHEDULE_LABEL } from '../../../runtime/core/snapshots/snapshot-job.ts';
 import { bucketIn } from '../bucket.ts';
-import { claim, podOf, ready } from '../claim.ts';
 import { put } from '../client.ts';
+import { etcdCluster, podOf, ready } from '../etcd-cluster.ts';
 import { eventually, notYet } from '../eventually.ts';
 import { leaderAndFollower, reachable } from '../identity.ts';
-import { connected, inNamespace, type Place, refusal, seenKinds } from '../place.ts';
+import { allKinds, connected, inNamespace, type Place, refusal } from '../place.ts';
 
 const { cluster } = await connected();
 
@@ -27,7 +27,7 @@ const ended = (place: Place, name: string): Promise<NonNullable<EtcdSnapshot['st
   eventually(
     `snapshot ${name} has come to an end`,
     async () => {
-      const { status } = (await place.get(seenKinds.etcdsnapshots, name)) ?? notYet('it is not there');
+      const { status } = (await place.get(allKinds.etcdsnapshots, name)) ?? notYet('it is not there');
       const ready = status?.conditions?.find(({ type }) => type === 'Ready');
       if (status?.phase !== 'Complete' && status?.phase !== 'Failed') {
         notYet(`${status?.phase}: ${ready?.reason} ${ready?.message}`);
@@ -39,7 +39,7 @@ const ended = (place: Place, name: string): Promise<NonNullable<EtcdSnapshot['st
 
 const waits = (place: Place, name: string, reason: string): Promise<void> =>
   eventually(`snapshot ${name} waits for ${reason}`, async () => {
-    const { status } = (await place.get(seenKinds.etcdsnapshots, name)) ?? notYet('it is not there');
+    const { status } = (await place.get(allKinds.etcdsnapshots, name)) ?? notYet('it is not there');
     const ready = status?.conditions?.find(({ type }) => type === 'Ready');
     if (status?.phase !== 'Pending' || ready?.reason !== reason) notYet(`${status?.phase} ${ready?.reason}`);
   });
@@ -47,7 +47,7 @@ const waits = (place: Place, name: string, reason: string): Promise<void> =>
 /** Names of the snapshots that the schedule has made. */
 const scheduled = (place: Place, count: number): Promise<string[]> =>
   eventually(`the schedule has made ${count}`, async () => {
-    const made = await place.list(seenKinds.etcdsnapshots, `${SCHEDULE_LABEL}=nightly`);
+    const made = await place.list(allKinds.etcdsnapshots, `${SCHEDULE_LABEL}=nightly`);
     if (made.length < count) notYet(`${made.length}`);
     return made.map(({ metadata }) => metadata.name);
   });
@@ -70,7 +70,7 @@ describe('an EtcdSnapshot', { skip: cluster.s3 === undefined ? 'needs an S3 serv
       // The cluster does not exist yet, so the snapshot waits for it.
       await place.apply(snapshot('to-s3', to()));
       await waits(place, 'to-s3', 'ClusterNotFound');
-      await place.apply(claim('demo'));
+      await place.apply(etcdCluster('demo'));
       await ready(place, 'demo');
       const { leader, follower } = await leaderAndFollower(place, 'demo');
       const [pod] = reachable([await podOf(place, follower)]);
@@ -112,7 +112,7 @@ describe('an EtcdSnapshot', { skip: cluster.s3 === undefined ? 'needs an S3 serv
       }
       await waits(place, 'nobody', 'ClusterNotFound');
       await eventually('a Secret that is missing is named', async () => {
-        const { status } = (await place.get(seenKinds.etcdsnapshots, 'no-secret')) ?? notYet('it is not there');
+        const { status } = (await place.get(allKinds.etcdsnapshots, 'no-secret')) ?? notYet('it is not there');
         const { reason, message } = status?.conditions?.[0] ?? notYet('no condition');
         if (reason !== 'SnapshotJobWaiting' || !message?.includes('absent')) notYet(`${reason}: ${message}`);
       });
@@ -140,7 +140,7 @@ describe('an EtcdSnapshot', { skip: cluster.s3 === undefined ? 'needs an S3 serv
       assert.ok(first !== undefined);
       const { artifact } = await ended(place, first);
       await eventually('the schedule knows that there is a good backup', async () => {
-        const { status } = (await place.get(seenKinds.etcdsnapshotschedules, 'nightly')) ?? notYet('it is not there');
+        const { status } = (await place.get(allKinds.etcdsnapshotschedules, 'nightly')) ?? notYet('it is not there');
         const healthy = status?.conditions?.find(({ type }) => type === 'BackupHealthy');
         if (healthy?.status !== 'True') notYet(JSON.stringify(status));
       });
@@ -150,7 +150,7 @@ describe('an EtcdSnapshot', { skip: cluster.s3 === undefined ? 'needs an S3 serv
       assert.deepEqual(retention?.removed, [first]);
       assert.equal(retention?.count, 1);
       await eventually('the record of what was removed is gone', async () => {
-        if ((await place.get(seenKinds.etcdsnapshots, first)) !== undefined) notYet('it is still there');
+        if ((await place.get(allKinds.etcdsnapshots, first)) !== undefined) notYet('it is still there');
       });
       const left = bucket.open();
       assert.equal(await left.find(bucket.keyOf(artifact?.uri)), undefined);
@@ -158,7 +158,7 @@ describe('an EtcdSnapshot', { skip: cluster.s3 === undefined ? 'needs an S3 serv
       left.close();
 
       const slices = await place.list(
-        seenKinds.endpointslices,
+        allKinds.endpointslices,
         `kubernetes.io/service-name in (demo,${clientServiceName('demo')})`,
       );
       const targets = slices.flatMap(({ endpoints }) =>

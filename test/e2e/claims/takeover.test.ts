@@ -3,12 +3,12 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { ANNOTATIONS } from '../../../api/names.ts';
 import { CommandFailed } from '../../cluster/cluster.ts';
-import { claim, claimIn, condition, OLDER_VERSION, podsOf, ready } from '../claim.ts';
 import { countKeys, etcdctl, fill, servedThroughout, writer } from '../client.ts';
+import { clusterIn, condition, etcdCluster, OLDER_VERSION, podsOf, ready } from '../etcd-cluster.ts';
 import { letGo } from '../foreign-members.ts';
 import { oneCluster, reachable } from '../identity.ts';
 import { oldCluster } from '../old-cluster.ts';
-import { inNamespace, seenKinds } from '../place.ts';
+import { allKinds, inNamespace } from '../place.ts';
 import {
   claimOfGoOperator,
   edit,
@@ -28,12 +28,12 @@ describe('a cluster that ran before', () => {
     'as a StatefulSet is taken over with all its data, given back, and taken over again',
     inNamespace('takeover', async (place, t) => {
       await oldCluster(place, 'mydb', OLDER_VERSION);
-      const [first] = await place.list(seenKinds.pods, 'app=mydb');
+      const [first] = await place.list(allKinds.pods, 'app=mydb');
       assert.ok(first?.status?.podIP);
       await fill(place, { name: first.metadata.name, ip: first.status.podIP }, KEYS);
       await using writes = await writer(place, 'mydb', 10);
 
-      await place.apply(claim('prod', { takeover: { service: 'mydb' } }));
+      await place.apply(etcdCluster('prod', { takeover: { service: 'mydb' } }));
       const clusterID = await foundID(place, 'prod');
       assert.equal((await podsOf(place, 'prod')).length, 0);
 
@@ -77,13 +77,13 @@ describe('a cluster that ran before', () => {
   variant(
     'with the Go operator of this API is taken over under the same names',
     inNamespace('takeover-go', async (place, t) => {
-      const names = await claimOfGoOperator(place, claim('prod'));
+      const names = await claimOfGoOperator(place, etcdCluster('prod'));
       try {
         await etcdctl(place, 'prod', 'put', 'order', 'from before');
         await using writes = await writer(place, 'prod', 10);
         await place.kubectl(['annotate', 'etcdcluster', 'prod', 'crossplane.io/paused-']);
         await condition(
-          () => claimIn(place, 'prod'),
+          () => clusterIn(place, 'prod'),
           'Stalled',
           { status: 'True', reason: 'ForeignMembers' },
           PATIENCE,
@@ -91,7 +91,7 @@ describe('a cluster that ran before', () => {
         await startPredecessor(place);
         await edit(place, 'prod', {});
         const blocked = { status: 'True', reason: 'TakeoverBlocked' } as const;
-        const { message } = await condition(() => claimIn(place, 'prod'), 'Stalled', blocked, PATIENCE);
+        const { message } = await condition(() => clusterIn(place, 'prod'), 'Stalled', blocked, PATIENCE);
         assert.match(message ?? '', /older etcd operator still runs in namespace .*scale its Deployment to zero/);
         await place.kubectl(['delete', 'lease', '1b04a718.etcd.aenix.io']);
         const clusterID = await foundID(place, 'prod');

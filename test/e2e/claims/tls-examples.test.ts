@@ -8,9 +8,9 @@ import { PORTS } from '../../../api/names.ts';
 import type { KubeObject } from '../../../runtime/ports/kube.ts';
 import { builds, ensureEtcd, programPath } from '../../../scripts/lib/builds.ts';
 import { run } from '../../../scripts/lib/command.ts';
-import { claimIn, condition, conditionOf, nothingLeft, podsOf, ready, VERSION } from '../claim.ts';
+import { clusterIn, condition, conditionOf, nothingLeft, podsOf, ready, VERSION } from '../etcd-cluster.ts';
 import { eventually, notYet } from '../eventually.ts';
-import { inNamespace, type Place, seenKinds } from '../place.ts';
+import { allKinds, inNamespace, type Place } from '../place.ts';
 import { secureEtcdctl } from '../secure-client.ts';
 import { variant } from '../variants.ts';
 
@@ -29,7 +29,7 @@ const ended = (place: Place, pod: string): Promise<string> =>
   eventually(
     `Pod ${pod} ends`,
     async () => {
-      const phase = (await place.get(seenKinds.pods, pod))?.status?.phase;
+      const phase = (await place.get(allKinds.pods, pod))?.status?.phase;
       return phase === 'Succeeded' || phase === 'Failed' ? phase : notYet(`it is ${phase}`);
     },
     { deadlineMs: 120_000 },
@@ -49,7 +49,7 @@ const asksForPasswords = (place: Place, name: string): Promise<void> =>
   eventually(
     `${name} asks for passwords`,
     async () => {
-      const { authEnabled } = (await claimIn(place, name)).status ?? {};
+      const { authEnabled } = (await clusterIn(place, name)).status ?? {};
       if (authEnabled !== true) notYet(`authEnabled is ${authEnabled}`);
     },
     { deadlineMs: 180_000 },
@@ -59,8 +59,8 @@ const asksForPasswords = (place: Place, name: string): Promise<void> =>
 const asRoot = async (place: Place, name: string, script: string): Promise<void> => {
   const [pod] = await podsOf(place, name);
   const scratch = await mkdtemp(join(tmpdir(), 'as-root-'));
-  const { secretName = '' } = (await claimIn(place, name)).status?.connection ?? {};
-  const { data } = (await place.get(seenKinds.secrets, secretName)) ?? {};
+  const { secretName = '' } = (await clusterIn(place, name)).status?.connection ?? {};
+  const { data } = (await place.get(allKinds.secrets, secretName)) ?? {};
   for (const file of ['tls.crt', 'tls.key']) {
     await writeFile(join(scratch, file), Buffer.from(data?.[file] ?? '', 'base64'), { mode: 0o600 });
   }
@@ -95,9 +95,9 @@ describe('examples/ with TLS', () => {
     inNamespace('tls-issued', async (place) => {
       await place.kubectl(['apply', '-f', join(root, 'examples/tls-cert-manager.yaml')]);
       await ready(place, 'secured', { deadlineMs: 240_000 });
-      await condition(() => claimIn(place, 'secured'), 'CertificatesValid', { status: 'True' });
-      const claim = await claimIn(place, 'secured');
-      assert.deepEqual(claim.status?.connection, {
+      await condition(() => clusterIn(place, 'secured'), 'CertificatesValid', { status: 'True' });
+      const etcdCluster = await clusterIn(place, 'secured');
+      assert.deepEqual(etcdCluster.status?.connection, {
         configMapName: 'secured-connection',
         secretName: 'secured-consumer-in-use',
       });
@@ -141,7 +141,7 @@ describe('examples/ with TLS', () => {
       await place.kubectl(['apply', '-f', join(root, 'examples/tls-auth.yaml')]);
       await ready(place, 'guests');
       await asksForPasswords(place, 'guests');
-      await condition(() => claimIn(place, 'guests'), 'Exposed', { status: 'False' });
+      await condition(() => clusterIn(place, 'guests'), 'Exposed', { status: 'False' });
       const flags = { ca: 'guests-server-tls' };
       const [asRootItself, asNobody] = await Promise.all([
         secureEtcdctl(place, 'guests', { ...flags, rootSecret: 'guests-root' }, 'put', 'a', 'b'),
@@ -157,7 +157,7 @@ describe('examples/ with TLS', () => {
     inNamespace('tls-own', async (place) => {
       await place.kubectl(['apply', '-f', join(root, 'examples/tls-own-secrets.yaml')]);
       const waiting = await eventually('the claim says what it waits for', async () => {
-        const condition = conditionOf(await claimIn(place, 'own'), 'CertificatesValid');
+        const condition = conditionOf(await clusterIn(place, 'own'), 'CertificatesValid');
         return condition?.status === 'False' ? condition : notYet(`CertificatesValid is ${condition?.status}`);
       });
       assert.equal(waiting.reason, 'SecretMissing');

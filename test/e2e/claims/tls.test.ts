@@ -4,7 +4,7 @@ import { describe, test } from 'node:test';
 import { PORTS } from '../../../api/names.ts';
 import { createMemberClient } from '../../../runtime/adapters/etcd/member-client.ts';
 import type { KubeObject } from '../../../runtime/ports/kube.ts';
-import { claim, claimIn, condition, membersOf, podsOf, quorumIn, ready } from '../claim.ts';
+import { clusterIn, condition, etcdCluster, membersOf, podsOf, quorumIn, ready } from '../etcd-cluster.ts';
 import { eventually, notYet } from '../eventually.ts';
 import { reachable } from '../identity.ts';
 import { issuers } from '../issuers.ts';
@@ -76,7 +76,7 @@ describe('TLS', () => {
           const mutual = replicas === 3;
           await bring(place, name);
           await place.apply(
-            claim(name, {
+            etcdCluster(name, {
               replicas,
               storage: roomy,
               tls: { client: clientTls(client, name, mutual), peer: peerTls(peer, name) } as never,
@@ -106,7 +106,7 @@ describe('TLS', () => {
       const other = serverIdentity(clients, of);
       const DAY = 24 * 3_600_000;
       await place.apply(
-        claim('demo', { replicas: 1, storage: roomy, tls: { client: clientTls('own', 'demo', false) } as never }),
+        etcdCluster('demo', { replicas: 1, storage: roomy, tls: { client: clientTls('own', 'demo', false) } as never }),
       );
       const cases: readonly [reason: string, secret: KubeObject | undefined][] = [
         ['SecretMissing', undefined],
@@ -139,7 +139,7 @@ describe('TLS', () => {
         await place.kubectl(['delete', 'secret', 'demo-own-server', '--ignore-not-found']);
         if (secret !== undefined) await place.apply(secret);
         await condition(
-          () => claimIn(place, 'demo'),
+          () => clusterIn(place, 'demo'),
           'CertificatesValid',
           { status: 'False', reason: reason as never },
           { deadlineMs: 20_000 },
@@ -160,7 +160,7 @@ describe('TLS', () => {
     inNamespace('tls-renew', async (place) => {
       await bring(place, 'demo');
       await place.apply(
-        claim('demo', {
+        etcdCluster('demo', {
           storage: roomy,
           tls: { client: clientTls('own', 'demo', true), peer: peerTls('own', 'demo') } as never,
         }),
@@ -184,7 +184,7 @@ describe('TLS', () => {
       });
       await place.kubectl(['scale', 'etcdcluster/demo', '--replicas=4']);
       const found = await ready(place, 'demo', { deadlineMs: 120_000 });
-      await condition(() => claimIn(place, found.metadata.name), 'CertificatesValid', { status: 'True' });
+      await condition(() => clusterIn(place, found.metadata.name), 'CertificatesValid', { status: 'True' });
       const after = await podsOf(place, 'demo');
       for (const [uid, restarts] of before) {
         const pod = after.find(({ metadata }) => metadata.uid === uid);
@@ -201,7 +201,7 @@ describe('TLS', () => {
     'one edit changes a cluster to TLS while clients write: members stay the same, and a client that tries both ways always succeeds',
     inNamespace('tls-on', async (place) => {
       await bring(place, 'demo');
-      await place.apply(claim('demo', {}));
+      await place.apply(etcdCluster('demo', {}));
       await ready(place, 'demo', { deadlineMs: 240_000 });
       const ids = async (): Promise<(string | undefined)[]> =>
         (await membersOf(place, 'demo')).map(({ status }) => status?.memberID).toSorted();

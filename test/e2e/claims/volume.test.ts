@@ -12,19 +12,29 @@ import type { EndpointSlice } from 'kubernetes-types/discovery/v1.js';
 import { ANNOTATIONS, clientServiceName } from '../../../api/names.ts';
 import type { Stored } from '../../../runtime/ports/kube.ts';
 import { stateFolder } from '../../cluster/places.ts';
-import { claim, claimIn, condition, conditionOf, memberIn, openPods, podOf, ready, volumesOf } from '../claim.ts';
 import { put, read, servedThroughout, spyOn, writer } from '../client.ts';
+import {
+  clusterIn,
+  condition,
+  conditionOf,
+  etcdCluster,
+  memberIn,
+  openPods,
+  podOf,
+  ready,
+  volumesOf,
+} from '../etcd-cluster.ts';
 import { eventually, notYet } from '../eventually.ts';
 import { follow, type History } from '../history.ts';
 import { leaderAndFollower, oneCluster, reachable, selfOf } from '../identity.ts';
-import { connected, inNamespace, onSameCluster, type Place, seenKinds } from '../place.ts';
+import { allKinds, connected, inNamespace, onSameCluster, type Place } from '../place.ts';
 import { copyOf, killAfter, putBack, putIn, takeAway, type Volume, volumeOf } from '../volume.ts';
 
 const { cluster } = await connected();
 const skip = cluster.local ? false : 'needs the nodes of the local cluster';
 
 const endpointHistory = (place: Place, name: string): Promise<History<EndpointSlice>> =>
-  follow(place.kube, seenKinds.endpointslices, {
+  follow(place.kube, allKinds.endpointslices, {
     namespace: place.namespace,
     labelSelector: `kubernetes.io/service-name=${clientServiceName(name)}`,
   });
@@ -60,7 +70,7 @@ const dataOf = async (place: Place, name: string, folder: string): Promise<{ cop
   const volume = await volumeOf(place, `${name}-0`);
   await place.kubectl(['scale', `etcdcluster/${name}`, '--replicas=0']);
   await eventually('the other cluster is paused', async () => {
-    if ((await place.get(seenKinds.pods, volume.incarnation)) !== undefined) notYet('its Pod is there');
+    if ((await place.get(allKinds.pods, volume.incarnation)) !== undefined) notYet('its Pod is there');
   });
   const copy = join(folder, 'data');
   await copyOf(volume, copy);
@@ -85,7 +95,7 @@ type Scene = {
  */
 const withFollower = async (
   { place, t }: { readonly place: Place; readonly t: TestContext },
-  body: (scene: Scene) => Promise<void>,
+  body: (setup: Scene) => Promise<void>,
   mayLoseOwn = false,
 ): Promise<void> => {
   await ready(place, 'demo');
@@ -109,41 +119,41 @@ const staysClosed = ({ history, victim }: Scene): void => {
   assert.ok(!wasOpen(history, victim.metadata.name, closed + 1), 'the Pod was open to clients again');
 };
 
-const emptiedBeforeRestart = async (scene: Scene): Promise<void> => {
-  const { place, t, follower, victim, volume } = scene;
+const emptiedBeforeRestart = async (setup: Scene): Promise<void> => {
+  const { place, t, follower, victim, volume } = setup;
   const aside = await killAfter(victim.metadata, () => takeAway(volume));
   const { message } = await condition(() => memberIn(place, follower), 'Ready', {
     status: 'False',
     reason: 'VolumeEmpty',
   });
   t.diagnostic(`EtcdMember ${follower}: ${message}`);
-  const degraded = await condition(() => claimIn(place, 'demo'), 'Degraded', {
+  const degraded = await condition(() => clusterIn(place, 'demo'), 'Degraded', {
     status: 'True',
     reason: 'VolumeEmpty',
     words: new RegExp(follower),
   });
   t.diagnostic(`EtcdCluster: Degraded ${degraded.reason}: ${degraded.message}`);
-  assert.equal(conditionOf(await claimIn(place, 'demo'), 'Available')?.status, 'True');
-  staysClosed(scene);
+  assert.equal(conditionOf(await clusterIn(place, 'demo'), 'Available')?.status, 'True');
+  staysClosed(setup);
   assert.equal((await openPods(place, 'demo')).length, 2);
   assert.equal((await volumesOf(place, 'demo')).length, 3, 'its volume is kept');
   // No change in Kubernetes is necessary: the next start of the container finds the data.
   await putBack(volume, aside);
 };
 
-const emptiedBeforeNewPod = async (scene: Scene): Promise<void> => {
-  const { place, follower, victim, volume } = scene;
+const emptiedBeforeNewPod = async (setup: Scene): Promise<void> => {
+  const { place, follower, victim, volume } = setup;
   const aside = await takeAway(volume);
   await place.kubectl(['delete', 'pod', victim.metadata.name, '--wait=false']);
   await condition(() => memberIn(place, follower), 'Ready', { status: 'False', reason: 'VolumeEmpty' });
-  staysClosed(scene);
+  staysClosed(setup);
   await putBack(volume, aside);
 };
 
 type How = 'container' | 'pod';
 
-const foreignData = async (scene: Scene, how: How, other: { copy: string; clusterID: string }): Promise<void> => {
-  const { place, t, before, follower, victim, volume } = scene;
+const foreignData = async (setup: Scene, how: How, other: { copy: string; clusterID: string }): Promise<void> => {
+  const { place, t, before, follower, victim, volume } = setup;
   await using spy = await spyOn(
     place,
     'demo',
@@ -164,14 +174,14 @@ const foreignData = async (scene: Scene, how: How, other: { copy: string; cluste
     words: new RegExp(other.clusterID),
   });
   t.diagnostic(`EtcdMember ${follower}: ${message}`);
-  const stalled = await condition(() => claimIn(place, 'demo'), 'Stalled', {
+  const stalled = await condition(() => clusterIn(place, 'demo'), 'Stalled', {
     status: 'True',
     reason: 'ForeignData',
     words: new RegExp(follower),
   });
   t.diagnostic(`EtcdCluster: Stalled ${stalled.reason}: ${stalled.message}`);
   await eventually('its Pod is stopped', async () => {
-    const pod = await place.get(seenKinds.pods, victim.metadata.name);
+    const pod = await place.get(allKinds.pods, victim.metadata.name);
     if (pod !== undefined && pod.metadata.deletionTimestamp === undefined) notYet('it runs');
   });
   t.diagnostic(`it answered with foreign data ${spy.foreign()} times, to clients ${spy.servedAt.length} times`);
@@ -180,11 +190,11 @@ const foreignData = async (scene: Scene, how: How, other: { copy: string; cluste
     [],
     'answers from foreign data through the client Service',
   );
-  staysClosed(scene);
-  assert.equal(conditionOf(await claimIn(place, 'demo'), 'Available')?.status, 'True', 'the others serve');
+  staysClosed(setup);
+  assert.equal(conditionOf(await clusterIn(place, 'demo'), 'Available')?.status, 'True', 'the others serve');
   assert.equal((await volumesOf(place, 'demo')).length, 3, 'its volume is kept');
   for (const pod of await openPods(place, 'demo')) {
-    const [open] = reachable([(await place.get(seenKinds.pods, pod)) ?? notYet(`${pod} is gone`)]);
+    const [open] = reachable([(await place.get(allKinds.pods, pod)) ?? notYet(`${pod} is gone`)]);
     assert.ok(open !== undefined);
     assert.equal(await read(place, open, 'secret-of-other'), undefined);
   }
@@ -202,11 +212,11 @@ const foreignData = async (scene: Scene, how: How, other: { copy: string; cluste
     'the runtime removes the retry annotation',
   );
   // Crossplane writes Ready apart from the other conditions, so these can be older for a moment.
-  await condition(() => claimIn(place, 'demo'), 'Stalled', { status: 'False' });
+  await condition(() => clusterIn(place, 'demo'), 'Stalled', { status: 'False' });
 };
 
-const otherDirectory = async (scene: Scene, other: { copy: string; incarnation: string }): Promise<void> => {
-  const { place, follower, victim, volume } = scene;
+const otherDirectory = async (setup: Scene, other: { copy: string; incarnation: string }): Promise<void> => {
+  const { place, follower, victim, volume } = setup;
   const aside = await killAfter(victim.metadata, async () => {
     const old = await takeAway(volume);
     await putIn({ ...volume, data: join(volume.path, other.incarnation) }, other.copy);
@@ -221,7 +231,7 @@ test(
   'a member with wrong data on its volume',
   { skip },
   inNamespace('volume', async (place, t) => {
-    await Promise.all([place.apply(claim('demo')), place.apply(claim('other', { replicas: 1 }))]);
+    await Promise.all([place.apply(etcdCluster('demo')), place.apply(etcdCluster('other', { replicas: 1 }))]);
     await Promise.all([ready(place, 'demo'), ready(place, 'other')]);
     // The data of a cluster of one can start alone, so only the operator keeps it from serving.
     const [address = { name: '', ip: '' }] = reachable([await podOf(place, 'other-0')]);
@@ -240,15 +250,15 @@ test(
       await onSameCluster(
         here,
         'is stopped before it serves clients if its new Pod finds the data of another cluster',
-        (own) => withFollower({ place, t: own }, (scene) => foreignData(scene, 'pod', other)),
+        (own) => withFollower({ place, t: own }, (setup) => foreignData(setup, 'pod', other)),
       );
       // Kubelet and API server need some time until the Service knows that a container ended. The next start can be faster
       // (decision 2). In that time only the Pod itself could refuse clients, and it loses what they write.
       await onSameCluster(here, 'is stopped if its restarted container finds the data of another cluster', (own) =>
-        withFollower({ place, t: own }, (scene) => foreignData(scene, 'container', other), true),
+        withFollower({ place, t: own }, (setup) => foreignData(setup, 'container', other), true),
       );
       await onSameCluster(here, 'does not start if its data has the name of another member', (own) =>
-        withFollower({ place, t: own }, (scene) => otherDirectory(scene, other)),
+        withFollower({ place, t: own }, (setup) => otherDirectory(setup, other)),
       );
     } finally {
       await rm(folder, { recursive: true, force: true });

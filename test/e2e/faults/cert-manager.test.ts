@@ -4,10 +4,10 @@ import { describe, test } from 'node:test';
 import { certificateSecretName, LABELS } from '../../../api/names.ts';
 import { addonWorkloads, applyAddon, waitForWorkloads } from '../../cluster/addons.ts';
 import { adminKubectl } from '../../cluster/manifests.ts';
-import { claim, claimIn, condition, membersOf, podsOf, ready, uidsOf } from '../claim.ts';
+import { clusterIn, condition, etcdCluster, membersOf, podsOf, ready, uidsOf } from '../etcd-cluster.ts';
 import { eventually, notYet } from '../eventually.ts';
 import { issuedBy, issuers } from '../issuers.ts';
-import { connected, inNamespace, type Place, seenKinds } from '../place.ts';
+import { allKinds, connected, inNamespace, type Place } from '../place.ts';
 import { heldIn, secureTraffic, wayOf } from '../secure-traffic.ts';
 
 const { cluster } = await connected();
@@ -62,7 +62,7 @@ const installed = async (made: string): Promise<void> => {
 };
 
 const certificatesIn = async (place: Place): Promise<string[]> => {
-  const secrets = await place.list(seenKinds.secrets, `${LABELS.cluster}=runs,${LABELS.certificate}`);
+  const secrets = await place.list(allKinds.secrets, `${LABELS.cluster}=runs,${LABELS.certificate}`);
   return secrets.map((secret) => `${secret.metadata.name} ${heldIn(secret)}`).toSorted();
 };
 
@@ -74,7 +74,7 @@ const identity = async (place: Place): Promise<object> => ({
 const waits = async (place: Place, name: string, reason: 'CertificateNotIssued' | 'CertManagerNotInstalled') => {
   const wanted = { status: 'False', reason, words: /cert-manager/ } as const;
   // If a definition is deleted during a request of Crossplane, Crossplane waits for two minutes for its objects.
-  await condition(() => claimIn(place, name), 'CertificatesValid', wanted, { deadlineMs: 300_000 });
+  await condition(() => clusterIn(place, name), 'CertificatesValid', wanted, { deadlineMs: 300_000 });
   assert.deepEqual(await podsOf(place, name), [], `no Pod of ${name} starts without certificates`);
 };
 
@@ -83,7 +83,7 @@ describe('without cert-manager', { skip: !cluster.local && "the cluster is someb
     'running clusters serve and grow, and new ones report that they wait for cert-manager and form when it is back',
     inNamespace('no-cm', async (place, t) => {
       await place.apply(...issuers('clients'), ...issuers('members'));
-      await place.apply(claim('runs', { tls }));
+      await place.apply(etcdCluster('runs', { tls }));
       await ready(place, 'runs', { deadlineMs: 300_000 });
       const [before, issued] = [await identity(place), await certificatesIn(place)];
       assert.equal(issued.length, 4);
@@ -94,17 +94,17 @@ describe('without cert-manager', { skip: !cluster.local && "the cluster is someb
       const one = { replicas: 1, storage: roomy, tls };
       try {
         await scaled(0);
-        await place.apply(claim('stopped', one));
+        await place.apply(etcdCluster('stopped', one));
         await waits(place, 'stopped', 'CertificateNotIssued');
         await scaled(1);
         await ready(place, 'stopped', { deadlineMs: 300_000 });
 
         await uninstalled();
-        await place.apply(claim('uninstalled', one));
+        await place.apply(etcdCluster('uninstalled', one));
         await Promise.all([
           waits(place, 'uninstalled', 'CertManagerNotInstalled'),
           condition(
-            () => claimIn(place, 'runs'),
+            () => clusterIn(place, 'runs'),
             'CertificatesValid',
             { status: 'False', reason: 'CertManagerNotInstalled' },
             { deadlineMs: 300_000 },
@@ -116,7 +116,7 @@ describe('without cert-manager', { skip: !cluster.local && "the cluster is someb
         await eventually(
           'a member is added with the certificates that there are',
           async () => {
-            const { status } = await claimIn(place, 'runs');
+            const { status } = await clusterIn(place, 'runs');
             if (status?.voters !== 4) notYet(`there are ${status?.voters} voters`);
           },
           { deadlineMs: 300_000 },
@@ -128,7 +128,7 @@ describe('without cert-manager', { skip: !cluster.local && "the cluster is someb
       await ready(place, 'uninstalled', { deadlineMs: 300_000 });
       await ready(place, 'runs', { deadlineMs: 300_000 });
       t.diagnostic(`ready ${Math.round((performance.now() - began) / 1_000)} s after cert-manager was back`);
-      await condition(() => claimIn(place, 'runs'), 'CertificatesValid', { status: 'True' }, { deadlineMs: 60_000 });
+      await condition(() => clusterIn(place, 'runs'), 'CertificatesValid', { status: 'True' }, { deadlineMs: 60_000 });
       assert.deepEqual(await certificatesIn(place), issued, 'cert-manager issues no existing certificate again');
       const { failed, lost, acknowledged, lastError } = await fresh.stop();
       t.diagnostic(`${acknowledged} requests, each by a handshake of its own`);

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { functionName } from '../../../scripts/release/names.ts';
-import { claim, claimIn, conditionOf, openPods, podOf, quorumIn, ready } from '../claim.ts';
 import { servedThroughout, writer } from '../client.ts';
+import { clusterIn, conditionOf, etcdCluster, openPods, podOf, quorumIn, ready } from '../etcd-cluster.ts';
 import { eventually, notYet } from '../eventually.ts';
 import { leaderAndFollower, oneCluster } from '../identity.ts';
 import { connected, inNamespace, onSameCluster, type Place } from '../place.ts';
@@ -95,13 +95,13 @@ const withoutApiServer = async (place: Place, t: TestContext): Promise<void> => 
   // Kubelets may wait for a minute before they watch the API server again.
   assert.deepEqual(await oneCluster(place, 'demo', 5, { deadlineMs: 240_000 }), before);
   await servedThroughout(writes, t);
-  assert.notEqual(conditionOf(await claimIn(place, 'demo'), 'Available')?.status, 'False');
+  assert.notEqual(conditionOf(await clusterIn(place, 'demo'), 'Available')?.status, 'False');
 };
 
 test(
   'a cluster serves and is repaired',
   inNamespace('no-control', async (place, t) => {
-    await place.apply(claim('demo'));
+    await place.apply(etcdCluster('demo'));
     await ready(place, 'demo');
     const here = { place, t };
     await onSameCluster(here, 'without Crossplane: a deleted Pod comes back with the same identity', (own) =>

@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Node } from 'kubernetes-types/core/v1.js';
 import { type Resource, resources } from '../../../runtime/ports/kube.ts';
-import { claim, claimIn, clusterSelector, condition, podOf, podsOf, ready } from '../claim.ts';
 import { servedThroughout, writer } from '../client.ts';
+import { clusterIn, clusterSelector, condition, etcdCluster, podOf, podsOf, ready } from '../etcd-cluster.ts';
 import { eventually, notYet } from '../eventually.ts';
 import { askMember, oneCluster } from '../identity.ts';
 import { inNamespace, type Place } from '../place.ts';
@@ -12,7 +12,7 @@ import { inNamespace, type Place } from '../place.ts';
 const nodes = resources.nodes as Resource<Node>;
 
 const leaderOf = async (place: Place): Promise<string> =>
-  (await claimIn(place, 'demo')).status?.leader ?? notYet('nobody leads');
+  (await clusterIn(place, 'demo')).status?.leader ?? notYet('nobody leads');
 
 /** etcd's term rises with each election and with each planned move of the leadership. */
 const term = async (place: Place): Promise<number> => {
@@ -29,7 +29,7 @@ const term = async (place: Place): Promise<number> => {
 test(
   'no drain waits for etcd, no write is lost, and leadership moves before the leader is evicted',
   inNamespace('drain', async (place, t) => {
-    await place.apply(claim('demo'));
+    await place.apply(etcdCluster('demo'));
     await ready(place, 'demo');
     const before = await oneCluster(place, 'demo', 3);
     const hosts = [...new Set((await podsOf(place, 'demo')).map(({ spec }) => spec?.nodeName ?? ''))];
@@ -67,7 +67,7 @@ test(
         t.diagnostic(
           `${host}${led ? ', with the leader,' : ''} drained in ${Math.round(performance.now() - began)} ms`,
         );
-        await condition(() => claimIn(place, 'demo'), 'Available', { status: 'True', reason: 'QuorumAvailable' });
+        await condition(() => clusterIn(place, 'demo'), 'Available', { status: 'True', reason: 'QuorumAvailable' });
       } finally {
         await back(host);
       }

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { resources } from '../../../runtime/ports/kube.ts';
-import { claim, condition, inMemory, memberIn, openPods, podsOf, ready, volumesOf } from '../claim.ts';
 import { servedThroughout, writer } from '../client.ts';
+import { condition, etcdCluster, inMemory, memberIn, openPods, podsOf, ready, volumesOf } from '../etcd-cluster.ts';
 import { eventually, notYet } from '../eventually.ts';
 import { oneCluster } from '../identity.ts';
 import { connected, inNamespace, type Place } from '../place.ts';
@@ -39,7 +39,7 @@ describe('a node without power', { skip: cluster.faults === undefined ? 'needs t
       const { faults } = cluster;
       assert.ok(faults);
       const away = await quietNode(connection);
-      await place.apply(claim('vol'), claim('mem', { storage: inMemory }));
+      await place.apply(etcdCluster('vol'), etcdCluster('mem', { storage: inMemory }));
       await Promise.all([ready(place, 'vol'), ready(place, 'mem')]);
       const before = await oneCluster(place, 'vol', 3);
       const lost = await memberOn(place, 'vol', away);

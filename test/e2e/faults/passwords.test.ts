@@ -9,9 +9,9 @@ import { test } from 'node:test';
 import { inUseName, PORTS, peerHost } from '../../../api/names.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import { createEtcdClients } from '../../../runtime/adapters/etcd/clients.ts';
-import { EtcdFault, type EtcdMemberClient } from '../../../runtime/ports/etcd.ts';
+import { EtcdError, type EtcdMemberClient } from '../../../runtime/ports/etcd.ts';
 import type { KubeObject } from '../../../runtime/ports/kube.ts';
-import { claim, claimIn, condition, edit, podsOf, quorumIn, ready, uidsOf } from '../claim.ts';
+import { clusterIn, condition, edit, etcdCluster, podsOf, quorumIn, ready, uidsOf } from '../etcd-cluster.ts';
 import { eventually, notYet } from '../eventually.ts';
 import { authority, clientIdentity, serverIdentity, tlsSecret } from '../own-secrets.ts';
 import { connected, inNamespace, type Place } from '../place.ts';
@@ -77,7 +77,7 @@ const inForce = (place: Place, password: string, ...others: readonly (string | u
       for (const other of others) {
         const refused = await asked(place, other, (client) => client.status()).then(
           () => 'let in',
-          (error: unknown) => (error instanceof EtcdFault ? error.reason : String(error)),
+          (error: unknown) => (error instanceof EtcdError ? error.reason : String(error)),
         );
         if (refused !== (other === undefined ? 'AuthRequired' : 'InvalidAuth')) notYet(`another one: ${refused}`);
       }
@@ -86,10 +86,10 @@ const inForce = (place: Place, password: string, ...others: readonly (string | u
   );
 
 const told = (place: Place, name: string, reason: Reason) =>
-  condition(() => claimIn(place, name), 'Stalled', { status: 'True', reason }, { deadlineMs: LONG_MS });
+  condition(() => clusterIn(place, name), 'Stalled', { status: 'True', reason }, { deadlineMs: LONG_MS });
 
 const settled = async (place: Place, name: string): Promise<void> => {
-  await condition(() => claimIn(place, name), 'Stalled', { status: 'False' }, { deadlineMs: LONG_MS });
+  await condition(() => clusterIn(place, name), 'Stalled', { status: 'False' }, { deadlineMs: LONG_MS });
   await ready(place, name, { deadlineMs: LONG_MS });
 };
 
@@ -141,11 +141,11 @@ test(
       tlsSecret('named-server', serverIdentity(ca, named('named')), ca.certificate),
       tlsSecret('named-client', clientIdentity(ca, { commonName: 'root' }), ca.certificate),
       secret('named-root', { password: draw() }),
-      claim('demo', {
+      etcdCluster('demo', {
         storage: roomy,
         tls: { client: { serverSecretRef: { name: 'demo-server' } } },
       }),
-      claim('named', {
+      etcdCluster('named', {
         replicas: 1,
         storage: roomy,
         tls: {
@@ -172,7 +172,7 @@ test(
       await place.apply(wrong);
       await told(place, 'demo', reason);
     }
-    await condition(() => claimIn(place, 'demo'), 'Ready', { status: 'False' });
+    await condition(() => clusterIn(place, 'demo'), 'Ready', { status: 'False' });
     let password = draw();
     await place.apply(secret('root', { username: 'root', password }));
     await recorded(place, 'demo', true);

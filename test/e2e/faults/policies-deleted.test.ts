@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { API_VERSION } from '../../../api/names.ts';
 import type { KubeObject } from '../../../runtime/ports/kube.ts';
-import { claim, claimIn, condition, podsOf, ready, uidsOf } from '../claim.ts';
+import { clusterIn, condition, etcdCluster, podsOf, ready, uidsOf } from '../etcd-cluster.ts';
 import { inNamespace } from '../place.ts';
 
 const baseline = join(import.meta.dirname, '../../../deploy/policy/baseline.yaml');
@@ -22,15 +22,15 @@ test(
     };
     try {
       await place.apply(priority as unknown as KubeObject, policy as unknown as KubeObject);
-      await place.apply(claim('demo', { replicas: 1 }));
+      await place.apply(etcdCluster('demo', { replicas: 1 }));
       await ready(place, 'demo');
       const pods = await podsOf(place, 'demo');
       assert.equal(pods[0]?.spec?.priorityClassName, 'house');
 
       await place.kubectl(['delete', 'etcdpolicies', '--all']);
-      const missing = await condition(() => claimIn(place, 'demo'), 'PolicyCompliant', { reason: 'PolicyMissing' });
+      const missing = await condition(() => clusterIn(place, 'demo'), 'PolicyCompliant', { reason: 'PolicyMissing' });
       assert.match(missing.message ?? '', new RegExp(`keeps what it got from these policies: ${place.namespace}`));
-      await place.apply(claim('demo', { replicas: 1, additionalMetadata: { labels: { edited: 'true' } } }));
+      await place.apply(etcdCluster('demo', { replicas: 1, additionalMetadata: { labels: { edited: 'true' } } }));
       await ready(place, 'demo');
       assert.deepEqual(uidsOf(await podsOf(place, 'demo')), uidsOf(pods), 'no member restarted');
     } finally {

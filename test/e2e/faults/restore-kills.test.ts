@@ -15,14 +15,14 @@ import type { EtcdSnapshot } from '../../../api/generated/etcdsnapshot.gen.ts';
 import { API_VERSION } from '../../../api/names.ts';
 import { isSeedPod } from '../../../runtime/core/restore/seeding.ts';
 import { resources } from '../../../runtime/ports/kube.ts';
-import { claim, podOf, podsOf, quorumIn, ready, said, volumesOf } from '../claim.ts';
 import { put, read } from '../client.ts';
+import { etcdCluster, podOf, podsOf, quorumIn, ready, said, volumesOf } from '../etcd-cluster.ts';
 import { eventually, notYet } from '../eventually.ts';
 import { oneCluster, reachable } from '../identity.ts';
 import { random, rounds } from '../kill-chance.ts';
 import { killPods } from '../kill-pods.ts';
 import { ownStore } from '../own-store.ts';
-import { connected, inNamespace, type Place, seenKinds } from '../place.ts';
+import { allKinds, connected, inNamespace, type Place } from '../place.ts';
 import { nodeIsBack, quietNode } from '../quiet-node.ts';
 import { agentImage, hostRuntime, runtimeKubeconfig, withoutRuntime } from '../runtime.ts';
 
@@ -31,8 +31,8 @@ const { cluster, kube } = connection;
 const { faults, s3 } = cluster;
 const PATIENCE_MS = 300_000;
 /** The runtime needs half a second to start, or some seconds on a busy machine. If each life was too short, it works in the last wait. */
-const SHORTEST_LIFE_MS = 300;
-const LONGEST_LIFE_MS = 2_500;
+const MIN_LIFE_MS = 300;
+const MAX_LIFE_MS = 2_500;
 const KILLS = 4;
 
 type Victim = 'runtime' | 'pods' | 'store';
@@ -46,7 +46,7 @@ const underFire = async (
 ): Promise<string> => {
   const told: string[] = [];
   for (let kill = 0; kill < KILLS; kill++) {
-    const life = Math.round(SHORTEST_LIFE_MS + random() * (LONGEST_LIFE_MS - SHORTEST_LIFE_MS));
+    const life = Math.round(MIN_LIFE_MS + random() * (MAX_LIFE_MS - MIN_LIFE_MS));
     await pause(life);
     if (await done()) break;
     const victim = VICTIMS[Math.floor(random() * VICTIMS.length)] ?? 'runtime';
@@ -61,14 +61,14 @@ const underFire = async (
 
 /** The Pods that take or prove a snapshot, or fill a volume. */
 const beganByRuntime = async (place: Place) =>
-  (await place.list(seenKinds.pods)).filter(
+  (await place.list(allKinds.pods)).filter(
     ({ metadata }) => isSeedPod(metadata) || metadata.labels?.['batch.kubernetes.io/job-name'] !== undefined,
   );
 
 const snapshotOf = async (place: Place, name: string): Promise<NonNullable<EtcdSnapshot['status']>> =>
-  (await place.get(seenKinds.etcdsnapshots, name))?.status ?? {};
+  (await place.get(allKinds.etcdsnapshots, name))?.status ?? {};
 const restoreOf = async (place: Place, name: string): Promise<NonNullable<EtcdRestore['status']>> =>
-  (await place.get(seenKinds.etcdrestores, name))?.status ?? {};
+  (await place.get(allKinds.etcdrestores, name))?.status ?? {};
 
 /** Checks that each member has all `keys`, and that no Pod is left that filled a volume. */
 const holds = async (place: Place, name: string, keys: ReadonlyMap<string, string>): Promise<void> => {
@@ -107,7 +107,7 @@ describe('restores with random kills', { skip }, () => {
             // The store and the source cluster must not run on the node that the test will stop.
             await cluster.kubectl(['cordon', away]);
             const store = await ownStore(place, s3?.hostEndpoint ?? '');
-            await place.apply(claim('source', { replicas: 1 }));
+            await place.apply(etcdCluster('source', { replicas: 1 }));
             await ready(place, 'source', { deadlineMs: PATIENCE_MS });
             await cluster.kubectl(['uncordon', away]);
             const [member] = reachable([await podOf(place, 'source-0')]);
@@ -146,7 +146,7 @@ describe('restores with random kills', { skip }, () => {
 
               const copy = `copy-${round}`;
               source = { s3: { ...store.location, key: (artifact?.uri ?? '').replace(/^s3:\/\/[^/]*\//, '') } };
-              await place.apply(claim(copy, { replicas: 1, bootstrap: { restore: { source } } }));
+              await place.apply(etcdCluster(copy, { replicas: 1, bootstrap: { restore: { source } } }));
               const restored = async () => (await quorumIn(place, copy)).status?.restored !== undefined;
               t.diagnostic(`restore: ${await underFire(strike, restored)}`);
               await ready(place, copy, { deadlineMs: PATIENCE_MS });
@@ -176,7 +176,7 @@ describe('restores with random kills', { skip }, () => {
             // Without its store, the Pod cannot finish filling the volume before the node stops. The cordons force it onto this node.
             await place.kubectl(['scale', 'deployment/store', '--replicas=0']);
             await cluster.kubectl(['cordon', ...others]);
-            await place.apply(claim('moved', { replicas: 1, bootstrap: { restore: { source } } }));
+            await place.apply(etcdCluster('moved', { replicas: 1, bootstrap: { restore: { source } } }));
             await eventually(
               `a volume is being filled on ${away}`,
               async () => {

@@ -10,8 +10,18 @@ import { join } from 'node:path';
 import { describe, test } from 'node:test';
 import { setTimeout as pause } from 'node:timers/promises';
 import { picture, startOtlpReceiver } from '../../otlp/receiver.ts';
-import { claim, claimIn, inMemory, OLDER_VERSION, podOf, podsOf, quorumIn, ready, VERSION } from '../claim.ts';
 import { servedThroughout, writer } from '../client.ts';
+import {
+  clusterIn,
+  etcdCluster,
+  inMemory,
+  OLDER_VERSION,
+  podOf,
+  podsOf,
+  quorumIn,
+  ready,
+  VERSION,
+} from '../etcd-cluster.ts';
 import { eventually, notYet } from '../eventually.ts';
 import { leaderAndFollower, oneCluster, reachable, selfOf, watchMembership } from '../identity.ts';
 import { random, rounds } from '../kill-chance.ts';
@@ -26,20 +36,21 @@ const skip = cluster.local ? false : 'the runtime must reach the Pods from here'
 const KILLS = 5;
 
 /** Collects all cluster IDs under which members of `name` had a leader. */
-const watchFormations = (place: Place, name: string): { seen: Map<string, string>; stop: () => Promise<void> } => {
-  const seen = new Map<string, string>();
+const watchFormations = (place: Place, name: string): { observed: Map<string, string>; stop: () => Promise<void> } => {
+  const observed = new Map<string, string>();
   let stopped = false;
   const run = async (): Promise<void> => {
     while (!stopped) {
       const pods = reachable(await podsOf(place, name).catch(() => []));
       const selves = await Promise.all(pods.map((pod) => selfOf(place, pod, 400).catch(() => undefined)));
-      for (const self of selves) if (self !== undefined && self.leaderID !== '0') seen.set(self.clusterID, self.pod);
+      for (const self of selves)
+        if (self !== undefined && self.leaderID !== '0') observed.set(self.clusterID, self.pod);
       await pause(150);
     }
   };
   const running = run();
   return {
-    seen,
+    observed,
     stop: async () => {
       stopped = true;
       await running;
@@ -85,7 +96,7 @@ describe('the runtime', { skip }, () => {
               const names = [`disk-${round}`, `ram-${round}`];
               const formations = names.map((name) => watchFormations(place, name));
               try {
-                await place.apply(claim(names[0] ?? ''), claim(names[1] ?? '', { storage: inMemory }));
+                await place.apply(etcdCluster(names[0] ?? ''), etcdCluster(names[1] ?? '', { storage: inMemory }));
                 for (let kill = 0; kill < KILLS; kill++) {
                   // The runtime needs half a second to start. Shorter waits kill it before it acts, longer ones while it acts.
                   const wait = Math.round(random() * 2_500);
@@ -96,7 +107,11 @@ describe('the runtime', { skip }, () => {
                 for (const [index, name] of names.entries()) {
                   await ready(place, name, { deadlineMs: 120_000 });
                   const { clusterID } = await oneCluster(place, name, 3);
-                  assert.deepEqual([...(formations[index]?.seen.keys() ?? [])], [clusterID], 'cluster IDs that formed');
+                  assert.deepEqual(
+                    [...(formations[index]?.observed.keys() ?? [])],
+                    [clusterID],
+                    'cluster IDs that formed',
+                  );
                   t.diagnostic(`${name}: attempt ${(await quorumIn(place, name)).status?.bootstrap?.attempt}`);
                 }
               } finally {
@@ -137,7 +152,7 @@ describe('the runtime', { skip }, () => {
             clusters: `${place.namespace}/*`,
           });
           try {
-            await place.apply(claim('demo', { version: OLDER_VERSION }));
+            await place.apply(etcdCluster('demo', { version: OLDER_VERSION }));
             await ready(place, 'demo');
             const before = await oneCluster(place, 'demo', 3);
             await using membership = watchMembership(place, 'demo');
@@ -160,7 +175,7 @@ describe('the runtime', { skip }, () => {
               await eventually(
                 `every member runs ${VERSION}`,
                 async () => {
-                  const { status } = await claimIn(place, 'demo');
+                  const { status } = await clusterIn(place, 'demo');
                   if (status?.version !== VERSION) notYet(`${status?.version}, ${status?.members}`);
                 },
                 { deadlineMs: 180_000 },
@@ -203,7 +218,7 @@ describe('the runtime', { skip }, () => {
             env: { OTEL_EXPORTER_OTLP_ENDPOINT: receiver.url, OTEL_BSP_SCHEDULE_DELAY: '100' },
           });
           try {
-            await place.apply(claim('demo', { replicas: 1, storage: inMemory }));
+            await place.apply(etcdCluster('demo', { replicas: 1, storage: inMemory }));
             await ready(place, 'demo');
             await place.kubectl([
               ...['annotate', 'etcdcluster/demo'],
@@ -246,7 +261,7 @@ describe('the runtime', { skip }, () => {
   test(
     'starts a Pod with the same identity that was deleted while it was away, and clients notice nothing',
     inNamespace('away', async (place, t) => {
-      await place.apply(claim('demo'));
+      await place.apply(etcdCluster('demo'));
       await ready(place, 'demo');
       const before = await oneCluster(place, 'demo', 3);
       const { follower } = await leaderAndFollower(place, 'demo');

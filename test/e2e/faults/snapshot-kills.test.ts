@@ -15,14 +15,14 @@ import { fetchSnapshot } from '../../../runtime/agent/fetch-snapshot.ts';
 import { readManifest } from '../../../runtime/agent/take-snapshot.ts';
 import { snapshotJobName } from '../../../runtime/core/snapshots/snapshot-job.ts';
 import { keyOfManifest } from '../../../runtime/core/store/manifest.ts';
-import { claim, clusterSelector, podOf, podsOf, quorumIn, ready, VERSION } from '../claim.ts';
 import { put, read } from '../client.ts';
+import { clusterSelector, etcdCluster, podOf, podsOf, quorumIn, ready, VERSION } from '../etcd-cluster.ts';
 import { eventually, notYet } from '../eventually.ts';
 import { oneCluster, reachable } from '../identity.ts';
 import { random, rounds } from '../kill-chance.ts';
 import { killPods } from '../kill-pods.ts';
 import { type OwnStore, ownStore } from '../own-store.ts';
-import { connected, inNamespace, type Place, seenKinds } from '../place.ts';
+import { allKinds, connected, inNamespace, type Place } from '../place.ts';
 
 const { cluster } = await connected();
 /** On a busy machine, a snapshot is stored within this time. So the kills happen at any moment of it. */
@@ -32,7 +32,7 @@ const ended = (place: Place, name: string): Promise<NonNullable<EtcdSnapshot['st
   eventually(
     `snapshot ${name} has come to an end`,
     async () => {
-      const { status } = (await place.get(seenKinds.etcdsnapshots, name)) ?? notYet('it is not there');
+      const { status } = (await place.get(allKinds.etcdsnapshots, name)) ?? notYet('it is not there');
       const said = status?.conditions?.find(({ type }) => type === 'Ready');
       if (status?.phase !== 'Complete' && status?.phase !== 'Failed') {
         notYet(`${status?.phase}: ${said?.reason} ${said?.message}`);
@@ -76,7 +76,7 @@ describe('snapshots with random kills', {
         metadata: { name },
         spec: { clusterRef: { name: 'source' }, destination: { s3: store.location } },
       });
-      await place.apply(claim('source', { replicas: 1 }));
+      await place.apply(etcdCluster('source', { replicas: 1 }));
       await ready(place, 'source', { deadlineMs: 180_000 });
       const [member] = reachable([await podOf(place, 'source-0')]);
       assert.ok(member !== undefined);
@@ -99,11 +99,11 @@ describe('snapshots with random kills', {
           const job = `batch.kubernetes.io/job-name=${snapshotJobName(name)}`;
           await place.apply(snapshot(name));
           await eventually(`${name} has a Pod`, async () => {
-            if ((await place.list(seenKinds.pods, job)).length === 0) notYet('none');
+            if ((await place.list(allKinds.pods, job)).length === 0) notYet('none');
           });
           const after = Math.round(random() * LATEST_MS);
           await pause(after);
-          if (victim === 'agent') await killPods(place, await place.list(seenKinds.pods, job));
+          if (victim === 'agent') await killPods(place, await place.list(allKinds.pods, job));
           else await store.kill();
           await store.serves();
           const status = await ended(place, name);
@@ -126,15 +126,15 @@ describe('snapshots with random kills', {
         const name = `copy-${round}`;
         const key = (good.artifact?.uri ?? '').replace(/^s3:\/\/[^/]*\//, '');
         await place.apply(
-          claim(name, { replicas: 1, bootstrap: { restore: { source: { s3: { ...store.location, key } } } } }),
+          etcdCluster(name, { replicas: 1, bootstrap: { restore: { source: { s3: { ...store.location, key } } } } }),
         );
         const seed = clusterSelector(name);
         await eventually(`${name} has a Pod`, async () => {
-          if ((await place.list(seenKinds.pods, seed)).length === 0) notYet('none');
+          if ((await place.list(allKinds.pods, seed)).length === 0) notYet('none');
         });
         const after = Math.round(random() * LATEST_MS);
         await pause(after);
-        const [killed] = await Promise.all([killPods(place, await place.list(seenKinds.pods, seed)), store.kill()]);
+        const [killed] = await Promise.all([killPods(place, await place.list(allKinds.pods, seed)), store.kill()]);
         await ready(place, name, { deadlineMs: 420_000 });
         t.diagnostic(`restore: ${killed} Pods and the store killed after ${after} ms`);
         const [pod] = reachable(await podsOf(place, name));

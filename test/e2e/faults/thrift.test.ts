@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { setTimeout as pause } from 'node:timers/promises';
-import { claim, inMemory, ready } from '../claim.ts';
+import { etcdCluster, inMemory, ready } from '../etcd-cluster.ts';
 import { oneCluster } from '../identity.ts';
 import { connected, inNamespace } from '../place.ts';
 import { runtimeMetrics } from '../runtime.ts';
@@ -46,7 +46,7 @@ describe('the cost of clusters', () => {
     "nine members start within the budget of Crossplane's default circuit breaker",
     inNamespace('nine', async (place, t) => {
       await using breaker = await watchBreaker(place);
-      await place.apply(claim('demo', { replicas: 9, storage: inMemory }));
+      await place.apply(etcdCluster('demo', { replicas: 9, storage: inMemory }));
       await ready(place, 'demo', { deadlineMs: 180_000 });
       await oneCluster(place, 'demo', 9);
       t.diagnostic(`${breaker.tokens()} tokens taken, never fewer than ${breaker.least()} of ${BREAKER_TOKENS} left`);
@@ -58,7 +58,7 @@ describe('the cost of clusters', () => {
   test(
     `settled clusters cause no write for ${SETTLED_SECONDS} s, and almost no processor time`,
     inNamespace('settled', async (place, t) => {
-      await place.apply(claim('disk'), claim('ram', { storage: inMemory }));
+      await place.apply(etcdCluster('disk'), etcdCluster('ram', { storage: inMemory }));
       await ready(place, 'disk');
       await ready(place, 'ram');
       // Crossplane reconciles every few seconds until all is settled, and some events are written a little later.

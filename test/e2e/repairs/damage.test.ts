@@ -4,8 +4,18 @@
  */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { claim, claimIn, condition, conditionOf, memberIn, podOf, quorumIn, ready, volumesOf } from '../claim.ts';
 import { etcdctl, read, writer } from '../client.ts';
+import {
+  clusterIn,
+  condition,
+  conditionOf,
+  etcdCluster,
+  memberIn,
+  podOf,
+  quorumIn,
+  ready,
+  volumesOf,
+} from '../etcd-cluster.ts';
 import { eventually, notYet } from '../eventually.ts';
 import { askMember, leaderAndFollower, oneCluster, reachable } from '../identity.ts';
 import { connected, inNamespace, type Place } from '../place.ts';
@@ -39,7 +49,7 @@ describe('data and space', { skip, concurrency: true }, () => {
   test(
     'a member whose volume was emptied or damaged is replaced, and no acknowledged write is lost',
     inNamespace('damage', async (place, t) => {
-      await place.apply(claim('demo'));
+      await place.apply(etcdCluster('demo'));
       await ready(place, 'demo');
       const before = await oneCluster(place, 'demo', 3);
       await using writes = await writer(place, 'demo');
@@ -87,14 +97,14 @@ describe('data and space', { skip, concurrency: true }, () => {
   variant(
     'a member with too little memory is not replaced, because a new one would have as little',
     inNamespace('memory-limit', async (place, t) => {
-      await place.apply(claim('demo'));
+      await place.apply(etcdCluster('demo'));
       await ready(place, 'demo');
 
       const limited = { limits: { memory: '10Mi' }, requests: { cpu: '20m', memory: '10Mi' } };
       const incarnations = (await volumesOf(place, 'demo')).map(({ metadata }) => metadata.name).toSorted();
-      await place.apply(claim('demo', { resources: limited }));
+      await place.apply(etcdCluster('demo', { resources: limited }));
       const short = await condition(
-        () => claimIn(place, 'demo'),
+        () => clusterIn(place, 'demo'),
         'Degraded',
         { status: 'True', reason: 'OutOfMemory', words: /the limit is 10Mi now/ },
         { deadlineMs: 90_000 },
@@ -116,7 +126,7 @@ describe('data and space', { skip, concurrency: true }, () => {
         incarnations,
         'a lack of memory does not replace a member',
       );
-      await place.apply(claim('demo'));
+      await place.apply(etcdCluster('demo'));
       await ready(place, 'demo', { deadlineMs: 120_000 });
     }),
   );
@@ -124,7 +134,7 @@ describe('data and space', { skip, concurrency: true }, () => {
   test(
     'the runtime clears the alarms of etcd when there is room again and when all data agrees',
     inNamespace('alarms', async (place, t) => {
-      await place.apply(claim('demo', { options: { quotaBackendBytes: QUOTA } }));
+      await place.apply(etcdCluster('demo', { options: { quotaBackendBytes: QUOTA } }));
       await ready(place, 'demo');
       const before = await oneCluster(place, 'demo', 3);
       const ask = async <T>(path: string, body: unknown): Promise<T> => {
@@ -157,12 +167,12 @@ describe('data and space', { skip, concurrency: true }, () => {
         'the database is full of what is in use',
         async () => {
           await fill();
-          const found = conditionOf(await claimIn(place, 'demo'), 'Stalled');
+          const found = conditionOf(await clusterIn(place, 'demo'), 'Stalled');
           return found?.reason === 'SpaceExhausted' ? found : notYet(`Stalled ${found?.status} ${found?.reason}`);
         },
         { deadlineMs: 90_000 },
       );
-      const full = await condition(() => claimIn(place, 'demo'), 'Ready', { status: 'False' });
+      const full = await condition(() => clusterIn(place, 'demo'), 'Ready', { status: 'False' });
       t.diagnostic(`EtcdCluster: Ready=False ${full.reason}; Stalled ${stalled.reason}: ${stalled.message}`);
 
       // Compacts the history as docs/runbooks/database-full.md describes.

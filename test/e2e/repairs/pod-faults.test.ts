@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { describe, type TestContext, test } from 'node:test';
 import type { Pod } from 'kubernetes-types/core/v1.js';
 import { resources, type Stored } from '../../../runtime/ports/kube.ts';
-import { claim, condition, memberIn, podOf, podsOf, ready, uidsOf, volumesOf } from '../claim.ts';
 import { writer } from '../client.ts';
+import { condition, etcdCluster, memberIn, podOf, podsOf, ready, uidsOf, volumesOf } from '../etcd-cluster.ts';
 import { eventually, notYet } from '../eventually.ts';
 import { leaderAndFollower, oneCluster } from '../identity.ts';
 import { connected, inNamespace, onSameCluster, type Place } from '../place.ts';
@@ -53,7 +53,7 @@ describe('a Pod', () => {
   test(
     'can be deleted in any phase without a change of identity: pending, starting, learner, follower, leader',
     inNamespace('pod-gone', async (place, t) => {
-      await place.apply(claim('demo'));
+      await place.apply(etcdCluster('demo'));
       const pending = await eventually('a first Pod', async () => (await podsOf(place, 'demo'))[0] ?? notYet('none'), {
         everyMs: 30,
       });

@@ -9,12 +9,22 @@ import { parse } from 'yaml';
 import type { EtcdSnapshot, EtcdSnapshotStatus } from '../../../api/generated/etcdsnapshot.gen.ts';
 import { API_VERSION, LABELS } from '../../../api/names.ts';
 import { type Bucket, bucketIn } from '../bucket.ts';
-import { claim, claimIn, condition, inMemory, podOf, podsOf, quorumIn, ready, volumesOf } from '../claim.ts';
 import { put, read, watchFrom } from '../client.ts';
+import {
+  clusterIn,
+  condition,
+  etcdCluster,
+  inMemory,
+  podOf,
+  podsOf,
+  quorumIn,
+  ready,
+  volumesOf,
+} from '../etcd-cluster.ts';
 import { eventually, notYet } from '../eventually.ts';
 import { certificatesOf, guarded, guards, heldBy, keySecret, passwords, rootSecret } from '../guarded.ts';
 import { oneCluster, reachable, selfOf } from '../identity.ts';
-import { connected, inNamespace, type Place, seenKinds } from '../place.ts';
+import { allKinds, connected, inNamespace, type Place } from '../place.ts';
 import { variant } from '../variants.ts';
 import { killEtcd, signalEtcd } from '../volume.ts';
 
@@ -45,7 +55,7 @@ const stored = (place: Place, name: string): Promise<EtcdSnapshotStatus> =>
   eventually(
     `snapshot ${name} is stored`,
     async () => {
-      const { status } = (await place.get(seenKinds.etcdsnapshots, name)) ?? notYet('it is not there');
+      const { status } = (await place.get(allKinds.etcdsnapshots, name)) ?? notYet('it is not there');
       return status?.phase === 'Complete' ? status : notYet(JSON.stringify(status?.conditions));
     },
     { deadlineMs: 120_000 },
@@ -72,7 +82,7 @@ const serving = (place: Place, lostID: string): Promise<void> =>
   eventually(
     'a recovered cluster serves',
     async () => {
-      const { status } = await claimIn(place, 'demo');
+      const { status } = await clusterIn(place, 'demo');
       if (status?.clusterID === lostID || (status?.readyMembers ?? 0) === 0) notYet(JSON.stringify(status));
     },
     { deadlineMs: 240_000 },
@@ -94,14 +104,14 @@ describe('a cluster that is lost', { skip }, () => {
     inNamespace('from-snapshot', async (place, t) => {
       const bucket = await bucketIn(cluster, 'e2e-recovery');
       const snapshot = snapshotsIn(bucket, place);
-      await place.apply(bucket.secret('s3'), claim('demo'));
+      await place.apply(bucket.secret('s3'), etcdCluster('demo'));
       await ready(place, 'demo', { deadlineMs: 180_000 });
       const before = await oneCluster(place, 'demo', 3);
       await write(place, 0, 30);
 
       // One member hangs while the others get new data and a snapshot is taken. Then only this member survives.
       let first: EtcdSnapshotStatus | undefined;
-      const { leader } = (await claimIn(place, 'demo')).status ?? {};
+      const { leader } = (await clusterIn(place, 'demo')).status ?? {};
       // The leader must not hang, because the others would accept no writes until they have elected a new one.
       const [survivor = '', ...fallen] = ['demo-2', 'demo-1', 'demo-0'].sort(
         (a, b) => Number(a === leader) - Number(b === leader),
@@ -135,7 +145,7 @@ describe('a cluster that is lost', { skip }, () => {
       // Kill the hanging member instead of continuing it. It would otherwise read data that the others have already sent.
       await killEtcd(older.metadata);
       const further = await condition(
-        () => claimIn(place, 'demo'),
+        () => clusterIn(place, 'demo'),
         'Available',
         {
           status: 'False',
@@ -164,10 +174,10 @@ describe('a cluster that is lost', { skip }, () => {
       await write(place, 30, 40);
       await place.apply(snapshot('second'));
       const second = await stored(place, 'second');
-      const seen = await write(place, 40, 50);
+      const observed = await write(place, 40, 50);
       await destroy(place, [(await podsOf(place, 'demo'))[0]?.metadata.labels?.[LABELS.member] ?? '']);
       const lost = await condition(
-        () => claimIn(place, 'demo'),
+        () => clusterIn(place, 'demo'),
         'Available',
         { status: 'False', reason: 'AllDataLost', words: /newest snapshot: second at revision/ },
         { deadlineMs: 120_000 },
@@ -189,7 +199,7 @@ describe('a cluster that is lost', { skip }, () => {
       await objects.put(key, one(flipped), { owner });
       await consent(place, lineIn(lost.message ?? ''));
       const refused = await condition(
-        () => claimIn(place, 'demo'),
+        () => clusterIn(place, 'demo'),
         'Progressing',
         { reason: 'SnapshotDamaged' },
         { deadlineMs: 120_000 },
@@ -206,8 +216,8 @@ describe('a cluster that is lost', { skip }, () => {
       const pod = await oneOf(place);
       for (const name of keys(0, 40)) assert.equal(await read(place, pod, name), `value of ${name}`, name);
       assert.equal(await read(place, pod, 'written/0045'), undefined, 'what came after the snapshot is lost');
-      assert.ok((await selfOf(place, pod)).revision > seen + 999_999_999n, 'no revision is given out twice');
-      assert.match(await watchFrom(pod, seen), /"compact_revision":"\d{10}"/, 'an old watch gets an error');
+      assert.ok((await selfOf(place, pod)).revision > observed + 999_999_999n, 'no revision is given out twice');
+      assert.match(await watchFrom(pod, observed), /"compact_revision":"\d{10}"/, 'an old watch gets an error');
       const { recovered = [] } = (await quorumIn(place, 'demo')).status ?? {};
       assert.deepEqual(
         recovered.map(({ etcdSnapshot, uri }) => [etcdSnapshot?.replace(/-.*/, ''), uri]),
@@ -220,12 +230,12 @@ describe('a cluster that is lost', { skip }, () => {
       assert.equal(gone?.fromRevision, String(BigInt(second.revision ?? '0') + 1n));
       assert.ok(gone?.since !== undefined && gone.until !== undefined, JSON.stringify(gone));
       await eventually('the claim tells what was lost', async () => {
-        const { lastRecovery = '' } = (await claimIn(place, 'demo')).status ?? {};
+        const { lastRecovery = '' } = (await clusterIn(place, 'demo')).status ?? {};
         assert.match(lastRecovery, /recovered from snapshot second at revision .* lost/);
         t.diagnostic(`lastRecovery: ${lastRecovery}`);
       });
       await eventually('an event tells what was lost', async () => {
-        const events = await place.list(seenKinds.events);
+        const events = await place.list(allKinds.events);
         const said = events.filter(({ message = '' }) => message.startsWith('the recovered cluster is'));
         if (said.length < 2) notYet(`${said.length} of ${events.length} events`);
         assert.ok(said.every(({ message = '' }) => message.includes('lost')));
@@ -246,7 +256,7 @@ describe('a cluster that is lost', { skip }, () => {
         rootSecret('of then'),
         ...certificatesOf(place, 'demo'),
       );
-      await place.apply(claim('demo', spec));
+      await place.apply(etcdCluster('demo', spec));
       const demo = guarded(place, 'demo', { deadlineMs: 240_000 });
       await demo.asks();
       const before = await demo.one('of then', 1);
@@ -261,7 +271,7 @@ describe('a cluster that is lost', { skip }, () => {
       const { revision } = await demo.one('of now', 1);
       await place.kubectl(['delete', 'pod', (await podOf(place, 'demo-0')).metadata.name, '--wait=false']);
       const { message = '' } = await condition(
-        () => claimIn(place, 'demo'),
+        () => clusterIn(place, 'demo'),
         'Available',
         {
           status: 'False',

@@ -5,8 +5,8 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { parse } from 'yaml';
-import { claim, claimIn, condition, podOf, podsOf, quorumIn, ready, volumesOf } from '../claim.ts';
 import { watchFrom, writer } from '../client.ts';
+import { clusterIn, condition, etcdCluster, podOf, podsOf, quorumIn, ready, volumesOf } from '../etcd-cluster.ts';
 import { eventually, notYet, throughout } from '../eventually.ts';
 import { askMember, oneCluster, reachable, selfOf } from '../identity.ts';
 import { connected, inNamespace, type Place } from '../place.ts';
@@ -32,7 +32,7 @@ describe('a cluster whose quorum is lost for good', { skip }, () => {
   test(
     'continues from the survivor after one edit, with all of its data',
     inNamespace('recovery', async (place, t) => {
-      await place.apply(claim('demo'));
+      await place.apply(etcdCluster('demo'));
       await ready(place, 'demo');
       const before = await oneCluster(place, 'demo', 3);
       await using writes = await writer(place, 'demo');
@@ -48,7 +48,7 @@ describe('a cluster whose quorum is lost for good', { skip }, () => {
         place.kubectl(['delete', 'pod', ...lost, '--grace-period=0', '--force']),
       ]);
 
-      const { message = '' } = await condition(() => claimIn(place, 'demo'), 'Available', {
+      const { message = '' } = await condition(() => clusterIn(place, 'demo'), 'Available', {
         status: 'False',
         reason: 'QuorumLost',
         words: /survivors: demo-2 at revision .*recovery: \{/,
@@ -89,7 +89,7 @@ describe('a cluster whose quorum is lost for good', { skip }, () => {
       await eventually(
         'somebody serves again',
         async () => {
-          const status = (await claimIn(place, 'demo')).status;
+          const status = (await clusterIn(place, 'demo')).status;
           if (status?.clusterID === before.clusterID || status?.readyMembers === 0)
             notYet(JSON.stringify(status?.conditions));
         },
@@ -127,7 +127,7 @@ describe('a cluster whose quorum is lost for good', { skip }, () => {
       assert.equal(entry?.clusterID, after.clusterID);
       assert.ok(entry?.verifiedAt !== undefined, 'all members were found to have equal data before');
       // The consent may stay in the claim.
-      await condition(() => claimIn(place, 'demo'), 'Accepted', { status: 'True' });
+      await condition(() => clusterIn(place, 'demo'), 'Accepted', { status: 'True' });
       const { acknowledged } = writes.sofar();
       await eventually('the writer goes on', () =>
         writes.sofar().acknowledged > acknowledged ? undefined : notYet(writes.sofar().lastError ?? ''),

@@ -12,13 +12,13 @@ import type { EtcdCluster } from '../../../api/generated/etcdcluster.gen.ts';
 import type { EtcdPolicy } from '../../../api/generated/etcdpolicy.gen.ts';
 import { API_VERSION } from '../../../api/names.ts';
 import type { KubeObject, Stored } from '../../../runtime/ports/kube.ts';
-import { claim, claimIn, condition, memberIn, ready } from '../claim.ts';
+import { clusterIn, condition, etcdCluster, memberIn, ready } from '../etcd-cluster.ts';
 import { eventually, notYet } from '../eventually.ts';
 import { passwords, rootSecret } from '../guarded.ts';
-import { inNamespace, refusal, seenKinds } from '../place.ts';
+import { allKinds, inNamespace, refusal } from '../place.ts';
 import { tenantOf } from './account.ts';
 
-const one = (spec: Partial<EtcdCluster['spec']> = {}): EtcdCluster => claim('demo', { replicas: 1, ...spec });
+const one = (spec: Partial<EtcdCluster['spec']> = {}): EtcdCluster => etcdCluster('demo', { replicas: 1, ...spec });
 
 const privileged = {
   metadata: {},
@@ -63,7 +63,7 @@ test(
         'take over the etcd cluster of another team in the namespace',
         ['apply', '-f', '-'],
         /you need the right to delete Pods in this namespace/,
-        JSON.stringify(claim('theirs', { takeover: { service: 'theirs' } })),
+        JSON.stringify(etcdCluster('theirs', { takeover: { service: 'theirs' } })),
       ],
       [
         'stop the function by giant annotations',
@@ -91,7 +91,7 @@ test(
     await tenant.apply(snapshot('as-other', { serviceAccountName: 'tenant' }), snapshot('as-node', {}));
     const podOf = (name: string): Promise<Stored<Pod>> =>
       eventually(`EtcdSnapshot ${name} has a Pod`, async () => {
-        const pods = await place.list(seenKinds.pods);
+        const pods = await place.list(allKinds.pods);
         return (
           pods.find(({ metadata }) => metadata.name.startsWith(`${name}-`)) ??
           notYet(pods.map((pod) => pod.metadata.name).join())
@@ -129,12 +129,12 @@ test(
         dnsNames: ['vault.prod.svc', 'etcd.example.com'],
       };
       await tenant.apply(one({ tls: { client: { certManager } }, auth: passwords }));
-      const refused = await condition(() => claimIn(place, 'demo'), 'Accepted', {
+      const refused = await condition(() => clusterIn(place, 'demo'), 'Accepted', {
         status: 'False',
         reason: 'NamesRefused',
       });
       assert.match(refused.message ?? '', /vault\.prod\.svc/);
-      await condition(() => claimIn(place, 'demo'), 'Exposed', { status: 'True', reason: 'PeersUnprotected' });
+      await condition(() => clusterIn(place, 'demo'), 'Exposed', { status: 'True', reason: 'PeersUnprotected' });
       const certificates = await eventually('there are Certificates', async () => {
         const { items } = JSON.parse(await place.kubectl(['get', 'certificates', '-o', 'json'])) as {
           items: { spec: { dnsNames?: string[]; commonName?: string } }[];

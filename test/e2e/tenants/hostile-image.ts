@@ -7,7 +7,7 @@ import { nodeRuntimeFiles } from '../../../scripts/release/image-archive.ts';
 import type { Cluster } from '../../cluster/cluster.ts';
 import { ensureImages } from '../../cluster/images.ts';
 import { bringImage } from '../../cluster/install.ts';
-import { VERSION } from '../claim.ts';
+import { VERSION } from '../etcd-cluster.ts';
 
 const program = async (): Promise<string> => {
   const { outputFiles } = await build({

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { LABELS } from '../../../api/names.ts';
 import { runtimeName, systemNamespace } from '../../../scripts/release/names.ts';
-import { claim, inMemory, memberIn, podOf, ready } from '../claim.ts';
+import { etcdCluster, inMemory, memberIn, podOf, ready } from '../etcd-cluster.ts';
 import { eventually, notYet } from '../eventually.ts';
 import { connected, inNamespace, type Place } from '../place.ts';
 import { runtimeMetrics } from '../runtime.ts';
@@ -23,10 +23,10 @@ const CLUSTERS = {
 } as const;
 
 /** For Crossplane, the nodes and the runtime together, on a busy machine. */
-const LONGEST_MS = 180_000;
+const MAX_DURATION_MS = 180_000;
 
 /** In seconds. It is one at most if the machine has time. A held worker comes back after ten minutes. */
-const MOST_WAITED = 60;
+const MAX_WAITED = 60;
 
 const { cluster } = await connected();
 
@@ -35,8 +35,8 @@ type Taken = { readonly seconds: number; readonly waited: number };
 /** Makes a cluster of one member. `waited` is the part of the time for which Crossplane's EtcdMember had no Pod from the runtime. */
 const newCluster = async (place: Place, name: string): Promise<Taken> => {
   const began = performance.now();
-  await place.apply(claim(name, { replicas: 1, storage: inMemory }));
-  await ready(place, name, { deadlineMs: LONGEST_MS, everyMs: 100 });
+  await place.apply(etcdCluster(name, { replicas: 1, storage: inMemory }));
+  await ready(place, name, { deadlineMs: MAX_DURATION_MS, everyMs: 100 });
   const seconds = (performance.now() - began) / 1_000;
   const [member, pod] = [await memberIn(place, `${name}-0`), await podOf(place, `${name}-0`)];
   const madeAt = ({ metadata }: typeof member | typeof pod): number => Date.parse(metadata.creationTimestamp ?? '');
@@ -68,7 +68,7 @@ const allAttacksRun = (place: Place): Promise<void> =>
         .filter((one) => !asked.has(one));
       if (missing.length > 0) notYet(`not asked: ${missing.join(', ')}`);
     },
-    { deadlineMs: LONGEST_MS, everyMs: 1_000 },
+    { deadlineMs: MAX_DURATION_MS, everyMs: 1_000 },
   );
 
 /** What changes if a runtime Pod is restarted or replaced, or if it loses its lease. */
@@ -98,7 +98,7 @@ describe('a tenant whose members are hostile', () => {
       await inNamespace('hostile', async (hostile) => {
         const spec = { replicas: 1, storage: inMemory, image: { repository } };
         const [start, began] = [await used(), performance.now()];
-        await hostile.apply(...Object.keys(CLUSTERS).map((name) => claim(name, spec)));
+        await hostile.apply(...Object.keys(CLUSTERS).map((name) => etcdCluster(name, spec)));
         await allAttacksRun(hostile);
         const held = await newCluster(honest, 'meanwhile');
         const [end, asked] = [await used(), await questions(hostile)];
@@ -109,7 +109,7 @@ describe('a tenant whose members are hostile', () => {
             `${(end.processor - start.processor).toFixed(1)} s of a processor in ${((performance.now() - began) / 1_000).toFixed(1)} s`,
         );
         t.diagnostic(`asked: ${[...asked].map(([question, times]) => `${question} ${times}`).join(', ')}`);
-        assert.ok(held.waited < MOST_WAITED, `the runtime let the honest cluster wait for ${held.waited} s`);
+        assert.ok(held.waited < MAX_WAITED, `the runtime let the honest cluster wait for ${held.waited} s`);
       })(t);
       assert.equal(await standing(), before, 'a runtime Pod was restarted or has lost its lease');
     }),

@@ -5,10 +5,10 @@ import type { EtcdClusterSpec } from '../../../api/generated/etcdcluster.gen.ts'
 import { API_VERSION, LABELS } from '../../../api/names.ts';
 import { type KubeObject, resources } from '../../../runtime/ports/kube.ts';
 import { bucketIn } from '../bucket.ts';
-import { claim, claimIn, condition, podsOf, ready, uidsOf, VERSION } from '../claim.ts';
+import { clusterIn, condition, etcdCluster, podsOf, ready, uidsOf, VERSION } from '../etcd-cluster.ts';
 import { eventually, notYet } from '../eventually.ts';
 import { issuers } from '../issuers.ts';
-import { inNamespace, type Place, refusal, seenKinds } from '../place.ts';
+import { allKinds, inNamespace, type Place, refusal } from '../place.ts';
 import { applyPolicy } from '../policy.ts';
 
 const withPolicies =
@@ -21,7 +21,7 @@ const withPolicies =
     }
   };
 
-const policyStatus = async (place: Place) => (await claimIn(place, 'demo')).status?.policy;
+const policyStatus = async (place: Place) => (await clusterIn(place, 'demo')).status?.policy;
 
 test(
   'a claim of three lines gets the TLS, image and proven backups of the bank, and the claim itself stays as it was written',
@@ -50,13 +50,13 @@ test(
       const { status, spec: stored } = await ready(place, 'demo');
       assert.equal(stored.tls, undefined);
       assert.equal(status?.policy?.given?.['tls.peer'], place.namespace);
-      const endpoints = (await place.get(seenKinds.configmaps, status?.connection?.configMapName ?? ''))?.data
+      const endpoints = (await place.get(allKinds.configmaps, status?.connection?.configMapName ?? ''))?.data
         ?.endpoints;
       assert.match(endpoints ?? '', /^https:/);
       await eventually(
         'a backup is proven',
         async () => {
-          const { backups } = (await claimIn(place, 'demo')).status ?? {};
+          const { backups } = (await clusterIn(place, 'demo')).status ?? {};
           if (backups?.lastProofResult !== 'Passed') notYet(JSON.stringify(backups));
         },
         { deadlineMs: 120_000 },
@@ -72,7 +72,7 @@ test(
     withPolicies(async (place) => {
       const memory = (limit: string) => ({ defaults: { resources: { limits: { memory: limit } } } });
       await applyPolicy(place, memory('500Mi'));
-      await place.apply(claim('demo', { resources: {} }));
+      await place.apply(etcdCluster('demo', { resources: {} }));
       await ready(place, 'demo');
       const before = uidsOf(await podsOf(place, 'demo'));
 
@@ -100,13 +100,13 @@ test(
       );
 
       await applyPolicy(place, { ...memory('501Mi'), limits: { replicas: [0, 1] } });
-      const violated = await condition(() => claimIn(place, 'demo'), 'PolicyCompliant', { reason: 'PolicyViolated' });
+      const violated = await condition(() => clusterIn(place, 'demo'), 'PolicyCompliant', { reason: 'PolicyViolated' });
       assert.match(violated.message ?? '', /spec\.replicas 3 \(allowed: 0, 1\)/);
       assert.match(
         await refusal(place.kubectl(['scale', 'etcdcluster', 'demo', '--replicas=5'])),
         /spec\.replicas 5 \(allowed/,
       );
-      assert.match(await refusal(place.apply(claim('another'))), /spec\.replicas 3 \(allowed/);
+      assert.match(await refusal(place.apply(etcdCluster('another'))), /spec\.replicas 3 \(allowed/);
       assert.equal((await ready(place, 'demo')).status?.members, '3/3');
     }),
   ),
@@ -120,7 +120,7 @@ test(
       const names = ['by-spec', 'by-policy'];
       const defaults = { resources: { limits: { memory: '500Mi' } } };
       const assertRefused = async (name: string, reason: 'PolicyRefused' | 'PolicyBroken'): Promise<void> => {
-        const accepted = await condition(() => claimIn(place, name), 'Accepted', { reason });
+        const accepted = await condition(() => clusterIn(place, name), 'Accepted', { reason });
         assert.equal(accepted.status, 'False');
         const kinds = 'etcdquorums,etcdmembers,services,configmaps,pods,persistentvolumeclaims';
         assert.equal((await place.kubectl(['get', kinds, '-l', `${LABELS.cluster}=${name}`, '-o', 'name'])).trim(), '');
@@ -137,11 +137,11 @@ test(
       // The API server cannot check `required`, so only the function stands between these specs and their members.
       const limits = { required: ['nodeSelector'] };
       await applyPolicy(place, { defaults, limits });
-      await place.apply(...names.map((name) => claim(name, { replicas: 1, resources: {} })));
+      await place.apply(...names.map((name) => etcdCluster(name, { replicas: 1, resources: {} })));
       for (const name of names) await assertRefused(name, 'PolicyRefused');
 
       const nodeSelector = { 'kubernetes.io/os': 'linux' };
-      await place.apply(claim('by-spec', { replicas: 1, resources: {}, nodeSelector }));
+      await place.apply(etcdCluster('by-spec', { replicas: 1, resources: {}, nodeSelector }));
       await assertStarts('by-spec');
       const running = uidsOf(await podsOf(place, 'by-spec'));
       await assertRefused('by-policy', 'PolicyRefused');

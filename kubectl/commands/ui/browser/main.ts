@@ -8,14 +8,14 @@ import { overviewPage, summaryOf } from './overview.ts';
 import { mark, type Shown } from './parts.ts';
 
 const LOOK_EVERY_MS = 5_000;
-const LONGEST_MS = 30_000;
+const MAX_DURATION_MS = 30_000;
 
 class Refused extends Error {}
 
 const ask = async (path: string, token: string): Promise<unknown> => {
   const response = await fetch(path, {
     headers: { authorization: `Bearer ${token}` },
-    signal: AbortSignal.timeout(LONGEST_MS),
+    signal: AbortSignal.timeout(MAX_DURATION_MS),
   });
   const answer = (await response.json()) as { readonly error?: string };
   if (!response.ok) throw new Refused(answer.error ?? 'The program gave no reason.');

@@ -1,7 +1,7 @@
 /** Checks that each fault sets the condition that an alert is based on. calm.test.ts checks that planned changes do not. */
 import assert from 'node:assert/strict';
 import type { EtcdQuorum } from '../../../../api/generated/etcdquorum.gen.ts';
-import { conditionOf } from '../../../e2e/claim.ts';
+import { conditionOf } from '../../../e2e/etcd-cluster.ts';
 import { eventually } from '../../../e2e/eventually.ts';
 import type { History } from '../../../e2e/history.ts';
 
@@ -35,10 +35,10 @@ export const hasAlarmed = (fault: string, history: History<EtcdQuorum>): Promise
   eventually(
     'the fault has set its condition',
     () => {
-      const seen = { Degraded: reasonsOf(history, 'Degraded'), Stalled: reasonsOf(history, 'Stalled') };
+      const observed = { Degraded: reasonsOf(history, 'Degraded'), Stalled: reasonsOf(history, 'Stalled') };
       const wanted = EXCEPTIONS[fault] ?? 'Degraded';
-      const line = JSON.stringify(seen);
-      assert.ok(wanted === 'none' || seen[wanted].length > 0, `${wanted} was never True: ${line}`);
+      const line = JSON.stringify(observed);
+      assert.ok(wanted === 'none' || observed[wanted].length > 0, `${wanted} was never True: ${line}`);
       return line;
     },
     { deadlineMs: 30_000 },

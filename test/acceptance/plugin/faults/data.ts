@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { setTimeout as pause } from 'node:timers/promises';
 import { LABELS, ROLE_VOTER } from '../../../../api/names.ts';
-import { MOST_REPAIRS } from '../../../../runtime/core/repair/repair-budget.ts';
-import { clusterSelector, edit, memberIn, podOf, quorumIn, ready, VERSION } from '../../../e2e/claim.ts';
+import { MAX_REPAIRS } from '../../../../runtime/core/repair/repair-budget.ts';
 import { put, read } from '../../../e2e/client.ts';
+import { clusterSelector, edit, memberIn, podOf, quorumIn, ready, VERSION } from '../../../e2e/etcd-cluster.ts';
 import { eventually, notYet } from '../../../e2e/eventually.ts';
 import { askMember } from '../../../e2e/identity.ts';
 import type { Place } from '../../../e2e/place.ts';
@@ -93,7 +93,7 @@ export const ofData: Faults = {
   // The first one, since the operator pauses for five minutes between its repairs.
   'A repair does not help': async ({ place, explains }) => {
     const { member } = await withFollower(place);
-    for (let repairs = 0; repairs < MOST_REPAIRS; repairs += 1) {
+    for (let repairs = 0; repairs < MAX_REPAIRS; repairs += 1) {
       const { name } = (await podOf(place, member)).metadata;
       await harm(place, member, takeAway);
       const isReplaced = async () => assert.notEqual((await podOf(place, member)).metadata.name, name);

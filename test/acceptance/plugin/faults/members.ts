@@ -1,8 +1,8 @@
 /** The faults of docs/runbooks/unexpected-members.md. */
 import { LABELS, PORTS } from '../../../../api/names.ts';
 import type { KubeObject } from '../../../../runtime/ports/kube.ts';
-import { claim, edit, ready } from '../../../e2e/claim.ts';
 import { fillLog, put } from '../../../e2e/client.ts';
+import { edit, etcdCluster, ready } from '../../../e2e/etcd-cluster.ts';
 import { eventually } from '../../../e2e/eventually.ts';
 import { askMember, oneCluster } from '../../../e2e/identity.ts';
 import type { Place } from '../../../e2e/place.ts';
@@ -42,7 +42,7 @@ export const ofMembers: Faults = {
       metadata: { name: 'data-demo-x7k2p', labels: { [LABELS.cluster]: 'demo' } },
       spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } },
     } as KubeObject);
-    await place.apply(claim('demo'));
+    await place.apply(etcdCluster('demo'));
     await explains(/docs\/takeover.md/);
   },
 };

@@ -1,16 +1,26 @@
 /** The faults of docs/runbooks/node-failure.md. Each needs exclusive use of the Kubernetes cluster. */
-import { edit, ready } from '../../../e2e/claim.ts';
+import { edit, ready } from '../../../e2e/etcd-cluster.ts';
 import { eventually } from '../../../e2e/eventually.ts';
 import { type Outage, prepareOutage } from './outage.ts';
-import { AT_ONCE, type Fault, type Faults, form, NOTHING, PATIENCE, RECOVER, reports, type Scene } from './scene.ts';
+import {
+  AT_ONCE,
+  type Fault,
+  type FaultContext,
+  type Faults,
+  form,
+  NOTHING,
+  PATIENCE,
+  RECOVER,
+  reports,
+} from './scene.ts';
 
 /** Three members serve, and one of them is on the node of the outage. */
 const withMemberOnNode =
-  (fault: (scene: Scene, outage: Outage, pod: string) => Promise<void>): Fault =>
-  async (scene) => {
-    await using outage = await prepareOutage(scene.place);
-    await form(scene.place);
-    await fault(scene, outage, await outage.pod());
+  (fault: (context: FaultContext, outage: Outage, pod: string) => Promise<void>): Fault =>
+  async (context) => {
+    await using outage = await prepareOutage(context.place);
+    await form(context.place);
+    await fault(context, outage, await outage.pod());
   };
 
 const memberOf = (pod: string): string => pod.slice(0, pod.lastIndexOf('-'));

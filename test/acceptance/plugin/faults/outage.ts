@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import type { NodeName } from '../../../cluster/cluster.ts';
 import { nodeNames } from '../../../cluster/places.ts';
-import { podsOf } from '../../../e2e/claim.ts';
+import { podsOf } from '../../../e2e/etcd-cluster.ts';
 import type { Place } from '../../../e2e/place.ts';
 import { nodeIsBack, quietNode } from '../../../e2e/quiet-node.ts';
 

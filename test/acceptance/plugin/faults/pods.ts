@@ -4,8 +4,8 @@ import type { EtcdClusterSpec } from '../../../../api/generated/etcdcluster.gen.
 import type { EtcdPolicy } from '../../../../api/generated/etcdpolicy.gen.ts';
 import { toStderr } from '../../../../scripts/lib/progress.ts';
 import { ensureProgram } from '../../../cluster/debian.ts';
-import { edit, inMemory, OLDER_VERSION, ready, VERSION } from '../../../e2e/claim.ts';
 import { writer } from '../../../e2e/client.ts';
+import { edit, inMemory, OLDER_VERSION, ready, VERSION } from '../../../e2e/etcd-cluster.ts';
 import { restrictedContainer } from '../../../e2e/place.ts';
 import { applyPolicy } from '../../../e2e/policy.ts';
 import { processOf, signalEtcd } from '../../../e2e/volume.ts';

@@ -2,7 +2,7 @@
 import type { EtcdRestore } from '../../../../api/generated/etcdrestore.gen.ts';
 import { API_VERSION } from '../../../../api/names.ts';
 import { isSeedPod } from '../../../../runtime/core/restore/seeding.ts';
-import { claim, podsOf, quorumIn } from '../../../e2e/claim.ts';
+import { etcdCluster, podsOf, quorumIn } from '../../../e2e/etcd-cluster.ts';
 import { eventually, notYet } from '../../../e2e/eventually.ts';
 import type { Place } from '../../../e2e/place.ts';
 import { withoutRuntime } from '../../../e2e/runtime.ts';
@@ -15,7 +15,7 @@ const snapshotOfAnother = async (place: Place): Promise<Source> => {
 };
 
 const restoreIntoNewCluster = (place: Place, source: Source): Promise<void> =>
-  place.apply(claim('demo', { bootstrap: { restore: { source } } }));
+  place.apply(etcdCluster('demo', { bootstrap: { restore: { source } } }));
 
 const restoreInPlace = async (place: Place, source: Source): Promise<void> => {
   const clusterID = (await quorumIn(place, 'demo')).status?.clusterID ?? '';

@@ -7,13 +7,13 @@ import { API_VERSION } from '../../../../api/names.ts';
 import type { Reason } from '../../../../api/reasons.ts';
 import type { KubeObject } from '../../../../runtime/ports/kube.ts';
 import { type Bucket, bucketIn } from '../../../e2e/bucket.ts';
-import { claim, condition, memberIn, podOf, ready } from '../../../e2e/claim.ts';
+import { condition, etcdCluster, memberIn, podOf, ready } from '../../../e2e/etcd-cluster.ts';
 import type { Patience } from '../../../e2e/eventually.ts';
 import { leaderAndFollower, reachable } from '../../../e2e/identity.ts';
-import { type Place, seenKinds } from '../../../e2e/place.ts';
+import { allKinds, type Place } from '../../../e2e/place.ts';
 import type { Terminal } from '../terminal.ts';
 
-export type Scene = {
+export type FaultContext = {
   readonly place: Place;
   readonly t: TestContext;
   readonly terminal: Terminal;
@@ -21,7 +21,7 @@ export type Scene = {
   explains(says: RegExp, patience?: Patience): Promise<void>;
 };
 
-export type Fault = (scene: Scene) => Promise<void>;
+export type Fault = (context: FaultContext) => Promise<void>;
 
 /** Faults, keyed by their headings in docs/runbooks. */
 export type Faults = Readonly<Record<string, Fault>>;
@@ -35,7 +35,7 @@ export const PATIENCE = { deadlineMs: 240_000 };
 export const AT_ONCE = { deadlineMs: 30_000, everyMs: 20 };
 
 export const form = async (place: Place, spec: Partial<EtcdClusterSpec> = {}, name = 'demo'): Promise<void> => {
-  await place.apply(claim(name, spec));
+  await place.apply(etcdCluster(name, spec));
   await ready(place, name, PATIENCE);
 };
 
@@ -73,6 +73,6 @@ export const storeSnapshot = async (place: Place, cluster = 'demo'): Promise<Sou
   await place.apply(bucket.secret('s3') as KubeObject, snapshot);
   const complete = ['wait', 'etcdsnapshot/nightly', '--for=jsonpath={.status.phase}=Complete', '--timeout=200s'];
   await place.kubectl(complete, { timeoutMs: PATIENCE.deadlineMs });
-  const uri = (await place.get(seenKinds.etcdsnapshots, 'nightly'))?.status?.artifact?.uri;
+  const uri = (await place.get(allKinds.etcdsnapshots, 'nightly'))?.status?.artifact?.uri;
   return { s3: { ...bucket.location, key: bucket.keyOf(uri) } };
 };

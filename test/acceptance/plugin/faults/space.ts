@@ -4,7 +4,7 @@ import { join, relative } from 'node:path';
 import { run } from '../../../../scripts/lib/command.ts';
 import { inNode, requireInit } from '../../../cluster/node.ts';
 import { diskInNode, isNodeName, nodeDisk } from '../../../cluster/places.ts';
-import { podOf } from '../../../e2e/claim.ts';
+import { podOf } from '../../../e2e/etcd-cluster.ts';
 import { MIB } from '../../../e2e/free-space.ts';
 import { askMember } from '../../../e2e/identity.ts';
 import type { Place } from '../../../e2e/place.ts';

@@ -1,0 +1,108 @@
+/**
+ * Finds out what a gRPC failure from etcd means. The code is not enough: etcd sends FailedPrecondition for eight different
+ * refusals.
+ */
+
+import type { EtcdErrorReason } from '../../ports/etcd.ts';
+
+export type GrpcFailure = { readonly code: number; readonly details: string };
+export type Meaning = { readonly reason: EtcdErrorReason; readonly mayHaveHappened: boolean };
+
+const CANCELLED = 1;
+const DEADLINE_EXCEEDED = 4;
+const UNAVAILABLE = 14;
+
+/**
+ * Sentences of etcd's errors, the more specific first. They are searched within the text, because etcd 3.5 sends some errors as
+ * an inner package words them ("auth: user name is empty", code Unknown).
+ */
+const sentences: readonly (readonly [part: string, reason: EtcdErrorReason, mayHaveHappened: boolean])[] = [
+  ['which is in sync with leader', 'LearnerNotReady', false],
+  ['can only promote a learner member', 'NotALearner', false],
+  ['too many learner members', 'TooManyLearners', false],
+  ['unhealthy cluster', 'UnhealthyCluster', false],
+  ['not enough started members', 'NotEnoughStarted', false],
+  ['member not found', 'MemberNotFound', false],
+  ['member ID already exist', 'MemberExists', false],
+  ['Peer URLs already exists', 'PeerURLExists', false],
+  ['given member URLs are invalid', 'InvalidRequest', false],
+  ['rpc not supported for learner', 'NotServedByLearner', false],
+  ['bad leader transferee', 'BadLeaderTarget', false],
+  ['not leader', 'NotLeader', false],
+  // With one of the next three errors etcd stops waiting for the commit of a request. The request may still be committed.
+  ['leader changed', 'LeaderChanged', true],
+  ['request timed out', 'ServerTimeout', true],
+  ['server stopped', 'Unavailable', true],
+  ['no leader', 'NoLeader', false],
+  ['database space exceeded', 'NoSpace', false],
+  ['corrupt cluster', 'Corrupt', false],
+  ['too many requests', 'RateLimited', false],
+  // The next two are gRPC's own, for an answer above the largest size that this process accepts.
+  ['Received message larger than max', 'BrokenAnswer', true],
+  ['Received message that decompresses', 'BrokenAnswer', true],
+  ['has been compacted', 'Compacted', false],
+  ['is a future revision', 'FutureRevision', false],
+  ['permission denied', 'PermissionDenied', false],
+  ['root user does not exist', 'RootMissing', false],
+  ['root user does not have root role', 'RootMissing', false],
+  ['user name already exists', 'UserExists', false],
+  ['role name already exists', 'RoleExists', false],
+  // The name in the client certificate is not a user of etcd. For a wrong name with a password etcd sends "authentication failed".
+  ['user name not found', 'PermissionDenied', false],
+  ['auth: user not found', 'PermissionDenied', false],
+  ['user name is empty', 'AuthRequired', false],
+  ['invalid auth token', 'InvalidAuth', false],
+  ['revision of auth store is old', 'InvalidAuth', false],
+  ['revision in header is old', 'InvalidAuth', false],
+  ['authentication failed', 'InvalidAuth', false],
+  ['downgrade', 'DowngradeRefused', false],
+  ['cluster ID mismatch', 'InvalidRequest', false],
+  ['not capable', 'Unsupported', false],
+];
+
+/** Used if none of the sentences fits. */
+const codes: ReadonlyMap<number, Meaning> = new Map([
+  [3, { reason: 'InvalidRequest', mayHaveHappened: false }],
+  [7, { reason: 'PermissionDenied', mayHaveHappened: false }],
+  [8, { reason: 'RateLimited', mayHaveHappened: false }],
+  [11, { reason: 'InvalidRequest', mayHaveHappened: false }],
+  [12, { reason: 'Unsupported', mayHaveHappened: false }],
+  [13, { reason: 'BrokenAnswer', mayHaveHappened: true }],
+  [15, { reason: 'Corrupt', mayHaveHappened: true }],
+  [16, { reason: 'InvalidAuth', mayHaveHappened: false }],
+]);
+
+/** Words of Node's TLS errors and of TLS alerts. gRPC puts them into the text of an Unavailable. */
+const tls =
+  /certificate|self.signed|altnames|\balert\b|\bSSL\b|wrong version number|unknown ca|UNABLE_TO_|ERR_TLS|ERR_SSL/i;
+
+/** The cause of a TLS error, without OpenSSL's source lines, gRPC's preamble, and advice that is meant for users of Node.js. */
+export const tlsCause = (details: string): string =>
+  /SSL routines:[^:]*:([^:]+)/.exec(details)?.[1] ??
+  details.replace(/^.*Last error: (Error[^:]*: )?/, '').replace(/; if the root CA is installed locally.*/, '');
+
+/** Errors from before the request was sent, because there was no connection. */
+const neverSent = /No connection established|Name resolution failed|before call started|Failed to connect/i;
+
+/** `writes` is true if the request can change something. */
+export const meaningOf = (failure: GrpcFailure, writes: boolean): Meaning => {
+  const found = meaning(failure);
+  return writes ? found : { ...found, mayHaveHappened: false };
+};
+
+const meaning = ({ code, details }: GrpcFailure): Meaning => {
+  if (code === DEADLINE_EXCEEDED) return { reason: 'Timeout', mayHaveHappened: true };
+  // The server cancelled the call. Calls that the runtime cancels are handled before.
+  if (code === CANCELLED) return { reason: 'Unavailable', mayHaveHappened: true };
+
+  const sentence = sentences.find(([part]) => details.includes(part));
+  if (sentence !== undefined) return { reason: sentence[1], mayHaveHappened: sentence[2] };
+
+  if (code === UNAVAILABLE) {
+    const sent = !neverSent.test(details);
+    if (tls.test(details)) return { reason: 'TlsRefused', mayHaveHappened: sent };
+    // All of etcd's own errors have this prefix. The others come from the connection.
+    return { reason: details.includes('etcdserver:') ? 'Unavailable' : 'Unreachable', mayHaveHappened: sent };
+  }
+  return codes.get(code) ?? { reason: 'Unknown', mayHaveHappened: true };
+};

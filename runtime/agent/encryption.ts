@@ -1,0 +1,178 @@
+/**
+ * Encrypts a database before it is stored: one header, then chunks of AES-256-GCM in the STREAM construction. The tag of a chunk
+ * also covers its number and whether it is the last. So a chunk that was changed, removed, added or moved is found, and so is a
+ * stream that was cut. Both directions need memory for two chunks.
+ *
+ *     etcd-operator.cozystack.io/sealed/v1\n
+ *     {"keyID":"…","name":"…","salt":"…"}\n
+ *     chunk 0, chunk 1, … each 1 MiB of database and 16 bytes of tag, the last one shorter or as long
+ *
+ * The key of the chunks is derived by HKDF-SHA-256 from the Secret's key, the salt and the bytes of the header. Each object has a
+ * key of its own, so the number of a chunk is safe as its nonce. A header that was changed gives another key.
+ */
+import { createCipheriv, createDecipheriv, hkdfSync, randomBytes } from 'node:crypto';
+import { inPieces } from '../adapters/in-pieces.ts';
+import type { SnapshotKey, SnapshotKeys } from './snapshot-keys.ts';
+
+const MAGIC = 'etcd-operator.cozystack.io/sealed/v1\n';
+const CIPHER = 'aes-256-gcm';
+const CHUNK_BYTES = 1024 * 1024;
+const TAG_BYTES = 16;
+const NONCE_BYTES = 12;
+const SALT_BYTES = 32;
+const MAX_HEADER_LENGTH = 4_096;
+
+/** The stored object is damaged or was altered. */
+export class SealBroken extends Error {
+  override readonly name = 'SealBroken';
+}
+
+/** The object is encrypted with a key that the Secret does not have. */
+export class KeyMissing extends Error {
+  override readonly name = 'KeyMissing';
+}
+
+/** The object is not encrypted, although its reader has keys for it. */
+export class NotSealed extends Error {
+  override readonly name = 'NotSealed';
+}
+
+/** Eleven bytes with the number of the chunk, then one byte that is 1 for the last chunk. */
+const nonceOf = (chunk: number, last: boolean): Buffer => {
+  const nonce = Buffer.alloc(NONCE_BYTES);
+  nonce.writeUIntBE(chunk, NONCE_BYTES - 7, 6);
+  nonce[NONCE_BYTES - 1] = Number(last);
+  return nonce;
+};
+
+const chunkKey = (key: SnapshotKey, salt: Uint8Array, header: Uint8Array): Uint8Array =>
+  new Uint8Array(hkdfSync('sha256', key.secret, salt, header, 32));
+
+/** @param name the file name of the object; it can be decrypted only under this name */
+export async function* sealed(
+  database: AsyncIterable<Uint8Array>,
+  { key, name }: { readonly key: SnapshotKey; readonly name: string },
+): AsyncGenerator<Uint8Array, void, undefined> {
+  const salt = randomBytes(SALT_BYTES);
+  const header = Buffer.from(`${MAGIC}${JSON.stringify({ keyID: key.id, name, salt: salt.toString('base64') })}\n`);
+  yield header;
+  const secret = chunkKey(key, salt, header);
+  let number = 0;
+  for await (const { bytes, last } of inPieces(database, CHUNK_BYTES, 1)) {
+    const cipher = createCipheriv(CIPHER, secret, nonceOf(number, last), { authTagLength: TAG_BYTES });
+    yield cipher.update(bytes);
+    cipher.final();
+    yield cipher.getAuthTag();
+    number += 1;
+  }
+}
+
+type Header = {
+  readonly bytes: Uint8Array;
+  readonly keyID: string;
+  readonly name: string;
+  readonly salt: Uint8Array;
+};
+
+const headerOf = (bytes: Uint8Array): Header => {
+  const line = Buffer.from(bytes).toString('utf8').slice(MAGIC.length);
+  let value: unknown;
+  try {
+    value = JSON.parse(line);
+  } catch {
+    throw new SealBroken('its header cannot be read: it was altered; take another snapshot');
+  }
+  const { keyID, name, salt } = (value ?? {}) as Record<string, unknown>;
+  if (typeof keyID !== 'string' || typeof name !== 'string' || typeof salt !== 'string') {
+    throw new SealBroken('its header is incomplete: it was altered; take another snapshot');
+  }
+  return { bytes, keyID, name, salt: Buffer.from(salt, 'base64') };
+};
+
+/** Reads the header. `rest` has the bytes after it that were read with it. */
+const readHeader = async (source: AsyncIterator<Uint8Array>): Promise<{ header: Header; rest: Uint8Array }> => {
+  let observed = Buffer.alloc(0);
+  for (;;) {
+    const magic = Math.min(observed.length, MAGIC.length);
+    if (observed.toString('latin1', 0, magic) !== MAGIC.slice(0, magic)) {
+      throw new NotSealed(
+        'it is not encrypted, but the source names keys in encryption.keySecretRef: remove encryption from the source if this is the right snapshot; if it was stored encrypted, another object has replaced it',
+      );
+    }
+    const end = observed.indexOf(0x0a, MAGIC.length);
+    if (end >= 0) return { header: headerOf(observed.subarray(0, end + 1)), rest: observed.subarray(end + 1) };
+    if (observed.length > MAX_HEADER_LENGTH)
+      throw new SealBroken('its header has no end: it was altered; take another snapshot');
+    const next = await source.next();
+    if (next.done === true) {
+      throw observed.length < MAGIC.length
+        ? new SealBroken('it is too short to be a database, encrypted or not: name another object')
+        : new SealBroken('it ends in the middle of its header: it was cut; take another snapshot');
+    }
+    observed = Buffer.concat([observed, next.value]);
+  }
+};
+
+type Opening = {
+  readonly keys: SnapshotKeys;
+  /** The file name under which the object was found. Absent for a person's copy, which may have any name. */
+  readonly name?: string;
+};
+
+const keyFor = (header: Header, { keys, name }: Opening): Uint8Array => {
+  const key = keys.find(header.keyID);
+  if (key === undefined) {
+    throw new KeyMissing(
+      `it is encrypted with key ${header.keyID}, but the Secret has only ${keys.ids.join(', ')}: add that key to the Secret as another entry`,
+    );
+  }
+  if (name !== undefined && name !== header.name) {
+    throw new SealBroken(
+      `it was stored as ${header.name}, but its name is ${name} now: rename it back, or take another snapshot`,
+    );
+  }
+  return chunkKey(key, header.salt, header.bytes);
+};
+
+const openChunk = (secret: Uint8Array, number: number, last: boolean, piece: Uint8Array): Uint8Array => {
+  const end = piece.length - TAG_BYTES;
+  if (end < 0) throw new SealBroken(`it ends in the middle of chunk ${number}: it was cut; take another snapshot`);
+  const cipher = createDecipheriv(CIPHER, secret, nonceOf(number, last), { authTagLength: TAG_BYTES });
+  cipher.setAuthTag(piece.subarray(end));
+  const opened = cipher.update(piece.subarray(0, end));
+  try {
+    cipher.final();
+  } catch {
+    throw new SealBroken(
+      `chunk ${number} is not the one that was stored: the object was altered or cut; take another snapshot`,
+    );
+  }
+  return opened;
+};
+
+/**
+ * Decrypts a stored database. Throws {@link KeyMissing}, {@link NotSealed} or {@link SealBroken}. The bytes that it
+ * returned before an error are authentic, but the database is complete only if the stream ends without one.
+ */
+export async function* unsealed(
+  stored: AsyncIterable<Uint8Array>,
+  opening: Opening,
+): AsyncGenerator<Uint8Array, void, undefined> {
+  const source = stored[Symbol.asyncIterator]();
+  try {
+    const { header, rest } = await readHeader(source);
+    const secret = keyFor(header, opening);
+    async function* chunks(): AsyncGenerator<Uint8Array, void, undefined> {
+      yield rest;
+      yield* { [Symbol.asyncIterator]: () => source };
+    }
+    let number = 0;
+    for await (const { bytes, last } of inPieces(chunks(), CHUNK_BYTES + TAG_BYTES, 1)) {
+      yield openChunk(secret, number, last, bytes);
+      number += 1;
+    }
+  } finally {
+    // If the reader stops early, this closes the connection or the file.
+    await source.return?.();
+  }
+}

@@ -1,0 +1,58 @@
+/** Reads the certificates of a cluster from its Secrets: those that its issuer made, and those in use. */
+import type { Secret } from 'kubernetes-types/core/v1.js';
+import type { EtcdQuorumSpec } from '../../../api/generated/etcdquorum.gen.ts';
+import { ANNOTATIONS, IN_USE_TYPE, inUseName } from '../../../api/names.ts';
+import { PURPOSES } from '../../core/certificates/ca-change.ts';
+import { known, unknown } from '../../core/cluster/fact.ts';
+import type { ObservedCertificate, ObservedSecret } from '../../core/cluster/trust.ts';
+import type { SecretView } from '../../ports/secrets.ts';
+
+/** Reads a TLS Secret. Its certificate must be signed by an authority in the `ca.crt` of `authorities`. */
+export type ReadSecret = (secret: Secret, authorities: Secret) => ObservedSecret;
+
+const observedInUse = (view: SecretView | undefined, read: ReadSecret): ObservedCertificate['inUse'] => {
+  if (view === undefined || view.is === 'unread') return unknown(view?.why ?? 'the API server has not answered yet');
+  if (view.is === 'absent') return known(undefined);
+  const { metadata, type } = view.secret;
+  const changedAt = Date.parse(metadata.annotations?.[ANNOTATIONS.changedAt] ?? '');
+  return known({
+    name: metadata.name,
+    version: metadata.resourceVersion,
+    ours: type === IN_USE_TYPE,
+    changedAt: Number.isNaN(changedAt) ? undefined : changedAt,
+    secret: read(view.secret, view.secret),
+  });
+};
+
+export const observedCertificates = (
+  cluster: string,
+  tls: EtcdQuorumSpec['tls'],
+  views: ReadonlyMap<string, SecretView>,
+  read: ReadSecret,
+): readonly ObservedCertificate[] => {
+  const observed = (
+    role: ObservedCertificate['role'],
+    secretName: string,
+    authorities = secretName,
+  ): ObservedCertificate => {
+    const [view, from] = [views.get(secretName), views.get(authorities)];
+    const unread = view?.is === 'unread' ? view : from?.is === 'unread' ? from : undefined;
+    const secret: ObservedCertificate['secret'] =
+      view === undefined || unread !== undefined
+        ? unknown(unread?.why ?? 'the API server has not answered yet')
+        : known(view.is === 'there' ? read(view.secret, from?.is === 'there' ? from.secret : view.secret) : undefined);
+    const inUse = observedInUse(views.get(inUseName(cluster, PURPOSES[role])), read);
+    // The authorities may be in another Secret. The versions of both tell later whether one has changed since this reading.
+    const version = [view, from].map((one) => (one?.is === 'there' ? one.secret.metadata.resourceVersion : '')).join();
+    return { role, secretName, secret, version, inUse };
+  };
+  const { client, peer } = tls ?? {};
+  return [
+    ...(client === undefined ? [] : [observed('server', client.serverSecretName)]),
+    ...(client?.operatorClientSecretName === undefined
+      ? []
+      : [observed('client', client.operatorClientSecretName, client.clientCASecretName)]),
+    ...(peer === undefined ? [] : [observed('peer', peer.secretName)]),
+    ...(client?.consumerSecretName === undefined ? [] : [observed('consumer', client.consumerSecretName)]),
+  ];
+};

@@ -1,0 +1,89 @@
+/** Asks the API server whether the claim and its namespace still exist, but only in a pass that may do harm without knowing. */
+
+import { type Fact, known, unknown, unknownBy } from '../../core/cluster/fact.ts';
+import type { Observed, ObservedEtcdCluster, ObservedRestore } from '../../core/cluster/observed.ts';
+import { resources } from '../../ports/kube.ts';
+import type { ClusterName, ControllerContext } from '../context.ts';
+
+const readClaim = async (
+  ctx: ControllerContext,
+  cluster: ClusterName,
+  signal: AbortSignal,
+): Promise<Fact<ObservedEtcdCluster>> => {
+  try {
+    const etcdCluster = await ctx.kube.get({ resource: resources.etcdclusters, ...cluster }, { signal });
+    if (etcdCluster === undefined) return known({ exists: false });
+    const clusterID = etcdCluster.status?.clusterID;
+    return known({
+      exists: true,
+      uid: etcdCluster.metadata.uid,
+      deleting: etcdCluster.metadata.deletionTimestamp !== undefined,
+      clusterID: typeof clusterID === 'string' ? clusterID : undefined,
+    });
+  } catch (error) {
+    return unknownBy(error);
+  }
+};
+
+/** Whether the namespace is being deleted or gone. */
+export const isTerminating = async (
+  { kube }: Pick<ControllerContext, 'kube'>,
+  name: string,
+  signal: AbortSignal,
+): Promise<boolean> => {
+  const namespace = await kube.get({ resource: resources.namespaces, name }, { signal });
+  return namespace === undefined || namespace.metadata.deletionTimestamp !== undefined;
+};
+
+const NOT_ASKED = unknown('not asked in this pass');
+
+/** Both are unknown if this pass need not read them, see {@link mustReadClaim}. */
+export const claimAndNamespace = async (
+  ctx: ControllerContext,
+  cluster: ClusterName,
+  mustRead: boolean,
+  signal: AbortSignal,
+): Promise<Pick<Observed, 'etcdCluster' | 'namespaceTerminating'>> => {
+  if (!mustRead) return { etcdCluster: NOT_ASKED, namespaceTerminating: NOT_ASKED };
+  const [etcdCluster, namespaceTerminating] = await Promise.all([
+    readClaim(ctx, cluster, signal),
+    isTerminating(ctx, cluster.namespace, signal).then(known, unknownBy),
+  ]);
+  return { etcdCluster, namespaceTerminating };
+};
+
+const isDue = ({ phase }: ObservedRestore): boolean => phase !== 'Complete' && phase !== 'Failed';
+
+/**
+ * Whether this pass may delete, repair, form, adopt or restore something. Only then must it read the claim and the namespace from
+ * the API server, which spares a settled cluster two requests in each pass.
+ */
+export const mustReadClaim = ({
+  members,
+  quorum,
+  budget,
+  restores = [],
+}: Pick<Observed, 'members' | 'quorum' | 'budget' | 'restores'>): boolean => {
+  const uid = quorum?.controllerUID;
+  return (
+    quorum === undefined ||
+    quorum.status.restoring !== undefined ||
+    restores.some(isDue) ||
+    (quorum.status.bootstrap === undefined && quorum.status.clusterID === undefined) ||
+    quorum.status.bootstrap?.abandoned !== undefined ||
+    (quorum.status.clusterUID !== undefined && quorum.status.clusterUID !== uid) ||
+    (budget !== undefined && budget.controllerUID !== uid) ||
+    members.some(
+      ({ deleting, pods, volumes, spec, status, firstClusterUID }) =>
+        deleting ||
+        volumes.some((volume) => volume.deleting) ||
+        (spec.storage.medium !== 'Memory' &&
+          pods.some(({ name }) => !volumes.some((volume) => volume.name === name && !volume.deleting))) ||
+        (status.incarnation !== undefined && !pods.some((pod) => !pod.deleting)) ||
+        (firstClusterUID !== undefined && firstClusterUID !== uid) ||
+        pods.some((pod) => pod.controllerUID !== uid || pod.phase === 'Failed' || pod.phase === 'Succeeded'),
+    ) ||
+    // A new member soon has a Pod. If one has none, the reason may be that the whole cluster is being deleted.
+    members.some(({ pods }) => pods.length === 0)
+  );
+};

@@ -1,0 +1,155 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { parseObserved } from '../../../test/scenarios/notation.ts';
+import { plan } from '../plan.ts';
+import { classify, majority } from './state.ts';
+
+describe('majority', () => {
+  for (const [voters, needed] of [
+    [1, 1],
+    [2, 2],
+    [3, 2],
+    [4, 3],
+    [5, 3],
+    [7, 4],
+    [9, 5],
+  ] as const) {
+    it(`of ${voters} is ${needed}`, () => assert.equal(majority(voters), needed));
+  }
+
+  it('is such that two of them always share a voter', () => {
+    for (let voters = 1; voters < 20; voters += 1) assert.ok(2 * majority(voters) > voters);
+  });
+});
+
+const voter = (ordinal: number, also = ''): string => {
+  const x = 'abcdefghi'[ordinal] ?? 'z';
+  const token = x.repeat(5);
+  return `slot ${ordinal} inc=${token} id=${x}1 phase=Voter begun=${token} | pod ${token} running ready voter proven ${also} | answers c1/${x}1@9 leader=a1 | volume ${token} id=${x}1`;
+};
+const listOf = (size: number): string =>
+  `list ${Array.from({ length: size }, (_, i) => `${i}-${'abcdefghi'[i]?.repeat(5)}=${'abcdefghi'[i]}1`).join(' ')}`;
+const cluster = (size: number, more = ''): string =>
+  ['formed c1', `want ${size}`, listOf(size), more, ...Array.from({ length: size }, (_, i) => voter(i))].join('\n');
+
+describe('the budget', () => {
+  for (const [voters, minAvailable] of [
+    [2, 2],
+    [3, 2],
+    [4, 3],
+    [5, 3],
+    [7, 4],
+    [9, 5],
+  ] as const) {
+    it(`keeps ${minAvailable} of ${voters} voters from being evicted`, () => {
+      assert.deepEqual(plan(parseObserved(cluster(voters))).step, {
+        do: 'SetBudget',
+        minAvailable,
+        alwaysEvictUnhealthy: true,
+      });
+      assert.equal(plan(parseObserved(cluster(voters, `budget ${minAvailable}`))).step.do, 'Settled');
+    });
+  }
+
+  it('is not made for one voter, because it would block every drain for ever, and is deleted when one voter is left', () => {
+    assert.equal(plan(parseObserved(cluster(1))).step.do, 'Settled');
+    assert.deepEqual(plan(parseObserved(cluster(1, 'budget 2'))).step, {
+      do: 'SetBudget',
+      minAvailable: undefined,
+      alwaysEvictUnhealthy: true,
+    });
+  });
+
+  it('does not let Kubernetes evict unhealthy members whose data is in memory', () => {
+    const { step } = plan(parseObserved(`shape memory\n${cluster(3)}`));
+    assert.deepEqual(step, { do: 'SetBudget', minAvailable: 2, alwaysEvictUnhealthy: false });
+  });
+
+  it('does not count a learner', () => {
+    const learner = cluster(3).replace('2-ccccc=c1', '2-ccccc=c1/learner');
+    const { step } = plan(parseObserved(learner));
+    assert.deepEqual(step, { do: 'SetBudget', minAvailable: 2, alwaysEvictUnhealthy: true });
+  });
+});
+
+describe('classify', () => {
+  it('takes the cluster ID from the EtcdQuorum, before those of the claim, the members and the volumes', () => {
+    const clusterID = (notation: string): string | undefined =>
+      classify(parseObserved(`want 1\n${notation}`)).clusterID;
+    const slot = 'slot 0 cluster=c3 | volume aaaaa cluster=c4';
+    assert.equal(clusterID(`formed c1\nclaim cluster=c2\n${slot}`), 'c1');
+    assert.equal(clusterID(`claim cluster=c2\n${slot}`), 'c2');
+    assert.equal(clusterID(slot), 'c3');
+    assert.equal(clusterID('slot 0 | volume aaaaa cluster=c4'), 'c4');
+    assert.equal(clusterID('slot 0'), undefined);
+  });
+
+  it('takes the most frequent of different cluster IDs, in whatever order they come', () => {
+    const of = (...ids: string[]): string | undefined =>
+      classify(parseObserved(`want 3\n${ids.map((id, i) => `slot ${i} cluster=${id}`).join('\n')}`)).clusterID;
+    assert.equal(of('c9', 'c1', 'c9'), 'c9');
+    assert.equal(of('c9', 'c1'), 'c1');
+    assert.equal(of('c1', 'c9'), 'c1');
+  });
+
+  it("ignores the leader that a member with another cluster's data reports", () => {
+    const s = classify(
+      parseObserved(
+        cluster(3)
+          .replace('answers c1/b1@9 leader=a1', 'answers c9/f1@9 leader=f1')
+          .replace('answers c1/c1@9 leader=a1', 'answers c9/f2@9 leader=f1'),
+      ),
+    );
+    assert.equal(s.leaderID, 'a1');
+  });
+
+  it('ignores the member list of another cluster', () => {
+    const s = classify(parseObserved(cluster(1).replace('list', 'list of=c9')));
+    assert.equal(s.observed.membership.known, false);
+    assert.equal(s.slots[0]?.entry.known, false);
+  });
+
+  const incarnations: readonly [string, string, string | undefined][] = [
+    [
+      'the incarnation that the operation in flight makes',
+      'formed c1\noperation AddMember demo-0 inc=zzzzz\nslot 0 inc=aaaaa | volume aaaaa',
+      'zzzzz',
+    ],
+    [
+      'before the cluster has formed, the one in the recorded attempt, not one of an earlier attempt',
+      'attempt 2 0-bbbbb\nslot 0 inc=aaaaa',
+      'bbbbb',
+    ],
+    ['the recorded one', 'formed c1\nslot 0 inc=aaaaa', 'aaaaa'],
+    [
+      'the one that etcd lists, if it does not list the recorded one',
+      'formed c1\nlist 0-bbbbb=b1\nslot 0 inc=aaaaa',
+      'bbbbb',
+    ],
+    ['the recorded one, if etcd lists none', 'formed c1\nlist of=c1\nslot 0 inc=aaaaa', 'aaaaa'],
+    ['the one that etcd lists, if none is recorded yet', 'formed c1\nlist 0-bbbbb=b1\nslot 0 phase=Removed', 'bbbbb'],
+    [
+      'a learner that has not started and so has no name yet',
+      'formed c1\nlist 0-bbbbb=b1/learner/unstarted\nslot 0',
+      'bbbbb',
+    ],
+    ['none, if etcd lists two', 'formed c1\nlist 0-bbbbb=b1 0-ccccc=c1\nslot 0', undefined],
+    [
+      'without a quorum, the one that was begun last, if its volume exists',
+      'formed c1\nslot 0 inc=aaaaa begun=bbbbb | volume bbbbb',
+      'bbbbb',
+    ],
+    [
+      'without a quorum, the recorded incarnation, if no Pod or volume exists',
+      'formed c1\nslot 0 inc=aaaaa begun=bbbbb',
+      'aaaaa',
+    ],
+    ['without any record, the only one that has a volume', 'formed c1\nslot 0 | volume bbbbb', 'bbbbb'],
+    ['none, if two have volumes and none is recorded', 'formed c1\nslot 0 | volume bbbbb | volume ccccc', undefined],
+  ];
+  for (const [what, notation, expected] of incarnations) {
+    it(`finds in a slot ${what}`, () => {
+      assert.equal(classify(parseObserved(`want 1\n${notation}`)).slots[0]?.incarnation, expected);
+    });
+  }
+});
