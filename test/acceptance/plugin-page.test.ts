@@ -1,4 +1,4 @@
-/** Three browser windows show the page of `kubectl etcd ui`, while a real member is killed on an emptied volume and replaced. */
+/** Watches the `kubectl etcd ui` page in three browser windows while a real member loses its data and is replaced. */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -17,10 +17,10 @@ import { openTerminal } from './plugin/terminal.ts';
 const SCREENS: Readonly<Record<string, BrowserContextOptions>> = {
   light: { colorScheme: 'light' },
   dark: { colorScheme: 'dark' },
-  telephone: { viewport: { width: 360, height: 740 } },
+  phone: { viewport: { width: 360, height: 740 } },
 };
 
-const assertRefusals = async (address: string): Promise<void> => {
+const assertRejections = async (address: string): Promise<void> => {
   const { origin, hash } = new URL(address);
   const token = { authorization: `Bearer ${hash.slice(1)}` };
   const codes = [token, {}, { ...token, host: 'evil.example' }, { ...token, origin: 'https://evil.example' }].map(
@@ -32,16 +32,21 @@ const assertRefusals = async (address: string): Promise<void> => {
   assert.deepEqual(await Promise.all(codes), [200, 401, 421, 403]);
 };
 
-/** Opens the only cluster by the keyboard. The result waits for a state, takes a picture of it, and checks the page. */
-const openWindow = async (browser: Browser, address: string, options: BrowserContextOptions, picture: string) => {
+/** Opens the only cluster with the keyboard. The returned function waits for a state, takes a screenshot and checks the page. */
+const openWindow = async (
+  browser: Browser,
+  address: string,
+  options: BrowserContextOptions,
+  screenshotPrefix: string,
+) => {
   const { page, wrong } = await openIn(browser, address, options);
   await page.getByRole('link', { name: 'demo', exact: true }).waitFor();
   await page.keyboard.press('Tab');
   await page.keyboard.press('Enter');
-  return async (moment: string, state: string, words: RegExp): Promise<void> => {
-    await page.getByText(words).first().waitFor();
+  return async (stage: string, state: string, text: RegExp): Promise<void> => {
+    await page.getByText(text).first().waitFor();
     await page.getByRole('status').getByText(state).waitFor();
-    await page.screenshot({ path: `${picture}-${moment}.png`, fullPage: true, caret: 'initial' });
+    await page.screenshot({ path: `${screenshotPrefix}-${stage}.png`, fullPage: true, caret: 'initial' });
     assert.deepEqual([await barriers(page), await isTooWide(page), wrong], [[], false, []]);
   };
 };
@@ -52,23 +57,23 @@ test(
     await place.apply(etcdCluster('demo'));
     await ready(place, 'demo', { deadlineMs: 240_000 });
     const { env } = await openTerminal(place, t, 'edit');
-    const program = spawn('kubectl', ['etcd', 'ui'], { env, stdio: ['ignore', 'pipe', 'inherit'] });
-    t.after(() => program.kill());
-    const address = await addressFrom(program);
-    await assertRefusals(address);
+    const plugin = spawn('kubectl', ['etcd', 'ui'], { env, stdio: ['ignore', 'pipe', 'inherit'] });
+    t.after(() => plugin.kill());
+    const address = await addressFrom(plugin);
+    await assertRejections(address);
     await using browser = await startBrowser();
-    const pictures = await mkdtemp(join(tmpdir(), 'kubectl-etcd-pictures-'));
-    t.diagnostic(`the pictures are in ${pictures}`);
+    const screenshots = await mkdtemp(join(tmpdir(), 'kubectl-etcd-screenshots-'));
+    t.diagnostic(`the screenshots are in ${screenshots}`);
     const windows = await Promise.all(
-      Object.entries(SCREENS).map(([name, options]) => openWindow(browser, address, options, join(pictures, name))),
+      Object.entries(SCREENS).map(([name, options]) => openWindow(browser, address, options, join(screenshots, name))),
     );
-    await Promise.all(windows.map((shows) => shows('before', 'healthy', /3 of 3 members/)));
+    await Promise.all(windows.map((expectState) => expectState('before', 'healthy', /3 of 3/)));
 
     const { metadata } = await podOf(place, 'demo-1');
     const volume = await volumeOf(place, 'demo-1');
     await killAfter(metadata, async () => void (await takeAway(volume)));
-    await Promise.all(windows.map((shows) => shows('killed', 'degraded', /VolumeEmpty/)));
-    await Promise.all(windows.map((shows) => shows('replaced', 'healthy', /AddMember demo-1/)));
+    await Promise.all(windows.map((expectState) => expectState('killed', 'degraded', /Volume empty/)));
+    await Promise.all(windows.map((expectState) => expectState('replaced', 'healthy', /Add member demo-1/)));
     assert.notEqual((await podOf(place, 'demo-1')).metadata.name, metadata.name);
   }),
 );

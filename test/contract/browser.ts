@@ -1,4 +1,4 @@
-/** A real Chromium, and what tests ask of every page in it. */
+/** Starts a real Chromium, and provides the checks that every page must pass. */
 import assert from 'node:assert/strict';
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
@@ -9,19 +9,24 @@ import { type Browser, type BrowserContextOptions, chromium, type Page } from 'p
 import { run } from '../../scripts/lib/command.ts';
 import { ensureProgram } from '../cluster/debian.ts';
 
-/** Without these, the browser itself asks servers of its makers for updates. */
-const QUIET = ['--disable-background-networking', '--disable-component-update', '--disable-sync', '--disable-quic'];
+/** These flags stop Chromium's own update and sync requests. */
+const OFFLINE_FLAGS = [
+  '--disable-background-networking',
+  '--disable-component-update',
+  '--disable-sync',
+  '--disable-quic',
+];
 
-/** Other tests may need all processors meanwhile. */
+/** Generous, because other tests may be using all CPUs. */
 export const PATIENCE_MS = 120_000;
 
 export const startBrowser = async (): Promise<Browser> => {
   await ensureProgram('chromium', 'chromium', console.log);
   const executablePath = (await run(['sh', '-c', 'command -v chromium'])).trim();
-  return chromium.launch({ executablePath, args: QUIET });
+  return chromium.launch({ executablePath, args: OFFLINE_FLAGS });
 };
 
-/** `wrong` gets requests to other servers, errors, and what the browser complains about. */
+/** `wrong` collects cross-origin requests, uncaught errors and console messages. */
 export type Opened = { readonly page: Page; readonly wrong: readonly string[] };
 
 export const openIn = async (browser: Browser, address: string, options: BrowserContextOptions): Promise<Opened> => {
@@ -31,11 +36,11 @@ export const openIn = async (browser: Browser, address: string, options: Browser
   const wrong: string[] = [];
   const { origin } = new URL(address);
   page.on('request', (request) => {
-    const { protocol, origin: asked } = new URL(request.url());
-    if (asked !== origin && protocol !== 'data:') wrong.push(`asked ${request.url()}`);
+    const { protocol, origin: requested } = new URL(request.url());
+    if (requested !== origin && protocol !== 'data:') wrong.push(`request to ${request.url()}`);
   });
-  page.on('console', (message) => wrong.push(`said ${message.text()}`));
-  page.on('pageerror', (error) => wrong.push(`failed: ${error.message}`));
+  page.on('console', (message) => wrong.push(`console: ${message.text()}`));
+  page.on('pageerror', (error) => wrong.push(`uncaught error: ${error.message}`));
   await page.goto(address);
   return { page, wrong };
 };
@@ -51,9 +56,9 @@ export const barriers = async (page: Page): Promise<string[]> => {
 export const isTooWide = (page: Page): Promise<boolean> =>
   page.evaluate('document.documentElement.scrollWidth > document.documentElement.clientWidth');
 
-/** The address that `kubectl etcd ui` prints when it has started. */
+/** Reads the URL that `kubectl etcd ui` prints on startup. */
 export const addressFrom = async ({ stdout }: ChildProcess): Promise<string> => {
   assert.ok(stdout);
-  const [said] = await once(stdout, 'data');
-  return /http:\S+/.exec(String(said))?.[0] ?? assert.fail(`no address in ${said}`);
+  const [output] = await once(stdout, 'data');
+  return /http:\S+/.exec(String(output))?.[0] ?? assert.fail(`no URL in ${output}`);
 };

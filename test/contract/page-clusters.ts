@@ -1,4 +1,4 @@
-/** Clusters in a fake API server for the tests of the page of `kubectl etcd ui`, and the metrics of their members. */
+/** Clusters and member metrics in a fake API server, for the tests of the `kubectl etcd ui` page. */
 import { createServer, request, type Server } from 'node:http';
 import { LABELS, PORTS } from '../../api/names.ts';
 import { resources } from '../../runtime/ports/kube.ts';
@@ -6,7 +6,7 @@ import type { FakeKube } from '../fakes/fake-kube.ts';
 
 const NOW = Date.now();
 
-/** A time of Kubernetes. */
+/** A Kubernetes timestamp in the past. */
 const ago = (minutes: number): string => new Date(NOW - minutes * 60_000).toISOString();
 
 const condition = (type: string, status: 'True' | 'False', reason = 'Settled', message = '') => ({
@@ -14,15 +14,19 @@ const condition = (type: string, status: 'True' | 'False', reason = 'Settled', m
   lastTransitionTime: ago(4),
 });
 
-type Wanted = {
+type ClusterFixture = {
   readonly name: string;
   readonly namespace: string;
   readonly serving: readonly boolean[];
   readonly phase?: string;
+  readonly storage?: string;
   readonly conditions: readonly ReturnType<typeof condition>[];
 };
 
-const putCluster = ({ state }: FakeKube, { name, namespace, serving, phase = 'Running', conditions }: Wanted): void => {
+const putCluster = (
+  { state }: FakeKube,
+  { name, namespace, serving, phase = 'Running', storage = '8Gi', conditions }: ClusterFixture,
+): void => {
   const labels = { [LABELS.cluster]: name };
   const status = {
     ...{ phase, conditions, version: '3.6.16', clusterID: '31c27607f628594f', leader: `${name}-0` },
@@ -49,7 +53,7 @@ const putCluster = ({ state }: FakeKube, { name, namespace, serving, phase = 'Ru
       : condition('Ready', 'False', 'NodeLost', `node node-${at} has not been ready since ${ago(4)}`);
     state.put(resources.etcdmembers, {
       metadata: { name: member, namespace, labels },
-      spec: { clusterName: name },
+      spec: { clusterName: name, volumeClaimTemplate: { spec: { resources: { requests: { storage } } } } },
       status: {
         ...{ phase: isServing ? 'Voter' : 'Restarting', isVoter: true, version: '3.6.16', podName },
         conditions: [ready],
@@ -63,6 +67,47 @@ const putCluster = ({ state }: FakeKube, { name, namespace, serving, phase = 'Ru
   });
 };
 
+const SPACE = {
+  sizeBytes: 500 * 1024 ** 2,
+  prefixes: [
+    { prefix: '/registry/events/', sizeBytes: 290 * 1024 ** 2, keys: 412_003, writes: 498_220 },
+    { prefix: '/registry/pods/', sizeBytes: 120 * 1024 ** 2, keys: 9_120, writes: 88_410 },
+    { prefix: '/registry/secrets/', sizeBytes: 88 * 1024 ** 2, keys: 2_210, writes: 2_950 },
+    { prefix: '', sizeBytes: 2 * 1024 ** 2, keys: 1, writes: 12 },
+  ],
+};
+
+/** A cluster that was created moments ago and has no members yet. */
+const putNewCluster = ({ state }: FakeKube, name: string, namespace: string): void => {
+  const conditions = [condition('Available', 'False', 'Bootstrapping', '3 members are starting for the first time')];
+  state.put(resources.etcdclusters, {
+    metadata: { name, namespace },
+    spec: { version: '3.6.16', replicas: 3 },
+    status: { phase: 'Bootstrapping', members: '0/3', conditions },
+  });
+};
+
+/** A rolling update, and one event for each of three retained volumes. */
+const putHistory = ({ state }: FakeKube, name: string, namespace: string): void => {
+  const events = [
+    { reason: 'RollingOut', message: `restarting ${name}-2 with the new options`, lastTimestamp: ago(12) },
+    ...[0, 1, 2].map((volume) => ({
+      reason: 'VolumesRetained',
+      message: `the volumes are retained until ${ago(-1_440 - volume / 1_000)}`,
+      lastTimestamp: ago(18),
+    })),
+  ];
+  events.forEach((event, index) => {
+    const involvedObject = { kind: 'EtcdCluster', name };
+    state.put(resources.events, {
+      metadata: { name: `${name}.${index}`, namespace },
+      involvedObject,
+      type: 'Normal',
+      ...event,
+    });
+  });
+};
+
 const putSnapshot = (
   { state }: FakeKube,
   namespace: string,
@@ -70,7 +115,7 @@ const putSnapshot = (
   days: number,
   sizeBytes: number,
 ): void => {
-  const name = `${cluster}-${29449 - days}`;
+  const name = `${cluster}-daily-${days}`;
   const taken = ago(days * 1_440 + 22);
   state.put(resources.etcdsnapshots, {
     metadata: { name, namespace },
@@ -78,31 +123,29 @@ const putSnapshot = (
     status: {
       ...{ phase: 'Complete', startTime: taken, completionTime: taken, revision: String(90_412 - days * 9_000) },
       artifact: { uri: `pvc://backups/${name}.db`, sizeBytes },
-      ...(days === 1 ? { proof: { result: 'Passed', reason: 'Proven', time: ago(1_200), startTime: ago(1_201) } } : {}),
+      ...(days === 1
+        ? { proof: { result: 'Passed', reason: 'Proven', time: ago(1_200), startTime: ago(1_201), space: SPACE } }
+        : {}),
     },
-  });
-  // The server sets this time when an object is made.
-  state.change(resources.etcdsnapshots, { name, namespace }, ({ metadata }) => {
-    Object.assign(metadata, { creationTimestamp: taken });
   });
 };
 
-/** Text that would run a script if the page took it for markup. */
+/** Would run a script if the page rendered it as markup. */
 export const HOSTILE = '<img src=x onerror="document.title=1"><script>document.title=2</script>';
 
 export const putClusters = (fake: FakeKube): void => {
   for (const name of ['team-a', 'team-b']) fake.state.namespace(name);
-  const serves = condition('Available', 'True', 'QuorumHealthy');
+  const available = condition('Available', 'True', 'QuorumHealthy');
   const lost =
     '1 of 3 voters answer, 2 are needed; missing: search-1, search-2; survivors: search-0 at revision 90412. If the others\' data is lost for good, consent to losing what only they had by adding this line to spec of the EtcdCluster: recovery: {survivor: search-0, clusterID: "31c27607f628594f", acceptDataLoss: true}';
   putCluster(fake, {
     ...{ name: 'demo', namespace: 'team-a', serving: [true, true, true] },
-    conditions: [serves],
+    conditions: [available],
   });
   putCluster(fake, {
-    ...{ name: 'orders', namespace: 'team-a', serving: [true, false, true] },
+    ...{ name: 'orders', namespace: 'team-a', serving: [true, false, true], storage: '2Gi' },
     conditions: [
-      serves,
+      available,
       condition('Degraded', 'True', 'NodeLost', `orders-1: node node-1 has not been ready since ${ago(4)}`),
     ],
   });
@@ -110,7 +153,10 @@ export const putClusters = (fake: FakeKube): void => {
     ...{ name: 'search', namespace: 'team-b', serving: [true, false, false], phase: 'QuorumLost' },
     conditions: [condition('Available', 'False', 'QuorumLost', lost), condition('Stalled', 'True', 'QuorumLost', lost)],
   });
-  for (const days of [0, 1, 2, 3, 4, 5, 6]) {
+  putNewCluster(fake, 'billing', 'team-b');
+  putHistory(fake, 'orders', 'team-a');
+  // Oldest first, because snapshots are listed by the creationTimestamp that the server sets.
+  for (const days of [6, 5, 4, 3, 2, 1, 0]) {
     for (const [namespace, name] of [
       ['team-a', 'orders'],
       ['team-b', 'search'],
@@ -141,20 +187,20 @@ const METRICS = [
   '',
 ].join('\n');
 
-/** An API server passes requests for a port of a Pod on. The fake one does not know that, so this stands before it. */
+/** A reverse proxy in front of the fake API server, which does not implement the pods/proxy subresource. */
 export const withMetrics = (fake: FakeKube): Server =>
-  createServer((asked, response) => {
-    if (asked.url?.endsWith(`%3A${PORTS.metrics}/proxy/metrics`)) return void response.end(METRICS);
-    const { method, url, headers } = asked;
-    const passed = request(new URL(url ?? '/', fake.url), { method, headers }, (answer) => {
-      response.writeHead(answer.statusCode ?? 502, answer.headers);
-      answer.pipe(response);
+  createServer((incoming, response) => {
+    if (incoming.url?.endsWith(`%3A${PORTS.metrics}/proxy/metrics`)) return void response.end(METRICS);
+    const { method, url, headers } = incoming;
+    const forwarded = request(new URL(url ?? '/', fake.url), { method, headers }, (upstream) => {
+      response.writeHead(upstream.statusCode ?? 502, upstream.headers);
+      upstream.pipe(response);
     });
-    passed.on('error', () => response.destroy());
-    asked.pipe(passed);
+    forwarded.on('error', () => response.destroy());
+    incoming.pipe(forwarded);
   });
 
-/** The Pod of this member is not ready any more, and the operator has not reported that yet. */
+/** Marks a member's Pod as not ready, before the operator has reported it. */
 export const loseMember = ({ state }: FakeKube, member: string): void => {
   for (const { metadata } of state.list(resources.pods, 'team-a')) {
     if (metadata.labels?.[LABELS.member] !== member) continue;

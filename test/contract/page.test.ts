@@ -1,4 +1,4 @@
-/** Opens the page of `kubectl etcd ui` in a real browser, as people do: with the installed program and a kubeconfig. */
+/** Tests the `kubectl etcd ui` page in a real browser, with the bundled plugin and a kubeconfig. */
 import assert from 'node:assert/strict';
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -7,49 +7,50 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
-import type { Browser, BrowserContextOptions } from 'playwright-core';
+import type { Browser, BrowserContextOptions, Page } from 'playwright-core';
 import { leadingTo } from '../../kubectl/commands/ui/open-browser.ts';
+import { DOCS_BASE_URL } from '../../kubectl/commands/ui/words.ts';
 import { bundlePlugin } from '../../scripts/release/plugin.ts';
 import { type FakeKube, startFakeKube } from '../fakes/fake-kube.ts';
 import { addressFrom, barriers, isTooWide, type Opened, openIn, startBrowser } from './browser.ts';
 import { HOSTILE, loseMember, putClusters, withMetrics } from './page-clusters.ts';
 import { eventually } from './patience.ts';
 
-let folder: string;
+let directory: string;
 let fake: FakeKube;
-let front: ReturnType<typeof withMetrics>;
-let program: ChildProcess;
+let proxy: ReturnType<typeof withMetrics>;
+let plugin: ChildProcess;
 let address: string;
 let browser: Browser;
 
 before(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'kubectl-etcd-page-'));
-  const path = await bundlePlugin(folder);
+  directory = await mkdtemp(join(tmpdir(), 'kubectl-etcd-page-'));
+  const path = await bundlePlugin(directory);
   fake = await startFakeKube();
   putClusters(fake);
-  front = withMetrics(fake).listen(0, '127.0.0.1');
-  await once(front, 'listening');
-  const server = `http://127.0.0.1:${(front.address() as AddressInfo).port}`;
+  proxy = withMetrics(fake).listen(0, '127.0.0.1');
+  await once(proxy, 'listening');
+  const server = `http://127.0.0.1:${(proxy.address() as AddressInfo).port}`;
   const config = {
     'current-context': 'one',
     contexts: [{ name: 'one', context: { cluster: 'one', user: 'me', namespace: 'team-a' } }],
     clusters: [{ name: 'one', cluster: { server } }],
-    users: [{ name: 'me', user: { token: 'geheim' } }],
+    users: [{ name: 'me', user: { token: 'secret' } }],
   };
-  await writeFile(join(folder, 'config'), JSON.stringify(config));
-  const env = { HOME: folder, KUBECONFIG: join(folder, 'config') };
-  program = spawn(process.execPath, [path, 'ui'], { env, stdio: ['ignore', 'pipe', 'inherit'] });
-  address = await addressFrom(program);
+  await writeFile(join(directory, 'config'), JSON.stringify(config));
+  const env = { HOME: directory, KUBECONFIG: join(directory, 'config') };
+  plugin = spawn(process.execPath, [path, 'ui'], { env, stdio: ['ignore', 'pipe', 'inherit'] });
+  address = await addressFrom(plugin);
   browser = await startBrowser();
 });
 
 after(async () => {
   await browser?.close();
-  program?.kill('SIGKILL');
-  front?.closeAllConnections();
-  front?.close();
+  plugin?.kill('SIGKILL');
+  proxy?.closeAllConnections();
+  proxy?.close();
   await fake?.close();
-  await rm(folder, { recursive: true, force: true });
+  await rm(directory, { recursive: true, force: true });
 });
 
 const open = async (options: BrowserContextOptions): Promise<Opened> => {
@@ -58,51 +59,109 @@ const open = async (options: BrowserContextOptions): Promise<Opened> => {
   return opened;
 };
 
-describe('the page of kubectl etcd ui', () => {
+const ALL_CLUSTERS = ['search', 'orders', 'demo', 'billing'];
+
+const listed = (page: Page): Promise<string[]> => page.locator('.clusters a').allTextContents();
+
+const nextRefresh = async (page: Page): Promise<void> => {
+  const footer = (await page.getByText(/^Updated at/).textContent()) ?? '';
+  await page.getByText(footer).waitFor({ state: 'detached' });
+};
+
+describe('the kubectl etcd ui page', () => {
   const screens: readonly (readonly [name: string, options: BrowserContextOptions])[] = [
-    ['in light colours', { colorScheme: 'light' }],
-    ['in dark colours', { colorScheme: 'dark' }],
-    ['on a telephone', { viewport: { width: 360, height: 740 } }],
-    ['in the colours that a person has forced', { forcedColors: 'active' }],
+    ['in light mode', { colorScheme: 'light' }],
+    ['in dark mode', { colorScheme: 'dark' }],
+    ['on a phone', { viewport: { width: 360, height: 740 } }],
+    ['with forced colors', { forcedColors: 'active' }],
   ];
   for (const [name, options] of screens) {
-    test(`has no barriers ${name}, fits the screen, and asks no other server`, async () => {
+    test(`passes axe ${name}, fits the screen, and makes no cross-origin requests`, async () => {
       const { page, wrong } = await open(options);
-      assert.deepEqual(await page.locator('.clusters a').allTextContents(), ['search', 'orders', 'demo']);
+      assert.deepEqual(await listed(page), ALL_CLUSTERS);
       assert.deepEqual(await barriers(page), []);
       assert.equal(await isTooWide(page), false);
-      // This one has lost its quorum, so it shows the most.
-      await page.getByRole('link', { name: 'search', exact: true }).click();
-      await page.getByRole('heading', { name: 'search', level: 1 }).waitFor();
-      for (const details of await page.locator('summary').all()) await details.click();
-      assert.deepEqual(await barriers(page), []);
-      assert.equal(await isTooWide(page), false);
+      // The cluster without quorum has the longest diagnosis, and the other one has the most in its database section.
+      for (const cluster of ['search', 'orders']) {
+        await page.getByRole('link', { name: cluster, exact: true }).click();
+        await page.getByRole('heading', { name: cluster, level: 1 }).waitFor();
+        for (const details of await page.locator('summary').all()) await details.click();
+        assert.deepEqual(await barriers(page), []);
+        assert.equal(await isTooWide(page), false);
+        await page.getByRole('link', { name: 'All clusters' }).click();
+      }
       assert.deepEqual(wrong, []);
       await page.context().close();
     });
   }
 
-  test('can be used by the keyboard alone, also while it is drawn again', async () => {
+  test('works with the keyboard alone and keeps the focus across refreshes', async () => {
     const { page } = await open({ permissions: ['clipboard-read', 'clipboard-write'] });
     const focused = (): Promise<unknown> => page.evaluate('document.activeElement.textContent.trim()');
-    await page.keyboard.press('Tab');
+    // The first two tab stops are the text filter and the state filter.
+    for (const key of ['Tab', 'Tab', 'Tab']) await page.keyboard.press(key);
     assert.equal(await focused(), 'search');
     await page.keyboard.press('Enter');
     await page.getByRole('heading', { name: 'search', level: 1 }).waitFor();
-    assert.equal(await focused(), 'search', 'reading goes on at the title');
+    assert.equal(await focused(), 'search', 'the focus moves to the heading');
     await page.keyboard.press('Tab');
     await page.keyboard.press('Enter');
     await eventually(async () => {
       assert.equal(await page.evaluate('navigator.clipboard.readText()'), 'kubectl get nodes');
     });
-    const looked = (await page.getByText(/^Looked at/).textContent()) ?? '';
-    await page.getByText(looked).waitFor({ state: 'detached' });
+    await nextRefresh(page);
     assert.match(String(await focused()), /^Copy/);
     await page.context().close();
   });
 
-  test('opens by a file that leads to it, and can be loaded again after that', async () => {
-    const file = join(folder, 'open.html');
+  test('filters by text and state with the keyboard, and keeps the filter across refreshes and reloads', async () => {
+    const { page, wrong } = await open({});
+    await page.keyboard.press('Tab');
+    await page.keyboard.type('team');
+    await nextRefresh(page);
+    await page.keyboard.type('-a');
+    assert.deepEqual(await listed(page), ['orders', 'demo']);
+    await page.keyboard.press('Tab');
+    await page.keyboard.press('ArrowRight');
+    assert.deepEqual(await listed(page), ['orders']);
+    assert.deepEqual(await barriers(page), []);
+    await page.reload();
+    await page.getByText('Showing 1 of 4 clusters.').waitFor();
+    assert.equal(await page.getByRole('searchbox').inputValue(), 'team-a');
+    assert.ok(await page.getByRole('radio', { name: 'Needs attention' }).isChecked());
+    await page.getByRole('button', { name: 'Clear filter' }).press('Enter');
+    assert.deepEqual(await listed(page), ALL_CLUSTERS);
+    assert.equal(await page.evaluate('document.activeElement.type'), 'search');
+    assert.deepEqual(wrong, []);
+    await page.context().close();
+  });
+
+  test('does not show a new cluster as an outage', async () => {
+    const { page } = await open({});
+    assert.equal(await page.getByRole('status').textContent(), '2 of 4 clusters need attention.');
+    await page.getByRole('link', { name: 'billing', exact: true }).click();
+    await page.getByRole('status').getByText('creating', { exact: true }).waitFor();
+    assert.equal(await page.locator('.mark.bad').count(), 0);
+    await page.context().close();
+  });
+
+  test('shows the tighter limit, the largest prefixes, a readable timeline and links to the docs', async () => {
+    const { page } = await open({});
+    await page.getByRole('link', { name: 'orders', exact: true }).click();
+    await page.getByRole('table', { name: 'Largest key prefixes' }).getByText('/registry/events/').waitFor();
+    assert.equal(await page.locator('dt', { hasText: 'tighter limit' }).textContent(), 'Volume tighter limit');
+    assert.match((await page.locator('.chart .limit text').textContent()) ?? '', /^Volume limit /);
+    const titles = await page.locator('.timeline strong').allTextContents();
+    assert.deepEqual(titles.slice(0, 2), ['Rolling update', 'Volumes retained']);
+    assert.equal(titles.lastIndexOf('Volumes retained'), 1);
+    assert.doesNotMatch((await page.locator('main').textContent()) ?? '', /:\d\d\.\d+/);
+    const link = page.getByRole('link', { name: /^docs\// }).first();
+    assert.equal(await link.getAttribute('href'), `${DOCS_BASE_URL}${await link.textContent()}`);
+    await page.context().close();
+  });
+
+  test('opens through the redirect file and can then be reloaded', async () => {
+    const file = join(directory, 'open.html');
     await writeFile(file, leadingTo(address));
     const page = await browser.newPage();
     await page.goto(`file://${file}`);
@@ -112,7 +171,7 @@ describe('the page of kubectl etcd ui', () => {
     await page.close();
   });
 
-  test('shows text from a cluster as text', async () => {
+  test('renders cluster data as text, never as markup', async () => {
     const { page, wrong } = await open({});
     await page.getByRole('link', { name: 'demo', exact: true }).click();
     await page.getByText(HOSTILE).waitFor();
@@ -121,15 +180,15 @@ describe('the page of kubectl etcd ui', () => {
     await page.context().close();
   });
 
-  test('tells when a member is lost, and when the program has ended', async () => {
+  test('reports a lost member, and that the command has exited', async () => {
     const { page } = await open({});
     await page.getByRole('link', { name: 'demo', exact: true }).click();
     await page.getByRole('status').getByText('healthy').waitFor();
     loseMember(fake, 'demo-2');
     await page.getByRole('status').getByText('degraded').waitFor();
-    program.kill('SIGINT');
-    assert.deepEqual(await once(program, 'close'), [0, null]);
-    await page.getByRole('alert').getByText('does not answer').waitFor();
+    plugin.kill('SIGINT');
+    assert.deepEqual(await once(plugin, 'close'), [0, null]);
+    await page.getByRole('alert').getByText('is not responding').waitFor();
     await page.context().close();
   });
 });

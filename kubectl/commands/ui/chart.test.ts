@@ -1,39 +1,59 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { chartOf } from './chart.ts';
+import { chartOf, type Tick } from './chart.ts';
+import type { DatabaseSize } from './model.ts';
 
-const size = (minute: number, bytes: number, snapshot?: string) => ({
-  ...{ at: `2026-01-01T00:0${minute}:00Z`, bytes },
+const MIB = 1024 ** 2;
+const START = Date.parse('2026-01-01T10:00:00Z');
+
+const size = (minute: number, mebibytes: number, snapshot?: string): DatabaseSize => ({
+  ...{ at: new Date(START + minute * 60_000).toISOString(), bytes: mebibytes * MIB },
   ...(snapshot === undefined ? {} : { snapshot }),
 });
 
-test('the picture has time from left to right, and sizes against the quota', () => {
-  const chart = chartOf({ sizes: [size(0, 50, 'nightly'), size(1, 50), size(4, 100)], quotaBytes: 200 });
-  assert.ok(chart?.quotaY !== undefined);
-  const { points, quotaY } = chart;
-  assert.deepEqual(
-    points.map(({ x, isSnapshot }) => [x, isSnapshot]),
-    [
-      [0, true],
-      [250, false],
-      [1_000, false],
-    ],
-  );
-  const heights = [...points.map(({ y }) => 100 - y), 100 - quotaY].map((height) => height / (100 - quotaY));
-  assert.deepEqual(
-    heights.map((height) => height.toFixed(2)),
-    ['0.25', '0.25', '0.50', '1.00'],
-  );
+const labels = (ticks: readonly Tick[] = []): string[] => ticks.map(({ label }) => label);
+
+test('scales to the data and omits a quota that is far above it', () => {
+  const chart = chartOf({ sizes: [size(0, 2, 'nightly'), size(1, 2), size(4, 4)], quotaBytes: 2_048 * MIB });
+  assert.deepEqual(chart?.points, [
+    { x: 0, y: 50, isSnapshot: true },
+    { x: 25, y: 50, isSnapshot: false },
+    { x: 100, y: 0, isSnapshot: false },
+  ]);
+  assert.deepEqual(labels(chart.sizeTicks), ['0', '1 MiB', '2 MiB', '3 MiB', '4 MiB']);
+  assert.equal(chart.limit, undefined);
 });
 
-test('the picture has room for a database beyond its quota, and needs no quota', () => {
-  const beyond = chartOf({ sizes: [size(0, 100), size(1, 300)], quotaBytes: 200 });
-  const highest = beyond?.points[1]?.y ?? 0;
-  assert.ok(highest > 0 && highest < (beyond?.quotaY ?? 0));
+test('draws the tighter limit once the database has reached half of it', () => {
+  const sizes = [size(0, 100), size(1, 128)];
+  const volume = { sizeBytes: 1_024 * MIB, limitBytes: 192 * MIB };
+  assert.deepEqual(chartOf({ sizes, quotaBytes: 256 * MIB })?.limit, { position: 0, label: 'Quota 256 MiB' });
+  assert.equal(chartOf({ sizes, quotaBytes: 257 * MIB })?.limit, undefined);
+  assert.equal(
+    chartOf({ sizes, volume, quotaBytes: 256 * MIB, limitedBy: 'volume' })?.limit?.label,
+    'Volume limit 192 MiB',
+  );
+  assert.equal(chartOf({ sizes, volume, quotaBytes: 160 * MIB, limitedBy: 'quota' })?.limit?.label, 'Quota 160 MiB');
+});
+
+test('fits a database that exceeds its quota, and an empty one', () => {
+  const exceeded = chartOf({ sizes: [size(0, 100), size(1, 300)], quotaBytes: 200 * MIB });
+  const highest = exceeded?.points[1]?.y ?? 0;
+  assert.ok(highest > 0 && highest < (exceeded?.limit?.position ?? 0));
   assert.equal(chartOf({ sizes: [size(0, 0), size(1, 0)] })?.points[1]?.y, 100);
 });
 
-test('there is no picture before the second size', () => {
+test('labels the time axis with at most four round times', () => {
+  const ticks = (minutes: number): string[] => labels(chartOf({ sizes: [size(0, 1), size(minutes, 1)] })?.timeTicks);
+  assert.deepEqual(ticks(0.25), ['10:00:00', '10:00:05', '10:00:10', '10:00:15']);
+  assert.deepEqual(ticks(25), ['10:00', '10:10', '10:20']);
+  assert.deepEqual(ticks(1_440), ['12:00', 'Jan 2']);
+  assert.deepEqual(ticks(3 * 1_440), ['Jan 2', 'Jan 3', 'Jan 4']);
+  assert.equal(ticks(400 * 1_440).length, 4);
+});
+
+test('needs sizes from two different times', () => {
   assert.equal(chartOf({ sizes: [] }), undefined);
   assert.equal(chartOf({ sizes: [size(0, 300)] }), undefined);
+  assert.equal(chartOf({ sizes: [size(0, 300), size(0, 301)] }), undefined);
 });

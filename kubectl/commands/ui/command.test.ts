@@ -7,10 +7,10 @@ import { NAMESPACE, NOW, openPlace } from '../user.fixture.ts';
 import { lookAt, overview } from './command.ts';
 import type { Memory } from './metrics.ts';
 
-const PASSWORD = 'geheim';
+const PASSWORD = 'hunter2';
 
-/** A cluster of one member, and a snapshot that was taken half an hour ago. */
-const place = () => {
+/** A single-member cluster with a snapshot from half an hour ago. */
+const createKube = (overrides: { cluster?: object; status?: object; snapshotStatus?: object } = {}) => {
   const { store, server } = openPlace();
   const conditions = [{ type: 'Available', status: 'True', reason: 'QuorumHealthy', message: '' }];
   const metadata = (name: string, cluster = 'demo') => ({
@@ -18,8 +18,12 @@ const place = () => {
     namespace: NAMESPACE,
     labels: { 'etcd-operator.cozystack.io/cluster': cluster },
   });
-  const status = { phase: 'Running', members: '1/1', leader: 'demo-0', conditions };
-  store.put(resources.etcdclusters, { metadata: metadata('demo'), spec: { version: '3.6.16' }, status });
+  const status = { phase: 'Running', members: '1/1', leader: 'demo-0', conditions, ...overrides.status };
+  store.put(resources.etcdclusters, {
+    metadata: { ...metadata('demo'), ...overrides.cluster },
+    spec: { version: '3.6.16' },
+    status,
+  });
   store.put(resources.etcdquorums, { metadata: metadata('demo'), spec: { version: '3.6.16' }, status });
   store.put(resources.secrets, { metadata: metadata('demo-root'), data: { password: PASSWORD } });
   store.put(resources.etcdmembers, {
@@ -34,7 +38,12 @@ const place = () => {
   store.put(resources.etcdsnapshots, {
     metadata: metadata('nightly'),
     spec: { clusterRef: { name: 'demo' }, destination: {} },
-    status: { phase: 'Complete', completionTime: '2026-01-01T00:00:00Z', artifact: { sizeBytes: 1_000 } },
+    status: {
+      phase: 'Complete',
+      completionTime: '2026-01-01T00:00:00Z',
+      artifact: { sizeBytes: 1_000 },
+      ...overrides.snapshotStatus,
+    },
   });
   return server.kube;
 };
@@ -43,7 +52,7 @@ const forbidden = (): never => {
   throw new KubeError('Forbidden', 'get pods/proxy: Forbidden');
 };
 
-const person = (kube: Kube, metrics: () => string = forbidden): CommandContext => {
+const createContext = (kube: Kube, metrics: () => string = forbidden): CommandContext => {
   const ctx: Partial<CommandContext> = {
     signal: new AbortController().signal,
     now: () => NOW,
@@ -60,17 +69,55 @@ const person = (kube: Kube, metrics: () => string = forbidden): CommandContext =
   return ctx as CommandContext;
 };
 
-describe('what the page gets', () => {
-  it('has the size that the volume holds, if the quota is larger', async () => {
-    const ctx = person(place(), () => 'etcd_mvcc_db_total_size_in_bytes 2000\netcd_server_quota_backend_bytes 2e9');
+describe('the data for the page', () => {
+  it('reports the volume as the tighter limit if the quota is larger', async () => {
+    const ctx = createContext(
+      createKube(),
+      () => 'etcd_mvcc_db_total_size_in_bytes 2000\netcd_server_quota_backend_bytes 2e9',
+    );
     const { database } = await lookAt(ctx, new Map(), NAMESPACE, 'demo');
-    assert.deepEqual([database.quotaBytes, database.volumeLimitBytes], [2e9, 344_870_912]);
+    assert.deepEqual(
+      [database.quotaBytes, database.volume?.limitBytes, database.limitedBy],
+      [2e9, 344_870_912, 'volume'],
+    );
   });
 
-  it('is what the other commands answer, and the sizes of the database from before and from now', async () => {
-    const ctx = person(place(), () => 'etcd_mvcc_db_total_size_in_bytes 2000\netcd_server_quota_backend_bytes 9000');
-    const memories = new Map<string, Memory>();
-    const page = await lookAt(ctx, memories, NAMESPACE, 'demo');
+  it('leaves the quota, the tighter limit and the reclaimable space unknown without metrics', async () => {
+    const { database } = await lookAt(createContext(createKube()), new Map(), NAMESPACE, 'demo');
+    assert.deepEqual(Object.keys(database), ['sizes', 'volume']);
+  });
+
+  it('includes the largest prefixes once a restore test has measured them', async () => {
+    const prefixes = [{ prefix: '/registry/pods/', sizeBytes: 600, keys: 3, writes: 9 }];
+    const proof = { result: 'Passed', time: '2026-01-01T00:10:00Z', space: { sizeBytes: 600, prefixes } };
+    const { space } = await lookAt(
+      createContext(createKube({ snapshotStatus: { proof } })),
+      new Map(),
+      NAMESPACE,
+      'demo',
+    );
+    assert.deepEqual([space?.snapshot, space?.prefixes], ['nightly', prefixes]);
+    assert.equal((await lookAt(createContext(createKube()), new Map(), NAMESPACE, 'demo')).space, undefined);
+  });
+
+  it('names the GitOps tool only if a suggested action edits the EtcdCluster', async () => {
+    const cluster = { annotations: { 'argocd.argoproj.io/tracking-id': 'shop:x' } };
+    const status = { conditions: [{ type: 'Stalled', status: 'True', reason: 'TakeoverConsent', message: '' }] };
+    const stalled = await lookAt(createContext(createKube({ cluster, status })), new Map(), NAMESPACE, 'demo');
+    assert.match(stalled.editRevertedBy ?? '', /Argo CD/);
+    assert.equal(
+      (await lookAt(createContext(createKube({ cluster })), new Map(), NAMESPACE, 'demo')).editRevertedBy,
+      undefined,
+    );
+  });
+
+  it('combines the other commands’ models with snapshot sizes and sampled sizes', async () => {
+    const ctx = createContext(
+      createKube(),
+      () => 'etcd_mvcc_db_total_size_in_bytes 2000\netcd_server_quota_backend_bytes 9000',
+    );
+    const histories = new Map<string, Memory>();
+    const page = await lookAt(ctx, histories, NAMESPACE, 'demo');
     assert.equal(page.status.state, 'Healthy');
     assert.deepEqual(page.database, {
       sizes: [
@@ -78,6 +125,8 @@ describe('what the page gets', () => {
         { at: new Date(NOW).toISOString(), bytes: 2_000 },
       ],
       quotaBytes: 9_000,
+      volume: { sizeBytes: 1024 ** 3, limitBytes: 344_870_912 },
+      limitedBy: 'quota',
     });
     assert.deepEqual(
       page.backupActions.map(({ command }) => command),
@@ -85,56 +134,54 @@ describe('what the page gets', () => {
     );
     assert.deepEqual(page.notShown, []);
     assert.doesNotMatch(JSON.stringify(page), new RegExp(PASSWORD));
-    assert.equal((await lookAt(ctx, memories, NAMESPACE, 'demo')).database.sizes.length, 3);
+    assert.equal((await lookAt(ctx, histories, NAMESPACE, 'demo')).database.sizes.length, 3);
   });
 
-  it('tells that Kubernetes stopped a member, and asks for a volume if the claim names no store for snapshots', async () => {
-    const kube = place();
+  it('lists Pods that Kubernetes stopped, and suggests --pvc if the cluster has no backup destination', async () => {
+    const kube = createKube();
     const stop = (name: string): Event => ({
       ...{ metadata: { name: `${name}.1` }, reason: 'Killing', message: 'Stopping container etcd' },
       ...{ involvedObject: { kind: 'Pod', name }, lastTimestamp: '2026-01-01T00:00:00Z' },
     });
     const list = (async (resource, options) => {
       if (resource.kind === 'EtcdSnapshot') return { items: [] };
-      const isAsked = resource.kind === 'Event' && options?.fieldSelector?.includes('reason=Killing') === true;
-      return isAsked ? { items: ['demo-0-x', 'demo-other-0-x'].map(stop) } : kube.list(resource, options);
+      const isStopQuery = resource.kind === 'Event' && options?.fieldSelector?.includes('reason=Killing') === true;
+      return isStopQuery ? { items: ['demo-0-x', 'demo-other-0-x'].map(stop) } : kube.list(resource, options);
     }) as Kube['list'];
-    const { timeline, backupActions } = await lookAt(person({ ...kube, list }), new Map(), NAMESPACE, 'demo');
-    assert.deepEqual(
-      timeline.entries.map(({ what }) => what),
-      ['Kubernetes stopped Pod demo-0-x'],
-    );
+    const { timeline, backupActions } = await lookAt(createContext({ ...kube, list }), new Map(), NAMESPACE, 'demo');
+    assert.equal(timeline.length, 1);
+    assert.match(timeline[0]?.title ?? '', /\bdemo-0-x\b/);
     assert.deepEqual(
       backupActions.map(({ command }) => command),
       [`kubectl etcd snapshot take demo --pvc VOLUMECLAIM -n ${NAMESPACE}`],
     );
   });
 
-  it('names a right that is missing once, and has the rest', async () => {
-    const { status, notShown, measures } = await lookAt(person(place()), new Map(), NAMESPACE, 'demo');
+  it('reports a missing permission once and still returns the rest', async () => {
+    const { status, notShown, measures } = await lookAt(createContext(createKube()), new Map(), NAMESPACE, 'demo');
     assert.equal(status.members?.[0]?.role, 'Leader');
     assert.deepEqual(measures, []);
-    assert.match(notShown.map(({ why }) => why).join(), /^you lack the right to get pods\/proxy in namespace team-a$/);
+    assert.match(notShown.map(({ why }) => why).join(), /^you lack permission to get pods\/proxy in namespace team-a$/);
   });
 
-  it('has the clusters of one namespace for a person who may not see all', async () => {
-    const kube = place();
-    assert.equal((await overview(person(kube))).namespace, undefined);
+  it('falls back to the current namespace without cluster-wide list permission', async () => {
+    const kube = createKube();
+    assert.equal((await overview(createContext(kube))).namespace, undefined);
     const list: Kube['list'] = (resource, options) =>
       options?.namespace === undefined
         ? Promise.reject(new KubeError('Forbidden', 'list: Forbidden'))
         : kube.list(resource, options);
-    const { namespace, items } = await overview(person({ ...kube, list }));
+    const { namespace, items } = await overview(createContext({ ...kube, list }));
     assert.deepEqual([namespace, items.map(({ name }) => name)], [NAMESPACE, ['demo']]);
   });
 
-  it('has all clusters although the volumes of deleted ones cannot be listed in time', async () => {
-    const kube = place();
+  it('lists clusters even if listing retained volumes times out', async () => {
+    const kube = createKube();
     const list: Kube['list'] = (resource, options) =>
       resource.plural === 'persistentvolumeclaims'
-        ? Promise.reject(new KubeError('Timeout', 'no answer in 10000 ms'))
+        ? Promise.reject(new KubeError('Timeout', 'no response in 10000 ms'))
         : kube.list(resource, options);
-    const { items, notShown } = await overview(person({ ...kube, list }));
-    assert.deepEqual([items.length, notShown?.map(({ why }) => why)], [1, ['no answer in 10000 ms']]);
+    const { items, notShown } = await overview(createContext({ ...kube, list }));
+    assert.deepEqual([items.length, notShown?.map(({ why }) => why)], [1, ['no response in 10000 ms']]);
   });
 });

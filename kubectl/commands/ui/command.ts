@@ -1,26 +1,27 @@
-/** `kubectl etcd ui`: a page that shows the clusters. It only reads, with the rights of the person who runs this program. */
+/** `kubectl etcd ui`: serves a read-only web page that shows clusters, using the caller's own permissions. */
 import { once } from 'node:events';
 import { isKubeError } from '../../../runtime/ports/kube.ts';
 import { type Command, type CommandContext, formatted } from '../../cli/command.ts';
 import { Problem } from '../../cli/problem.ts';
 import { readClaims, readDeleted, readerOf, withStops } from '../../cli/read.ts';
 import type { NotShown } from '../../cluster/observed.ts';
-import { type ClusterStatusList, overviewOf } from '../../cluster/overview.ts';
+import { overviewOf } from '../../cluster/overview.ts';
 import { type ClusterStatus, statusOf } from '../../cluster/status.ts';
 import { readIssued } from '../certs/command.ts';
 import { explained } from '../explain/command.ts';
+import { buildClusterList, type ClusterList } from './list.ts';
 import { type Gauges, gaugesIn, type Memory, NOTHING, remember } from './metrics.ts';
 import { type ClusterPage, clusterPage } from './model.ts';
 import { openBrowser } from './open-browser.ts';
 import { servePage } from './server.ts';
 
-/** All clusters that the person may see: those of all namespaces, otherwise those of the chosen one. */
-export const overview = async (ctx: CommandContext): Promise<ClusterStatusList> => {
+/** Lists clusters in all namespaces, or only in the current one if that is not permitted. */
+export const overview = async (ctx: CommandContext): Promise<ClusterList> => {
   const connection = await ctx.connect();
   const reader = readerOf(connection, ctx);
-  const read = async (namespace: string | undefined): Promise<ClusterStatusList> => {
-    const [claims, deleted] = await Promise.all([readClaims(reader, namespace), readDeleted(reader, namespace)]);
-    return overviewOf(claims, ctx.now(), namespace, deleted);
+  const read = async (namespace: string | undefined): Promise<ClusterList> => {
+    const [clusters, deleted] = await Promise.all([readClaims(reader, namespace), readDeleted(reader, namespace)]);
+    return buildClusterList(overviewOf(clusters, ctx.now(), namespace, deleted), clusters);
   };
   try {
     return await read(undefined);
@@ -30,82 +31,85 @@ export const overview = async (ctx: CommandContext): Promise<ClusterStatusList> 
   }
 };
 
-/** A Pod that does not answer must not delay the page. */
-const MEASURING_MS = 3_000;
+/** An unresponsive Pod must not delay the page. */
+const SCRAPE_TIMEOUT_MS = 3_000;
 
-type Measured = { readonly pods: ReadonlyMap<string, Gauges>; readonly unmeasured: readonly NotShown[] };
+type ScrapeResult = { readonly pods: ReadonlyMap<string, Gauges>; readonly scrapeErrors: readonly NotShown[] };
 
-/** Asks each member that serves. The others have more important troubles, and the page tells those. */
-const measure = async (ctx: CommandContext, { namespace, members = [] }: ClusterStatus): Promise<Measured> => {
+/** Scrapes only serving members, because the page already reports a more important problem for the others. */
+const scrapeMembers = async (
+  ctx: CommandContext,
+  { namespace, members = [] }: ClusterStatus,
+): Promise<ScrapeResult> => {
   const { metrics } = await ctx.connect();
   const pods = new Map<string, Gauges>();
-  const unmeasured: NotShown[] = [];
+  const scrapeErrors: NotShown[] = [];
   await Promise.all(
     members.map(async ({ name, pod, serving }) => {
       if (pod === undefined || !serving) return;
       try {
-        const options = { signal: ctx.signal, deadlineMs: MEASURING_MS };
+        const options = { signal: ctx.signal, deadlineMs: SCRAPE_TIMEOUT_MS };
         pods.set(pod, gaugesIn(await metrics(namespace, pod, options)));
       } catch (error) {
         if (!isKubeError(error)) throw error;
-        unmeasured.push(
+        scrapeErrors.push(
           error.reason === 'Forbidden'
             ? {
-                what: 'size of the database, progress and disk times',
-                why: `you lack the right to get pods/proxy in namespace ${namespace}`,
+                what: 'database size, apply lag and disk latency',
+                why: `you lack permission to get pods/proxy in namespace ${namespace}`,
               }
-            : { what: `what ${name} measures`, why: error.message },
+            : { what: `metrics of ${name}`, why: error.message },
         );
       }
     }),
   );
-  return { pods, unmeasured };
+  return { pods, scrapeErrors };
 };
 
-/** Looks at one cluster. `memories` has what was measured before, by cluster, and gets what is measured now. */
+/** Reads one cluster, and adds the new samples to its entry in `histories`. */
 export const lookAt = async (
   ctx: CommandContext,
-  memories: Map<string, Memory>,
+  histories: Map<string, Memory>,
   namespace: string,
   name: string,
 ): Promise<ClusterPage> => {
   const connection = await ctx.connect();
   const { observed, causes, explanation } = await explained(ctx, name, namespace);
   const reader = readerOf(connection, ctx);
-  const [issued, events, { pods, unmeasured }] = await Promise.all([
+  const [issued, events, { pods, scrapeErrors }] = await Promise.all([
     readIssued(reader, namespace),
     withStops(reader, observed, causes.events),
-    measure(ctx, statusOf(observed)),
+    scrapeMembers(ctx, statusOf(observed)),
   ]);
   const key = `${namespace}/${name}`;
-  const memory = remember(memories.get(key) ?? NOTHING, observed.now, pods);
-  memories.set(key, memory);
-  return clusterPage({ observed, events, explanation, issued, memory, unmeasured }, (rest, other = namespace) =>
+  const history = remember(histories.get(key) ?? NOTHING, observed.now, pods);
+  histories.set(key, history);
+  return clusterPage({ observed, events, explanation, issued, history, scrapeErrors }, (rest, other = namespace) =>
     connection.kubectl(rest, other),
   );
 };
 
 export const ui: Command = {
   name: 'ui',
-  summary: 'open a page in your browser that shows all this, and changes nothing',
+  summary: 'Open a read-only dashboard in your browser',
   more: `
-The page is only for this machine and for you: the address has a secret. It ends with this program.`,
+The dashboard listens on 127.0.0.1 only, and its URL contains an access token. It runs until you press Ctrl-C.`,
   run: async (ctx) => {
     const { signal, output } = ctx;
-    // A wrong context or login is told here, where it can be corrected.
+    // Report a bad context or credentials in the terminal, where the user can fix them.
     await ctx.connect();
-    const memories = new Map<string, Memory>();
+    const histories = new Map<string, Memory>();
     const { script, style } = await import('./assets.ts');
-    const answers = {
+    const routes = {
       '/clusters': () => overview(ctx),
       '/cluster': (query: URLSearchParams) =>
-        lookAt(ctx, memories, query.get('namespace') ?? '', query.get('name') ?? ''),
+        lookAt(ctx, histories, query.get('namespace') ?? '', query.get('name') ?? ''),
     };
-    const address = await servePage({ script, style, answers }, signal);
+    const address = await servePage({ script, style, routes }, signal);
     if (output === 'text') {
       const isOpened = ctx.canAsk && (await openBrowser(address, signal));
-      ctx.print(`${isOpened ? 'Your browser opens this page' : 'Open this page in your browser'}: ${address}`);
-      ctx.print('It only reads. Ctrl-C ends it.');
+      ctx.print(`${isOpened ? 'Opening this page in your browser' : 'Open this page in your browser'}: ${address}`);
+      ctx.print('The page is read-only. Press Ctrl-C to stop.');
     } else ctx.print(await formatted(output, { address }));
     if (!signal.aborted) await once(signal, 'abort');
     return 0;

@@ -4,7 +4,7 @@ import { gaugesIn, type Memory, measuresOf, NOTHING, remember } from './metrics.
 
 const BOUNDS = ['0.008', '0.064', '0.128', '0.256', '+Inf'];
 
-/** `counts`: how many writes to the log were done after each of the bounds. */
+/** `counts` holds the cumulative WAL fsync count for each bucket. */
 const metrics = (applied: number, counts: readonly number[]): string =>
   [
     '# HELP etcd_mvcc_db_total_size_in_bytes Total size',
@@ -16,24 +16,27 @@ const metrics = (applied: number, counts: readonly number[]): string =>
 
 const MINUTE = 60_000;
 
-/** What one member has measured, one look a minute. */
-const after = (...texts: readonly string[]): Memory =>
+/** The history of one member that is scraped once a minute. */
+const historyAfter = (...texts: readonly string[]): Memory =>
   texts.reduce(
-    (memory, text, minute) => remember(memory, minute * MINUTE, new Map([['demo-0-x', gaugesIn(text)]])),
+    (history, text, minute) => remember(history, minute * MINUTE, new Map([['demo-0-x', gaugesIn(text)]])),
     NOTHING,
   );
 
 const logSync = (...counts: readonly (readonly number[])[]) =>
-  measuresOf(after(...counts.map((one) => metrics(100, one))))[0]?.logSync;
+  measuresOf(historyAfter(...counts.map((one) => metrics(100, one))))[0]?.logSync;
 
-describe('what members measure', () => {
-  it('leaves out what a member does not tell', () => {
-    assert.deepEqual(measuresOf(after(metrics(98, []))), [{ pod: 'demo-0-x', databaseBytes: 4_096_000, behind: 2 }]);
-    assert.deepEqual(measuresOf(after('all is well')), [{ pod: 'demo-0-x' }]);
+describe('member metrics', () => {
+  it('omits metrics that a member does not report', () => {
+    assert.deepEqual(measuresOf(historyAfter(metrics(98, []))), [
+      { pod: 'demo-0-x', databaseBytes: 4_096_000, behind: 2 },
+    ]);
+    assert.deepEqual(measuresOf(historyAfter('all is well')), [{ pod: 'demo-0-x' }]);
+    assert.deepEqual(measuresOf(historyAfter('etcd_server_proposals_applied_total 5')), [{ pod: 'demo-0-x' }]);
     assert.deepEqual(measuresOf(NOTHING), []);
   });
 
-  it('has the disk times of the last minutes, so that an old slow time does not hide a fast disk, or the reverse', () => {
+  it('computes disk latency from recent writes only', () => {
     assert.deepEqual(logSync([1_000, 1_000, 1_000, 1_000, 1_000]), { ms: 8, isLonger: false, isSlow: false });
     const slowNow = [
       [1_000, 1_000, 1_000, 1_000, 1_000],
@@ -42,23 +45,23 @@ describe('what members measure', () => {
     assert.deepEqual(logSync(...slowNow), { ms: 256, isLonger: false, isSlow: true });
   });
 
-  it('begins anew when a member has restarted', () => {
+  it('handles the counter reset historyAfter a restart', () => {
     assert.equal(logSync([0, 0, 0, 900, 900], [5, 5, 5, 5, 5])?.ms, 8);
   });
 
-  it('says of a disk that is slower than the member measures that it is slow, and not that nothing is known', () => {
+  it('reports latency above the last bucket as slow instead of unknown', () => {
     assert.deepEqual(logSync([0, 0, 0, 0, 7]), { ms: 256, isLonger: true, isSlow: true });
   });
 
-  it('comes to an end with what a stranger sends, and remembers little of it', () => {
+  it('bounds time and memory on untrusted input', () => {
     const bucket = 'etcd_disk_wal_fsync_duration_seconds_bucket{le="1"} 1\n';
     assert.equal(gaugesIn(bucket.repeat(50_000)).logSync.length, 50);
-    // If the time grew with the square of the length, this would take hours.
+    // A parser with quadratic run time would take hours on this input.
     assert.deepEqual(gaugesIn('a{\n'.repeat(1_000_000)), { logSync: [], commit: [] });
   });
 
-  it('keeps the sizes of days in a bounded memory, with the first and the last one', () => {
-    const { sizes } = after(...Array.from({ length: 2_000 }, () => metrics(100, [])));
+  it('downsamples a long size history and keeps its first and last sample', () => {
+    const { sizes } = historyAfter(...Array.from({ length: 2_000 }, () => metrics(100, [])));
     assert.ok(sizes.length <= 400, `${sizes.length}`);
     assert.equal(sizes[0]?.at, new Date(0).toISOString());
     assert.equal(sizes.at(-1)?.at, new Date(1_999 * MINUTE).toISOString());

@@ -1,6 +1,6 @@
 /**
- * Makes what the page of `kubectl etcd ui` shows of one cluster: the answers of the other commands, and what the members measure.
- * The page itself decides nothing about a cluster.
+ * Builds the data for one cluster's page from the models of the other commands and the members' metrics. The code in the browser only
+ * formats it.
  */
 import { databaseLimitOfVolume } from '../../../api/default-quota.ts';
 import { DATA_VOLUME } from '../../../api/names.ts';
@@ -18,31 +18,51 @@ import {
 import { type ClusterStatus, statusOf } from '../../cluster/status.ts';
 import { type ClusterCertificates, certificatesOf, type IssuedCertificate } from '../certs/model.ts';
 import { isGood, type SnapshotList, snapshotList, takeCommand } from '../snapshot/model.ts';
-import { type ClusterTimeline, timelineOf } from '../timeline/model.ts';
+import { type ClusterSpace, spaceOf } from '../space/model.ts';
+import { buildPageTimeline, type PageEvent } from './events.ts';
+import { type DisplayState, displayState } from './list.ts';
 import { type MemberMeasures, type Memory, measuresOf, type SizeAt } from './metrics.ts';
 
-/** A size that was measured while the page was open, or that of a snapshot, which is a copy of the whole database. */
+/** A size sampled while the page was open, or the size of a snapshot, which is a copy of the whole database. */
 export type DatabaseSize = SizeAt & { readonly snapshot?: string };
+
+export type DataVolume = {
+  /** The requested size of the smallest data volume. */
+  readonly sizeBytes: number;
+  /** The database size that fits next to the write-ahead log and the copy that a defragmentation writes. */
+  readonly limitBytes: number;
+};
+
+export type Database = {
+  /** Oldest first. */
+  readonly sizes: readonly DatabaseSize[];
+  /** The most that a defragmentation would free on any member. Absent if no member reported it. */
+  readonly reclaimableBytes?: number;
+  /** The size at which etcd rejects writes. Absent if no member reported it. */
+  readonly quotaBytes?: number;
+  readonly volume?: DataVolume;
+  /** The limit that a growing database reaches first. Absent unless both are known. */
+  readonly limitedBy?: 'quota' | 'volume';
+};
 
 export type ClusterPage = {
   readonly status: ClusterStatus;
+  readonly displayState: DisplayState;
   readonly explanation: ClusterExplanation;
-  readonly timeline: ClusterTimeline;
+  /** The GitOps tool that would revert a suggested edit. Absent if there is none, or if no action edits the EtcdCluster. */
+  readonly editRevertedBy?: string;
+  /** Newest first. */
+  readonly timeline: readonly PageEvent[];
   readonly certificates: ClusterCertificates;
-  /** Absent if they could not be read. */
+  /** Absent if the snapshots could not be read. */
   readonly snapshots?: SnapshotList;
-  /** Commands that make the backups better. */
+  /** Commands that take a missing snapshot or run a missing restore test. */
   readonly backupActions: readonly Action[];
   readonly measures: readonly MemberMeasures[];
-  readonly database: {
-    /** The oldest first. */
-    readonly sizes: readonly DatabaseSize[];
-    /** At this size etcd refuses writes. Absent if no member told it. */
-    readonly quotaBytes?: number;
-    /** The database size that the volumes hold. Present only if that is below the quota. */
-    readonly volumeLimitBytes?: number;
-  };
-  /** All that is missing on the page, each part once. */
+  readonly database: Database;
+  /** Usage by key prefix. Absent until a restore test has measured it. */
+  readonly space?: ClusterSpace;
+  /** Everything that could not be read, without duplicates. */
   readonly notShown: readonly NotShown[];
 };
 
@@ -51,12 +71,12 @@ export type PageFacts = {
   readonly events: ObservedCauses['events'];
   readonly explanation: ClusterExplanation;
   readonly issued: Read<readonly IssuedCertificate[]>;
-  readonly memory: Memory;
-  /** Members whose measures could not be read. */
-  readonly unmeasured: readonly NotShown[];
+  readonly history: Memory;
+  /** Members whose metrics could not be read. */
+  readonly scrapeErrors: readonly NotShown[];
 };
 
-const sizesIn = (snapshots: SnapshotList | undefined, { sizes }: Memory): DatabaseSize[] =>
+const collectSizes = (snapshots: SnapshotList | undefined, { sizes }: Memory): DatabaseSize[] =>
   [
     ...(snapshots?.items ?? []).flatMap(({ name, takenAt, sizeBytes }) =>
       takenAt === undefined || sizeBytes === undefined ? [] : [{ at: takenAt, bytes: sizeBytes, snapshot: name }],
@@ -64,57 +84,81 @@ const sizesIn = (snapshots: SnapshotList | undefined, { sizes }: Memory): Databa
     ...sizes,
   ].sort((a, b) => Date.parse(a.at) - Date.parse(b.at));
 
-const forBackups = (
+const suggestBackupActions = (
   { name, etcdCluster }: ObservedCluster,
   snapshots: SnapshotList | undefined,
   kubectl: Kubectl,
 ): Action[] => {
   if (snapshots === undefined) return [];
-  const good = snapshots.items.find(isGood);
-  if (good === undefined)
+  const usable = snapshots.items.find(isGood);
+  if (usable === undefined)
     return [{ purpose: 'take a snapshot now', command: kubectl(takeCommand(name, ifKnown(etcdCluster))) }];
-  return good.proof === undefined
-    ? [{ purpose: 'prove that it can be restored', command: kubectl(`etcd snapshot prove ${good.name}`) }]
+  return usable.proof === undefined
+    ? [{ purpose: 'run a restore test on the latest snapshot', command: kubectl(`etcd snapshot prove ${usable.name}`) }]
     : [];
 };
 
-/** Reads the EtcdMembers, because a policy may have set the size. Those of the Go operator have no template. */
-const volumeLimitBelow = ({ members }: ObservedCluster, quotaBytes: number | undefined): number | undefined => {
-  const limits = (ifKnown(members) ?? []).flatMap(({ spec: { volumeClaimTemplate, template } }) => {
+/** Reads the EtcdMembers, because a policy may have set the size. Members of `cozystack/etcd-operator` have no template. */
+const smallestVolume = ({ members }: ObservedCluster): DataVolume | undefined => {
+  const sizes = (ifKnown(members) ?? []).flatMap(({ spec: { volumeClaimTemplate, template } }) => {
     const size =
       volumeClaimTemplate?.spec.resources?.requests?.storage ??
       template?.spec.volumes?.find(({ name }) => name === DATA_VOLUME)?.emptyDir?.sizeLimit;
-    const bytes = amountOf(size ?? '');
-    return bytes === undefined ? [] : [databaseLimitOfVolume(bytes)];
+    return amountOf(size ?? '') ?? [];
   });
-  const limit = Math.min(...limits);
-  return quotaBytes !== undefined && limit < quotaBytes ? limit : undefined;
+  if (sizes.length === 0) return undefined;
+  const sizeBytes = Math.min(...sizes);
+  return { sizeBytes, limitBytes: databaseLimitOfVolume(sizeBytes) };
+};
+
+const describeDatabase = (
+  sizes: readonly DatabaseSize[],
+  measures: readonly MemberMeasures[],
+  volume: DataVolume | undefined,
+): Database => {
+  const quotas = measures.flatMap(({ quotaBytes }) => quotaBytes ?? []);
+  // Members have different quotas during a rolling update, and the smallest is reached first.
+  const quotaBytes = quotas.length === 0 ? undefined : Math.min(...quotas);
+  const unused = measures.flatMap(({ databaseBytes, usedBytes }) =>
+    databaseBytes === undefined || usedBytes === undefined ? [] : databaseBytes - usedBytes,
+  );
+  return {
+    sizes,
+    ...present({ quotaBytes, volume, reclaimableBytes: unused.length === 0 ? undefined : Math.max(0, ...unused) }),
+    ...(quotaBytes === undefined || volume === undefined
+      ? {}
+      : { limitedBy: volume.limitBytes < quotaBytes ? 'volume' : 'quota' }),
+  };
 };
 
 export const clusterPage = (facts: PageFacts, kubectl: Kubectl): ClusterPage => {
-  const { observed, events, explanation, issued, memory, unmeasured } = facts;
+  const { observed, events, explanation, issued, history, scrapeErrors } = facts;
   const { name, namespace, now } = observed;
+  const cluster = ifKnown(observed.etcdCluster);
   const items = ifKnown(observed.snapshots);
   const snapshots = items === undefined ? undefined : snapshotList(items, namespace, name, now);
-  const timeline = timelineOf(observed, events, 0);
+  const space = spaceOf(observed, items ?? [], cluster);
+  const status = statusOf(observed);
+  const timeline = buildPageTimeline(observed, events);
   const certificates = certificatesOf(observed, issued);
-  const measures = measuresOf(memory);
-  const quotas = measures.flatMap(({ quotaBytes }) => quotaBytes ?? []);
-  // While members restart with another quota, the smallest one is reached first.
-  const quotaBytes = quotas.length === 0 ? undefined : Math.min(...quotas);
-  const missing = [...explanation.notShown, ...timeline.notShown, ...certificates.notShown, ...unmeasured];
+  const measures = measuresOf(history);
+  const editCommand = kubectl(`edit etcdcluster ${name}`);
+  const suggestsEdit = explanation.actions.some(({ command }) => command === editCommand);
+  const missing = [...explanation.notShown, ...timeline.notShown, ...certificates.notShown, ...scrapeErrors];
   return {
-    status: statusOf(observed),
+    status,
+    displayState: displayState(status, cluster, now),
     explanation,
-    timeline,
+    timeline: timeline.events,
     certificates,
-    ...present({ snapshots }),
-    backupActions: forBackups(observed, snapshots, kubectl),
+    ...present({
+      snapshots,
+      space: 'missing' in space ? undefined : space,
+      editRevertedBy: suggestsEdit ? explanation.keptBy : undefined,
+    }),
+    backupActions: suggestBackupActions(observed, snapshots, kubectl),
     measures,
-    database: {
-      sizes: sizesIn(snapshots, memory),
-      ...present({ quotaBytes, volumeLimitBytes: volumeLimitBelow(observed, quotaBytes) }),
-    },
+    database: describeDatabase(collectSizes(snapshots, history), measures, smallestVolume(observed)),
     notShown: [...new Map(missing.map((one) => [one.what, one])).values()],
   };
 };

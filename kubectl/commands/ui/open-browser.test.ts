@@ -7,9 +7,9 @@ import { it } from 'node:test';
 import { setTimeout as pause } from 'node:timers/promises';
 import { openBrowser } from './open-browser.ts';
 
-const ADDRESS = 'http://127.0.0.1:1234/#geheim';
+const ADDRESS = 'http://127.0.0.1:1234/#secret';
 
-it('tells the browser the address in a file, since all users can see the arguments of programs', {
+it('passes the URL in a private file, because process arguments are visible to all users', {
   skip: process.platform !== 'linux',
 }, async (t) => {
   const home = await mkdtemp(join(tmpdir(), 'open-browser-'));
@@ -21,23 +21,23 @@ it('tells the browser the address in a file, since all users can see the argumen
     }
     await rm(home, { recursive: true });
   });
-  const observed = join(home, 'seen');
+  const argsFile = join(home, 'argsFile');
   await writeFile(
     join(home, 'xdg-open'),
-    `#!/bin/sh\necho "$@" >${observed}.part && mv ${observed}.part ${observed}\n`,
+    `#!/bin/sh\necho "$@" >${argsFile}.part && mv ${argsFile}.part ${argsFile}\n`,
     {
       mode: 0o700,
     },
   );
   Object.assign(process.env, { HOME: home, PATH: `${home}:${PATH}`, DISPLAY: ':0' });
-  const ended = new AbortController();
-  assert.ok(await openBrowser(ADDRESS, ended.signal));
-  while (!existsSync(observed)) await pause(10);
+  const shutdown = new AbortController();
+  assert.ok(await openBrowser(ADDRESS, shutdown.signal));
+  while (!existsSync(argsFile)) await pause(10);
 
-  const file = (await readFile(observed, 'utf8')).trim();
-  assert.doesNotMatch(file, /geheim/);
+  const file = (await readFile(argsFile, 'utf8')).trim();
+  assert.doesNotMatch(file, /secret/);
   assert.match(await readFile(file, 'utf8'), new RegExp(ADDRESS));
   assert.equal((await stat(dirname(file))).mode & 0o077, 0, 'other users cannot read it');
-  ended.abort();
-  assert.ok(!existsSync(file), 'it goes with the program');
+  shutdown.abort();
+  assert.ok(!existsSync(file), 'the file is removed on exit');
 });

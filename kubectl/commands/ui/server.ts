@@ -1,6 +1,6 @@
 /**
- * Serves a page to the browser of the person who runs this program, and to no other program: it answers only on this machine, and only
- * to those who know its token. Another web site that the person visits can neither ask nor read.
+ * The page's HTTP server. It listens on the loopback interface and returns cluster data only to requests with its token. Other
+ * websites open in the same browser can neither query it nor read its responses.
  */
 import { randomBytes, timingSafeEqual } from 'node:crypto';
 import { once } from 'node:events';
@@ -11,8 +11,8 @@ import { plain } from '../../util/terminal.ts';
 export type Site = {
   readonly script: string;
   readonly style: string;
-  /** What the page asks for, by its path. */
-  readonly answers: Readonly<Record<string, (query: URLSearchParams) => Promise<object>>>;
+  /** JSON endpoints by path. */
+  readonly routes: Readonly<Record<string, (query: URLSearchParams) => Promise<object>>>;
 };
 
 const HTML = `<!doctype html>
@@ -23,10 +23,10 @@ const HTML = `<!doctype html>
 <link rel="icon" href="data:,">
 <link rel="stylesheet" href="/page.css">
 <script type="module" src="/page.js"></script>
-<body><noscript>This page needs JavaScript. Without it: kubectl etcd status -A</noscript>
+<body><noscript>This page requires JavaScript. In a terminal, run: kubectl etcd status -A</noscript>
 `;
 
-/** The browser loads nothing but the three files of this page, and lets no other page show it in a frame. */
+/** Allows only the page's own three files and forbids framing. */
 const HEADERS = {
   'content-security-policy': [
     "default-src 'none'",
@@ -48,13 +48,13 @@ const HEADERS = {
   'x-frame-options': 'DENY',
 };
 
-const isBearer = ({ authorization = '' }: IncomingHttpHeaders, token: string): boolean => {
-  const [given, wanted] = [Buffer.from(authorization), Buffer.from(`Bearer ${token}`)];
-  return given.length === wanted.length && timingSafeEqual(given, wanted);
+const hasToken = ({ authorization = '' }: IncomingHttpHeaders, token: string): boolean => {
+  const [given, expected] = [Buffer.from(authorization), Buffer.from(`Bearer ${token}`)];
+  return given.length === expected.length && timingSafeEqual(given, expected);
 };
 
-/** Serves until the signal. Returns the address, which has the token. */
-export const servePage = async ({ script, style, answers }: Site, signal: AbortSignal): Promise<string> => {
+/** Serves until the signal aborts. Returns the page's URL, which contains the token. */
+export const servePage = async ({ script, style, routes }: Site, signal: AbortSignal): Promise<string> => {
   const token = randomBytes(32).toString('base64url');
   const files: Readonly<Record<string, readonly [type: string, text: string]>> = {
     '/': ['text/html', HTML],
@@ -69,28 +69,30 @@ export const servePage = async ({ script, style, answers }: Site, signal: AbortS
   const sendJson = (response: ServerResponse, status: number, value: object): void =>
     send(response, status, 'application/json', JSON.stringify(value));
 
-  const answer = async ({ method, url = '/', headers }: IncomingMessage, response: ServerResponse): Promise<void> => {
-    const refuse = (status: number, error: string): void => sendJson(response, status, { error });
-    // A site can give its name the address of this machine. The browser then takes this server for a part of that site.
-    if (headers.host !== host) return refuse(421, `This server is ${host}.`);
-    if (headers.origin !== undefined && headers.origin !== `http://${host}`) return refuse(403, 'Not for other sites.');
-    if (method !== 'GET') return refuse(405, 'This page only reads.');
-    const asked = URL.parse(url, `http://${host}`);
-    if (asked === null) return refuse(400, 'That is no address.');
-    const { pathname, searchParams } = asked;
+  const handle = async ({ method, url = '/', headers }: IncomingMessage, response: ServerResponse): Promise<void> => {
+    const reject = (status: number, error: string): void => sendJson(response, status, { error });
+    // Prevents DNS rebinding, where another site resolves its own name to this machine to become same-origin.
+    if (headers.host !== host) return reject(421, `The Host header must be ${host}.`);
+    if (headers.origin !== undefined && headers.origin !== `http://${host}`)
+      return reject(403, 'Cross-origin requests are not allowed.');
+    if (method !== 'GET') return reject(405, 'Only GET requests are allowed.');
+    const target = URL.parse(url, `http://${host}`);
+    if (target === null) return reject(400, 'Invalid URL.');
+    const { pathname, searchParams } = target;
     const file = Object.hasOwn(files, pathname) ? files[pathname] : undefined;
     if (file !== undefined) return send(response, 200, ...file);
-    if (!isBearer(headers, token)) return refuse(401, 'Open the address that the program printed.');
-    const found = Object.hasOwn(answers, pathname) ? answers[pathname] : undefined;
-    if (found === undefined) return refuse(404, 'There is no such answer.');
+    if (!hasToken(headers, token))
+      return reject(401, 'Missing or invalid token. Open the URL that kubectl etcd ui printed.');
+    const route = Object.hasOwn(routes, pathname) ? routes[pathname] : undefined;
+    if (route === undefined) return reject(404, 'Not route.');
     try {
-      sendJson(response, 200, plain(await found(searchParams)));
+      sendJson(response, 200, plain(await route(searchParams)));
     } catch (error) {
-      refuse(502, plain(error instanceof Error ? error.message : String(error)));
+      reject(502, plain(error instanceof Error ? error.message : String(error)));
     }
   };
 
-  const server = createServer((request, response) => void answer(request, response));
+  const server = createServer((request, response) => void handle(request, response));
   server.listen(0, '127.0.0.1');
   await once(server, 'listening');
   const host = `127.0.0.1:${(server.address() as AddressInfo).port}`;

@@ -1,82 +1,103 @@
-/** One cluster: first how it is and what a person can do, then the details. All of it is what the commands of this program answer. */
+/** One cluster's page: its state and the suggested actions first, then the details. */
 import { html, nothing, type TemplateResult } from 'lit-html';
 import { bytes } from '../../../../api/bytes.ts';
 import { WATCH } from '../../../advice/actions.ts';
+import type { Cause } from '../../../cluster/health.ts';
 import { splitMessage } from '../../../cluster/message.ts';
 import type { MemberStatus } from '../../../cluster/status.ts';
-import { changeWords, forHowLong, inFull, wordOf } from '../../../cluster/status-text.ts';
+import { changeWords, forHowLong, wordOf } from '../../../cluster/status-text.ts';
 import { ago, distance, duration, withDistances } from '../../../util/terminal.ts';
 import { isGood, type SnapshotInfo } from '../../snapshot/model.ts';
 import { PHASE_WORDS, proofWords } from '../../snapshot/text.ts';
-import type { Entry } from '../../timeline/model.ts';
+import type { PageEvent } from '../events.ts';
 import type { DiskTime, MemberMeasures } from '../metrics.ts';
 import type { ClusterPage } from '../model.ts';
+import { formatTimestamps, pluralize, reasonTitle } from '../words.ts';
 import { databaseSection } from './database.ts';
-import { command, commands, mark, notShownSection, type Shown, section, stateMark, table } from './parts.ts';
+import {
+  command,
+  commands,
+  mark,
+  notShownSection,
+  type Shown,
+  section,
+  stateMark,
+  table,
+  withDocLinks,
+} from './parts.ts';
 
-const NONE = '–';
+const NO_VALUE = '–';
 
-const becauseSection = ({ explanation, status: { change } }: ClusterPage, now: number): Shown => {
-  const { waitsFor, meaning, actions, keptBy, pages, remarks, troubles } = explanation;
-  const said = waitsFor?.message ?? '';
-  const untold = troubles.filter(({ message }) => !said.includes(message));
-  const helpful = actions.filter(({ purpose }) => purpose !== WATCH);
-  if (waitsFor === undefined && change === undefined && [...actions, ...remarks, ...untold].length === 0)
+const formatMessage = (message: string, now: number): string => formatTimestamps(withDistances(now, message));
+
+const formatCause = ({ reason, message, since }: Cause, now: number): string =>
+  `${reasonTitle(reason)}${forHowLong(now, since)}: ${formatMessage(message, now)}`;
+
+const diagnosisSection = ({ explanation, editRevertedBy, status: { change } }: ClusterPage, now: number): Shown => {
+  const { waitsFor, meaning, actions, pages, remarks, troubles } = explanation;
+  const headline = waitsFor?.message ?? '';
+  const otherProblems = troubles.filter(({ message }) => !headline.includes(message));
+  const fixes = actions.filter(({ purpose }) => purpose !== WATCH);
+  if (waitsFor === undefined && change === undefined && [...actions, ...remarks, ...otherProblems].length === 0)
     return nothing;
-  return html`<section class="because">
+  return html`<section class="diagnosis">
     ${
       waitsFor === undefined
         ? nothing
-        : html`<h2>${waitsFor.reason}${forHowLong(now, waitsFor.since)}</h2>
-            ${splitMessage(said).facts.map((fact) => html`<p>${withDistances(now, fact)}</p>`)}`
+        : html`<h2>${reasonTitle(waitsFor.reason)}${forHowLong(now, waitsFor.since)} <code class="tag">${waitsFor.reason}</code></h2>
+            ${splitMessage(headline).facts.map((fact) => html`<p>${formatMessage(fact, now)}</p>`)}`
     }
-    ${untold.map((one) => html`<p><strong>${one.member}</strong> ${inFull(now, one)}</p>`)}
-    ${remarks.map((one) => html`<p><strong>Note</strong> ${inFull(now, one)}</p>`)}
-    ${change === undefined ? nothing : html`<p class="quiet">Under way: ${changeWords(change, now)}</p>`}
-    ${meaning === undefined ? nothing : html`<p class="quiet">${meaning}</p>`}
-    ${helpful.length === 0 ? nothing : html`<h3>What you can do</h3>${commands(helpful)}`}
-    ${helpful.length === actions.length ? nothing : html`<p class="note">This should pass by itself.</p>`}
+    ${otherProblems.map((problem) => html`<p><strong>${problem.member}</strong> ${formatCause(problem, now)}</p>`)}
+    ${remarks.map((remark) => html`<p><strong>Note</strong> ${formatCause(remark, now)}</p>`)}
+    ${change === undefined ? nothing : html`<p class="quiet">In progress: ${changeWords({ ...change, kind: reasonTitle(change.kind) }, now)}</p>`}
+    ${meaning === undefined ? nothing : html`<p class="quiet">${withDocLinks(meaning)}</p>`}
+    ${fixes.length === 0 ? nothing : html`<h3>Suggested actions</h3>${commands(fixes)}`}
+    ${fixes.length === actions.length ? nothing : html`<p class="note">This should resolve without intervention.</p>`}
     ${
-      keptBy === undefined || !actions.some(({ command: text }) => text.includes(' edit '))
+      editRevertedBy === undefined
         ? nothing
-        : html`<p class="note">${keptBy} manages this claim: change it in Git, since an edit in the cluster would be undone.</p>`
+        : html`<p class="note">${editRevertedBy} manages this EtcdCluster and would revert a direct edit, so make the change in Git.</p>`
     }
     ${lastResort(explanation)}
-    ${pages.length === 0 ? nothing : html`<p class="quiet note">More about it: ${pages.join(', ')}</p>`}
+    ${pages.length === 0 ? nothing : html`<p class="quiet note">Documentation: ${withDocLinks(pages.join(', '))}</p>`}
   </section>`;
 };
 
-/** Ways to go on that give data up. Nothing shows them unless a person asks for it. */
+/** Recovery options that lose data. They stay collapsed until the user opens them. */
 const lastResort = ({ consents, unheard }: ClusterPage['explanation']): Shown =>
   consents.length === 0
     ? nothing
     : html`<details>
-        <summary>The last resort, which gives data up</summary>
-        <p>Read docs/runbooks/quorum-loss.md first.</p>
-        ${unheard.length === 0 ? nothing : html`<p>Wait first: ${unheard.join(' and ')} may have more data than the snapshot. It runs, and does not answer now.</p>`}
+        <summary>Last resort: recover with data loss</summary>
+        <p>${withDocLinks('Read docs/runbooks/quorum-loss.md first.')}</p>
+        ${
+          unheard.length === 0
+            ? nothing
+            : html`<p>Wait before you recover: ${unheard.join(' and ')} ${unheard.length === 1 ? 'is' : 'are'} running but not responding, and may have newer data than the snapshot.</p>`
+        }
         ${consents.map(({ says, line }) => html`<p>${says}</p>${command(line)}`)}
       </details>`;
 
-const timeOf = (time: DiskTime | undefined): Shown => {
-  if (time === undefined) return NONE;
+const latencyCell = (time: DiskTime | undefined): Shown => {
+  if (time === undefined) return NO_VALUE;
   const { ms, isLonger, isSlow } = time;
   const text = `${isLonger ? '>' : '≤'} ${Math.round(ms)} ms`;
   return isSlow ? mark('warn', `${text}, slow`) : text;
 };
 
-const stateOf = (member: MemberStatus): TemplateResult =>
+const memberState = (member: MemberStatus): TemplateResult =>
   member.serving
     ? mark(member.problem === undefined ? 'good' : 'warn', 'serving')
     : mark(member.problem === undefined ? 'warn' : 'bad', wordOf(member));
 
 const memberRow = (member: MemberStatus, measures: MemberMeasures | undefined): Shown[] => [
   html`<strong>${member.name}</strong>`,
-  member.role === 'None' ? NONE : member.role.toLowerCase(),
-  stateOf(member),
-  member.node ?? NONE,
-  measures?.behind === undefined ? NONE : measures.behind.toLocaleString('en'),
-  timeOf(measures?.logSync),
-  timeOf(measures?.commit),
+  member.role === 'None' ? NO_VALUE : member.role.toLowerCase(),
+  memberState(member),
+  member.node ?? NO_VALUE,
+  measures?.behind === undefined ? NO_VALUE : measures.behind.toLocaleString('en'),
+  latencyCell(measures?.logSync),
+  latencyCell(measures?.commit),
 ];
 
 const membersSection = ({ status: { members }, measures }: ClusterPage): Shown =>
@@ -91,9 +112,9 @@ const membersSection = ({ status: { members }, measures }: ClusterPage): Shown =
             { title: 'Role' },
             { title: 'State' },
             { title: 'Node' },
-            { title: 'Entries behind', isNumber: true },
-            { title: 'Log on disk', isNumber: true },
-            { title: 'Data on disk', isNumber: true },
+            { title: 'Apply lag', isNumber: true },
+            { title: 'WAL fsync', isNumber: true },
+            { title: 'Backend commit', isNumber: true },
           ],
           members.map((member) =>
             memberRow(
@@ -104,52 +125,52 @@ const membersSection = ({ status: { members }, measures }: ClusterPage): Shown =
         ),
         measures.length === 0
           ? nothing
-          : html`<p class="quiet note">“On disk” is the time that 99 in 100 writes of the last five minutes needed at most.</p>`,
+          : html`<p class="quiet note">Apply lag counts committed Raft entries that a member has not applied yet. Disk latencies are the 99th percentile over up to five minutes.</p>`,
       );
 
-const tookOf = ({ at, until }: Entry): Shown => {
-  const ms = until === undefined ? 0 : Date.parse(until) - Date.parse(at);
-  return ms < 1_000 ? nothing : html` <span class="quiet">took ${duration(ms)}</span>`;
-};
+const eventDuration = ({ reason, durationMs }: PageEvent): Shown =>
+  durationMs === undefined
+    ? nothing
+    : html` <span class="quiet">${reason === undefined ? 'took' : 'repeated over'} ${duration(durationMs)}</span>`;
 
-const timeline = (entries: readonly Entry[]): TemplateResult => html`
+const eventList = (events: readonly PageEvent[]): TemplateResult => html`
   <ol class="timeline">
-    ${entries.map(
-      (one) => html`<li>
-        <time datetime=${one.at}>${one.at.slice(0, 19).replace('T', ' ')}</time>
+    ${events.map(
+      (event) => html`<li>
+        <time datetime=${event.at}>${event.at.slice(0, 19).replace('T', ' ')}</time>
         <div>
-          <p>${one.isTrouble ? mark('warn', one.what) : html`<strong>${one.what}</strong>`}${tookOf(one)}</p>
-          ${one.why === undefined ? nothing : html`<p class="quiet">${one.why}</p>`}
+          <p title=${event.reason ?? nothing}>${event.isWarning ? mark('warn', event.title) : html`<strong>${event.title}</strong>`}${eventDuration(event)}</p>
+          ${event.detail === undefined ? nothing : html`<p class="quiet">${event.detail}</p>`}
         </div>
       </li>`,
     )}
   </ol>
 `;
 
-/** More would push the rest of the page away. */
-const AT_ONCE = 8;
+const VISIBLE_EVENTS = 6;
 
-const timelineSection = ({ timeline: { entries } }: ClusterPage): Shown => {
-  const newestFirst = entries.toReversed();
-  const older = newestFirst.slice(AT_ONCE);
+const timelineSection = ({ timeline }: ClusterPage): Shown => {
+  const older = timeline.slice(VISIBLE_EVENTS);
   return section(
-    'What happened',
-    entries.length === 0 ? html`<p>Nothing is known.</p>` : timeline(newestFirst.slice(0, AT_ONCE)),
-    older.length === 0 ? nothing : html`<details><summary>${older.length} older</summary>${timeline(older)}</details>`,
-    html`<p class="quiet note">Times are in UTC. Kubernetes forgets events after an hour. Snapshots, restores and recoveries stay longer.</p>`,
+    'Timeline',
+    timeline.length === 0 ? html`<p>No events found.</p>` : eventList(timeline.slice(0, VISIBLE_EVENTS)),
+    older.length === 0
+      ? nothing
+      : html`<details><summary>${pluralize(older.length, 'older event')}</summary>${eventList(older)}</details>`,
+    html`<p class="quiet note">Times are in UTC. Kubernetes events expire after an hour; snapshots, restores and recoveries are listed for longer.</p>`,
   );
 };
 
 const snapshotRow = (one: SnapshotInfo, now: number): Shown[] => [
   html`<strong>${one.name}</strong>`,
   mark(isGood(one) ? 'good' : one.phase === 'Failed' ? 'bad' : 'warn', PHASE_WORDS[one.phase]),
-  ago(now, one.takenAt) ?? NONE,
-  one.sizeBytes === undefined ? NONE : bytes(one.sizeBytes),
-  one.revision ?? NONE,
+  ago(now, one.takenAt) ?? NO_VALUE,
+  one.sizeBytes === undefined ? NO_VALUE : bytes(one.sizeBytes),
+  one.revision ?? NO_VALUE,
   proofWords(one, now),
 ];
 
-const NEWEST = 5;
+const VISIBLE_SNAPSHOTS = 5;
 
 const backupsSection = ({ snapshots, backupActions, status: { backup } }: ClusterPage, now: number): Shown => {
   if (snapshots === undefined) return nothing;
@@ -159,17 +180,17 @@ const backupsSection = ({ snapshots, backupActions, status: { backup } }: Cluste
     { title: 'Taken' },
     { title: 'Size', isNumber: true },
     { title: 'Revision', isNumber: true },
-    { title: 'Proof' },
+    { title: 'Restore test' },
   ];
   const rows = snapshots.items.map((one) => snapshotRow(one, now));
-  const older = rows.slice(NEWEST);
+  const older = rows.slice(VISIBLE_SNAPSHOTS);
   return section(
     'Backups',
-    rows.length === 0 ? html`<p>There is no snapshot.</p>` : table('Snapshots', columns, rows.slice(0, NEWEST)),
+    rows.length === 0 ? html`<p>No snapshots.</p>` : table('Snapshots', columns, rows.slice(0, VISIBLE_SNAPSHOTS)),
     older.length === 0
       ? nothing
-      : html`<details><summary>${older.length} older</summary>${table('Older snapshots', columns, older)}</details>`,
-    backup?.problem === undefined ? nothing : html`<p>${mark('warn', inFull(now, backup.problem))}</p>`,
+      : html`<details><summary>${pluralize(older.length, 'older snapshot')}</summary>${table('Older snapshots', columns, older)}</details>`,
+    backup?.problem === undefined ? nothing : html`<p>${mark('warn', formatCause(backup.problem, now))}</p>`,
     backupActions.length === 0 ? nothing : commands(backupActions),
   );
 };
@@ -180,26 +201,32 @@ const certificatesSection = ({ certificates }: ClusterPage, now: number): Shown 
   return section(
     'Certificates',
     items.length === 0
-      ? html`<p>It uses none: clients and members connect without TLS.</p>`
+      ? html`<p>None. Client and peer traffic is not encrypted.</p>`
       : table(
           'Certificates',
-          [{ title: 'Secret' }, { title: 'Ends' }, { title: 'Renewed by' }, { title: 'Renewal' }, { title: 'Purpose' }],
+          [
+            { title: 'Secret' },
+            { title: 'Expires' },
+            { title: 'Renewed by' },
+            { title: 'Renewal' },
+            { title: 'Purpose' },
+          ],
           items.map((one) => [
             html`<strong>${one.secret}</strong>`,
             one.endsAt === undefined
-              ? NONE
+              ? NO_VALUE
               : Date.parse(one.endsAt) <= now
                 ? mark('bad', distance(now, one.endsAt))
                 : distance(now, one.endsAt),
             one.renewedBy,
-            one.renewedAt === undefined ? NONE : distance(now, one.renewedAt),
-            one.problem === undefined ? one.purpose : mark('bad', inFull(now, one.problem)),
+            one.renewedAt === undefined ? NO_VALUE : distance(now, one.renewedAt),
+            one.problem === undefined ? one.purpose : mark('bad', formatCause(one.problem, now)),
           ]),
         ),
     firstEndsAt === undefined
       ? nothing
-      : html`<p class="quiet note">The first certificate that the members use now ends ${distance(now, firstEndsAt)}.</p>`,
-    problem === undefined ? nothing : html`<p>${mark('bad', inFull(now, problem))}</p>`,
+      : html`<p class="quiet note">Earliest expiry among the certificates in use: ${distance(now, firstEndsAt)}.</p>`,
+    problem === undefined ? nothing : html`<p>${mark('bad', formatCause(problem, now))}</p>`,
   );
 };
 
@@ -209,17 +236,17 @@ const policiesSection = ({ status: { policies } }: ClusterPage, now: number): Sh
   return section(
     'Policies',
     problem === undefined
-      ? html`<p>${mark('good', `kept: ${matched.join(', ')}`)}</p>`
-      : html`<p>${mark('warn', inFull(now, problem))}</p>`,
+      ? html`<p>${mark('good', `Compliant with ${matched.join(', ')}`)}</p>`
+      : html`<p>${mark('warn', formatCause(problem, now))}</p>`,
   );
 };
 
-const factsOf = ({ status }: ClusterPage): string => {
+const subtitle = ({ status }: ClusterPage): string => {
   const { namespace, version, wantedVersion, clusterID } = status;
-  const wanted = wantedVersion === undefined || wantedVersion === version ? '' : `, ${wantedVersion} is wanted`;
+  const desired = wantedVersion === undefined || wantedVersion === version ? '' : ` (desired: ${wantedVersion})`;
   return [
     `namespace ${namespace}`,
-    `etcd ${version ?? 'of unknown version'}${wanted}`,
+    `etcd ${version ?? 'version unknown'}${desired}`,
     ...(clusterID === undefined ? [] : [`cluster ID ${clusterID}`]),
   ].join(' · ');
 };
@@ -231,11 +258,11 @@ export const clusterView = (page: ClusterPage, home: string): TemplateResult => 
     <header>
       <nav><a href=${home}>All clusters</a></nav>
       <h1 tabindex="-1">${status.name}</h1>
-      <p class="quiet">${factsOf(page)}</p>
-      <p class="sentence" role="status">${stateMark(status.state)} ${status.sentence}</p>
+      <p class="quiet">${subtitle(page)}</p>
+      <p class="sentence" role="status">${stateMark(page.displayState)} ${status.sentence}</p>
       ${explanation.runtimeProblem === undefined ? nothing : html`<p>${mark('bad', explanation.runtimeProblem)}</p>`}
     </header>
-    ${becauseSection(page, now)} ${membersSection(page)} ${databaseSection(page)} ${timelineSection(page)}
+    ${diagnosisSection(page, now)} ${membersSection(page)} ${databaseSection(page, now)} ${timelineSection(page)}
     ${backupsSection(page, now)} ${certificatesSection(page, now)} ${policiesSection(page, now)} ${notShownSection(page.notShown)}
   `;
 };

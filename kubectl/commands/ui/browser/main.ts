@@ -1,97 +1,135 @@
-/** The page of `kubectl etcd ui`. It asks the program that serves it every few seconds, and draws the answer. */
+/** Entry point of the page. It polls the local `kubectl etcd ui` server and renders the response. */
 import { html, nothing, render } from 'lit-html';
-import type { ClusterStatusList } from '../../../cluster/overview.ts';
-import { WORDS } from '../../../cluster/status-text.ts';
+import {
+  type ClusterList,
+  decodeFilter,
+  encodeFilter,
+  type ListFilter,
+  NO_FILTER,
+  stateLabel,
+  summarize,
+} from '../list.ts';
 import type { ClusterPage } from '../model.ts';
 import { clusterView } from './cluster.ts';
-import { overviewPage, summaryOf } from './overview.ts';
+import { overviewPage } from './overview.ts';
 import { mark, type Shown } from './parts.ts';
 
-const LOOK_EVERY_MS = 5_000;
-const MAX_DURATION_MS = 30_000;
+const POLL_INTERVAL_MS = 5_000;
+const REQUEST_TIMEOUT_MS = 30_000;
+const FILTER_KEY = 'filter';
 
-class Refused extends Error {}
+class ServerError extends Error {}
 
-const ask = async (path: string, token: string): Promise<unknown> => {
+const fetchJson = async (path: string, token: string): Promise<unknown> => {
   const response = await fetch(path, {
     headers: { authorization: `Bearer ${token}` },
-    signal: AbortSignal.timeout(MAX_DURATION_MS),
+    signal: AbortSignal.timeout(REQUEST_TIMEOUT_MS),
   });
-  const answer = (await response.json()) as { readonly error?: string };
-  if (!response.ok) throw new Refused(answer.error ?? 'The program gave no reason.');
-  return answer;
+  const body = (await response.json()) as { readonly error?: string };
+  if (!response.ok) throw new ServerError(body.error ?? `The request failed with status ${response.status}.`);
+  return body;
 };
 
-/** The part of the address after `#`: the token, then the namespace and the name of a cluster. A browser sends it to no server. */
-const placeOf = (hash: string): { token: string; namespace?: string | undefined; name?: string | undefined } => {
+/** The URL fragment holds the token, then optionally a cluster's namespace and name. Browsers never send it to a server. */
+const parseRoute = (hash: string): { token: string; namespace?: string | undefined; name?: string | undefined } => {
   const [token = '', namespace, name] = hash.slice(1).split('/').map(decodeURIComponent);
   return { token, namespace, name };
 };
 
 const linkTo = (namespace: string, name: string): string =>
-  `#${[placeOf(location.hash).token, namespace, name].map(encodeURIComponent).join('/')}`;
+  `#${[parseRoute(location.hash).token, namespace, name].map(encodeURIComponent).join('/')}`;
 
-type Drawn = { readonly title: string; readonly content: Shown };
-
-const look = async (hash: string): Promise<Drawn> => {
-  const { token, namespace, name } = placeOf(hash);
-  if (namespace === undefined || name === undefined) {
-    const list = (await ask('/clusters', token)) as ClusterStatusList;
-    return { title: `etcd: ${summaryOf(list)}`, content: overviewPage(list, linkTo) };
+/** Session storage keeps the filter across reloads. Accessing it throws if the browser blocks site data. */
+const loadFilter = (): ListFilter => {
+  try {
+    return decodeFilter(sessionStorage.getItem(FILTER_KEY) ?? '');
+  } catch {
+    return NO_FILTER;
   }
-  const page = (await ask(`/cluster?${new URLSearchParams({ namespace, name })}`, token)) as ClusterPage;
-  const { status } = page;
-  return { title: `${status.name}: ${WORDS[status.state]}`, content: clusterView(page, `#${token}`) };
 };
 
-const clock = (): string => new Date().toLocaleTimeString('en-GB');
+type View = { readonly title: string; readonly content: () => Shown };
 
-let drawn: (Drawn & { readonly hash: string; readonly at: string }) | undefined;
+let filter = loadFilter();
+let current: (View & { readonly hash: string; readonly updatedAt: string }) | undefined;
+let failure: string | undefined;
 
-const draw = (problem?: string): void => {
-  const foot =
-    problem === undefined
-      ? html`<p class="quiet">Looked at ${drawn?.at}, and looks again every few seconds. This page changes nothing.</p>`
-      : html`<p role="alert">${mark('bad', problem)}${drawn === undefined ? nothing : ` What you see is of ${drawn.at}.`}</p>`;
-  render(
-    html`<main>${problem === undefined ? nothing : foot}${drawn?.content}${problem === undefined ? foot : nothing}</main>`,
-    document.body,
-  );
+const renderPage = (): void => {
+  const alert =
+    failure === undefined
+      ? nothing
+      : html`<p role="alert">${mark('bad', failure)}${current === undefined ? nothing : ` Showing data from ${current.updatedAt}.`}</p>`;
+  const footer =
+    failure === undefined
+      ? html`<p class="quiet">Updated at ${current?.updatedAt}. This page is read-only and refreshes every ${POLL_INTERVAL_MS / 1_000} seconds.</p>`
+      : nothing;
+  render(html`<main>${alert}${current?.content()}${footer}</main>`, document.body);
 };
 
-const lookOnce = async (): Promise<void> => {
+const setFilter = (next: ListFilter): void => {
+  filter = next;
+  renderPage();
+  try {
+    sessionStorage.setItem(FILTER_KEY, encodeFilter(next));
+  } catch {
+    // Without storage, the filter still applies until the next reload.
+  }
+};
+
+const loadView = async (hash: string): Promise<View> => {
+  const { token, namespace, name } = parseRoute(hash);
+  if (namespace === undefined || name === undefined) {
+    const list = (await fetchJson('/clusters', token)) as ClusterList;
+    return {
+      title: `etcd: ${summarize(list.items)}`,
+      content: () => overviewPage(list, linkTo, { filter, setFilter }),
+    };
+  }
+  const page = (await fetchJson(`/cluster?${new URLSearchParams({ namespace, name })}`, token)) as ClusterPage;
+  return {
+    title: `${page.status.name}: ${stateLabel(page.displayState)}`,
+    content: () => clusterView(page, `#${token}`),
+  };
+};
+
+const showFailure = (message: string): void => {
+  failure = message;
+  renderPage();
+};
+
+const refresh = async (): Promise<void> => {
   const { hash } = location;
   try {
-    const found = await look(hash);
-    // The person went on meanwhile.
+    const view = await loadView(hash);
+    // The user navigated elsewhere during the request.
     if (hash !== location.hash) return;
-    const isNew = drawn?.hash !== hash;
-    const isFirst = drawn === undefined;
-    drawn = { ...found, hash, at: clock() };
-    document.title = found.title;
-    draw();
-    if (!isNew || isFirst) return;
-    // As after a click on any other link: reading begins at the top.
+    const hasNavigated = current !== undefined && current.hash !== hash;
+    current = { ...view, hash, updatedAt: `${new Date().toISOString().slice(11, 19)} UTC` };
+    failure = undefined;
+    document.title = view.title;
+    renderPage();
+    if (!hasNavigated) return;
+    // Behave like a normal page load, also for screen readers.
     scrollTo(0, 0);
     document.querySelector('h1')?.focus();
   } catch (error) {
     if (hash !== location.hash) return;
-    draw(error instanceof Refused ? error.message : 'The program kubectl etcd ui does not answer. Start it again.');
+    showFailure(error instanceof ServerError ? error.message : 'kubectl etcd ui is not responding. Start it again.');
   }
 };
 
-const begin = async (): Promise<void> => {
-  let wake = (): void => {};
-  addEventListener('hashchange', () => wake());
+const poll = async (): Promise<void> => {
+  let refreshNow = (): void => {};
+  addEventListener('hashchange', () => refreshNow());
   for (;;) {
-    const woken = new Promise<void>((resolve) => {
-      wake = resolve;
+    const due = new Promise<void>((resolve) => {
+      refreshNow = resolve;
     });
-    await lookOnce();
-    const timer = setTimeout(wake, LOOK_EVERY_MS);
-    await woken;
+    await refresh();
+    const timer = setTimeout(refreshNow, POLL_INTERVAL_MS);
+    await due;
     clearTimeout(timer);
   }
 };
 
-begin().catch((error: Error) => draw(error.message));
+poll().catch((error: Error) => showFailure(error.message));

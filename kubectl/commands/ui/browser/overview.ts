@@ -1,60 +1,106 @@
-/** All clusters, the worst first. */
+/** The cluster list and its filter. */
 import { html, nothing, type TemplateResult } from 'lit-html';
+import { live } from 'lit-html/directives/live.js';
+import { repeat } from 'lit-html/directives/repeat.js';
 import { untilWords } from '../../../cluster/deleted.ts';
-import type { ClusterOverview, ClusterStatusList } from '../../../cluster/overview.ts';
-import { becauseOf } from '../../../cluster/status-text.ts';
+import { splitMessage } from '../../../cluster/message.ts';
+import {
+  type ClusterList,
+  type ClusterRow,
+  filterRows,
+  isFiltering,
+  type ListFilter,
+  matchesText,
+  NO_FILTER,
+  STATE_GROUPS,
+  summarize,
+} from '../list.ts';
+import { formatTimestamps, pluralize, reasonTitle } from '../words.ts';
 import { notShownSection, type Shown, stateMark } from './parts.ts';
 
 export type LinkTo = (namespace: string, name: string) => string;
+export type FilterControl = { readonly filter: ListFilter; readonly setFilter: (filter: ListFilter) => void };
 
-const isFine = ({ state }: ClusterOverview): boolean => state === 'Healthy' || state === 'Paused';
+/** Omits the recovery options, which need the warnings on the cluster's own page. */
+const causeLine = ({ waitsFor }: ClusterRow): Shown =>
+  waitsFor === undefined
+    ? nothing
+    : html`<p class="quiet cause">${reasonTitle(waitsFor.reason)}: ${formatTimestamps(splitMessage(waitsFor.message).facts.join('; '))}</p>`;
 
-export const summaryOf = ({ items }: ClusterStatusList): string => {
-  const troubled = items.filter((one) => !isFine(one)).length;
-  if (items.length === 0) return 'There is no EtcdCluster here yet.';
-  if (items.length === 1) return troubled === 0 ? 'The only cluster is fine.' : 'The only cluster needs a look.';
-  if (troubled === 0) return `All ${items.length} clusters are fine.`;
-  return `${troubled} of ${items.length} clusters ${troubled === 1 ? 'needs' : 'need'} a look.`;
-};
-
-const row = (one: ClusterOverview, linkTo: LinkTo): TemplateResult => html`
+const clusterRow = (row: ClusterRow, linkTo: LinkTo): TemplateResult => html`
   <li>
-    <div class="who">
-      <a href=${linkTo(one.namespace, one.name)}>${one.name}</a>
-      <span class="quiet">${one.namespace}</span>
+    <div>
+      <a href=${linkTo(row.namespace, row.name)}>${row.name}</a>
+      <span class="quiet">${row.namespace}</span>
     </div>
-    <div class="how">
-      ${stateMark(one.state)}
-      <p>${one.sentence}</p>
-      ${one.waitsFor === undefined ? nothing : html`<p class="quiet because">${becauseOf(one)}</p>`}
+    <div class="state">
+      ${stateMark(row.displayState)}
+      <p>${row.sentence}</p>
+      ${causeLine(row)}
     </div>
-    <div class="quiet version">${one.version === undefined ? nothing : `etcd ${one.version}`}</div>
+    <div class="quiet">${row.version === undefined ? nothing : `etcd ${row.version}`}</div>
   </li>
 `;
 
-const deleted = ({ deleted: clusters = [] }: ClusterStatusList): Shown =>
-  clusters.length === 0
+const filterBar = (rows: readonly ClusterRow[], { filter, setFilter }: FilterControl): TemplateResult => {
+  const onInput = ({ target }: Event): void => setFilter({ ...filter, text: (target as HTMLInputElement).value });
+  const clear = (): void => {
+    // The button is about to disappear, which would drop the keyboard focus.
+    document.querySelector<HTMLElement>('input[type=search]')?.focus();
+    setFilter(NO_FILTER);
+  };
+  const matches = filterRows(rows, filter).length;
+  return html`<div class="filter" role="search">
+    <input type="search" aria-label="Filter clusters" placeholder="Name, namespace or reason" autocomplete="off"
+      spellcheck="false" .value=${live(filter.text)} @input=${onInput} />
+    <div class="groups" role="radiogroup" aria-label="State">
+      ${STATE_GROUPS.map(
+        (group) => html`<label>
+          <input type="radio" name="state" .checked=${live(group === filter.group)} @change=${() => setFilter({ ...filter, group })} />
+          ${group} <span class="quiet">${filterRows(rows, { ...filter, group }).length}</span>
+        </label>`,
+      )}
+    </div>
+    <p class="quiet">
+      <span aria-live="polite">${isFiltering(filter) ? `Showing ${matches} of ${pluralize(rows.length, 'cluster')}.` : ''}</span>
+      ${isFiltering(filter) ? html`<button type="button" @click=${clear}>Clear filter</button>` : nothing}
+    </p>
+  </div>`;
+};
+
+const deletedSection = ({ deleted = [] }: ClusterList, { text, group }: ListFilter): Shown => {
+  const clusters = deleted.filter(
+    ({ namespace, name }) => group === 'All' && matchesText(text, [`${namespace}/${name}`]),
+  );
+  return clusters.length === 0
     ? nothing
     : html`<section>
-        <h2>Deleted, and their volumes are still there</h2>
-        <p>To get one back, apply the same EtcdCluster again.</p>
+        <h2>Deleted clusters with retained volumes</h2>
+        <p>To recover a cluster with its data, apply the same EtcdCluster again.</p>
         <ul>
-          ${clusters.map((one) => html`<li>${one.namespace}/${one.name}, ${untilWords(one)}</li>`)}
+          ${clusters.map((cluster) => html`<li>${cluster.namespace}/${cluster.name}, retained ${untilWords(cluster)}</li>`)}
         </ul>
       </section>`;
+};
 
-export const overviewPage = (list: ClusterStatusList, linkTo: LinkTo): TemplateResult => html`
+/** Rows are keyed so that the keyboard focus stays with its cluster when a refresh inserts or removes others. */
+export const overviewPage = (list: ClusterList, linkTo: LinkTo, control: FilterControl): TemplateResult => html`
   <header>
     <h1 tabindex="-1">etcd clusters</h1>
-    <p class="sentence" role="status">${summaryOf(list)}</p>
+    <p class="sentence" role="status">${summarize(list.items)}</p>
     ${
       list.namespace === undefined
         ? nothing
-        : html`<p class="quiet">Only those of namespace ${list.namespace}: you lack the right to list etcdclusters in all namespaces.</p>`
+        : html`<p class="quiet">Showing only namespace ${list.namespace}, because you do not have permission to list etcdclusters in all namespaces.</p>`
     }
   </header>
+  ${list.items.length > 1 || isFiltering(control.filter) ? filterBar(list.items, control) : nothing}
   <ul class="clusters">
-    ${list.items.map((one) => row(one, linkTo))}
+    ${repeat(
+      filterRows(list.items, control.filter),
+      ({ namespace, name }) => `${namespace}/${name}`,
+      (row) => clusterRow(row, linkTo),
+    )}
   </ul>
-  ${deleted(list)} ${notShownSection(list.notShown ?? [])}
+  ${deletedSection(list, control.filter)} ${notShownSection(list.notShown ?? [])}
 `;

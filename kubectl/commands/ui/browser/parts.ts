@@ -1,33 +1,41 @@
-/** What several parts of the page look like. lit-html writes all values as text, so nothing from a cluster can become markup. */
+/** Shared components. lit-html renders every value as text, so cluster data can never become markup. */
 import { html, nothing, svg, type TemplateResult } from 'lit-html';
 import type { Action } from '../../../advice/actions.ts';
-import type { State } from '../../../cluster/health.ts';
 import type { NotShown } from '../../../cluster/observed.ts';
-import { TONES, WORDS } from '../../../cluster/status-text.ts';
+import { TONES } from '../../../cluster/status-text.ts';
+import { type DisplayState, stateLabel } from '../list.ts';
+import { capitalize, linkDocs } from '../words.ts';
 
 export type Shown = TemplateResult | typeof nothing | string;
-export type Tone = 'good' | 'warn' | 'bad' | 'dim';
+export type Tone = 'good' | 'warn' | 'bad' | 'dim' | 'info';
 
-/** Each tone has a shape of its own, for people who do not see the colours. */
+/** Each tone has its own shape, so that color is never the only signal. */
 const SHAPES: Readonly<Record<Tone, TemplateResult>> = {
   good: svg`<circle cx="8" cy="8" r="5.5" />`,
   warn: svg`<path d="M8 2 14.5 13.5H1.5Z" />`,
   bad: svg`<path d="M8 .8 15.2 8 8 15.2.8 8Z" />`,
+  info: svg`<path d="M3.5 2 14 8 3.5 14Z" />`,
   dim: svg`<circle cx="8" cy="8" r="4.75" fill="none" stroke="currentColor" stroke-width="1.5" />`,
 };
 
-/** A word with its shape. */
+/** A status label with its icon. */
 export const mark = (tone: Tone, word: string): TemplateResult =>
   html`<span class="mark ${tone}"><svg viewBox="0 0 16 16" aria-hidden="true">${SHAPES[tone]}</svg>${word}</span>`;
 
-export const stateMark = (state: State): TemplateResult => {
-  const tone = TONES[state];
-  return mark(tone === 'bold' ? 'dim' : tone, WORDS[state]);
+export const stateMark = (state: DisplayState): TemplateResult => {
+  const tone = state === 'Creating' ? 'info' : TONES[state];
+  return mark(tone === 'bold' ? 'dim' : tone, stateLabel(state));
 };
+
+/** Links the documentation paths in a text. The links open in a new tab, so that the page keeps sampling. */
+export const withDocLinks = (text: string): Shown[] =>
+  linkDocs(text).map(({ text: label, href }) =>
+    href === undefined ? label : html`<a href=${href} target="_blank" rel="noreferrer">${label}</a>`,
+  );
 
 export type Column = { readonly title: string; readonly isNumber?: boolean };
 
-/** On a narrow screen each row becomes a list with the titles beside the values. The roles keep it a table for screen readers. */
+/** On narrow screens each row becomes a list of labelled values. The explicit roles keep it a table for screen readers. */
 export const table = (
   label: string,
   columns: readonly Column[],
@@ -43,25 +51,25 @@ export const table = (
       ${rows.map(
         (row) =>
           html`<tr role="row">
-            ${row.map((cell, at) => html`<td role="cell" data-title=${columns[at]?.title ?? ''} class=${columns[at]?.isNumber ? 'number' : ''}><span>${cell}</span></td>`)}
+            ${row.map((cell, index) => html`<td role="cell" data-title=${columns[index]?.title ?? ''} class=${columns[index]?.isNumber ? 'number' : ''}><span>${cell}</span></td>`)}
           </tr>`,
       )}
     </tbody>
   </table>
 `;
 
-const COPIED_MS = 2_000;
+const COPIED_LABEL_MS = 2_000;
 
 const copy = async ({ currentTarget }: Event, text: string): Promise<void> => {
   const button = currentTarget as HTMLButtonElement;
-  // If the browser does not allow the rest, the person can still press Ctrl-C.
+  // Select the text first, so that Ctrl-C still works if the browser denies clipboard access.
   if (button.previousElementSibling !== null) getSelection()?.selectAllChildren(button.previousElementSibling);
   await navigator.clipboard.writeText(text);
   button.classList.add('copied');
-  setTimeout(() => button.classList.remove('copied'), COPIED_MS);
+  setTimeout(() => button.classList.remove('copied'), COPIED_LABEL_MS);
 };
 
-/** The page changes nothing itself. A person copies the command, reads it once more in the terminal, and runs it there. */
+/** The page is read-only: the user copies a command, reviews it and runs it in a terminal. */
 export const command = (text: string): TemplateResult => html`
   <div class="command">
     <code>${text}</code>
@@ -71,12 +79,11 @@ export const command = (text: string): TemplateResult => html`
   </div>
 `;
 
-/** Commands for the same purpose stand together. */
+/** Groups commands by purpose. */
 export const commands = (actions: readonly Action[]): TemplateResult => html`
   <ul class="actions">
     ${[...Map.groupBy(actions, ({ purpose }) => purpose)].map(
-      ([purpose, same]) =>
-        html`<li><p>${purpose.slice(0, 1).toUpperCase()}${purpose.slice(1)}</p>${same.map((one) => command(one.command))}</li>`,
+      ([purpose, group]) => html`<li><p>${capitalize(purpose)}</p>${group.map((one) => command(one.command))}</li>`,
     )}
   </ul>
 `;

@@ -1,0 +1,75 @@
+/** Formats reasons, timestamps, counts and documentation links for the page. */
+
+/** Documentation paths are relative to this URL, as in the runbook links of the alerts. */
+export const DOCS_BASE_URL = 'https://github.com/etcd-operator/etcd-operator/blob/main/';
+
+/** Reasons and operation kinds that would be unclear if they were only split into words. */
+const TITLES: ReadonlyMap<string, string> = new Map([
+  ['Bootstrap', 'Bootstrap'],
+  ['RollingOut', 'Rolling update'],
+  ['RolloutHeld', 'Rolling update on hold'],
+  ['LeaderMoved', 'Leadership transferred'],
+  ['NotAnswering', 'Member not responding'],
+  ['Proving', 'Verifying member'],
+  ['Returning', 'Recreating from retained volumes'],
+  ['SpaceLow', 'Database nearly full'],
+  ['SpaceExhausted', 'Database full'],
+  ['SpaceFragmented', 'Database fragmented'],
+  ['DefragWaiting', 'Defragmentation pending'],
+  ['DefragComplete', 'Defragmentation complete'],
+  ['DefragFailed', 'Defragmentation failed'],
+  ['MemberListOrphan', 'Orphaned etcd member'],
+  ['MemberListUnknownMember', 'Unknown etcd member'],
+  ['RemoveOrphan', 'Remove orphaned member'],
+  ['CertManagerNotInstalled', 'cert-manager not installed'],
+  ['EtcdMemberMissing', 'EtcdMember missing'],
+]);
+
+const SPELLINGS: ReadonlyMap<string, string> = new Map([
+  ['ca', 'CA'],
+  ['san', 'SAN'],
+  ['tls', 'TLS'],
+  ['pod', 'Pod'],
+  ['pods', 'Pods'],
+  ['proof', 'restore test'],
+]);
+
+export const capitalize = (text: string): string => `${text.slice(0, 1).toUpperCase()}${text.slice(1)}`;
+
+/** Turns `VolumesRetained` into "Volumes retained". This also works for reasons that only a newer operator reports. */
+export const reasonTitle = (reason: string): string => {
+  const title = TITLES.get(reason);
+  if (title !== undefined) return title;
+  const words = reason
+    .split(/(?<=[a-z0-9])(?=[A-Z])|(?<=[A-Z])(?=[A-Z][a-z])/)
+    .map((word) => SPELLINGS.get(word.toLowerCase()) ?? word.toLowerCase())
+    .join(' ');
+  return words.startsWith('etcd ') ? words : capitalize(words);
+};
+
+export const TIMESTAMP = /\b(\d{4}-\d\d-\d\d)T(\d\d:\d\d:\d\d)(?:\.\d+)?Z/g;
+
+/** Rewrites each RFC 3339 timestamp in a message as `2026-01-01 12:00:00 UTC`, without fractions of a second. */
+export const formatTimestamps = (text: string): string => text.replaceAll(TIMESTAMP, '$1 $2 UTC');
+
+export const pluralize = (count: number, noun: string): string =>
+  `${count.toLocaleString('en')} ${noun}${count === 1 ? '' : 's'}`;
+
+/** Rounds down, like sizes, so that a database below its limit never shows 100%. Undefined if the total is zero. */
+export const formatPercent = (part: number, total: number): string | undefined => {
+  if (total <= 0) return undefined;
+  const percent = Math.floor((part * 100) / total);
+  return percent === 0 && part > 0 ? '<1%' : `${percent}%`;
+};
+
+export type TextSegment = { readonly text: string; readonly href?: string };
+
+/** Dots are allowed only in the extension, so a link cannot leave the documentation directory. */
+const DOCS_PATH = /(?<![\w/])(docs\/[\w/-]+\.md(?:#[\w-]+)?)/;
+
+/** Splits a text into plain segments and links to the documentation pages that it names. */
+export const linkDocs = (text: string): TextSegment[] =>
+  text
+    .split(DOCS_PATH)
+    .map((part, index) => (index % 2 === 0 ? { text: part } : { text: part, href: `${DOCS_BASE_URL}${part}` }))
+    .filter((segment) => segment.text !== '');
