@@ -1,6 +1,6 @@
 /**
- * Checks the sources without running them, in seconds: types, lint and format, generated files, and imports. The steps run in
- * parallel, and each runs to its end. The check fails if one of them fails.
+ * Static checks: types, lint and format, generated files, and imports. The steps run in parallel and to completion, and
+ * the check fails if any of them fails.
  */
 import { spawn } from 'node:child_process';
 import { join } from 'node:path';
@@ -25,18 +25,18 @@ const command =
       child.on('error', (error) => resolve({ ok: false, output: error.message }));
       child.on('close', (code, signal) => {
         const output = Buffer.concat(chunks).toString();
-        resolve({ ok: code === 0, output: signal ? `${output}\nended by ${signal}` : output });
+        resolve({ ok: code === 0, output: signal ? `${output}\nterminated by ${signal}` : output });
       });
     });
 
-const program = (name: string): string => join(root, 'node_modules/.bin', name);
+const binary = (name: string): string => join(root, 'node_modules/.bin', name);
 
 const steps: Record<string, () => Promise<Outcome>> = {
-  types: command(program('tsc'), '-p', root),
-  // The types of the page of `kubectl etcd ui`, since a browser has other globals than Node.js.
-  page: command(program('tsc'), '-p', join(root, 'kubectl/commands/ui/browser')),
-  // A warning fails the check. If it is wrong, a comment beside the code turns it off.
-  lint: command(program('biome'), 'check', '--error-on-warnings', root),
+  types: command(binary('tsc'), '-p', root),
+  // The page of `kubectl etcd ui` is checked separately, because browsers and Node.js have different globals.
+  page: command(binary('tsc'), '-p', join(root, 'kubectl/commands/ui/browser')),
+  // Warnings fail the check. Suppress a false positive with a comment in the code.
+  lint: command(binary('biome'), 'check', '--error-on-warnings', root),
   generated: command(process.execPath, join(root, 'scripts/generate.ts'), '--check'),
   imports: async () => {
     const found = await allWrongImports(root);

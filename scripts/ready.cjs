@@ -1,5 +1,5 @@
-// Installs the dependencies before each npm script that needs them, since a fresh clone has no node_modules. Node 24, which runs
-// the scripts, is one of these dependencies. So this file must run on the machine's own, older Node: it is CommonJS without types.
+// Installs the dependencies before each npm script, so that the scripts work on a fresh clone. Node.js 24 is one of
+// those dependencies, so this file is plain CommonJS that runs on the system's older Node.js.
 'use strict';
 const { execFileSync } = require('node:child_process');
 const { createHash } = require('node:crypto');
@@ -7,19 +7,19 @@ const { existsSync, lstatSync, readFileSync, writeFileSync } = require('node:fs'
 const { join } = require('node:path');
 
 const root = join(__dirname, '..');
-const folder = join(root, 'node_modules');
-// Compares the content of the lock file, not its time, which changes with each checkout.
-const stamp = join(folder, '.installed-lock');
+const directory = join(root, 'node_modules');
+// Compare the lock file's content, because its modification time changes with each checkout.
+const stamp = join(directory, '.installed-lock');
 const lock = createHash('sha256')
   .update(readFileSync(join(root, 'package-lock.json')))
   .digest('hex');
 const isInstalled = () => existsSync(stamp) && readFileSync(stamp, 'utf8') === lock;
-// Several worktrees may share one folder by a link. npm would empty it while the others use it.
-const isShared = () => existsSync(folder) && lstatSync(folder).isSymbolicLink();
+// Worktrees may share node_modules through a symlink, and npm ci would empty it while the others use it.
+const isShared = () => existsSync(directory) && lstatSync(directory).isSymbolicLink();
 
 if (!isInstalled() && isShared()) {
   console.log(
-    'node_modules is a link to a folder that was installed from another package-lock.json: run npm ci in that worktree',
+    'node_modules is a link to a directory that was installed from another package-lock.json: run npm ci in that worktree',
   );
 } else if (!isInstalled()) {
   const started = Date.now();

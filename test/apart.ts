@@ -1,21 +1,21 @@
 /**
- * Runs long tests in a thread of their own. The test runner follows each promise of its own thread, which would take a quarter of the
- * time of a story with a hundred thousand of them.
+ * Runs long tests in a worker thread. node:test tracks every promise on its own thread, which costs a quarter of the
+ * run time of a test that creates a hundred thousand.
  */
 import { once } from 'node:events';
 import { test } from 'node:test';
 import { isMainThread, parentPort, Worker, workerData } from 'node:worker_threads';
 
-/** The tests of a module, by their names. The module exports them as `cases`. */
+/** The tests of a module by name, which it exports as `cases`. */
 export type Cases = ReadonlyMap<string, () => Promise<void>>;
 
 type Failure = { readonly message: string; readonly stack: string | undefined };
 
-/** Makes a test of each case in the module at `url`, or of every `of`th case from the `nth` on. */
+/** Registers a test for each case of the module at `url`, or for every `of`th case starting at `nth`. */
 export const testApart = async (url: URL, nth = 0, of = 1): Promise<void> => {
   const worker = new Worker(new URL(import.meta.url), { workerData: url.href });
   const [names] = (await once(worker, 'message')) as [readonly string[]];
-  // Otherwise the thread, which waits for the next name, would keep the process from ending.
+  // An idle worker must not keep the process alive.
   worker.unref();
   for (const name of names.filter((_, index) => index % of === nth)) {
     test(name, async () => {
@@ -28,7 +28,7 @@ export const testApart = async (url: URL, nth = 0, of = 1): Promise<void> => {
   }
 };
 
-const play = async (cases: Cases, name: string): Promise<Failure | undefined> => {
+const runCase = async (cases: Cases, name: string): Promise<Failure | undefined> => {
   try {
     await cases.get(name)?.();
     return undefined;
@@ -41,6 +41,6 @@ const play = async (cases: Cases, name: string): Promise<Failure | undefined> =>
 
 if (!isMainThread) {
   const { cases } = (await import(workerData as string)) as { cases: Cases };
-  parentPort?.on('message', async (name: string) => parentPort?.postMessage(await play(cases, name)));
+  parentPort?.on('message', async (name: string) => parentPort?.postMessage(await runCase(cases, name)));
   parentPort?.postMessage([...cases.keys()]);
 }

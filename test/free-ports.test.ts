@@ -7,7 +7,7 @@ import { test } from 'node:test';
 import { promisify } from 'node:util';
 import { freePorts } from './free-ports.ts';
 
-test('a port on which a program listens is left out', async () => {
+test('a port that is in use is skipped', async () => {
   const [last = 0] = await freePorts(1);
   const server = createServer().listen(last + 1, '127.0.0.1');
   await once(server, 'listening');
@@ -15,7 +15,7 @@ test('a port on which a program listens is left out', async () => {
   server.close();
 });
 
-test('no port is given out twice, also not by another process', async () => {
+test('no port is returned twice, even across processes', async () => {
   const ours = (await Promise.all([freePorts(60), freePorts(3)])).flat();
   const script = `import { freePorts } from '${join(import.meta.dirname, 'free-ports.ts')}';
     console.log(JSON.stringify(await freePorts(60)));`;

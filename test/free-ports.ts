@@ -1,13 +1,13 @@
 /**
- * Chooses ports for the programs that tests start. A program ends if its port is taken, and no test starts it again. So a port stays
- * with one test, also before its program has opened it and while that program is restarted.
+ * Allocates ports for the processes that tests start. A process exits if its port is taken, so a port stays reserved
+ * for one test even before the process binds it and while the process restarts.
  */
 import { once } from 'node:events';
 import { createServer, type Server } from 'node:net';
 
 /**
- * Linux gives the ports from 32768 to connections and to servers that ask for any port, and Kubernetes those from 30000 to Services.
- * Each of these could take the port of a program that is not running yet.
+ * Linux allocates ephemeral ports from 32768 and Kubernetes allocates NodePorts from 30000. Either could take the port
+ * of a process that has not started yet.
  */
 const FIRST = 20_000;
 const END = 30_000;
@@ -26,7 +26,7 @@ const listen = async (port: number, host?: string): Promise<Server | undefined> 
   }
 };
 
-/** Takes a block of ports for this process. Its first port stays open as the sign for other processes, until this one ends. */
+/** Reserves a block of ports until this process exits, by listening on the block's first port. */
 const reserveBlock = async (): Promise<void> => {
   for (let first = FIRST; first < END; first += BLOCK) {
     const sign = await listen(first, '127.0.0.1');
@@ -38,7 +38,7 @@ const reserveBlock = async (): Promise<void> => {
   throw new Error(`other processes have reserved all ports from ${FIRST} to ${END - 1}`);
 };
 
-/** Ports on which no program listens, and which no other call returns, in this process or another one. */
+/** Returns unused ports that no other call returns, in this or any other process. */
 export const freePorts = async (count: number): Promise<readonly number[]> => {
   const ports: number[] = [];
   while (ports.length < count) {
@@ -47,7 +47,7 @@ export const freePorts = async (count: number): Promise<readonly number[]> => {
       await reserveBlock();
       continue;
     }
-    // A program that a killed test has left behind may still listen here.
+    // A process left behind by a killed test may still listen here.
     const server = await listen(port);
     if (server === undefined) continue;
     server.close();

@@ -1,4 +1,4 @@
-/** Stops a process so that it changes nothing any more, not even its files. */
+/** Suspends a process so that it can no longer respond or write to its files. */
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -11,8 +11,8 @@ const isFrozen = async (pid: number): Promise<boolean> => {
 };
 
 /**
- * Sends SIGSTOP, and waits until all threads have stopped. The signal goes to one thread. Until that thread gets a processor, the
- * others run on: they may still answer, or write to a file.
+ * Sends SIGSTOP and waits until all threads have stopped. The signal is delivered to one thread, and until that thread
+ * is scheduled the others can still respond or write.
  */
 export const freeze = async (pid: number, withinMs = 20_000): Promise<void> => {
   process.kill(pid, 'SIGSTOP');

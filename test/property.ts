@@ -1,4 +1,4 @@
-/** fast-check with the same cases in each run, so that no test fails by chance. `npm run soak -- properties` tries others. */
+/** fast-check with a fixed seed, so that tests are deterministic. `npm run soak -- properties` tries other seeds. */
 import fc from 'fast-check';
 
 fc.configureGlobal({ seed: Number(process.env.PROPERTY_SEED ?? 1) });

@@ -1,14 +1,14 @@
 /**
- * Runs the test files that the arguments of the process name in two processes, because starting a process for each of them takes longer
- * than most tests. In a process they run one after the other. So a test may change the environment or the timers of the process, if it
- * restores them at its end.
+ * Runs the test files given as arguments in two shared processes, because starting a process takes longer than most
+ * tests. Files run sequentially within a process, so a test may change the environment or the timers as long as it
+ * restores them.
  */
 import { relative } from 'node:path';
 
-/** These folders have about half of the work, and share most of their modules. */
+/** These directories account for about half of the run time and share most of their modules. */
 const HALF = /^(api|runtime|test)\//;
 
-/** Runs the files in the folders of one half, or all others. So each file belongs to exactly one of the two processes. */
+/** Runs either the files in those directories or all others. */
 export const runTogether = async (which: 'runtime' | 'others'): Promise<void> => {
   for (const file of process.argv.slice(2)) {
     const path = relative(`${import.meta.dirname}/..`, file);

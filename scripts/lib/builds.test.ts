@@ -18,7 +18,7 @@ replace (
   assert.deepEqual(stagingModules(goMod), ['k8s.io/api', 'k8s.io/client-go', 'k8s.io/single']);
 });
 
-test('publishedReplacements finds each line, in blocks and in single lines, but none that leads to a folder', () => {
+test('publishedReplacements returns block and single-line directives, except those that point to a directory', () => {
   const goMod = `module example.org/program
 require example.org/a v1.0.0
 replace (
@@ -36,30 +36,30 @@ replace example.org/program/part => ./part
   ]);
 });
 
-test('builtName returns the name that Go gives a program: the last part of its package, without the major version', () => {
+test('builtName returns the last element of the package path, ignoring a major version suffix', () => {
   assert.equal(builtName('go.etcd.io/etcd/server/v3'), 'server');
   assert.equal(builtName('k8s.io/kubernetes/cmd/kubelet'), 'kubelet');
   assert.equal(builtName('./coredns'), 'coredns');
 });
 
-test('Go gives the programs of one build different names, because otherwise one would overwrite the other', () => {
+test('the binaries of one build have distinct names, so none overwrites another', () => {
   for (const build of [...Object.values(builds), etcdBuild('3.6.16')]) {
     const names = Object.values(build.programs).map((path: string) => builtName(path));
     assert.equal(new Set(names).size, names.length, build.name);
   }
 });
 
-test('each version of etcd has its own folder, so two versions can be tested at once', () => {
+test('each etcd version has its own directory, so two versions can be tested at once', () => {
   assert.notEqual(buildFolder(etcdBuild('3.5.35')), buildFolder(etcdBuild('3.6.16')));
 });
 
-test('an invalid etcd version is refused before a build starts', async () => {
+test('an invalid etcd version is rejected before a build starts', async () => {
   for (const version of ['v3.6.16', '3.6', 'latest', '3.6.16; rm -rf /']) {
-    await assert.rejects(ensureEtcd(version), /is not an etcd version; write it like 3\.6\.16/);
+    await assert.rejects(ensureEtcd(version), /is not an etcd version; use the form 3\.6\.16/);
   }
 });
 
-test('a cluster without add-ons does not build them, because the first start should be short', () => {
+test('add-ons are built only when requested', () => {
   const names = neededBuilds([]).map((build) => build.name);
   assert.ok(!names.includes('cert-manager') && !names.includes('versitygw') && !names.includes('argocd'));
   assert.ok(neededBuilds(['cert-manager', 's3', 'argocd']).length === names.length + 3);

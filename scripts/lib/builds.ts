@@ -12,32 +12,33 @@ import { digest, ensureModule, graphFolder, type ModuleGraph, minimumGo } from '
 import { type Progress, secondsSince, toStderr } from './progress.ts';
 import { versions } from './versions.ts';
 
-/** One folder of the cache. It has the programs of one project in one version, and folders copied from its module. */
+/** One cache directory: the binaries of one version of a project, and assets copied from its module. */
 export type GoBuild = {
   readonly name: string;
   readonly version: string;
   readonly graph: ModuleGraph;
-  /** The Go package of each program. `./x` is the package in `go/x` of this folder. */
+  /** The Go package of each binary. `./x` refers to `go/x` next to this file. */
   readonly programs: Readonly<Record<string, string>>;
-  /** Folders and files to copy. Each key is the name in the cache, each value the module and the folder in it. */
+  /** Directories and files to copy: the name in the cache, mapped to a module and a path in it. */
   readonly assets?: Readonly<Record<string, { readonly module: string; readonly folder: string }>>;
   readonly ldflags?: string;
-  /** The same programs as their project publishes them, if it does. They are downloaded instead of built, where that is possible. */
+  /** The project's official downloads of these binaries, which are preferred to building them. */
   readonly published?: readonly Published[];
-  /** The conda-forge packages that have the same programs in the same version. They are the second choice. */
+  /** The conda-forge packages with the same binaries and version, tried if the download fails. */
   readonly conda?: readonly string[];
 };
 
 /**
- * Half of the packages of Kubernetes are also in Crossplane, cert-manager and the other tools. Go compiles each of them only once, because
- * these projects share a graph. In return, each program gets the highest version of a library that any of them requires, Kubernetes too.
+ * Crossplane, cert-manager and the other tools import half of Kubernetes' packages, so a shared graph lets Go compile
+ * those once. The cost is that every binary, including Kubernetes, gets the highest version of a library that any of
+ * them requires.
  */
 const clusterGraph: ModuleGraph = {
   name: 'cluster',
   kubernetes: versions.kubernetes,
   modules: [
     `github.com/crossplane/crossplane/v2@v${versions.crossplane}`,
-    // Crossplane's go.mod replaces this module with a local folder. Go ignores that outside the main module, so we must name it.
+    // Crossplane's go.mod replaces this module with a local directory, which Go ignores outside the main module.
     `github.com/crossplane/crossplane/apis/v2@v${versions.crossplane}`,
     `github.com/crossplane/cli/v2@v${versions.crossplaneCli}`,
     `helm.sh/helm/v3@v${versions.helm}`,
@@ -46,7 +47,7 @@ const clusterGraph: ModuleGraph = {
   ],
 };
 
-/** A program that is published as a file of its own, with its SHA-256 in a second one. */
+/** A binary that is published as a plain file, with its checksum in a `.sha256` file. */
 const publishedAt = (url: string, program: string): Published => ({ url, sha256: `${url}.sha256`, holds: program });
 
 const kubernetesPrograms = [
@@ -146,7 +147,7 @@ export const builds = {
   },
 } as const satisfies Record<string, GoBuild>;
 
-/** The control plane, the node programs and kubectl in one version. */
+/** The control plane, the node components and kubectl of one version. */
 export function kubernetesBuild(version: string): GoBuild {
   return {
     name: 'kubernetes',
@@ -177,7 +178,7 @@ export function helmBuild(version: string): GoBuild {
   };
 }
 
-/** The build of etcd's server and both tools in one version, with exactly the libraries of that release. */
+/** etcd, etcdctl and etcdutl of one version, with exactly the dependencies of that release. */
 export function etcdBuild(version: string): GoBuild {
   const release = `https://github.com/etcd-io/etcd/releases/download/v${version}`;
   const archive = `etcd-v${version}-linux-${architecture}`;
@@ -210,17 +211,17 @@ function kubernetesVersionFlags(version: string): string {
   return `-X ${at}.gitVersion=v${version} -X ${at}.gitMajor=${major} -X ${at}.gitMinor=${minor}`;
 }
 
-/** Sets Crossplane's version. A package names the versions of Crossplane it works with, so a program without one refuses it. */
+/** Sets Crossplane's version, without which it rejects packages that declare a version constraint. */
 function crossplaneVersionFlag(version: string): string {
   return `-X github.com/crossplane/crossplane-runtime/v2/pkg/version.version=v${version}`;
 }
 
-/** The folder of a build in the cache. It may not exist yet. */
+/** Returns the cache directory of a build, which may not exist yet. */
 export function buildFolder(build: GoBuild): string {
   return join(cacheFolder(), `${build.name}-${build.version}`);
 }
 
-/** The path of one program of a build. It may not exist yet. */
+/** Returns the path of one binary of a build, which may not exist yet. */
 export function programPath(build: GoBuild, program: string): string {
   return join(buildFolder(build), program);
 }
@@ -238,7 +239,7 @@ async function isBuilt(build: GoBuild): Promise<boolean> {
 
 const recipeFile = 'recipe.json';
 
-/** Everything that a build depends on, as text. We store it with the programs, and build again if it has changed since. */
+/** Serializes the inputs of a build. The result is stored with the binaries, and a change triggers a rebuild. */
 async function recipe(build: GoBuild): Promise<string> {
   const own = Object.values(build.programs).filter((path) => path.startsWith('./'));
   const sources = await Promise.all(own.map((path) => readFile(join(sourceFolder, path, 'main.go'), 'utf8')));
@@ -249,8 +250,8 @@ async function recipe(build: GoBuild): Promise<string> {
 const sourceFolder = join(import.meta.dirname, 'go');
 
 /**
- * Builds those of `wanted` that are missing, in two lanes. The graph of the cluster first waits for many downloads, and the other
- * builds use the processors meanwhile.
+ * Builds whichever of `wanted` are missing. The cluster graph starts with many downloads, so the other builds run
+ * concurrently to use the CPUs meanwhile.
  * @throws if Go is missing or too old, or if a build fails
  */
 export async function ensureBuilds(wanted: readonly GoBuild[], progress: Progress = toStderr): Promise<void> {
@@ -261,9 +262,9 @@ export async function ensureBuilds(wanted: readonly GoBuild[], progress: Progres
     const stillMissing = await absent(wanted);
     if (stillMissing.length === 0) return;
     await requireGo();
-    progress(`programs to build: ${stillMissing.map(({ name }) => name).join(', ')}`);
+    progress(`binaries to build: ${stillMissing.map(({ name }) => name).join(', ')}`);
     const lanes = [...Map.groupBy(stillMissing, ({ graph }) => graph === clusterGraph).values()];
-    // Both lanes have to end before the lock is released.
+    // Both lanes must finish before the lock is released.
     const ended = await Promise.allSettled(
       lanes.map(async (lane) => {
         for (const build of lane) await buildNow(build, progress);
@@ -274,12 +275,12 @@ export async function ensureBuilds(wanted: readonly GoBuild[], progress: Progres
 }
 
 /**
- * Builds etcd in this version if it is missing, with `etcdctl` and `etcdutl` in the same folder.
+ * Builds this version of etcd if it is missing, with `etcdctl` and `etcdutl` in the same directory.
  * @param version such as `3.6.16`
- * @returns the path of the server's program
+ * @returns the path of the server binary
  */
 export async function ensureEtcd(version: string, progress: Progress = toStderr): Promise<string> {
-  if (!/^3\.\d+\.\d+$/.test(version)) throw new Error(`"${version}" is not an etcd version; write it like 3.6.16`);
+  if (!/^3\.\d+\.\d+$/.test(version)) throw new Error(`"${version}" is not an etcd version; use the form 3.6.16`);
   const build = etcdBuild(version);
   await ensureBuilds([build], progress);
   return programPath(build, 'etcd');
@@ -297,13 +298,13 @@ async function requireGo(): Promise<void> {
     found = await run(['go', 'env', 'GOVERSION']);
   } catch {
     throw new Error(
-      `Go ${wanted} or later is needed to build the cluster's programs and no "go" is on the PATH; install it from https://go.dev/dl, or set KUBECONFIG to use a cluster that exists.`,
+      `Go ${wanted} or later is needed to build the cluster's binaries and no "go" is on the PATH; install it from https://go.dev/dl, or set KUBECONFIG to use an existing cluster.`,
     );
   }
   const [, major, minor] = /^go(\d+)\.(\d+)/.exec(found.trim()) ?? [];
   if (Number(major) === minimumGo.major && Number(minor) < minimumGo.minor) {
     throw new Error(
-      `Go ${wanted} or later is needed to build the cluster's programs and "go" on the PATH is ${found.trim()}; install a newer one from https://go.dev/dl, or set KUBECONFIG to use a cluster that exists.`,
+      `Go ${wanted} or later is needed to build the cluster's binaries and "go" on the PATH is ${found.trim()}; install a newer one from https://go.dev/dl, or set KUBECONFIG to use an existing cluster.`,
     );
   }
 }
@@ -314,7 +315,7 @@ async function buildNow(build: GoBuild, progress: Progress): Promise<void> {
   progress(`building ${title}`);
   const detail: Progress = (line) => progress(`  ${build.name}: ${line}`);
   const folder = buildFolder(build);
-  // Build in another folder and rename it at the end. Otherwise the incomplete files of an interrupted build could be used.
+  // Build in a scratch directory and rename it, so that an interrupted build is never used.
   const scratch = `${folder}.building`;
   await rm(scratch, { recursive: true, force: true });
   await mkdir(scratch, { recursive: true });
@@ -343,11 +344,11 @@ async function compileInto(folder: string, build: GoBuild, progress: Progress): 
   for (const [, path] of packages.filter(([, path]) => path.startsWith('./'))) {
     await cp(join(sourceFolder, path), join(graphFolder(build.graph), path), { recursive: true });
   }
-  // One command for all programs, because Go can then link one program while it compiles the next.
+  // A single command lets Go link one binary while it compiles the next.
   const output = join(folder, 'programs');
   await mkdir(output);
   const paths = packages.map(([, path]) => path);
-  // The linker drops the data for debuggers (-s -w). Not to make it at all saves an eighth of the time.
+  // The linker drops debug information anyway (-s -w), and not generating it saves an eighth of the time.
   const noDebugData = '-gcflags=all=-dwarf=false';
   const settings = ['-trimpath', noDebugData, '-ldflags', ldflags, '-o', `${output}/`];
   await compile(go, [...settings, ...paths], 3_600_000, progress);
@@ -361,18 +362,20 @@ async function copyAssets(folder: string, { assets = {}, graph }: GoBuild): Prom
     const module = (await go(['list', '-m', '-f', '{{.Dir}}', asset.module], 600_000)).trim();
     const target = join(folder, name);
     await cp(join(module, asset.folder), target, { recursive: true });
-    // The folders in Go's module cache are read-only. Without this line, only root could delete the copies.
+    // Go's module cache is read-only, and only root could delete copies with those permissions.
     await run(['chmod', '-R', 'u+w', target]);
   }
 }
 
-/** The name that `go build -o folder/` gives a program: the last part of its package path that is not a major version. */
+/**
+ * Returns the file name that `go build -o dir/` uses: the last element of the package path that is not a major version.
+ */
 export function builtName(path: string): string {
   const parts = path.split('/').filter((part) => !/^v\d+$/.test(part));
   return parts.at(-1) ?? path;
 }
 
-/** Returns the machine's own program if it has one. For a cluster that already exists we build only the missing tools. */
+/** Returns the binary from the `PATH`, and builds it only if it is not there. */
 export async function ownOrBuilt(program: string, build: GoBuild, progress: Progress = toStderr): Promise<string> {
   for (const folder of (process.env.PATH ?? '').split(delimiter)) {
     const path = join(folder, program);
@@ -380,7 +383,7 @@ export async function ownOrBuilt(program: string, build: GoBuild, progress: Prog
       await access(path, constants.X_OK);
       return path;
     } catch {
-      // The next folder may have it.
+      // Try the next directory.
     }
   }
   await ensureBuilds([build], progress);

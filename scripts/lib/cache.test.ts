@@ -4,11 +4,11 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { cacheFolder } from './cache.ts';
 
-test('ETCD_OPERATOR_CACHE comes first, because CI keeps only the folder that it knows', () => {
+test('ETCD_OPERATOR_CACHE takes precedence', () => {
   assert.equal(cacheFolder({ ETCD_OPERATOR_CACHE: '/keep', XDG_CACHE_HOME: '/xdg' }), '/keep/etcd-operator');
 });
 
-test('XDG_CACHE_HOME comes second, unless it is relative, because its specification forbids that', () => {
+test('XDG_CACHE_HOME is the fallback, unless it is relative', () => {
   assert.equal(cacheFolder({ XDG_CACHE_HOME: '/xdg' }), '/xdg/etcd-operator');
   assert.equal(cacheFolder({ XDG_CACHE_HOME: 'xdg' }), join(homedir(), '.cache/etcd-operator'));
 });

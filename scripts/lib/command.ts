@@ -7,20 +7,20 @@ export type CommandOptions = {
   readonly input?: string;
   readonly cwd?: string;
   readonly env?: NodeJS.ProcessEnv;
-  /** After so many milliseconds the command is killed. The default is two minutes. */
+  /** The command is killed after this time. Defaults to two minutes. */
   readonly timeoutMs?: number;
-  /** Gets each line of the error output as soon as the command writes it. */
+  /** Called with each line of stderr as it is written. */
   readonly onErrorLine?: (line: string) => void;
 };
 
-/** A command did not start, did not end with code 0, or took too long. `stderr` is its whole error output. */
+/** A command failed to start, exited with a non-zero code or timed out. `stderr` is complete. */
 export class CommandFailed extends Error {
   readonly exitCode: number | undefined;
   readonly stderr: string;
 
   constructor(argv: readonly string[], why: string, exitCode: number | undefined, stderr: string) {
-    const said = stderr.trim().split('\n').slice(-12).join('\n');
-    super(`${shown(argv)} ${why}${said === '' ? '' : `:\n${said}`}`);
+    const errorOutput = stderr.trim().split('\n').slice(-12).join('\n');
+    super(`${shown(argv)} ${why}${errorOutput === '' ? '' : `:\n${errorOutput}`}`);
     this.name = 'CommandFailed';
     this.exitCode = exitCode;
     this.stderr = stderr;
@@ -33,7 +33,7 @@ function shown(argv: readonly string[]): string {
 }
 
 /**
- * Runs one command to its end.
+ * Runs a command to completion.
  * @returns its standard output
  * @throws CommandFailed
  */
@@ -48,9 +48,9 @@ export function run(argv: readonly string[], options: CommandOptions = {}): Prom
     });
     const stdout: Buffer[] = [];
     const stderr: Buffer[] = [];
-    let late = false;
+    let timedOut = false;
     const timer = setTimeout(() => {
-      late = true;
+      timedOut = true;
       child.kill('SIGKILL');
     }, timeoutMs);
     child.stdout?.on('data', (chunk: Buffer) => stdout.push(chunk));
@@ -65,13 +65,13 @@ export function run(argv: readonly string[], options: CommandOptions = {}): Prom
     });
     child.on('close', (code, signal) => {
       clearTimeout(timer);
-      const said = Buffer.concat(stderr).toString();
-      if (late) reject(new CommandFailed(argv, `did not end within ${timeoutMs / 1000} s`, undefined, said));
+      const errorOutput = Buffer.concat(stderr).toString();
+      if (timedOut) reject(new CommandFailed(argv, `timed out after ${timeoutMs / 1000} s`, undefined, errorOutput));
       else if (code === 0) resolve(Buffer.concat(stdout).toString());
-      else reject(new CommandFailed(argv, `ended with ${code ?? signal}`, code ?? undefined, said));
+      else reject(new CommandFailed(argv, `exited with ${code ?? signal}`, code ?? undefined, errorOutput));
     });
     if (options.input !== undefined && child.stdin !== null) {
-      // If a command ends before it has read its input, the pipe fails. We ignore that, because the exit code explains more.
+      // Ignore the broken pipe of a command that exits before reading its input; its exit code is more informative.
       child.stdin.on('error', () => undefined);
       child.stdin.end(options.input);
     }

@@ -1,11 +1,14 @@
-/** Shows a person how far a Go build is. Kubernetes takes a quarter of an hour on two processors, and Go prints nothing meanwhile. */
+/**
+ * Reports the progress of a Go build, since Go prints nothing during the 15 minutes that Kubernetes can take on two
+ * CPUs.
+ */
 import type { Go } from './modules.ts';
 import type { Progress } from './progress.ts';
 
 const EVERY_MS = 20_000;
 
 /**
- * Runs `go build` with these arguments, and reports every 20 seconds how many packages are compiled and how long the rest may take.
+ * Runs `go build` with these arguments, and reports the package count and estimated remaining time every 20 seconds.
  * @throws CommandFailed
  */
 export async function compile(go: Go, args: readonly string[], timeoutMs: number, progress: Progress): Promise<void> {
@@ -25,7 +28,7 @@ export async function compile(go: Go, args: readonly string[], timeoutMs: number
   }
 }
 
-/** How many packages Go has to compile. All others are in its cache. */
+/** Counts the packages that are not in Go's build cache. */
 async function packagesToCompile(go: Go, args: readonly string[], timeoutMs: number): Promise<number> {
   let count = 0;
   // With -n, Go prints the commands that it would run.
@@ -37,9 +40,9 @@ async function packagesToCompile(go: Go, args: readonly string[], timeoutMs: num
 
 /** One line such as `512 of 1771 packages compiled, about 6 min left`. */
 export function howFar(compiled: number, wanted: number, passedMs: number): string {
-  if (compiled >= wanted) return 'all packages compiled, linking the programs';
+  if (compiled >= wanted) return 'all packages compiled, linking';
   const line = `${compiled} of ${wanted} packages compiled`;
-  // The first packages are small, so a guess would promise too much.
+  // The first packages are small, so an early estimate would be too optimistic.
   if (compiled < wanted / 10) return line;
   const minutes = (passedMs / compiled) * ((wanted - compiled) / 60_000);
   return `${line}, ${minutes < 1 ? 'less than a minute' : `about ${Math.round(minutes)} min`} left`;

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { installFromConda } from './conda.ts';
 
-/** Knows only `tool==1.0`, which has the programs `tool` and `other`. */
+/** A fake micromamba that offers only `tool==1.0`, with the binaries `tool` and `other`. */
 const MICROMAMBA = `#!/bin/sh
 PATH=/usr/bin:/bin
 while [ "$1" != --prefix ]; do shift; done
@@ -27,7 +27,7 @@ async function install(spec: string, env: NodeJS.ProcessEnv = {}) {
   return { installed, files, log };
 }
 
-test('only the requested programs are kept', async () => {
+test('only the requested binaries are kept', async () => {
   const { installed, files } = await install('tool==1.0');
   assert.deepEqual({ installed, files }, { installed: true, files: { tool: 'program\n' } });
 });

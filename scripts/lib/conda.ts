@@ -1,11 +1,11 @@
-/** Installs programs from conda-forge, on machines that have `micromamba` and cannot reach a project's own downloads. */
+/** Installs binaries from conda-forge, on machines that have `micromamba` and cannot reach the official downloads. */
 import { copyFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { CommandFailed, run } from './command.ts';
 import type { Progress } from './progress.ts';
 
 /**
- * Copies `programs` from these conda-forge packages into the folder.
+ * Copies `programs` from these conda-forge packages into the directory.
  * @param packages each as `name==version`
  * @returns false if there is no `micromamba`, or if it cannot install the packages
  */
@@ -18,7 +18,7 @@ export async function installFromConda(
 ): Promise<boolean> {
   if (packages.length === 0 || env.ETCD_OPERATOR_DOWNLOADS === 'off') return false;
   const prefix = join(folder, 'conda');
-  // These are Go programs, which need no library but the machine's libc.
+  // Go binaries need only the system's libc, so dependencies are skipped.
   const options = ['--yes', '--quiet', '--no-deps', '--override-channels', '--channel', 'conda-forge'];
   try {
     await run(['micromamba', 'create', ...options, '--prefix', prefix, ...packages], { env, timeoutMs: 1_200_000 });

@@ -11,7 +11,7 @@ import { digestFor, download, type Published } from './downloads.ts';
 
 const digestOf = (content: string | Buffer): string => createHash('sha256').update(content).digest('hex');
 
-test('digestFor finds the digest in each form in which projects publish it', () => {
+test('digestFor parses each published checksum format', () => {
   const [one, two] = [digestOf('1'), digestOf('2')];
   assert.equal(digestFor('kubelet', one), one);
   assert.equal(digestFor('helm.tar.gz', `${one}  helm.tar.gz\n`), one);
@@ -30,9 +30,9 @@ describe('download', async () => {
   const mirror = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
   const folder = await mkdtemp(join(tmpdir(), 'downloads-'));
   const into = join(folder, 'programs');
-  const said: string[] = [];
+  const log: string[] = [];
   const fetched = (published: Published): Promise<boolean> =>
-    download([published], into, (line) => said.push(line), mirror);
+    download([published], into, (line) => log.push(line), mirror);
   const tool: Published = {
     url: 'https://example.org/v1/tool',
     sha256: 'https://example.org/v1/tool.sha256',
@@ -41,7 +41,7 @@ describe('download', async () => {
 
   beforeEach(async () => {
     files.clear();
-    said.length = 0;
+    log.length = 0;
     await rm(into, { recursive: true, force: true });
     await mkdir(into);
   });
@@ -50,14 +50,14 @@ describe('download', async () => {
     await rm(folder, { recursive: true });
   });
 
-  test('stores a program that has the published digest', async () => {
+  test('stores a binary whose checksum matches', async () => {
     files.set('/example.org/v1/tool', 'program').set('/example.org/v1/tool.sha256', digestOf('program'));
     assert.equal(await fetched(tool), true);
     assert.equal(await readFile(join(into, 'our-tool'), 'utf8'), 'program');
     assert.equal((await stat(join(into, 'our-tool'))).mode & 0o777, 0o755);
   });
 
-  test('takes the named programs out of an archive', async () => {
+  test('extracts the named binaries from an archive', async () => {
     await mkdir(join(folder, 'pack'));
     await writeFile(join(folder, 'pack/tool'), 'packed');
     await writeFile(join(folder, 'pack/README'), 'words');
@@ -70,24 +70,24 @@ describe('download', async () => {
     assert.equal(await readFile(join(into, 'our-tool'), 'utf8'), 'packed');
   });
 
-  test('keeps nothing that has another digest, and says so', async () => {
+  test('discards and reports a file whose checksum differs', async () => {
     files.set('/example.org/v1/tool', 'changed').set('/example.org/v1/tool.sha256', digestOf('program'));
     assert.equal(await fetched(tool), false);
     assert.deepEqual(await readdir(into), []);
-    assert.match(said.join(), /not downloaded: .*tool has the SHA-256 .+ instead of the published .+/);
+    assert.match(log.join(), /not downloaded: .*tool has the SHA-256 .+ instead of the published .+/);
   });
 
-  test('says which file is missing', async () => {
+  test('reports which file is missing', async () => {
     assert.equal(await fetched(tool), false);
-    assert.match(said.join(), /example\.org\/v1\/tool\.sha256 answered 404/);
+    assert.match(log.join(), /example\.org\/v1\/tool\.sha256 returned 404/);
   });
 
-  test('asks no other host after one could not be reached', async () => {
+  test('tries no other host after one was unreachable', async () => {
     const gone = 'http://127.0.0.1:1';
-    assert.equal(await download([tool], into, (line) => said.push(line), gone), false);
-    assert.match(said.join(), /127\.0\.0\.1:1 cannot be reached \(.+\)/);
+    assert.equal(await download([tool], into, (line) => log.push(line), gone), false);
+    assert.match(log.join(), /127\.0\.0\.1:1 cannot be reached \(.+\)/);
     files.set('/example.org/v1/tool', 'program').set('/example.org/v1/tool.sha256', digestOf('program'));
     assert.equal(await fetched(tool), false);
-    assert.equal(said.length, 1);
+    assert.equal(log.length, 1);
   });
 });

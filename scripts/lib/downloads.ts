@@ -1,6 +1,6 @@
 /**
- * Fetches the programs that their projects publish, so that a new machine has a cluster in minutes. They take a quarter of an hour to
- * build. A program is used only if it has the SHA-256 that its project publishes beside it.
+ * Downloads official release binaries, which takes a few minutes instead of a 15-minute build. A file is used only if
+ * it matches its published SHA-256.
  */
 import { createHash } from 'node:crypto';
 import { createWriteStream } from 'node:fs';
@@ -11,26 +11,29 @@ import { pipeline } from 'node:stream/promises';
 import { run } from './command.ts';
 import type { Progress } from './progress.ts';
 
-/** A published file: one program, or an archive with some. */
+/** A published file: a single binary or an archive. */
 export type Published = {
   readonly url: string;
-  /** Where the project publishes the file's SHA-256, alone or in a list like that of `sha256sum`. */
+  /** The URL of the file's SHA-256, either alone or in a `sha256sum` list. */
   readonly sha256: string;
-  /** The names of programs in our cache, each with its path in the archive. If this is text, the file itself is that program. */
+  /**
+   * Binary names in the cache, mapped to their paths in the archive. A string means that the file itself is that
+   * binary.
+   */
   readonly holds: string | Readonly<Record<string, string>>;
 };
 
-/** A person sets it to the address of a mirror, which has a folder for each host, or to `off`. */
+/** Set to the URL of a mirror with one directory per host, or to `off`. */
 const SETTING = 'ETCD_OPERATOR_DOWNLOADS';
 const FIRST_ANSWER_MS = 10_000;
 const WHOLE_FILE_MS = 1_200_000;
 
-/** Set when a host could not be reached. Without internet, each further download would only cost time. */
+/** Set once a host was unreachable, because without internet access further attempts only waste time. */
 let isOffline = false;
 
 /**
- * Downloads the files into the folder.
- * @returns false if that is not possible. `progress` then gets the reason, and the caller has to get the programs in another way.
+ * Downloads the files into the directory.
+ * @returns false on failure, after reporting the reason to `progress`
  */
 export async function download(
   files: readonly Published[],
@@ -91,11 +94,11 @@ async function get(url: string, mirror: string | undefined, timeoutMs: number): 
     const cause = error instanceof Error && error.cause instanceof Error ? error.cause : error;
     throw new Unavailable(`${new URL(address).host} cannot be reached (${String(cause)})`, true);
   }
-  if (!response.ok) throw new Unavailable(`${address} answered ${response.status}`);
+  if (!response.ok) throw new Unavailable(`${address} returned ${response.status}`);
   return response;
 }
 
-/** Writes the body into a file, and returns its SHA-256. */
+/** Writes the response body to a file and returns its SHA-256. */
 async function save(response: Response, path: string, url: string): Promise<string> {
   const hash = createHash('sha256');
   const measured = new Transform({
@@ -109,7 +112,7 @@ async function save(response: Response, path: string, url: string): Promise<stri
     await pipeline(Readable.fromWeb(response.body), measured, createWriteStream(path));
   } catch (error) {
     await rm(path, { force: true });
-    throw new Unavailable(`${url} broke off (${String(error)})`);
+    throw new Unavailable(`the download of ${url} was interrupted (${String(error)})`);
   }
   return hash.digest('hex');
 }
@@ -122,7 +125,7 @@ async function unpack(archive: string, folder: string, holds: Readonly<Record<st
   await Promise.all([rm(scratch, { recursive: true }), rm(archive)]);
 }
 
-/** The SHA-256 of a file in the text that its project publishes: a digest alone, or lines with a digest and a name. */
+/** Extracts a file's SHA-256 from a checksum file, which holds either a bare digest or lines of digest and name. */
 export function digestFor(name: string, text: string): string | undefined {
   const lines = text.split('\n').map((line) => line.trim().split(/\s+\*?/));
   const line = lines.find(([, named]) => named === name) ?? lines.find(([, named]) => named === undefined);

@@ -11,7 +11,7 @@ function name(): string {
   return join('/lock-test', crypto.randomUUID());
 }
 
-/** Starts another process that keeps the lock until it is killed. */
+/** Starts another process that holds the lock until it is killed. */
 async function foreignHolder(lock: string) {
   const script = `
     import { withLock } from ${JSON.stringify(join(import.meta.dirname, 'lock.ts'))};
@@ -23,7 +23,7 @@ async function foreignHolder(lock: string) {
   return child;
 }
 
-test('of many callers with the same lock, one works at a time, and all work in the end', async () => {
+test('concurrent callers run one at a time, and all of them run', async () => {
   const lock = name();
   let working = 0;
   let most = 0;
@@ -38,20 +38,20 @@ test('of many callers with the same lock, one works at a time, and all work in t
   assert.deepEqual({ most, done }, { most: 1, done: 8 });
 });
 
-test('the lock of a killed process is free at once, because a killed build must not block the next one', async () => {
+test('the lock of a killed process is released immediately', async () => {
   const lock = name();
   const holder = await foreignHolder(lock);
-  const told: string[] = [];
+  const log: string[] = [];
   const waiting = withLock(
     lock,
     (line) => {
-      told.push(line);
+      log.push(line);
       holder.kill('SIGKILL');
     },
     () => Promise.resolve('mine'),
   );
   assert.equal(await waiting, 'mine');
-  assert.deepEqual(told, [`waiting for process ${holder.pid}, which holds ${lock}`]);
+  assert.deepEqual(log, [`waiting for process ${holder.pid}, which holds ${lock}`]);
 });
 
 test('after the timeout withLock throws, and the message names the lock', async () => {
@@ -67,7 +67,7 @@ test('after the timeout withLock throws, and the message names the lock', async 
   }
 });
 
-test('the lock is free again after the work has failed', async () => {
+test('the lock is released when the work fails', async () => {
   const lock = name();
   await assert.rejects(
     withLock(lock, silent, () => Promise.reject(new Error('broken'))),

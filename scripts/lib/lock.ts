@@ -3,12 +3,12 @@ import { connect, createServer, type Server, type Socket } from 'node:net';
 import type { Progress } from './progress.ts';
 
 /**
- * Runs `work` as soon as no other process of this machine has the lock of this name.
+ * Runs `work` while holding the machine-wide lock of this name.
  *
- * The lock is a listening socket and not a file. If a process dies, the kernel closes its socket, so no old lock is left.
- * Processes that wait have a connection to the socket. Its end tells them to try again.
+ * The lock is a listening socket rather than a file, so the kernel releases it when its holder dies. Waiting processes
+ * connect to the socket and retry when the connection closes.
  * @param name a path, which need not exist
- * @throws if another process keeps the lock longer than `timeoutMs`
+ * @throws if another process holds the lock for longer than `timeoutMs`
  */
 export async function withLock<T>(
   name: string,
@@ -16,11 +16,10 @@ export async function withLock<T>(
   work: () => Promise<T>,
   timeoutMs = 3_600_000,
 ): Promise<T> {
-  // On Linux the socket has an abstract name and no file. On other systems it has a file, which may stay after its process has
-  // died.
+  // Linux has abstract sockets. Other systems need a socket file, which can outlive its process.
   const address = process.platform === 'linux' ? `\0${name}` : `${name}.socket`;
   const giveUp = AbortSignal.timeout(timeoutMs);
-  let told = false;
+  let reported = false;
   for (;;) {
     const held = await listen(address);
     if (held !== undefined) {
@@ -31,11 +30,11 @@ export async function withLock<T>(
       }
     }
     await holderEnds(address, giveUp, (holder) => {
-      if (!told) progress(`waiting for process ${holder}, which holds ${name}`);
-      told = true;
+      if (!reported) progress(`waiting for process ${holder}, which holds ${name}`);
+      reported = true;
     });
     if (giveUp.aborted)
-      throw new Error(`Another process still holds ${name}; wait for it to end, or end it, and try again.`);
+      throw new Error(`Another process still holds ${name}; wait for it to exit, or stop it, and try again.`);
   }
 }
 
@@ -73,7 +72,7 @@ function holderEnds(address: string, giveUp: AbortSignal, tell: (pid: string) =>
     giveUp.addEventListener('abort', stop);
     socket.on('data', (pid: Buffer) => tell(pid.toString()));
     socket.on('error', (error: NodeJS.ErrnoException) => {
-      // No process listens on this file, so it is left from a dead process. Remove it, because otherwise the lock stays taken.
+      // Nothing listens on this file, so it is stale and would block the lock forever.
       if (error.code === 'ECONNREFUSED' && !address.startsWith('\0')) void rm(address, { force: true });
     });
     socket.on('close', () => {

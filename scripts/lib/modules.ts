@@ -1,4 +1,4 @@
-/** Makes the Go modules in which the programs of the cluster are built. */
+/** Creates the Go modules in which the cluster's binaries are built. */
 import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { mkdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
@@ -8,18 +8,18 @@ import { cacheFolder } from './cache.ts';
 import { run } from './command.ts';
 
 /**
- * A set of libraries in fixed versions. All builds of a graph share one Go module. So if several builds use the same library, Go
- * compiles it only once, in one version.
+ * A set of pinned dependencies. All builds of a graph share one Go module, so each library is compiled once, in one
+ * version.
  */
 export type ModuleGraph = {
   readonly name: string;
-  /** The version of Kubernetes, if the graph has its programs. All libraries of Kubernetes then have this version. */
+  /** The Kubernetes version, if the graph builds Kubernetes. All Kubernetes libraries are pinned to it. */
   readonly kubernetes?: string;
   /** The arguments of `go get`, as `module@version`. */
   readonly modules: readonly string[];
-  /** A module as `module@version`. Go ignores the `replace` lines of a library, and this one does not compile without its own. */
+  /** A `module@version` whose `replace` directives are copied, because Go ignores those of a dependency. */
   readonly replacedAsIn?: string;
-  /** The version of Go that the modules need, if it is newer than `minimumGo`. Go downloads it, such as `go1.27.3`. */
+  /** The Go toolchain to download, such as `go1.27.3`, if the modules need a newer one than `minimumGo`. */
   readonly toolchain?: string;
 };
 
@@ -29,12 +29,12 @@ export function digest(text: string): string {
   return createHash('sha256').update(text).digest('hex').slice(0, 12);
 }
 
-/** The folder for the Go module of a graph. We keep it, because it takes long to resolve the versions of all libraries. */
+/** Returns the directory of a graph's Go module, which is cached because resolving the dependencies is slow. */
 export function graphFolder(graph: ModuleGraph): string {
   return join(cacheFolder(), 'modules', `${graph.name}-${digest(JSON.stringify(graph))}`);
 }
 
-/** Runs Go with these arguments and returns its output. `onErrorLine` gets each line of its error output at once. */
+/** Runs Go with these arguments and returns its output. `onErrorLine` is called with each line of stderr. */
 export type Go = (args: readonly string[], timeoutMs: number, onErrorLine?: (line: string) => void) => Promise<string>;
 
 function goIn(folder: string, { toolchain }: ModuleGraph): Go {
@@ -45,7 +45,7 @@ function goIn(folder: string, { toolchain }: ModuleGraph): Go {
     run(['go', ...args], { cwd: folder, timeoutMs, env, ...present({ onErrorLine }) });
 }
 
-/** Returns a function that runs Go in the module of a graph. The first time, it finds the versions of all libraries. */
+/** Returns a function that runs Go in a graph's module, resolving the dependencies on first use. */
 export async function ensureModule(graph: ModuleGraph): Promise<Go> {
   const folder = graphFolder(graph);
   if (!existsSync(join(folder, 'go.mod'))) {
@@ -67,8 +67,8 @@ async function moduleFile({ name, kubernetes, replacedAsIn }: ModuleGraph, go: G
     return `${head}\n${publishedReplacements(await goModOf(replacedAsIn, go)).join('\n')}\n`;
   }
   if (kubernetes === undefined) return head;
-  // Kubernetes' go.mod requires its staging modules as v0.0.0, from folders of its repository. We have no such folders, so we
-  // replace each module with its published version.
+  // Kubernetes' go.mod requires its staging modules as v0.0.0 from directories in its repository, so they must be
+  // replaced with their published versions.
   const published = `v0.${kubernetes.split('.').slice(1).join('.')}`;
   const replaced = stagingModules(await goModOf(`k8s.io/kubernetes@v${kubernetes}`, go)).map(
     (module) => `replace ${module} => ${module} ${published}\n`,
@@ -82,13 +82,15 @@ async function goModOf(module: string, go: Go): Promise<string> {
   return readFile(download.GoMod, 'utf8');
 }
 
-/** The `replace` lines of a go.mod, without those that lead to a folder: a library comes without its neighbours. */
+/**
+ * Returns the `replace` directives of a go.mod, except those that point to a directory outside the downloaded module.
+ */
 export function publishedReplacements(goMod: string): string[] {
   const found = goMod.matchAll(/^\s*(?:replace\s+)?(\S+(?: v\S+)? => \S+ v\S+)/gm);
   return [...found].map(([, line]) => `replace ${line}`);
 }
 
-/** The modules that Kubernetes' go.mod replaces with folders of its repository. */
+/** Returns the modules that Kubernetes' go.mod replaces with its staging directories. */
 export function stagingModules(goMod: string): string[] {
   const found = goMod.matchAll(/^\s*(?:replace\s+)?(k8s\.io\/[a-z-]+) => \.\/staging/gm);
   return [...new Set([...found].map(([, name]) => name ?? ''))].sort((a, b) => a.localeCompare(b, 'en'));

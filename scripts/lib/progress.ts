@@ -1,7 +1,7 @@
-/** Gets one line about the progress, for the person who waits. */
+/** Receives one line of progress output. */
 export type Progress = (line: string) => void;
 
-/** Writes the progress to standard error, so that a person can pipe the output of a command. */
+/** Writes progress to stderr, so that stdout can be piped. */
 export const toStderr: Progress = (line) => {
   process.stderr.write(`${line}\n`);
 };

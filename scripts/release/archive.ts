@@ -1,4 +1,4 @@
-/** Archives for people to download. They contain no times and no owners, so the same content gives the same bytes. */
+/** Reproducible release archives, without timestamps or owners. */
 import { createHash } from 'node:crypto';
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -24,7 +24,10 @@ export async function tarGz(files: ArchivedFiles): Promise<Buffer> {
 export const checksumLine = (name: string, content: Buffer): string =>
   `${createHash('sha256').update(content).digest('hex')}  ${name}\n`;
 
-/** The files below a folder by their relative paths, sorted. Links are followed, since some installers refuse archives with links. */
+/**
+ * Returns the files below a directory by sorted relative path. Symlinks are followed, because some installers reject
+ * them.
+ */
 export async function filesBelow(folder: string): Promise<Map<string, Buffer>> {
   const files = new Map<string, Buffer>();
   const visit = async (path: string): Promise<void> => {

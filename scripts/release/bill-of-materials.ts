@@ -1,4 +1,4 @@
-/** Lists what the images contain that others wrote, in the format of CycloneDX, which scanners for known holes read. */
+/** Lists the third-party components of the images as a CycloneDX SBOM, for vulnerability scanners. */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { bundledPackages, programs } from './bundle.ts';
@@ -26,7 +26,7 @@ async function npmComponent(folder: string): Promise<Component> {
   };
 }
 
-/** It has no time and no random number, so the same commit gives the same text. */
+/** Omits the timestamp and serial number, so that the output is reproducible. */
 export async function billOfMaterials(): Promise<string> {
   const folders = new Set((await Promise.all(Object.values(programs).map(bundledPackages))).flat());
   const ofNpm = new Map((await Promise.all([...folders].map(npmComponent))).map((found) => [found.purl, found]));

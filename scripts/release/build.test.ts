@@ -8,7 +8,7 @@ import { promisify } from 'node:util';
 import { bundle, bundleEntry, folderDigest, programs } from './bundle.ts';
 
 describe('a bundle', async () => {
-  // Outside of the repository: otherwise Node.js would find a module that is missing in the bundle in our node_modules.
+  // Outside the repository, so that node_modules cannot supply a module that the bundle lacks.
   const out = await mkdtemp(join(tmpdir(), 'etcd-operator-bundle-'));
   before(async () => {
     for (const program of Object.values(programs)) await bundle(program, out);
@@ -26,12 +26,12 @@ describe('a bundle', async () => {
     });
   }
 
-  test('is the same for the same sources, since tags are made from its content', async () => {
+  test('is reproducible, since image tags are derived from its content', async () => {
     const again = await bundle(programs.function, join(out, 'again'));
     assert.equal(await folderDigest(again), await folderDigest(join(out, programs.function.name)));
   });
 
-  test('of runtime does not load the SDK for traces without an endpoint, which would cost memory and time', async () => {
+  test('of the controller loads the tracing SDK lazily, to save memory and startup time', async () => {
     const folder = join(out, programs.runtime.name, bundleEntry, '..');
     const read = (file: string): Promise<string> => readFile(join(folder, file), 'utf8');
     const loaded = new Set(['main.mjs']);
@@ -43,7 +43,7 @@ describe('a bundle', async () => {
     }
     const holders = [];
     for (const file of await readdir(folder)) if ((await read(file)).includes('BatchSpanProcessor')) holders.push(file);
-    assert.ok(holders.length > 0, 'the bundle has the SDK for traces');
+    assert.ok(holders.length > 0, 'the bundle contains the tracing SDK');
     assert.deepEqual(
       holders.filter((file) => loaded.has(file)),
       [],

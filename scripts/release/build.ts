@@ -1,6 +1,6 @@
 /**
- * Builds the images of runtime and function, and the function's package, without a Docker daemon. An image that exists with the
- * same content is not built again, so a second call takes a second.
+ * Builds the controller and function images and the function package without a Docker daemon. An existing image with
+ * the same content is reused, so a second call takes a second.
  */
 import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
@@ -22,12 +22,12 @@ import type { NodeSystem } from './pinned-node-files.ts';
 export type BuiltImage = { readonly name: string; readonly tag: string; readonly archive: string };
 
 export type BuildOptions = {
-  /** Registry and path before the image's own name; {@link imagePrefix} when absent. */
+  /** The registry and path that precede the image name. Defaults to {@link imagePrefix}. */
   readonly prefix?: string;
-  /** Tag of all images. When absent, the release and a digest of the content, so that equal tags mean equal images. */
+  /** The tag of all images. Defaults to the release plus a content digest, so that equal tags mean equal images. */
   readonly tag?: string;
   readonly out?: string;
-  /** Node.js and its libraries, for images of a release. When absent, those of this machine. */
+  /** Node.js and its libraries, for release images. Defaults to those of this machine. */
   readonly system?: NodeSystem;
   readonly progress?: (line: string) => void;
 };
@@ -76,14 +76,14 @@ async function buildImage(program: Program, imageName: string, options: BuildOpt
     const started = performance.now();
     await writeImageArchive(archive, { ...content, names: [`${name}:${tag}`] });
     await removeOthers(archive, `${imageName}-`, '.tar');
-    options.progress?.(`made image ${name}:${tag} in ${secondsSince(started)}`);
+    options.progress?.(`created image ${name}:${tag} in ${secondsSince(started)}`);
   }
   return { name, tag, archive };
 }
 
 /**
- * The function's package: its image with Crossplane's metadata in one more layer.
- * @param crossplane runs the Crossplane CLI, which knows the format
+ * Builds the function package: the function image plus a layer with Crossplane's metadata.
+ * @param crossplane runs the Crossplane CLI, which writes the package format
  */
 export async function buildFunctionPackage(crossplane: RunCrossplane, options: BuildOptions = {}): Promise<BuiltImage> {
   const image = await buildFunctionImage(options);
@@ -98,7 +98,7 @@ export async function buildFunctionPackage(crossplane: RunCrossplane, options: B
     try {
       await crossplane([
         ...['xpkg', 'build', '--package-root', metadata, '--embed-runtime-image-tarball', image.archive],
-        // The default is ./examples. Ours are claims, which need more than the function, so they do not belong into the package.
+        // The default is ./examples, but those need more than the function and do not belong in its package.
         ...['--examples-root', join(metadata, 'examples'), '--package-file', scratch],
       ]);
       await rename(scratch, archive);
@@ -106,12 +106,12 @@ export async function buildFunctionPackage(crossplane: RunCrossplane, options: B
       await rm(scratch, { force: true });
     }
     await removeOthers(archive, `${functionName}-`, '.xpkg');
-    options.progress?.(`made package ${image.name}:${tag} in ${secondsSince(started)}`);
+    options.progress?.(`created package ${image.name}:${tag} in ${secondsSince(started)}`);
   }
   return { name: image.name, tag, archive };
 }
 
-/** Keeps only the newest image, since each has a hundred megabytes. */
+/** Keeps only the newest image, since each takes about 100 MB. */
 async function removeOthers(path: string, prefix: string, suffix: string): Promise<void> {
   const folder = join(path, '..');
   for (const name of await readdir(folder)) {
@@ -120,7 +120,10 @@ async function removeOthers(path: string, prefix: string, suffix: string): Promi
   }
 }
 
-/** Digest of the files that an image takes from this machine. For Node.js it uses the version, since reading 120 MB is slow. */
+/**
+ * Digests the files that an image takes from this machine. Node.js is represented by its version, to avoid reading 120
+ * MB.
+ */
 async function systemDigest(files: readonly ImageFile[]): Promise<string> {
   const hash = createHash('sha256').update(process.version);
   for (const file of files) {

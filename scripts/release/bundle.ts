@@ -1,4 +1,4 @@
-/** Bundles each program from TypeScript into one folder for an image, which then needs no node_modules. */
+/** Bundles each executable into one directory, so that its image needs no node_modules. */
 import { createHash } from 'node:crypto';
 import { cp, mkdir, readdir, readFile, rename, rm } from 'node:fs/promises';
 import { createRequire } from 'node:module';
@@ -7,20 +7,22 @@ import { type BuildOptions, build } from 'esbuild';
 
 export const root = join(import.meta.dirname, '../..');
 
-/** A program of the project. `entry` is relative to the repository, `data` copies folders that are read at run time. */
+/**
+ * An executable of the project. `entry` is relative to the repository, and `data` lists directories read at run time.
+ */
 export type Program = {
   readonly name: string;
   readonly entry: string;
-  /** More entries in the same folder, by the name of their file. They share the bundled code. */
+  /** Additional entry points by file name, which share the bundled code. */
   readonly others?: Readonly<Record<string, string>>;
   readonly data: readonly { readonly from: string; readonly to: string }[];
-  /** Options of Node.js in the image. Use them as well when you measure. */
+  /** The Node.js options of the image. Benchmarks must use them too. */
   readonly flags: readonly string[];
 };
 
 /**
- * V8 sizes its heap by the memory of the machine. This option sizes it by the container's memory limit, and leaves room for
- * buffers and code. Without it the kernel would kill a process with a full heap. With it V8 collects garbage earlier.
+ * V8 sizes its heap from the machine's memory. This option sizes it from the container's memory limit, leaving room for
+ * buffers and code, so that V8 collects garbage before the process is OOM-killed.
  */
 const heapByLimit = '--max-old-space-size-percentage=65';
 
@@ -31,16 +33,16 @@ export const programs = {
   runtime: {
     name: 'runtime',
     entry: 'runtime/main.ts',
-    // core/seeding.ts names its path in the image.
+    // runtime/core/restore/seeding.ts refers to this path in the image.
     others: { agent: 'runtime/agent/main.ts' },
-    // etcd3 parses its .proto files when it is loaded, from "../proto" beside its code: the bundle lies in lib/ for that.
+    // etcd3 loads its .proto files from "../proto" relative to its code, which is why the bundle is in lib/.
     data: [{ from: join(packageFolder('etcd3'), 'proto'), to: 'proto' }],
     flags: [heapByLimit],
   },
   function: { name: 'function', entry: 'functions/server/main.ts', data: [], flags: [heapByLimit] },
 } as const satisfies Record<string, Program>;
 
-/** The file with which a program starts, relative to its folder. */
+/** The entry point of a bundle, relative to its directory. */
 export const bundleEntry = 'lib/main.mjs';
 
 // CommonJS packages need these three names, which an ES module does not have.
@@ -68,7 +70,7 @@ const optionsFor = (program: Program, outdir: string) =>
     logLevel: 'warning',
   }) satisfies BuildOptions;
 
-/** The folders of the npm packages whose code is in the bundle of a program. */
+/** Returns the directories of the npm packages whose code is in a bundle. */
 export async function bundledPackages(program: Program): Promise<string[]> {
   const { metafile } = await build({ ...optionsFor(program, root), write: false, metafile: true });
   const used = Object.values(metafile.outputs).flatMap(({ inputs }) =>
@@ -79,12 +81,12 @@ export async function bundledPackages(program: Program): Promise<string[]> {
 }
 
 /**
- * Bundles a program into `<out>/<name>` and replaces that folder.
+ * Bundles an executable into `<out>/<name>`, replacing that directory.
  *
- * The code keeps its names and lines, so that the stack in a bug report can be read. Source maps would do that as well, but
- * each start would load them into memory. Modules that are imported only on demand become files of their own. So a Pod does
- * not load the kubeconfig reader with its HTTP client, which it does not need.
- * @returns the folder
+ * Names and lines are preserved to keep stack traces readable without source maps, which every start would load into
+ * memory. Dynamically imported modules become separate files, so a Pod never loads the kubeconfig reader and its HTTP
+ * client.
+ * @returns the directory
  * @throws when the sources do not bundle
  */
 export async function bundle(program: Program, out = join(root, 'build')): Promise<string> {
@@ -102,7 +104,7 @@ export async function bundle(program: Program, out = join(root, 'build')): Promi
   return folder;
 }
 
-/** Hex digest of names and contents of everything below a folder. */
+/** Returns a hex digest of the names and contents of all files below a directory. */
 export async function folderDigest(folder: string): Promise<string> {
   const hash = createHash('sha256');
   const entries = await readdir(folder, { recursive: true, withFileTypes: true });

@@ -6,8 +6,8 @@ import { withLock } from '../lib/lock.ts';
 import { toStderr } from '../lib/progress.ts';
 
 /**
- * The path of a folder in the cache, which is made if it is absent. Two processes may need it at the same time, so one waits.
- * @param fill gets an empty folder, and returns the path in it that the cache keeps
+ * Returns the path of a cache directory, creating it under a lock if it is missing.
+ * @param fill receives an empty directory and returns the path in it that should be cached
  */
 export async function cachedFolder(name: string, fill: (scratch: string) => Promise<string>): Promise<string> {
   const folder = join(cacheFolder(), name);

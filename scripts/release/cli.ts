@@ -7,14 +7,14 @@ import { imagePrefix, release } from './names.ts';
 import { crossplane } from './operator-files.ts';
 
 const options = new Command('build')
-  .description('Builds the image of the runtime and the package of the functions. No Docker daemon is needed.')
+  .description('Builds the controller image and the function package. No Docker daemon is needed.')
   .option('--prefix <registry/path>', 'registry and path where images and package will be published', imagePrefix)
   .option('--tag <tag>', 'tag of images and package', release)
   .option('--push', 'push images and package to --prefix, with the credentials of your Docker configuration')
   .parse()
   .opts<{ prefix: string; tag: string; push?: true }>();
 
-// In a folder of its own, since each folder keeps only its newest archive, and the test cluster uses another one.
+// Each directory keeps only its newest archive, so this must not be the one that the test cluster uses.
 const out = join(root, 'build/release');
 const how = { prefix: options.prefix, tag: options.tag, out, progress: console.error };
 for (const image of [await buildRuntime(how), await buildFunctionPackage(crossplane, how)]) {

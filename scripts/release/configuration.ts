@@ -1,4 +1,7 @@
-/** Divides the manifests between Crossplane's Configuration package and the file that installs it (decision 0060). */
+/**
+ * Splits the manifests between the Crossplane Configuration package and the file that installs it
+ * (docs/design/packaging.md).
+ */
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { parse, stringify } from 'yaml';
@@ -13,20 +16,20 @@ const ownFile = (name: string): Promise<string> =>
 
 /**
  * The name that Crossplane gives a package when it installs it as a dependency: its path in the registry, as a DNS label.
- * @throws if Crossplane would cut the name off
+ * @throws if Crossplane would truncate the name
  */
 export function dependencyName(prefix: string, name: string): string {
   const [, ...path] = prefix.split('/');
   const label = [...path, name].join('-').replaceAll('.', '-').replaceAll('_', '');
-  if (label.length > 63) throw new Error(`Crossplane would cut the name ${label} off: choose a shorter --prefix`);
+  if (label.length > 63) throw new Error(`Crossplane would truncate the name ${label}: choose a shorter --prefix`);
   return label;
 }
 
-/** Crossplane takes a tag before a digest for a part of the package's name, and would wait for the dependency for ever. */
+/** Crossplane treats a tag before a digest as part of the package name, and would wait for the dependency forever. */
 const asDependency = (manifest: string, name: string): string =>
   manifest.replace(`\n  name: ${functionName}\n`, `\n  name: ${name}\n`).replace(`:${release}@`, '@');
 
-/** Works on the text that kustomize prints. Another writer of YAML might leave out quotes that Kubernetes needs. */
+/** Operates on kustomize's output as text, because re-serializing the YAML could drop quotes that Kubernetes needs. */
 function divided(manifests: string, prefix: string): { inside: string[]; beside: string[] } {
   const name = dependencyName(prefix, functionName);
   const inside: string[] = [];
@@ -49,7 +52,7 @@ type Source = {
 };
 
 /**
- * Builds the package in the folder `out`.
+ * Builds the package in the directory `out`.
  * @returns its path
  */
 export async function buildConfiguration(
@@ -74,7 +77,7 @@ export async function buildConfiguration(
   return archive;
 }
 
-/** The manifests that install the package with this digest, and all that a package cannot hold. */
+/** Returns the manifests that install the package with this digest, plus the objects that a package cannot contain. */
 export async function configurationManifests({ manifests, prefix }: Source, digest: string): Promise<string> {
   const configuration = {
     apiVersion: PACKAGES,

@@ -44,7 +44,7 @@ const small: ImageContent = {
   workdir: '/data',
 };
 
-/** Unpacks the archive with the tar program of this machine, as an independent check of our writer. */
+/** Unpacks the archive with the system's tar, as an independent check of the writer. */
 function unpack(archive: string): {
   manifest: unknown;
   config: Record<string, unknown>;
@@ -64,7 +64,7 @@ function unpack(archive: string): {
   };
 }
 
-test('an archive holds the files, links, folders and settings it was given, as another tar reads them', async () => {
+test('an archive contains the given files, links, directories and settings', async () => {
   const out = join(scratch(), 'image.tar');
   await writeImageArchive(out, small);
   const { manifest, config, layers, folder } = unpack(out);
@@ -111,7 +111,7 @@ test('the layer digest in the configuration is the SHA-256 of the layer, because
   assert.deepEqual((config.rootfs as { diff_ids: string[] }).diff_ids, digests);
 });
 
-test('the same content gives the same bytes whatever the order, times and permissions of the sources, so images can be compared', async () => {
+test('an archive does not depend on the order, timestamps or permissions of its sources', async () => {
   const folder = scratch();
   const source = join(folder, 'source');
   writeFileSync(source, 'same');
@@ -128,7 +128,7 @@ test('the same content gives the same bytes whatever the order, times and permis
   assert.deepEqual(readFileSync(second), readFileSync(first));
 });
 
-test('a change of one byte gives another archive, so the test above can fail', async () => {
+test('changing one byte changes the archive', async () => {
   const folder = scratch();
   const [first, second] = [join(folder, 'first.tar'), join(folder, 'second.tar')] as const;
   await writeImageArchive(first, { names: ['x:1'], files: [{ path: '/a', content: 'a' }] });
@@ -136,7 +136,7 @@ test('a change of one byte gives another archive, so the test above can fail', a
   assert.notDeepEqual(readFileSync(second), readFileSync(first));
 });
 
-test('names and link targets longer than a tar header survive, because module paths are long', async () => {
+test('names and link targets longer than a tar header are preserved', async () => {
   const out = join(scratch(), 'image.tar');
   const split = `/${'folder/'.repeat(20)}file`;
   const long = `/${'n'.repeat(180)}`;
@@ -156,13 +156,13 @@ test('names and link targets longer than a tar header survive, because module pa
   assert.match(listing, new RegExp(` link -> ${target}\n`));
 });
 
-test('two entries for one path are refused, because only one of them could be in the image', async () => {
+test('two entries with the same path are rejected', async () => {
   const out = join(scratch(), 'image.tar');
   const files = [
     { path: '/a', content: '1' },
     { path: '/x/../a', content: '2' },
   ];
-  await assert.rejects(writeImageArchive(out, { names: ['x:1'], files }), /two entries of the image claim/);
+  await assert.rejects(writeImageArchive(out, { names: ['x:1'], files }), /two entries of the image have the path/);
   await assert.rejects(
     writeImageArchive(out, {
       names: ['x:1'],
@@ -171,7 +171,7 @@ test('two entries for one path are refused, because only one of them could be in
         { path: '/a/b', content: '' },
       ],
     }),
-    /\/a\/b lies below \/a, which is not a folder/,
+    /\/a\/b is below \/a, which is not a directory/,
   );
 });
 
@@ -187,8 +187,8 @@ test('a failed write leaves no file, so an incomplete image is never loaded', as
   assert.deepEqual(readdirSync(folder), []);
 });
 
-test('a file that changes while it is read is refused by name, because its entry would end in the wrong place', async () => {
-  // The kernel says that this file is empty.
+test('a file that changes while it is read is rejected by name', async () => {
+  // The kernel reports a size of 0 for this file.
   const files = [{ path: '/status', from: '/proc/self/status' }];
   await assert.rejects(
     writeImageArchive(join(scratch(), 'image.tar'), { names: ['x:1'], files }),
@@ -196,7 +196,7 @@ test('a file that changes while it is read is refused by name, because its entry
   );
 });
 
-test('a folder becomes files and links below its place in the image', async () => {
+test('folderContent maps a directory to files and links below a path in the image', async () => {
   const folder = scratch();
   mkdirSync(join(folder, 'sub'));
   writeFileSync(join(folder, 'sub', 'file'), 'x');
@@ -207,7 +207,7 @@ test('a folder becomes files and links below its place in the image', async () =
   });
 });
 
-test("ldd's lines give the libraries with a path and leave out the kernel's own", () => {
+test('sharedLibraries returns the paths in the output of ldd and skips the vDSO', () => {
   const printed = [
     '\tlinux-vdso.so.1 (0x00007ffc5e9f4000)',
     '\tlibdl.so.2 => /lib/x86_64-linux-gnu/libdl.so.2 (0x00007f2b8a1f0000)',

@@ -8,9 +8,9 @@ import { pipeline } from 'node:stream/promises';
 import { promisify } from 'node:util';
 import { type Header, type Pack, pack } from 'tar-stream';
 
-/** The bytes of a file, from a file of this machine or given directly. */
+/** File content, either inline or from a local file. */
 type FileSource = {
-  /** Permission bits; 0o755 for a source file that is executable here and 0o644 for all else when absent. */
+  /** Permission bits. Defaults to 0o755 for an executable source file and 0o644 otherwise. */
   readonly mode?: number;
 } & ({ readonly from: string } | { readonly content: string | Uint8Array });
 
@@ -20,7 +20,7 @@ export type ImageFile = FileSource & { readonly path: string };
 /** A symbolic link of an image. */
 export type ImageLink = { readonly path: string; readonly target: string };
 
-/** An empty folder of an image. The folders above a file are made anyway, with mode 0o755. */
+/** An empty directory in an image. Parent directories of files are created automatically, with mode 0o755. */
 export type ImageFolder = { readonly path: string; readonly mode?: number };
 
 export type ImageLayer = {
@@ -33,19 +33,19 @@ export type ImageContent = ImageLayer & {
   /** Full names with tag, such as `quay.io/coreos/etcd:v3.6.16`. */
   readonly names: readonly string[];
   /**
-   * Layers below the one that `files`, `links` and `folders` make. Put content here that seldom changes: a node or registry
-   * that has the layer already does not store it again.
+   * Layers below the one built from `files`, `links` and `folders`. Use them for content that rarely changes, which
+   * nodes and registries then store only once.
    */
   readonly below?: readonly ImageLayer[];
   readonly entrypoint?: readonly string[];
   readonly cmd?: readonly string[];
-  /** Environment. When absent, `PATH` with the usual value. */
+  /** Environment variables. Defaults to a standard `PATH`. */
   readonly env?: Readonly<Record<string, string>>;
-  /** `uid` or `uid:gid`; root when absent. */
+  /** `uid` or `uid:gid`. Defaults to root. */
   readonly user?: string;
   readonly workdir?: string;
   readonly labels?: Readonly<Record<string, string>>;
-  /** Go's name for the kind of processor that the programs are for; this machine's when absent. */
+  /** The CPU architecture, as a GOARCH value. Defaults to this machine's. */
   readonly architecture?: string;
 };
 
@@ -53,9 +53,10 @@ export type ImageContent = ImageLayer & {
  * Writes an image as a docker-archive tar, which `docker load`, `ctr images import`, `kind load image-archive` and
  * `crossplane xpkg build --embed-runtime-image-tarball` read. No daemon is needed.
  *
- * The same content gives the same bytes on every machine and at any time: entries are sorted, owners are root, times are
- * zero. A file that appears at `outPath` is complete.
- * @throws when two entries claim one path, a path is not absolute, or a source file is missing or changes while it is read
+ * The output is reproducible: entries are sorted, owned by root and have zero timestamps. `outPath` is written
+ * atomically.
+ * @throws if two entries have the same path, a path is not absolute, or a source file is missing or changes while it is
+ * read
  */
 export async function writeImageArchive(outPath: string, image: ImageContent): Promise<void> {
   if (image.names.length === 0) throw new Error(`image ${outPath} needs at least one name`);
@@ -70,7 +71,7 @@ export async function writeImageArchive(outPath: string, image: ImageContent): P
     }
     const config = JSON.stringify(imageConfig(image, layers));
     const configName = `${sha256(config)}.json`;
-    // If two layers have the same content, the archive has one file, which the manifest names twice.
+    // Identical layers are stored once and listed twice in the manifest.
     const distinct = [...new Map(layers.map((layer) => [layer.digest, layer])).values()];
     const manifest = [
       {
@@ -112,7 +113,7 @@ function imageConfig(image: ImageContent, layers: readonly { readonly digest: st
   };
 }
 
-/** Go's name for this machine's kind of processor. Images and published programs are named by it. */
+/** This machine's CPU architecture as a GOARCH value, which images and release downloads are named by. */
 export const architecture = process.arch === 'x64' ? 'amd64' : process.arch;
 
 type Entry =
@@ -120,15 +121,15 @@ type Entry =
   | { readonly kind: 'link'; readonly target: string }
   | { readonly kind: 'file'; readonly file: ImageFile };
 
-/** Every entry of a layer by its path without the leading slash, with all folders above it. */
+/** Returns the entries of a layer, including parent directories, by path without the leading slash. */
 function layerEntries(layer: ImageLayer): Map<string, Entry> {
-  // Every user may write to /tmp, as programs expect.
+  // /tmp must be world-writable.
   const entries = new Map<string, Entry>([['tmp', { kind: 'folder', mode: 0o1777 }]]);
   const add = (path: string, entry: Entry): void => {
     const name = archiveName(path);
     const before = entries.get(name);
     if (before !== undefined && !(before.kind === 'folder' && entry.kind === 'folder')) {
-      throw new Error(`two entries of the image claim ${path}`);
+      throw new Error(`two entries of the image have the path ${path}`);
     }
     entries.set(name, entry);
   };
@@ -139,7 +140,7 @@ function layerEntries(layer: ImageLayer): Map<string, Entry> {
     for (let above = posix.dirname(name); above !== '.'; above = posix.dirname(above)) {
       const there = entries.get(above);
       if (there === undefined) entries.set(above, { kind: 'folder', mode: 0o755 });
-      else if (there.kind !== 'folder') throw new Error(`/${name} lies below /${above}, which is not a folder`);
+      else if (there.kind !== 'folder') throw new Error(`/${name} is below /${above}, which is not a directory`);
     }
   }
   return entries;
@@ -153,7 +154,7 @@ function archiveName(path: string): string {
 
 /** @returns the layer's SHA-256 */
 function writeLayer(path: string, layer: ImageLayer): Promise<string> {
-  // Sorted by code units, so that a folder comes before what it holds and the order is the same in every locale.
+  // Sorting by code unit puts a directory before its content and is independent of the locale.
   const entries = [...layerEntries(layer)].sort(([a], [b]) => (a < b ? -1 : 1));
   return writeTar(path, async (tar) => {
     for (const [name, entry] of entries) {
@@ -180,14 +181,14 @@ async function writeTar(path: string, fill: (tar: Pack) => Promise<void>): Promi
   const written = pipeline(tar as AsyncIterable<Buffer>, hashed, createWriteStream(path));
   const filled = fill(tar).then(
     () => tar.finalize(),
-    // Without this, the writing would wait for the rest for ever.
+    // Otherwise the pipeline would wait for more data forever.
     (error: Error) => tar.destroy(error),
   );
   await Promise.all([written, filled]);
   return hash.digest('hex');
 }
 
-/** Adds an entry that is owned by root and has no time of its own, so that the same content gives the same bytes. */
+/** Adds an entry owned by root and without a timestamp, for reproducibility. */
 function add(tar: Pack, header: Partial<Header> & { name: string }, body = Readable.from([])): Promise<void> {
   return pipeline(body, tar.entry({ ...header, mtime: new Date(0) }));
 }
@@ -198,13 +199,12 @@ async function addFile(tar: Pack, name: string, file: FileSource): Promise<void>
     return add(tar, { name, mode: file.mode ?? 0o644, size: content.length }, Readable.from([content]));
   }
   const { mode, size } = await stat(file.from);
-  // An image keeps only whether a source file is executable. The other permission bits depend on the umask of the machine that
-  // builds it, so they would give the same image another digest.
+  // Keep only the executable bit. The other bits depend on the build machine's umask and would change the image digest.
   const header = { name, mode: file.mode ?? ((mode & 0o111) === 0 ? 0o644 : 0o755), size };
   await add(tar, header, Readable.from(exactly(size, file.from)));
 }
 
-/** Reads a file. The tar would refuse one that grew or shrank, too, but without its name. */
+/** Reads a file and checks its size. tar-stream would also reject a size mismatch, but without naming the file. */
 async function* exactly(size: number, path: string): AsyncGenerator<Buffer> {
   let read = 0;
   for await (const chunk of createReadStream(path, { highWaterMark: 1 << 20 })) {
@@ -218,7 +218,7 @@ function sha256(data: string): string {
   return createHash('sha256').update(data).digest('hex');
 }
 
-/** All files and links below a folder of this machine, with their paths below `path` in an image. */
+/** Returns the files and links below a local directory, mapped to `path` in an image. */
 export async function folderContent(path: string, from: string): Promise<{ files: ImageFile[]; links: ImageLink[] }> {
   const files: ImageFile[] = [];
   const links: ImageLink[] = [];
@@ -232,8 +232,8 @@ export async function folderContent(path: string, from: string): Promise<{ files
 }
 
 /**
- * What a Node program needs in an otherwise empty image: the `node` binary as /usr/local/bin/node, the shared libraries that
- * it loads, at the paths where its loader looks for them, a CA bundle where OpenSSL programs look for it, and a user database.
+ * Returns what Node.js needs in an otherwise empty image: the binary as /usr/local/bin/node, its shared libraries at
+ * the loader's paths, a CA bundle at OpenSSL's path, and a user database.
  * @param nodeBinary such as `process.execPath`
  */
 export async function nodeRuntimeFiles(nodeBinary: string): Promise<ImageFile[]> {
@@ -247,7 +247,7 @@ export async function nodeRuntimeFiles(nodeBinary: string): Promise<ImageFile[]>
   );
 }
 
-/** The same from files that are named one by one, which may be for another kind of processor. */
+/** Like {@link nodeRuntimeFiles}, but from explicitly listed files, which may be for another architecture. */
 export function nodeFiles(
   node: string,
   libraries: readonly ImageFile[],
@@ -266,7 +266,7 @@ export function nodeFiles(
   ];
 }
 
-/** The paths in the output of `ldd`. The kernel's own library has no path. */
+/** Returns the library paths in the output of `ldd`. The vDSO has no path and is skipped. */
 export function sharedLibraries(lddOutput: string): string[] {
   const paths: string[] = [];
   for (const line of lddOutput.split('\n')) {

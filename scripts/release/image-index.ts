@@ -1,4 +1,7 @@
-/** Joins images for several kinds of processors into one, in the OCI layout, which skopeo, crane and containerd read. */
+/**
+ * Combines per-architecture images into a multi-platform image in the OCI layout, which skopeo, crane and containerd
+ * read.
+ */
 import { createReadStream } from 'node:fs';
 import { buffer } from 'node:stream/consumers';
 import { gzipSync } from 'node:zlib';
@@ -7,7 +10,7 @@ import { OciLayout } from './oci-layout.ts';
 
 export type ImageIndex = {
   readonly archive: Buffer;
-  /** The digest by which a registry knows the image after a push. */
+  /** The image's digest in a registry. */
   readonly digest: string;
 };
 
@@ -19,12 +22,14 @@ type Config = {
 
 const media = (kind: string): string => `application/vnd.oci.image.${kind}`;
 
-/** Crossplane's CLI marks the layer with the metadata by a label. Crossplane wants to find the mark in the manifest. */
+/**
+ * Crossplane's CLI identifies the metadata layer with a label, but Crossplane expects an annotation in the manifest.
+ */
 const MARK = 'io.crossplane.xpkg';
 
 /**
- * @param archives docker-archive tars or Crossplane packages, one for each kind of processor
- * @param tag stands beside the image in the archive
+ * @param archives docker-archive tars or Crossplane packages, one per architecture
+ * @param tag the image's tag in the archive
  */
 export async function imageIndex(archives: readonly string[], tag: string): Promise<ImageIndex> {
   const layout = new OciLayout();
@@ -50,7 +55,7 @@ export async function imageIndex(archives: readonly string[], tag: string): Prom
       layers,
     };
     const added = layout.add(manifest.mediaType, JSON.stringify(manifest));
-    // A Configuration has no program, so it fits every processor.
+    // A Configuration contains no binary, so it is valid for every architecture.
     return architecture === '' ? added : { ...added, platform: { architecture, os } };
   };
   const manifests = [];

@@ -1,4 +1,6 @@
-/** What installs the operator. It names each image by its digest, so a registry cannot give another one. */
+/**
+ * The installation manifests and the chart. They pin images by digest, so a registry cannot substitute other content.
+ */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { builds, ownOrBuilt } from '../lib/builds.ts';
@@ -8,17 +10,17 @@ import { root } from './bundle.ts';
 import { chartArtifact, chartArtifactFile } from './chart-artifact.ts';
 import { type functionName, imagePrefix, release, type runtimeName } from './names.ts';
 
-/** The digests of the two images, by the names of the images. */
+/** The digests of the two images, by image name. */
 export type Digests = Readonly<Record<typeof runtimeName | typeof functionName, string>>;
 
-/** The tag stays beside the digest, since people and `kubectl etcd version` read it. */
+/** Keeps the tag next to the digest, because users and `kubectl etcd version` read it. */
 const withDigests = (text: string, digests: Digests): string =>
   Object.entries(digests).reduce(
     (changed, [name, digest]) => changed.replaceAll(`/${name}:${release}`, `/${name}:${release}@${digest}`),
     text,
   );
 
-/** The chart in the format of `helm package`, which would write the present time into it. */
+/** Packages the chart like `helm package`, but without the current time. */
 async function chartArchive(prefix: string, digests: Digests): Promise<Buffer> {
   const files = [...(await filesBelow(join(root, 'deploy/chart')))].map(([path, content]) => {
     const text = withDigests(content.toString(), digests);
@@ -29,7 +31,7 @@ async function chartArchive(prefix: string, digests: Digests): Promise<Buffer> {
 }
 
 /**
- * The chart and the manifests for kubectl, by the names of their files.
+ * Returns the chart and the kubectl manifests, by file name.
  * @param prefix registry and path of the images
  */
 export async function manifestFiles(prefix: string, digests: Digests): Promise<ReadonlyMap<string, Buffer>> {
@@ -40,7 +42,7 @@ export async function manifestFiles(prefix: string, digests: Digests): Promise<R
     [`etcd-operator-${release.slice(1)}.tgz`, chart],
     [chartArtifactFile, await chartArtifact(chart)],
     ['install.yaml', Buffer.from(withDigests(manifests, digests).replaceAll(`${imagePrefix}/`, `${prefix}/`))],
-    // kubectl can apply this only when the API server knows the definitions in install.yaml.
+    // A separate file, because it can be applied only after the CRDs in install.yaml are established.
     ['baseline.yaml', await readFile(join(root, 'deploy/policy/baseline.yaml'))],
   ]);
 }

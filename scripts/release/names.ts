@@ -4,7 +4,7 @@ import manifest from '../../package.json' with { type: 'json' };
 /** Registry of the released images and packages. To use another one, set kustomize's `images:` or the build's `--prefix`. */
 export const imagePrefix = 'ghcr.io/etcd-operator';
 
-/** Where people find the project, and the files of its releases. */
+/** The project's URL, which also hosts the release files. */
 export const project = 'https://github.com/etcd-operator/etcd-operator';
 
 /** Tag of this release. Other builds add a digest of their content: `v0.1.0-3f2a91c04b7d`. */

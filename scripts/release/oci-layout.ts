@@ -1,4 +1,4 @@
-/** Writes an archive in the OCI layout. The same content gives the same bytes. */
+/** Writes a reproducible archive in the OCI layout. */
 import { createHash } from 'node:crypto';
 import { buffer } from 'node:stream/consumers';
 import { pack } from 'tar-stream';

@@ -1,4 +1,4 @@
-/** The files of a release from which people install the operator: images, packages, chart and manifests. */
+/** The release files that install the operator: images, packages, chart and manifests. */
 import { join } from 'node:path';
 import { builds, ensureBuilds, programPath } from '../lib/builds.ts';
 import { run } from '../lib/command.ts';
@@ -18,10 +18,10 @@ export const crossplane: RunCrossplane = async (args) => {
 };
 
 /**
- * The files by their names.
+ * Returns the files by name.
  * @param prefix registry and path from which clusters pull the images
- * @param systems one for each kind of processor
- * @param scratch a folder for the parts of the images
+ * @param systems one per architecture
+ * @param scratch a directory for intermediate files
  */
 export async function operatorFiles(
   prefix: string,
@@ -37,7 +37,7 @@ export async function operatorFiles(
   const runtimes: string[] = [];
   const functions: string[] = [];
   for (const system of systems) {
-    // In a folder of its own, since each folder keeps only its newest image.
+    // A separate directory, because each keeps only its newest image.
     const how = { system, out: join(scratch, system.architecture), tag: release };
     runtimes.push((await buildRuntime(how)).archive);
     functions.push((await buildFunctionPackage(crossplane, how)).archive);
@@ -58,12 +58,14 @@ const push = (archive: string, reference: string, flags: readonly string[]): Pro
     timeoutMs: 1_200_000,
   });
 
-/** Pushes the chart in the folder of a release. Helm expects the chart's version as the tag, without a `v`. */
+/** Pushes the chart from a release directory. Helm expects the chart's version as the tag, without a `v`. */
 export async function pushChart(folder: string, prefix: string, ...flags: readonly string[]): Promise<void> {
   await push(join(folder, chartArtifactFile), `${prefix}/etcd-operator:${release.slice(1)}`, flags);
 }
 
-/** Pushes the images in the folder of a release, and then the chart that refers to them. `flags` are for `skopeo copy`. */
+/**
+ * Pushes the images from a release directory, and then the chart that refers to them. `flags` are for `skopeo copy`.
+ */
 export async function pushImages(folder: string, prefix: string, ...flags: readonly string[]): Promise<void> {
   for (const name of [runtimeName, functionName, configurationName]) {
     await push(join(folder, imageFile(name)), `${prefix}/${name}:${release}`, flags);

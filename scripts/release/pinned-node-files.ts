@@ -1,6 +1,6 @@
 /**
- * Node.js, its libraries and its certificates for the images of a release. Their versions stand here and in node-binaries.ts. So an
- * image does not depend on the machine that builds it, and can be for another kind of processor.
+ * Node.js, its libraries and the CA certificates for release images. Their versions are pinned here and in
+ * node-binaries.ts, so an image does not depend on the build machine and can target another architecture.
  */
 import { createHash } from 'node:crypto';
 import { mkdir, realpath, writeFile } from 'node:fs/promises';
@@ -21,7 +21,7 @@ export const debianPackages = {
   'libstdc++6': '12.2.0-14+deb12u1',
 };
 
-/** The folder that Debian names by the kind of processor, and where a program looks for its loader. */
+/** Debian's multiarch directory and the loader's path, per architecture. */
 export const places: Readonly<Record<Architecture, { readonly folder: string; readonly loader: string }>> = {
   amd64: { folder: 'x86_64-linux-gnu', loader: '/lib64/ld-linux-x86-64.so.2' },
   arm64: { folder: 'aarch64-linux-gnu', loader: '/lib/ld-linux-aarch64.so.1' },
@@ -29,11 +29,11 @@ export const places: Readonly<Record<Architecture, { readonly folder: string; re
 
 const libraries = ['libc.so.6', 'libdl.so.2', 'libgcc_s.so.1', 'libm.so.6', 'libpthread.so.0'];
 
-/** The part of an image that is not our code. */
+/** The third-party part of an image. */
 export type NodeSystem = { readonly architecture: Architecture; readonly files: readonly ImageFile[] };
 
 /**
- * @param packages for apt. Tests name them without a version, since they would fail when Debian has a newer one
+ * @param packages for apt. Tests omit the versions, so that they keep passing when Debian updates a package
  */
 export async function pinnedNodeSystem(
   architecture: Architecture,
@@ -47,7 +47,7 @@ export async function pinnedNodeSystem(
     mode: 0o755,
   });
   const found = await Promise.all([
-    // In the package, the usual path is a link that would lead to the loader of this machine.
+    // In the package, the standard path is a symlink that would resolve to this machine's loader.
     file(`/lib/${folder}/${basename(loader)}`, loader),
     ...libraries.map((name) => file(`/lib/${folder}/${name}`)),
     file(`/usr/lib/${folder}/libstdc++.so.6`),
@@ -57,7 +57,7 @@ export async function pinnedNodeSystem(
   return { architecture, files };
 }
 
-/** Downloads the packages by apt, which checks Debian's signature, and unpacks them into the cache. */
+/** Downloads the packages with apt, which verifies Debian's signature, and unpacks them into the cache. */
 function unpackedPackages(architecture: Architecture, packages: readonly string[]): Promise<string> {
   const digest = createHash('sha256').update(packages.join()).digest('hex').slice(0, 12);
   return cachedFolder(`debian-${architecture}-${digest}`, async (scratch) => {
@@ -66,7 +66,7 @@ function unpackedPackages(architecture: Architecture, packages: readonly string[
     await apt('download', ...packages).catch((error: unknown) => {
       if (!(error instanceof CommandFailed) || !error.stderr.includes('was not found')) throw error;
       throw new Error(
-        'Debian has newer versions of these packages: name them in scripts/release/pinned-node-files.ts',
+        'Debian has newer versions of these packages: update them in scripts/release/pinned-node-files.ts',
         {
           cause: error,
         },
@@ -77,7 +77,7 @@ function unpackedPackages(architecture: Architecture, packages: readonly string[
   });
 }
 
-/** Runs apt with lists and settings of its own, so that it does not change the machine. */
+/** Runs apt with private lists and settings, leaving the system's unchanged. */
 async function aptIn(folder: string, architecture: Architecture): Promise<(...args: string[]) => Promise<string>> {
   for (const path of ['lists/partial', 'archives/partial']) await mkdir(join(folder, path), { recursive: true });
   const source = 'deb [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] http://deb.debian.org';
@@ -86,7 +86,7 @@ async function aptIn(folder: string, architecture: Architecture): Promise<(...ar
   const settings = [
     `APT::Architecture=${architecture}`,
     `APT::Architectures=${architecture}`,
-    // Otherwise apt changes to a user who may not write into this folder.
+    // Otherwise apt switches to a user that cannot write to this directory.
     'APT::Sandbox::User=',
     'Acquire::Languages=none',
     'Dir::State::status=/dev/null',

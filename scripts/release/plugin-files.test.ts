@@ -18,7 +18,7 @@ after(() => rm(folder, { recursive: true }));
 
 const env = { ...process.env, PATH: `${dirname(process.execPath)}${delimiter}${process.env.PATH}` };
 
-test('npm installs both programs from the package, which is the same each time', async () => {
+test('the npm package is reproducible and installs both executables', async () => {
   const [archive, again] = [await npmPackage(), await npmPackage()];
   assert.ok(archive.equals(again));
   const file = join(folder, 'package.tgz');
@@ -32,7 +32,7 @@ test('npm installs both programs from the package, which is the same each time',
   assert.match(await run([program('kubectl_complete-etcd'), 'stat'], { env }), /^status\t/);
 });
 
-test('"npm run plugin" installs a program that needs neither the Node.js in the PATH nor the checkout', async () => {
+test('"npm run plugin" installs a plugin that needs neither the Node.js in the PATH nor the checkout', async () => {
   const [bin, outdated] = [join(folder, 'installed'), join(folder, 'outdated')];
   await mkdir(outdated);
   await writeFile(join(outdated, 'node'), '#!/bin/sh\necho "this Node.js is too old" >&2; exit 1\n', { mode: 0o755 });
@@ -43,11 +43,11 @@ test('"npm run plugin" installs a program that needs neither the Node.js in the 
   for (const entry of await readdir(bin, { withFileTypes: true })) assert.ok(entry.isFile(), entry.name);
 });
 
-test('what a single executable contains is the same each time', async () => {
+test('the payload of the single executable is reproducible', async () => {
   assert.ok((await embedded()).equals(await embedded()));
 });
 
-test('on macOS the program runs by the Node.js beside it, also if it is called by a link', async () => {
+test('the macOS launcher uses the Node.js next to it, even when called through a symlink', async () => {
   const [archive, bin] = [join(folder, 'archive'), join(folder, 'links')];
   for (const path of [archive, bin]) await mkdir(path);
   await writeFile(join(archive, 'kubectl-etcd'), launcher('node'), { mode: 0o755 });
@@ -80,7 +80,7 @@ test("krew's manifest names each archive with its digest", () => {
   ]);
 });
 
-test('the signature of a program for Windows goes with the entry that names it', () => {
+test('withoutSignature removes a Windows signature and its directory entry', () => {
   const program = Buffer.alloc(600, 1);
   program.writeUInt32LE(64, 0x3c);
   program.write('PE\0\0', 64, 'latin1');
@@ -94,7 +94,7 @@ test('the signature of a program for Windows goes with the entry that names it',
   assert.equal(withoutSignature(found), found);
   program.writeUInt32LE(50, entry + 4);
   assert.throws(() => withoutSignature(program), /not at the end/);
-  assert.throws(() => withoutSignature(Buffer.alloc(600)), /no 64-bit program for Windows/);
+  assert.throws(() => withoutSignature(Buffer.alloc(600)), /not a 64-bit Windows executable/);
 });
 
 test('Node.js for Linux and Windows has the version that the tests run with', () => {

@@ -1,4 +1,4 @@
-/** `kubectl etcd` for people who have no checkout: an npm package, an archive for each system, and a manifest for krew. */
+/** The release files of `kubectl etcd`: an npm package, an archive per platform, and a krew manifest. */
 import { createHash } from 'node:crypto';
 import { copyFile, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { createRequire } from 'node:module';
@@ -25,7 +25,7 @@ async function inScratch<T>(work: (folder: string) => Promise<T>): Promise<T> {
   }
 }
 
-/** The program with the files beside it. It needs Node.js. */
+/** The bundled plugin and its companion files, without Node.js. */
 const scripts = (): Promise<ArchivedFiles> =>
   inScratch(async (folder) => {
     await bundlePlugin(folder);
@@ -58,8 +58,8 @@ export async function npmPackage(): Promise<Buffer> {
 }
 
 /**
- * The program and the files that it reads on demand, in the form in which Node.js finds them in its own binary. All paths are relative,
- * since they become a part of it. The code is not compiled in advance: V8 compiles the same source to other bytes each time.
+ * Returns the plugin and its lazily loaded files as a single executable application blob. For reproducibility, all
+ * paths are relative because they are embedded, and there is no code cache because V8's output varies between runs.
  */
 export const embedded = (): Promise<Buffer> =>
   inScratch(async (folder) => {
@@ -67,7 +67,7 @@ export const embedded = (): Promise<Buffer> =>
     await build({
       ...bundled,
       absWorkingDir: folder,
-      // Only a file on a disk may begin with the line for the shell.
+      // A shebang line is valid only in a file on disk.
       stdin: { contents: program.replace(/^#!.*\n/, ''), resolveDir: folder },
       target: 'node24',
       outfile: 'main.cjs',
@@ -78,7 +78,7 @@ export const embedded = (): Promise<Buffer> =>
     return readFile(join(folder, 'embedded'));
   });
 
-/** Node.js for a system, with the program in it. */
+/** Returns the Node.js binary for a platform, with the plugin embedded. */
 export const singleExecutable = (system: System): Promise<Buffer> =>
   inScratch(async (folder) => {
     const [program, resource] = [join(folder, 'program'), join(folder, 'embedded')];
@@ -87,7 +87,7 @@ export const singleExecutable = (system: System): Promise<Buffer> =>
     if (system.startsWith('windows/')) await writeFile(program, withoutSignature(await readFile(node)));
     else await copyFile(node, program);
     const postject = join(dirname(createRequire(import.meta.url).resolve('postject')), 'cli.js');
-    // Node.js looks for this fuse in its own binary, to know whether it has a program in it.
+    // Node.js checks this fuse in its own binary to detect an embedded application.
     const fuse = 'NODE_SEA_FUSE_fce680ab2cc467b6e072b8b5df1996b2';
     await run([process.execPath, postject, program, 'NODE_SEA_BLOB', resource, '--sentinel-fuse', fuse], {
       timeoutMs: 600_000,
@@ -96,26 +96,26 @@ export const singleExecutable = (system: System): Promise<Buffer> =>
   });
 
 /**
- * A program for Windows without its signature, which the end of the file holds. The signature of Node.js is wrong for a changed file,
- * and Windows distrusts a wrong one more than none.
+ * Strips the signature from the end of a Windows executable. Embedding invalidates the Node.js signature, and Windows
+ * treats an invalid signature as worse than none.
  */
 export function withoutSignature(program: Buffer): Buffer {
   const header = program.readUInt32LE(0x3c);
   if (program.toString('latin1', header, header + 4) !== 'PE\0\0' || program.readUInt16LE(header + 24) !== 0x20b) {
-    throw new Error('this is no 64-bit program for Windows');
+    throw new Error('not a 64-bit Windows executable');
   }
   const entry = header + 24 + 112 + 4 * 8;
   const [start, size] = [program.readUInt32LE(entry), program.readUInt32LE(entry + 4)];
   if (size === 0) return program;
-  if (start + size !== program.length) throw new Error('the signature is not at the end of the program');
+  if (start + size !== program.length) throw new Error('the signature is not at the end of the executable');
   const rest = Buffer.from(program.subarray(0, start));
   rest.fill(0, entry, entry + 8);
   return rest;
 }
 
 /**
- * For macOS, the archive has Node.js unchanged, with its signature. On Apple's processors, macOS does not run a
- * changed program until it is signed again.
+ * The macOS archive contains the unmodified, signed Node.js binary, because Apple silicon does not run a modified
+ * binary until it is signed again.
  */
 async function filesFor(system: System): Promise<ArchivedFiles> {
   const program = (content: string | Buffer): ArchivedFile => ({ content, isProgram: true });
@@ -127,7 +127,7 @@ async function filesFor(system: System): Promise<ArchivedFiles> {
     return { [`${pluginName}.exe`]: program(await singleExecutable(system)), ...licenses };
   }
   const { [pluginName]: script, [completerName]: completer, ...others } = await scripts();
-  if (script === undefined || completer === undefined) throw new Error('the bundle lacks a program');
+  if (script === undefined || completer === undefined) throw new Error('the bundle lacks an executable');
   if (!system.startsWith('darwin/')) {
     return { [pluginName]: program(await singleExecutable(system)), [completerName]: completer, ...licenses };
   }
@@ -141,15 +141,15 @@ async function filesFor(system: System): Promise<ArchivedFiles> {
   };
 }
 
-/** The archive for a system, with the name by which krew's manifest knows it. */
+/** Returns the archive for a platform, with the name used in the krew manifest. */
 export const archiveName = (system: System): string => `${pluginName}-${release}-${system.replace('/', '-')}.tar.gz`;
 
 export const archiveFor = async (system: System): Promise<Buffer> => tarGz(await filesFor(system));
 
 /**
- * The manifest by which krew finds and checks the archives.
+ * Returns the krew manifest, with the URL and checksum of each archive.
  * @param archives by system
- * @param downloads the address of the folder with the archives
+ * @param downloads the base URL of the archives
  */
 export function krewManifest(archives: ReadonlyMap<System, Buffer>, downloads: string): string {
   const platforms = [...archives].map(([system, archive]) => {
@@ -169,7 +169,7 @@ export function krewManifest(archives: ReadonlyMap<System, Buffer>, downloads: s
       version: release,
       homepage: project,
       shortDescription: description,
-      description: 'Shows how etcd clusters of the etcd operator are, why, and what you can do.',
+      description: 'Shows the state of clusters managed by the etcd operator, explains problems and suggests fixes.',
       platforms,
     },
   });

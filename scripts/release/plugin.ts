@@ -6,24 +6,24 @@ import { Command } from 'commander';
 import { type BuildOptions, build, type Plugin } from 'esbuild';
 import { root } from './bundle.ts';
 
-/** kubectl looks for a program of this name when it is called with `etcd`. */
+/** The executable that kubectl runs for `kubectl etcd`. */
 export const pluginName = 'kubectl-etcd';
 
-/** What only some commands need: above all the operator's own rules. They are as large as the rest, so only these commands read them. */
+/** Code that only some commands load, mainly the operator's rules, which are as large as the rest of the plugin. */
 export const rulesName = 'kubectl-etcd-rules.cjs';
 
 /** The page of `kubectl etcd ui`. Only that command reads it. */
 export const pageName = 'kubectl-etcd-page.cjs';
 
-/** kubectl runs this program for a shell that completes a command. It lies beside the other one. */
+/** The executable that kubectl runs for shell completion, installed next to the plugin. */
 export const completerName = 'kubectl_complete-etcd';
 const completer = `#!/bin/sh
 exec "$(dirname "$0")/${pluginName}" __complete "$@" 2>/dev/null
 `;
 
 /**
- * Since this version, Node.js can reach the API server through a proxy. Without the check, an older one would fail somewhere in the
- * middle, with an error that names no cause.
+ * Node.js supports reaching the API server through a proxy from this version on. Without the check, older versions
+ * would fail later with an obscure error.
  */
 const banner = `#!/usr/bin/env node
 var release = process.versions.node.split('.').map(Number);
@@ -32,15 +32,15 @@ if (release[0] < 24 || (release[0] === 24 && release[1] < 5)) {
   process.exit(1);
 }`;
 
-/** For all files of the program. */
+/** The build options shared by all files of the plugin. */
 export const bundled = {
   absWorkingDir: root,
   bundle: true,
   platform: 'node',
   target: 'node18',
-  // Node.js takes a file without an extension as CommonJS.
+  // Node.js treats a file without an extension as CommonJS.
   format: 'cjs',
-  // Only the runtime reads kubeconfigs by this library. It would make the program ten times as large.
+  // Only the controller reads kubeconfigs with this library, which would make the plugin ten times as large.
   external: ['@kubernetes/client-node'],
   // Node.js reads the whole file at each start.
   minify: true,
@@ -48,10 +48,10 @@ export const bundled = {
   logLevel: 'warning',
 } satisfies BuildOptions;
 
-/** The versions of Node.js that the banner lets pass. */
+/** The Node.js versions that the banner accepts. */
 export const pluginEngines = { node: '>=24.5' };
 
-/** The program loads these files from beside it, and only for the commands that need them. */
+/** The plugin loads these files from its own directory, and only for the commands that need them. */
 const apart: Plugin = {
   name: 'apart',
   setup: ({ onResolve }) => {
@@ -60,7 +60,7 @@ const apart: Plugin = {
   },
 };
 
-/** One text with all that this file of the page imports. */
+/** Bundles one file of the page with everything that it imports. */
 const forBrowser = async (entryPoint: string): Promise<string> => {
   const { outputFiles } = await build({
     ...{ absWorkingDir: root, entryPoints: [entryPoint], write: false, logLevel: 'warning' },
@@ -70,7 +70,7 @@ const forBrowser = async (entryPoint: string): Promise<string> => {
 };
 
 /**
- * Writes the program into a folder. It replaces the file at once, so that a running `--watch` is not disturbed.
+ * Writes the plugin into a directory, replacing the file atomically so that a running `--watch` is unaffected.
  * @returns the path of the file
  */
 export async function bundlePlugin(folder: string): Promise<string> {
@@ -102,19 +102,22 @@ export async function bundlePlugin(folder: string): Promise<string> {
   return file;
 }
 
-/** Starts the program with the Node.js binary of this name beside it. krew and Homebrew call this file by a link. */
+/**
+ * Returns a script that runs the plugin with the named Node.js binary next to it. krew and Homebrew call it through a
+ * symlink.
+ */
 export const launcher = (node: string): string => `#!/bin/sh
 folder=$(dirname "$(readlink -f "$0")")
 exec "$folder/${node}" "$folder/${pluginName}.cjs" "$@"
 `;
 
 /**
- * Installs the program with a copy of the Node.js that runs this script. npm scripts use the project's own Node.js, whereas the one
- * in the user's PATH may be too old for the program.
- * @returns the path of the program
+ * Installs the plugin with a copy of the Node.js that runs this script, because the one in the user's PATH may be too
+ * old.
+ * @returns the path of the plugin
  */
 async function installPlugin(folder: string): Promise<string> {
-  // Not `node`, which would hide the user's own. And kubectl would take a name that begins with `kubectl-` for a plugin.
+  // The name `node` would shadow the user's own, and kubectl would treat a `kubectl-` prefix as a plugin.
   const node = `node-for-${pluginName}`;
   await mkdir(folder, { recursive: true });
   await using scratch = await mkdtempDisposable(join(folder, `.${pluginName}-`));
@@ -124,7 +127,7 @@ async function installPlugin(folder: string): Promise<string> {
   await copyFile(process.execPath, join(scratch.path, node));
   const dependencies = await readdir(scratch.path);
   await writeFile(program, launcher(node), { mode: 0o755 });
-  // Unlike a write, a rename also replaces a program that is running.
+  // Unlike a write, a rename can replace a running binary.
   for (const name of [...dependencies, pluginName]) await rename(join(scratch.path, name), join(folder, name));
   return join(folder, pluginName);
 }
@@ -132,7 +135,7 @@ async function installPlugin(folder: string): Promise<string> {
 if (import.meta.main) {
   const { to } = new Command('plugin')
     .description('Bundles "kubectl etcd" and installs it.')
-    .option('--to <folder>', 'where to put it: a folder in your PATH', join(homedir(), '.local/bin'))
+    .option('--to <directory>', 'installation directory, which should be in your PATH', join(homedir(), '.local/bin'))
     .parse()
     .opts<{ to: string }>();
   const file = await installPlugin(resolve(to));

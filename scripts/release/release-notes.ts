@@ -1,6 +1,6 @@
 import { project, release } from './names.ts';
 
-/** The entries of this release in the changelog. Before it has a heading there, those that are not released yet. */
+/** Returns this release's section of the changelog, or the unreleased section if it has none yet. */
 export function releaseNotes(changelog: string): string {
   const sections = new Map(
     changelog
@@ -13,6 +13,6 @@ export function releaseNotes(changelog: string): string {
   );
   const notes = sections.get(release.slice(1)) ?? sections.get('Unreleased');
   if (notes === undefined) throw new Error(`CHANGELOG.md has no heading "## ${release.slice(1)}"`);
-  // The notes stand on a page from which a relative link leads nowhere.
+  // Relative links do not resolve on the release page.
   return `${notes.replace(/\]\((?!https?:)/g, `](${project}/blob/${release}/`)}\n`;
 }

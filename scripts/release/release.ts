@@ -1,6 +1,6 @@
 /**
- * `npm run release` writes all that people download into one folder: images, Helm chart, manifests, `kubectl etcd`, a list of what
- * the images contain, notes, and checksums. The same commit gives the same bytes.
+ * `npm run release` writes all release files into one directory: images, Helm chart, manifests, `kubectl etcd`, SBOM,
+ * release notes and checksums. The output is reproducible.
  */
 import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -41,21 +41,25 @@ async function writePlugin(downloads: string): Promise<void> {
 const { prefix, downloads, push, tag } = new Command('release')
   .description('Writes all files of a release into dist/.')
   .option('--prefix <registry/path>', 'registry and path from which clusters pull the images', imagePrefix)
-  .option('--downloads <url>', 'where people will find the files', `${project}/releases/download/${release}`)
-  .option('--tag <tag>', 'the tag of this commit: the release is refused if it has another version')
-  .option('--push', 'push the images and the chart to --prefix by skopeo, which must be installed and logged in')
+  .option(
+    '--downloads <url>',
+    'base URL from which the files will be downloaded',
+    `${project}/releases/download/${release}`,
+  )
+  .option('--tag <tag>', 'the Git tag of this commit, which must match the version in package.json')
+  .option('--push', 'push the images and the chart to --prefix with skopeo, which must be installed and logged in')
   .parse()
   .opts<{ prefix: string; downloads: string; push?: true; tag?: string }>();
 
 if (tag !== undefined && tag !== release) {
   throw new Error(`the tag is ${tag}, and package.json has version ${version}: correct one of them`);
 }
-// Images of an earlier run would hide that this one makes others.
+// Leftover images from an earlier run would mask differences in this one.
 for (const path of [folder, scratch]) await rm(path, { recursive: true, force: true });
 await mkdir(folder);
 const nodes = [];
 for (const architecture of architectures) nodes.push(await pinnedNodeSystem(architecture));
-console.log(`making the images for ${architectures.join(' and ')}`);
+console.log(`building the images for ${architectures.join(' and ')}`);
 for (const [name, content] of await operatorFiles(prefix, nodes, scratch)) await write(name, content);
 await rm(scratch, { recursive: true });
 await writePlugin(downloads);

@@ -40,7 +40,7 @@ test('without a registry, the demo starts one to which no Pod can push', onlyLoc
   const env = { ...process.env, KUBECONFIG: kubeconfig, ETCD_OPERATOR_REGISTRY: '' };
   const printed = await run([process.execPath, join(root, 'test/cluster/demo.ts')], { env, timeoutMs: 1_200_000 });
   t.diagnostic(printed.slice(printed.indexOf('== times'), printed.indexOf('== go on')));
-  assert.match(printed, /^greeting\nhello from a claim$/m);
+  assert.match(printed, /^greeting\nhello from etcd$/m);
 
   const [pod] = await placeIn(place, registryNamespace).list(allKinds.pods);
   const upload = (port: number): Promise<Response> =>

@@ -25,7 +25,7 @@ async function firstRun(t: TestContext, downloads: string): Promise<string> {
   try {
     const printed = await run([process.execPath, join(root, 'test/cluster/demo.ts')], { env, timeoutMs: 3_600_000 });
     for (const line of printed.match(/^ +(built .*|.*\S {2,}[\d.]+ s)$/gm) ?? []) t.diagnostic(line);
-    assert.match(printed, /^greeting\nhello from a claim$/m);
+    assert.match(printed, /^greeting\nhello from etcd$/m);
     return printed;
   } finally {
     await down();

@@ -61,7 +61,7 @@ export async function applyDns(): Promise<void> {
   await apply(await ownManifests('coredns', { image: corednsImage, address: dnsAddress }));
 }
 
-/** Makes the default StorageClass `local-path`, whose volumes are folders on the node's disk. */
+/** Creates the default StorageClass `local-path`, whose volumes are directories on the node's disk. */
 export async function applyStorage(): Promise<void> {
   await apply(await ownManifests('storage', { provisioner }));
 }
@@ -121,11 +121,11 @@ export async function applyAddon(addon: OptionalAddon): Promise<void> {
   }
 }
 
-/** Waits until each Deployment is available in its newest version. */
+/** Waits until the latest generation of each Deployment is available. */
 export async function waitForWorkloads(workloads: readonly Workload[]): Promise<void> {
   await Promise.all(
     workloads.map(async (workload) => {
-      // Nearly always it is available. To ask the API server directly saves the 0.1 s of processor time that kubectl takes.
+      // It is almost always available already, and a direct request saves the 0.1 s of CPU time that kubectl takes.
       if (await isAvailable(workload)) return;
       const { namespace, deployment } = workload;
       await adminKubectl(['-n', namespace, 'rollout', 'status', `deployment/${deployment}`, PATIENCE]);

@@ -37,7 +37,7 @@ function refuseOtherCluster(): void {
 
 program
   .command('up')
-  .description('build what is missing and bring the cluster up; repairs one that is half up')
+  .description('build missing binaries and start or repair the cluster')
   .option('--with <addons>', `also install, comma-separated: ${optionalAddons.join(', ')}`, parseAddons, [])
   .option(
     '--kubernetes <version>',
@@ -51,12 +51,12 @@ program
 
 program
   .command('down')
-  .description('stop it and remove everything it made, except the cache')
+  .description('stop the cluster and remove its state, except the cache')
   .action(() => down());
 
 program
   .command('status')
-  .description('what runs; ends with 1 unless all is well')
+  .description('show the running components; exits with 1 unless the cluster is ready')
   .action(async () => {
     const now = await status();
     if (now === undefined) {
@@ -82,7 +82,7 @@ program
 
 program
   .command('install')
-  .description('build the operator and install it, as a user would; quick when nothing changed')
+  .description('build the operator and install it, as a user would; fast if nothing has changed')
   .action(async () => {
     const started = performance.now();
     const installed = await installOperator(await connect());
@@ -101,7 +101,7 @@ program
 
 program
   .command('kubectl')
-  .description('run kubectl of the cluster: cluster kubectl get pods -A')
+  .description('run kubectl against the cluster, as in: cluster kubectl get pods -A')
   .argument('[arguments...]')
   .allowUnknownOption()
   .helpOption(false)
@@ -121,17 +121,17 @@ program
 
 program
   .command('env')
-  .description('print what to evaluate in a shell: eval "$(npm run --silent cluster -- env)"')
+  .description('print shell exports for the cluster: eval "$(npm run --silent cluster -- env)"')
   .action(() => {
     console.log(`export KUBECONFIG='${adminKubeconfig}'`);
     console.log(`export PATH='${toolFolders().join(':')}':"$PATH"`);
   });
 
-const node = program.command('node').description('faults of a node');
+const node = program.command('node').description('inject node faults');
 node
   .command('stop')
   .argument('<node>', 'which one', parseNode)
-  .option('--power', 'end everything on it, its Pods too; without, only kubelet and container runtime end')
+  .option('--power', 'kill all processes including Pods, instead of only the kubelet and container runtime')
   .action((name: NodeName, options: { power?: true }) =>
     localFaults.stopNode(name, options.power === true ? 'power' : 'programs'),
   );
@@ -140,7 +140,7 @@ node
   .argument('<node>', 'which one', parseNode)
   .action((name: NodeName) => localFaults.startNode(name));
 
-const link = program.command('link').description('faults of the network');
+const link = program.command('link').description('inject network faults');
 for (const [verb, change] of [
   ['cut', localFaults.cutLink],
   ['heal', localFaults.healLink],
@@ -152,7 +152,7 @@ for (const [verb, change] of [
     .action((name: NodeName, other?: NodeName) => change(name, other));
 }
 
-const apiServer = program.command('api-server').description('faults of the API server');
+const apiServer = program.command('api-server').description('inject API server faults');
 apiServer.command('stop').action(() => localFaults.stopApiServer());
 apiServer.command('start').action(() => localFaults.startApiServer());
 

@@ -21,7 +21,10 @@ export type Cluster = {
   /** Whether this is the local cluster. Another cluster has no `faults`, and perhaps no `registry`. */
   readonly local: boolean;
   readonly kubeconfigPath: string;
-  /** An environment for other commands: that of this process, with `KUBECONFIG`, and with the cluster's tools first in `PATH`. */
+  /**
+   * The environment for other commands: this process's, plus `KUBECONFIG` and the cluster's tools at the front of
+   * `PATH`.
+   */
   readonly env: NodeJS.ProcessEnv;
   /**
    * An OCI registry that this machine and the nodes can reach. For the local cluster it is a `host:port` with plain HTTP, for
@@ -30,7 +33,7 @@ export type Cluster = {
   readonly registry: string | undefined;
   readonly s3: typeof s3 | undefined;
   readonly faults: Faults | undefined;
-  /** Runs kubectl and returns its output, as `helm` and `crossplane` do for their programs. Throws CommandFailed. */
+  /** Runs kubectl and returns its output; `helm` and `crossplane` work the same way. Throws CommandFailed. */
   kubectl(args: readonly string[], options?: CommandOptions): Promise<string>;
   helm(args: readonly string[], options?: CommandOptions): Promise<string>;
   crossplane(args: readonly string[], options?: CommandOptions): Promise<string>;
@@ -40,13 +43,16 @@ export type Cluster = {
 
 export type ConnectOptions = UpOptions;
 
-/** With this variable, `connect` does not check and repair the local cluster. That costs each test file three seconds of a processor. */
+/**
+ * If this variable is `true`, `connect` skips checking and repairing the local cluster, which costs 3 s of CPU time per
+ * test file.
+ */
 export const CHECKED = 'ETCD_OPERATOR_CLUSTER_CHECKED';
 
 /**
  * Returns the cluster for tests, demo and benchmarks. If `KUBECONFIG` names a cluster, this function only connects to it.
  * Otherwise it starts the local cluster, which takes one second if it already runs.
- * @throws if this machine cannot run a cluster, or if the named cluster does not answer. The message says what to do.
+ * @throws if this machine cannot run a cluster, or if the named cluster is unreachable
  */
 export async function connect(options: ConnectOptions = {}): Promise<Cluster> {
   const progress = options.progress ?? toStderr;
@@ -58,7 +64,7 @@ export async function connect(options: ConnectOptions = {}): Promise<Cluster> {
   return foreignCluster(named, options, progress);
 }
 
-/** The path in `KUBECONFIG`, if it names another cluster than the local one. */
+/** Returns the path in `KUBECONFIG`, unless it refers to the local cluster. */
 export function namedKubeconfig(env: NodeJS.ProcessEnv): string | undefined {
   const named = env.KUBECONFIG;
   // After `eval "$(npm run --silent cluster -- env)"` this variable names the local cluster.
@@ -66,7 +72,9 @@ export function namedKubeconfig(env: NodeJS.ProcessEnv): string | undefined {
   return named;
 }
 
-/** The folders of the cluster's tools. They come first in `PATH`, because the machine may have an older kubectl. */
+/**
+ * Returns the directories of the cluster's tools, which go first in `PATH` because the system's kubectl may be older.
+ */
 export function toolFolders(): string[] {
   return [builds.kubernetes, builds.crossplaneCli, builds.helm, etcdBuild(versions.etcd)].map(buildFolder);
 }
@@ -80,7 +88,7 @@ function tools(env: NodeJS.ProcessEnv, programs: { kubectl: string; helm: string
   const command =
     (program: string) =>
     (args: readonly string[], options: CommandOptions = {}): Promise<string> =>
-      // These programs end soon. If it hardly collects memory, kubectl takes a fifth less processor time.
+      // These commands are short-lived, and with less garbage collection kubectl uses a fifth less CPU time.
       run([program, ...args], { env: { ...env, GOGC: '1000' }, ...options });
   return { kubectl: command(programs.kubectl), helm: command(programs.helm), crossplane: command(programs.crossplane) };
 }
@@ -119,7 +127,7 @@ async function foreignCluster(kubeconfigPath: string, options: ConnectOptions, p
     await commands.kubectl(['get', '--raw', '/readyz'], { timeoutMs: 15_000 });
   } catch (error) {
     throw new Error(
-      `The cluster that KUBECONFIG names (${kubeconfigPath}) does not answer; start it, or unset KUBECONFIG to use a local one.`,
+      `The cluster that KUBECONFIG names (${kubeconfigPath}) is unreachable; start it, or unset KUBECONFIG to use a local one.`,
       { cause: error },
     );
   }

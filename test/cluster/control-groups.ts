@@ -23,12 +23,13 @@ async function isVersion2(): Promise<boolean> {
 }
 
 /**
- * The weight of all Pods together, ten times the default of version 1 or 2. The kernel gives each session on the host as much processor
- * time as one group, and each test and each daemon is a session. With the default, six busy sessions left 18 % of the time to a group.
+ * The CPU weight of all Pods together, ten times the default of cgroup v1 or v2. The kernel weights each session on the
+ * host like one group, and every test and daemon is a session. With the default, six busy sessions left a group 18% of
+ * the CPU time.
  */
-const WEIGHT_OF_PODS = { 'cpu.shares': '10240', 'cpu.weight': '1000' } as const;
+const POD_CPU_WEIGHT = { 'cpu.shares': '10240', 'cpu.weight': '1000' } as const;
 
-/** Makes the cgroup for the Pods of a node in every hierarchy. The kubelet makes only the groups below it. */
+/** Creates the cgroup for a node's Pods in every hierarchy. The kubelet creates only the groups below it. */
 export async function makeNodeGroup(node: string): Promise<void> {
   for (const root of await hierarchies()) {
     let above = root;
@@ -36,11 +37,11 @@ export async function makeNodeGroup(node: string): Promise<void> {
       const folder = join(above, part);
       if (await isVersion2()) await enableControllers(above);
       await mkdir(folder, { recursive: true });
-      // In version 1 a new group has no processors. Until it has some, no process can enter it.
+      // In cgroup v1, a new cpuset has no CPUs, and no process can join it until it has some.
       for (const file of ['cpuset.cpus', 'cpuset.mems']) await copyIfEmpty(join(above, file), join(folder, file));
       above = folder;
     }
-    for (const [name, weight] of Object.entries(WEIGHT_OF_PODS)) {
+    for (const [name, weight] of Object.entries(POD_CPU_WEIGHT)) {
       const file = join(root, controlGroup, name);
       if (existsSync(file)) await writeFile(file, weight);
     }
@@ -56,13 +57,13 @@ async function copyIfEmpty(from: string, to: string): Promise<void> {
   try {
     if ((await readFile(to, 'utf8')).trim() === '') await writeFile(to, await readFile(from, 'utf8'));
   } catch (error) {
-    // The hierarchies of other controllers have no such file. In version 2 it may be missing too. There a group without
-    // processors of its own uses those of its parent.
+    // Other controllers have no such file. It may also be missing in cgroup v2, where a group inherits its parent's
+    // CPUs.
     if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error;
   }
 }
 
-/** Removes our groups from every hierarchy. The caller must have ended their processes. */
+/** Removes the cluster's cgroups from every hierarchy. Their processes must have exited. */
 export async function removeGroups(): Promise<void> {
   for (const root of await hierarchies()) await removeTree(join(root, controlGroup));
 }
@@ -75,7 +76,7 @@ async function removeTree(folder: string): Promise<void> {
     return;
   }
   for (const name of entries) await removeTree(join(folder, name));
-  // For a moment after the end of its last process, the kernel still calls a group busy.
+  // A cgroup stays busy for a moment after its last process exits.
   for (let attempt = 0; ; attempt++) {
     try {
       await rmdir(folder);
@@ -89,7 +90,7 @@ async function removeTree(folder: string): Promise<void> {
   }
 }
 
-/** The process IDs, as the host sees them, of all processes in our groups. */
+/** Returns the host PIDs of all processes in the cluster's cgroups. */
 export async function processesInGroups(): Promise<number[]> {
   const found = new Set<number>();
   for (const root of await hierarchies()) {

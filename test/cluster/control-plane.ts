@@ -9,7 +9,7 @@ import { apiServerPort, daemon, hostAddress, serviceNetwork, stateFolder } from 
 import { findDaemon, lastWords, PATIENCE_MS, startDaemon } from './processes.ts';
 import { clusterProgram } from './record.ts';
 
-/** The programs of the control plane, in the order in which they start. */
+/** The control plane components, in start order. */
 export const controlPlanePrograms = ['etcd', 'kube-apiserver', 'kube-controller-manager', 'kube-scheduler'] as const;
 export type ControlPlaneProgram = (typeof controlPlanePrograms)[number];
 
@@ -27,7 +27,8 @@ async function command(program: ControlPlaneProgram): Promise<string[]> {
         `--listen-peer-urls=${etcdPeer}`,
         `--initial-advertise-peer-urls=${etcdPeer}`,
         `--initial-cluster=default=${etcdPeer}`,
-        // After a crash of the machine we make a new cluster anyway. And syncs would slow the etcd clusters under test.
+        // The cluster is recreated after a machine crash anyway, and fsyncs would slow down the etcd clusters under
+        // test.
         '--unsafe-no-fsync',
       ];
     case 'kube-apiserver':
@@ -50,10 +51,10 @@ async function command(program: ControlPlaneProgram): Promise<string[]> {
         '--enable-admission-plugins=NodeRestriction',
         `--service-cluster-ip-range=${serviceNetwork}`,
         '--allow-privileged=true',
-        // The API server runs on the host, which has no kube-proxy. So it must call webhooks at the addresses of their Pods.
+        // The API server runs on the host, which has no kube-proxy, so it must call webhooks at their Pod addresses.
         '--enable-aggregator-routing=true',
         `--requestheader-client-ca-file=${pkiFile('ca.crt')}`,
-        // One CA signs all certificates here. Without this flag, every client could claim to be any user.
+        // One CA signs all certificates here, so without this flag any client could impersonate any user.
         '--requestheader-allowed-names=front-proxy',
         '--requestheader-username-headers=X-Remote-User',
         '--requestheader-group-headers=X-Remote-Group',
@@ -73,7 +74,7 @@ async function command(program: ControlPlaneProgram): Promise<string[]> {
         '--allocate-node-cidrs=false',
         // Half of the default, because tests wait until Kubernetes notices a lost node.
         '--node-monitor-grace-period=20s',
-        // The default is a folder of the host.
+        // The default is a host directory.
         `--flex-volume-plugin-dir=${join(stateFolder, 'volume-plugins')}`,
         `--cluster-signing-cert-file=${pkiFile('ca.crt')}`,
         `--cluster-signing-key-file=${pkiFile('ca.key')}`,
@@ -88,12 +89,12 @@ async function command(program: ControlPlaneProgram): Promise<string[]> {
   }
 }
 
-/** Starts the programs that do not run, and returns when the API server is ready. */
+/** Starts the components that are not running, and returns when the API server is ready. */
 export async function startControlPlane(): Promise<void> {
   for (const program of controlPlanePrograms) {
     const isNew = (await findDaemon(daemon(program))) === undefined;
     if (isNew) await startDaemon(daemon(program), await command(program));
-    // Without the API server the next programs would fail at first, and then wait before they try again.
+    // Components that start before the API server is ready fail and then back off.
     if (program === 'kube-apiserver') await apiServerReady();
   }
 }
@@ -104,7 +105,7 @@ async function apiServerReady(): Promise<void> {
     if (await answersReady()) return;
     for (const program of ['etcd', 'kube-apiserver'] as const) {
       if ((await findDaemon(daemon(program))) === undefined) {
-        throw new Error(`${program} ended by itself:\n${await lastWords(daemon(program))}`);
+        throw new Error(`${program} exited unexpectedly:\n${await lastWords(daemon(program))}`);
       }
     }
     await pause(100);
@@ -114,12 +115,12 @@ async function apiServerReady(): Promise<void> {
   );
 }
 
-/** Whether the API server answers that it is ready. */
+/** Whether the API server reports that it is ready. */
 export async function answersReady(): Promise<boolean> {
   return (await askApiServer('/readyz')).status === 200;
 }
 
-/** Sends a GET as the cluster's admin. kubectl would take 0.1 s longer. Returns status 0 if no answer comes within 5 s. */
+/** Sends a GET as the cluster admin, 0.1 s faster than kubectl. Returns status 0 if there is no response within 5 s. */
 export async function askApiServer(path: string): Promise<{ status: number; body: string }> {
   const [ca, cert, key] = await Promise.all(
     ['ca.crt', 'admin.crt', 'admin.key'].map((file) => readFile(pkiFile(file))),
@@ -127,7 +128,7 @@ export async function askApiServer(path: string): Promise<{ status: number; body
   const none = { status: 0, body: '' };
   return new Promise((resolve) => {
     const address = { host: hostAddress, port: apiServerPort, path };
-    // Without an agent the connection closes. An open connection would keep this process running.
+    // No keep-alive agent, because an open connection would keep this process running.
     const call = request({ ...address, ca, cert, key, agent: false }, (response) => {
       const chunks: Buffer[] = [];
       response.on('data', (chunk: Buffer) => chunks.push(chunk));

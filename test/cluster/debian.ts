@@ -4,24 +4,27 @@ import { run } from '../../scripts/lib/command.ts';
 import { type Progress, secondsSince } from '../../scripts/lib/progress.ts';
 import type { OptionalAddon } from './addons.ts';
 
-/** A Debian package. If the file or program in `shownBy` exists, it is installed. Without `addon`, every cluster needs it. */
-type Need = { readonly shownBy: string; readonly package: string; readonly addon?: OptionalAddon };
+/**
+ * A Debian package, considered installed if the file or command in `provides` exists. Without `addon`, every cluster
+ * needs it.
+ */
+type Need = { readonly provides: string; readonly package: string; readonly addon?: OptionalAddon };
 
 const needed: readonly Need[] = [
-  { shownBy: 'containerd', package: 'containerd' },
-  { shownBy: 'ctr', package: 'containerd' },
-  { shownBy: 'runc', package: 'runc' },
-  { shownBy: '/usr/lib/cni/bridge', package: 'containernetworking-plugins' },
-  { shownBy: 'iptables', package: 'iptables' },
-  { shownBy: 'docker-registry', package: 'docker-registry' },
-  { shownBy: '/bin/busybox', package: 'busybox-static' },
-  { shownBy: 'ip', package: 'iproute2' },
-  { shownBy: 'nsenter', package: 'util-linux' },
-  { shownBy: 'mount', package: 'mount' },
-  { shownBy: 'openssl', package: 'openssl' },
-  { shownBy: '/etc/ssl/certs/ca-certificates.crt', package: 'ca-certificates' },
-  { shownBy: 'git', package: 'git', addon: 'argocd' },
-  { shownBy: 'redis-server', package: 'redis-server', addon: 'argocd' },
+  { provides: 'containerd', package: 'containerd' },
+  { provides: 'ctr', package: 'containerd' },
+  { provides: 'runc', package: 'runc' },
+  { provides: '/usr/lib/cni/bridge', package: 'containernetworking-plugins' },
+  { provides: 'iptables', package: 'iptables' },
+  { provides: 'docker-registry', package: 'docker-registry' },
+  { provides: '/bin/busybox', package: 'busybox-static' },
+  { provides: 'ip', package: 'iproute2' },
+  { provides: 'nsenter', package: 'util-linux' },
+  { provides: 'mount', package: 'mount' },
+  { provides: 'openssl', package: 'openssl' },
+  { provides: '/etc/ssl/certs/ca-certificates.crt', package: 'ca-certificates' },
+  { provides: 'git', package: 'git', addon: 'argocd' },
+  { provides: 'redis-server', package: 'redis-server', addon: 'argocd' },
 ];
 
 /** Installs the Debian packages that are missing for a cluster with these add-ons. */
@@ -32,27 +35,27 @@ export function ensurePackages(addons: readonly OptionalAddon[], progress: Progr
   );
 }
 
-/** Installs the package of a program that only one test uses. */
+/** Installs the package of a command that only one test uses. */
 export function ensureProgram(program: string, packageName: string, progress: Progress): Promise<void> {
-  return install([{ shownBy: program, package: packageName }], progress);
+  return install([{ provides: program, package: packageName }], progress);
 }
 
 async function install(needs: readonly Need[], progress: Progress): Promise<void> {
   const absent: string[] = [];
   for (const need of needs) {
-    if (!(await isThere(need.shownBy)) && !absent.includes(need.package)) absent.push(need.package);
+    if (!(await isInstalled(need.provides)) && !absent.includes(need.package)) absent.push(need.package);
   }
   if (absent.length === 0) return;
-  if (!(await isThere('apt-get'))) {
+  if (!(await isInstalled('apt-get'))) {
     throw new Error(
-      `This needs ${absent.join(', ')}, and only knows how to install them on Debian and its kin; install them, or set KUBECONFIG to use a cluster that exists.`,
+      `Missing packages: ${absent.join(', ')}. They can be installed automatically only with apt-get; install them, or set KUBECONFIG to use an existing cluster.`,
     );
   }
   const started = performance.now();
   progress(`installing Debian packages: ${absent.join(', ')}`);
   const env = { ...process.env, DEBIAN_FRONTEND: 'noninteractive' };
-  // The packages may start their daemons. Without systemd they do not, and a running containerd of the machine does no harm: ours
-  // has its own folders and socket. So we need no policy-rc.d.
+  // No policy-rc.d is needed. Without systemd the packages start no daemons, and a system containerd does not conflict
+  // with the cluster's, which has its own directories and socket.
   const command = ['apt-get', 'install', '-y', '--no-install-recommends', ...absent];
   try {
     await run(command, { env, timeoutMs: 600_000 });
@@ -64,7 +67,7 @@ async function install(needs: readonly Need[], progress: Progress): Promise<void
   progress(`installed Debian packages in ${secondsSince(started)}`);
 }
 
-async function isThere(name: string): Promise<boolean> {
+async function isInstalled(name: string): Promise<boolean> {
   const places = name.startsWith('/')
     ? [name]
     : [...(process.env.PATH ?? '').split(delimiter), '/usr/sbin', '/sbin'].map((folder) => join(folder, name));
@@ -73,7 +76,7 @@ async function isThere(name: string): Promise<boolean> {
       await access(place, constants.R_OK);
       return true;
     } catch {
-      // Not in this folder, but the next one may have the program.
+      // Try the next directory.
     }
   }
   return false;

@@ -1,4 +1,4 @@
-/** A registry inside a cluster that has none at hand. Crossplane reads packages only from a registry (decision 0061). */
+/** An in-cluster registry for clusters without one, because Crossplane installs packages only from a registry. */
 import { spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import type { Service } from 'kubernetes-types/core/v1.js';
@@ -17,8 +17,9 @@ export type Registry = Disposable & {
 };
 
 /**
- * Starts the registry unless it runs. It stays when the result is disposed of, but this machine can no longer push to it.
- * It has no certificate: Crossplane accepts plain HTTP from private addresses, and containerd from its own node.
+ * Starts the registry if it is not running. Disposing of the result leaves it running, but this machine can no longer
+ * push to it. It needs no certificate: Crossplane accepts plain HTTP from private addresses, and containerd from its
+ * own node.
  */
 export async function startDemoRegistry(cluster: Cluster): Promise<Registry> {
   const items = await ownManifests('demo-registry', { namespace: registryNamespace, image: registryImage });
@@ -28,7 +29,7 @@ export async function startDemoRegistry(cluster: Cluster): Promise<Registry> {
   const { spec } = JSON.parse(await kubectl('get', 'service/registry', '-o', 'json')) as Service;
   if (!/^(10|192\.168|172\.(1[6-9]|2\d|3[01]))\./.test(spec?.clusterIP ?? '')) {
     throw new Error(
-      `Crossplane would not pull from the registry in namespace ${registryNamespace}, since ${spec?.clusterIP} is no private IPv4 address. Delete that namespace, and name a registry by --registry.`,
+      `Crossplane would not pull from the registry in namespace ${registryNamespace}, since ${spec?.clusterIP} is not a private IPv4 address. Delete that namespace and specify a registry with --registry.`,
     );
   }
   await kubectl('rollout', 'status', 'deployment/registry', PATIENCE);
@@ -44,7 +45,7 @@ function forwardPort({ env }: Cluster): Promise<Disposable & { forPush: string }
   const child = spawn('kubectl', args, { env, stdio: ['ignore', 'pipe', 'inherit'] });
   return new Promise((resolve, reject) => {
     child.on('error', reject);
-    child.on('close', (code) => reject(new Error(`kubectl ${args.join(' ')} ended with ${code}`)));
+    child.on('close', (code) => reject(new Error(`kubectl ${args.join(' ')} exited with ${code}`)));
     createInterface({ input: child.stdout }).on('line', (line) => {
       const forPush = /^Forwarding from (\S+)/.exec(line)?.[1];
       if (forPush !== undefined) resolve({ forPush, [Symbol.dispose]: () => void child.kill() });

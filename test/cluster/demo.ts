@@ -1,6 +1,6 @@
 /**
- * `npm run demo`: starts a cluster, installs the operator, applies a claim and shows what a user sees. Before each command that a
- * user would type, it prints the command.
+ * `npm run demo`: starts a cluster, installs the operator, creates an EtcdCluster and shows the result. Each command is
+ * printed as a user would type it.
  */
 import { spawn } from 'node:child_process';
 import { readFile } from 'node:fs/promises';
@@ -19,7 +19,7 @@ const namespace = 'etcd-demo';
 const example = join(root, 'examples/minimal.yaml');
 const readyMs = 300_000;
 
-type Claim = {
+type Example = {
   readonly kind: string;
   readonly metadata: { readonly name: string };
   readonly spec: { readonly version: string };
@@ -29,17 +29,17 @@ const options = new Command('demo')
   .description('Brings up a cluster, installs the operator, applies examples/minimal.yaml and shows the result.')
   .option(
     '--registry <host/path>',
-    'with KUBECONFIG: a registry that this machine may push to and that cluster pulls from; also ETCD_OPERATOR_REGISTRY. When absent, the demo starts one in the cluster',
+    'with KUBECONFIG: a registry that this machine may push to and the cluster pulls from (defaults to ETCD_OPERATOR_REGISTRY, or a registry started in the cluster)',
   )
   .option('--all', 'apply every manifest of examples/, one after the other')
   .parse()
   .opts<{ registry?: string; all?: true }>();
 
-const say = (text = ''): void => {
+const print = (text = ''): void => {
   process.stdout.write(`${text}\n`);
 };
-const title = (text: string): void => say(`\n== ${text}`);
-const detail: Progress = (line) => say(`   ${line}`);
+const title = (text: string): void => print(`\n== ${text}`);
+const detail: Progress = (line) => print(`   ${line}`);
 
 const times: { readonly what: string; readonly took: string }[] = [];
 
@@ -55,9 +55,9 @@ async function phase<T>(what: string, work: () => Promise<T>): Promise<T> {
 
 /** Runs a command, and prints it as a user would type it, with its output. */
 async function show(cluster: Cluster, tool: 'kubectl' | 'crossplane', args: readonly string[]): Promise<string> {
-  say(`\n$ ${[tool, ...args].join(' ')}`);
+  print(`\n$ ${[tool, ...args].join(' ')}`);
   const printed = await cluster[tool](args);
-  say(printed.trimEnd());
+  print(printed.trimEnd());
   return printed;
 }
 
@@ -72,47 +72,48 @@ async function requireCrossplane(cluster: Cluster): Promise<void> {
   ]);
   if (found.trim() !== '') return;
   throw new Error(
-    'This cluster has no Crossplane, which composes the claims. Install version 2 first:\n' +
+    'The operator needs Crossplane, which this cluster does not have. Install version 2 first:\n' +
       '  helm repo add crossplane-stable https://charts.crossplane.io/stable\n' +
       '  helm install crossplane crossplane-stable/crossplane -n crossplane-system --create-namespace --wait',
   );
 }
 
-/** Prints the claim's row each time that it changes, until it is Ready. */
-async function untilReady(cluster: Cluster, etcdCluster: string): Promise<void> {
-  const watching = spawn('kubectl', ['get', 'etcdcluster', etcdCluster, '-n', namespace, '--watch'], {
+/** Prints the EtcdCluster's row whenever it changes, until it is Ready. */
+async function untilReady(cluster: Cluster, name: string): Promise<void> {
+  const watching = spawn('kubectl', ['get', 'etcdcluster', name, '-n', namespace, '--watch'], {
     env: cluster.env,
     stdio: ['ignore', 'pipe', 'ignore'],
   });
-  // If this kubectl fails, only the rows are missing. The next command reports why kubectl does not work.
+  // If this kubectl fails, only the rows are lost, and the next command reports the cause.
   watching.on('error', () => undefined);
   let before = '';
   const started = performance.now();
   createInterface({ input: watching.stdout }).on('line', (line) => {
-    // Leave out the age at the end. Otherwise every row would differ from the one before.
+    // Drop the age column, which would make every row differ from the previous one.
     const row = line.replace(/\s+\S+\s*$/, '');
-    if (row !== before) say(`   ${secondsSince(started).padStart(6)}  ${row}`);
+    if (row !== before) print(`   ${secondsSince(started).padStart(6)}  ${row}`);
     before = row;
   });
   try {
-    // If the claim is older, its Ready may still come from an old function. Synced shows that Crossplane has called the new one.
+    // An existing EtcdCluster may still be Ready from the previous function. Synced shows that Crossplane has called
+    // the new one.
     for (const condition of ['Synced', 'Ready']) {
       await cluster.kubectl(
         [
-          ...['wait', `etcdcluster/${etcdCluster}`, '-n', namespace],
+          ...['wait', `etcdcluster/${name}`, '-n', namespace],
           ...[`--for=condition=${condition}`, `--timeout=${readyMs / 1000}s`],
         ],
         { timeoutMs: readyMs + 10_000 },
       );
     }
   } catch (error) {
-    title(`${etcdCluster} is not Ready; this is what the cluster says`);
+    title(`${name} is not Ready; its current state`);
     for (const args of [
       ['get', 'etcdcluster,etcdquorum,etcdmember,pod,pvc', '-n', namespace],
       [
         'get',
         'etcdcluster',
-        etcdCluster,
+        name,
         '-n',
         namespace,
         '-o',
@@ -121,7 +122,7 @@ async function untilReady(cluster: Cluster, etcdCluster: string): Promise<void> 
       ['get', 'events', '-n', namespace, '--sort-by=.lastTimestamp'],
       ['logs', '-n', 'etcd-operator-system', 'deployment/etcd-operator-runtime', '--tail=30'],
     ]) {
-      await show(cluster, 'kubectl', args).catch((failure: unknown) => say(String(failure)));
+      await show(cluster, 'kubectl', args).catch((failure: unknown) => print(String(failure)));
     }
     throw error;
   } finally {
@@ -130,7 +131,7 @@ async function untilReady(cluster: Cluster, etcdCluster: string): Promise<void> 
 }
 
 /** Writes and reads a key like an application: from another Pod, through the client Service. */
-async function useIt(cluster: Cluster, { metadata, spec }: Claim): Promise<void> {
+async function writeAndReadKey(cluster: Cluster, { metadata, spec }: Example): Promise<void> {
   const image = `quay.io/coreos/etcd:v${spec.version}`;
   const endpoint = `http://${metadata.name}-client:2379`;
   const etcdctl = (name: string, ...args: string[]): object => ({
@@ -149,7 +150,7 @@ async function useIt(cluster: Cluster, { metadata, spec }: Claim): Promise<void>
       restartPolicy: 'Never',
       automountServiceAccountToken: false,
       securityContext: { runAsNonRoot: true, runAsUser: 65532, seccompProfile: { type: 'RuntimeDefault' } },
-      initContainers: [etcdctl('put', 'put', 'greeting', 'hello from a claim')],
+      initContainers: [etcdctl('put', 'put', 'greeting', 'hello from etcd')],
       containers: [etcdctl('get', 'get', 'greeting'), etcdctl('members', 'member', 'list', '-w', 'table')],
     },
   };
@@ -167,31 +168,31 @@ async function useIt(cluster: Cluster, { metadata, spec }: Claim): Promise<void>
     ]);
   } finally {
     for (const [container, args] of [
-      ['put', "put greeting 'hello from a claim'"],
+      ['put', "put greeting 'hello from etcd'"],
       ['get', 'get greeting'],
       ['members', 'member list -w table'],
     ] as const) {
       const printed = await cluster.kubectl(['logs', name, '-n', namespace, '-c', container]).catch(String);
-      say(`\n$ etcdctl --endpoints=${endpoint} ${args}      # in a Pod`);
-      say(printed.trimEnd());
+      print(`\n$ etcdctl --endpoints=${endpoint} ${args}      # in a Pod`);
+      print(printed.trimEnd());
     }
   }
   await cluster.kubectl(remove);
 }
 
-async function claimOf(file: string): Promise<Claim> {
-  const objects = parseAllDocuments(await readFile(file, 'utf8')).map((document) => document.toJS() as Claim);
+async function readExample(file: string): Promise<Example> {
+  const objects = parseAllDocuments(await readFile(file, 'utf8')).map((document) => document.toJS() as Example);
   const etcdCluster = objects.find(({ kind }) => kind === 'EtcdCluster');
-  if (etcdCluster === undefined) throw new Error(`${file} holds no EtcdCluster`);
+  if (etcdCluster === undefined) throw new Error(`${file} contains no EtcdCluster`);
   return etcdCluster;
 }
 
-async function applyAndWait(cluster: Cluster, file: string): Promise<Claim> {
+async function applyAndWait(cluster: Cluster, file: string): Promise<Example> {
   const path = relative(root, file);
-  const etcdCluster = await claimOf(file);
-  await phase(`${path}: until every member serves`, async () => {
-    say(`\n$ kubectl apply -n ${namespace} -f ${path}`);
-    say((await cluster.kubectl(['apply', '-n', namespace, '-f', file])).trimEnd());
+  const etcdCluster = await readExample(file);
+  await phase(`${path}: waiting for all members`, async () => {
+    print(`\n$ kubectl apply -n ${namespace} -f ${path}`);
+    print((await cluster.kubectl(['apply', '-n', namespace, '-f', file])).trimEnd());
     await untilReady(cluster, etcdCluster.metadata.name);
   });
   return etcdCluster;
@@ -227,26 +228,26 @@ async function demo(): Promise<void> {
   }
 
   const { name } = etcdCluster.metadata;
-  title('what a user sees');
+  title('the result');
   await show(cluster, 'kubectl', ['get', 'etcdcluster', '-n', namespace]);
   await show(cluster, 'crossplane', ['resource', 'trace', `etcdcluster/${name}`, '-n', namespace]);
-  await phase('a key through the client Service', () => useIt(cluster, etcdCluster));
+  await phase('writing and reading a key through the client Service', () => writeAndReadKey(cluster, etcdCluster));
 
   title('times');
   const width = Math.max(...times.map(({ what }) => what.length));
-  for (const { what, took } of times) say(`   ${what.padEnd(width)}  ${took.padStart(7)}`);
-  say(`   ${'all of it'.padEnd(width)}  ${secondsSince(started).padStart(7)}`);
+  for (const { what, took } of times) print(`   ${what.padEnd(width)}  ${took.padStart(7)}`);
+  print(`   ${'total'.padEnd(width)}  ${secondsSince(started).padStart(7)}`);
 
   title('go on');
   if (cluster.local)
-    say(
+    print(
       '   eval "$(npm run --silent cluster -- env)"               # kubectl, crossplane and etcdctl for this cluster',
     );
-  say(`   kubectl scale etcdcluster ${name} -n ${namespace} --replicas=5`);
-  say(`   kubectl get etcdcluster ${name} -n ${namespace} --watch`);
-  say(`   kubectl describe etcdcluster ${name} -n ${namespace}`);
-  say(`   kubectl delete etcdcluster ${name} -n ${namespace}                # its volumes stay for three days`);
-  if (cluster.local) say('   npm run cluster -- down                                  # the whole cluster');
+  print(`   kubectl scale etcdcluster ${name} -n ${namespace} --replicas=5`);
+  print(`   kubectl get etcdcluster ${name} -n ${namespace} --watch`);
+  print(`   kubectl describe etcdcluster ${name} -n ${namespace}`);
+  print(`   kubectl delete etcdcluster ${name} -n ${namespace}                # its volumes stay for three days`);
+  if (cluster.local) print('   npm run cluster -- down                                  # the whole cluster');
 }
 
 try {

@@ -5,36 +5,36 @@ import { daemon, type NodeName, nodeNames } from './places.ts';
 import { stopDaemon } from './processes.ts';
 
 /**
- * Faults of nodes and of the network between them. A second call of the same method does no harm. A cut between two nodes is a
- * rule in the network of each node. So a node that loses power also loses its cuts.
+ * Injects node and network faults. All methods are idempotent. A partition between two nodes is a rule in each node's
+ * network namespace, so a node that loses power also loses its partitions.
  */
 export type Faults = {
   /**
-   * Stops a node. With `programs` only its kubelet and container runtime end, and its Pods run on. With `power` all of its
-   * processes end at once, and volumes in memory are lost. Its disk stays.
+   * Stops a node. `programs` kills only its kubelet and container runtime, and its Pods keep running. `power` kills all
+   * of its processes at once, which loses in-memory volumes but keeps its disk.
    */
   stopNode(node: NodeName, loss: 'programs' | 'power'): Promise<void>;
   /**
-   * Starts everything that {@link stopNode} has ended, and returns when the node is Ready. If the node cannot reach the API
-   * server, it does not wait for that.
+   * Restarts what {@link stopNode} stopped and waits until the node is Ready, unless the node cannot reach the API
+   * server.
    */
   startNode(node: NodeName): Promise<void>;
-  /** Cuts the network of a node, or only the one between two nodes and their Pods. Open connections hang. */
+  /** Disconnects a node, or only partitions two nodes and their Pods from each other. Open connections hang. */
   cutLink(node: NodeName, other?: NodeName): Promise<void>;
   healLink(node: NodeName, other?: NodeName): Promise<void>;
   /**
-   * Kills the API server, the scheduler and the controller manager. On other clusters the last two end by themselves, because
-   * they cannot renew their leases for ten seconds. All other clients stay and must connect again after the restart.
+   * Kills the API server, the scheduler and the controller manager. On other clusters the last two exit after failing
+   * to renew their leases for ten seconds. All other clients keep running and must reconnect after the restart.
    */
   stopApiServer(): Promise<void>;
   /** Returns when the API server is ready. */
   startApiServer(): Promise<void>;
-  /** Undoes all faults. Tests call it at their end. */
+  /** Undoes all faults. Tests call it when they finish. */
   healAll(): Promise<void>;
 };
 
 async function pair(node: NodeName, other: NodeName): Promise<Pair> {
-  if (node === other) throw new Error(`a link has two ends, and both given are ${node}`);
+  if (node === other) throw new Error(`a link needs two different nodes, but both are ${node}`);
   return [
     { node, member: await requireInit(node) },
     { node: other, member: await requireInit(other) },
@@ -47,8 +47,8 @@ export const localFaults: Faults = {
   cutLink: async (node, other) => (other === undefined ? unplug(node) : cutPair(await pair(node, other))),
   healLink: async (node, other) => (other === undefined ? replug(node) : healPair(await pair(node, other))),
   async stopApiServer() {
-    // Here the scheduler and the controller manager have no leases, so they would run on. After the restart of the API server
-    // they could then wait for more than a minute before they connect again.
+    // The scheduler and controller manager run without leases here, so they would survive and could back off for over a
+    // minute before reconnecting.
     for (const program of ['kube-scheduler', 'kube-controller-manager', 'kube-apiserver'] as const) {
       await stopDaemon(daemon(program), 0);
     }
@@ -58,7 +58,7 @@ export const localFaults: Faults = {
     await startControlPlane();
     await Promise.all(
       nodeNames.map(async (node) => {
-        // First the network, because a node without it cannot report that it is Ready.
+        // Restore the network first, because a disconnected node cannot report that it is Ready.
         if ((await nodeInit(node)) !== undefined) await replug(node);
         await startNodePrograms(node);
       }),
@@ -73,7 +73,7 @@ function nodePairs(): [NodeName, NodeName][] {
   );
 }
 
-/** The pairs of nodes with a cut between them. A node without power has no cuts. */
+/** Returns the partitioned pairs of nodes. A node without power has no partitions. */
 export async function cutPairs(): Promise<[NodeName, NodeName][]> {
   const found: [NodeName, NodeName][] = [];
   for (const [node, other] of nodePairs()) {

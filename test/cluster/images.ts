@@ -11,7 +11,7 @@ import { type Progress, secondsSince } from '../../scripts/lib/progress.ts';
 import { versions } from '../../scripts/lib/versions.ts';
 import { folderContent, type ImageContent, writeImageArchive } from '../../scripts/release/image-archive.ts';
 
-/** An image of the local cluster with programs from the cache. It has the name that users know, like quay.io/coreos/etcd. */
+/** An image built from cached binaries, under its upstream name such as quay.io/coreos/etcd. */
 export type ClusterImage = {
   readonly name: string;
   readonly builds: readonly GoBuild[];
@@ -126,7 +126,7 @@ export const s3Server: ClusterImage = ofOneProgram(
 );
 
 /**
- * Writes the archives that are missing in the cache. Their programs must already be built.
+ * Writes the archives that are missing from the cache. Their binaries must already be built.
  * @returns the archives' paths, in the order of `images`
  */
 export async function ensureImages(images: readonly ClusterImage[], progress: Progress): Promise<string[]> {
@@ -148,12 +148,12 @@ async function ensureImage(image: ClusterImage, progress: Progress): Promise<str
     for (const other of await readdir(folder)) {
       if (isOtherArchive(other, image.name, file)) await rm(join(folder, other), { force: true });
     }
-    progress(`made image ${content.names[0]} in ${secondsSince(started)}`);
+    progress(`created image ${content.names[0]} in ${secondsSince(started)}`);
   });
   return path;
 }
 
-/** A digest of the image's settings and of the size and time of its files. If it changes, the image must be made again. */
+/** Digests the image's settings and the size and modification time of its files. A change triggers a rebuild. */
 async function fingerprint(content: ImageContent): Promise<string> {
   const hash = createHash('sha256').update(JSON.stringify(content));
   for (const file of content.files ?? []) {

@@ -12,7 +12,7 @@ import { PATIENCE_MS } from './processes.ts';
 
 export type InstallOptions = {
   readonly progress?: Progress;
-  /** How many milliseconds to wait for each object. The default is five minutes. */
+  /** How long to wait for each object. Defaults to five minutes. */
   readonly timeoutMs?: number;
 };
 
@@ -36,13 +36,13 @@ const ownKinds = [
 ];
 
 /**
- * Builds what has changed, installs it, and waits until the cluster accepts claims. Without changes this takes a few seconds and
- * changes nothing.
- * @throws if an object is not ready in time. The message then has the state of the objects.
+ * Builds what has changed, installs it, and waits until EtcdClusters can be created. If nothing has changed, this is a
+ * no-op that takes a few seconds.
+ * @throws if an object is not ready in time, with the state of the objects in the message
  */
 export function installOperator(cluster: Cluster, options: InstallOptions = {}): Promise<Installed> {
   const progress = options.progress ?? toStderr;
-  // Two processes could install different sources at the same time. Without the lock the cluster would get parts of both.
+  // Without the lock, concurrent installations of different sources would be mixed.
   return withLock(join(root, 'build/install.lock'), progress, () =>
     install(cluster, progress, options.timeoutMs ?? PATIENCE_MS),
   );
@@ -58,7 +58,7 @@ async function install(cluster: Cluster, progress: Progress, timeoutMs: number):
 
   const waiting = performance.now();
   await waitUntilReady(cluster, wanted, timeoutMs);
-  // A part of the installation by itself, since the API server has to know the kind first.
+  // Applied separately, because its CRD must be established first.
   await cluster.kubectl([
     'apply',
     '--server-side',
@@ -66,26 +66,26 @@ async function install(cluster: Cluster, progress: Progress, timeoutMs: number):
     '-f',
     join(root, 'deploy/policy/baseline.yaml'),
   ]);
-  progress(`definitions, function and runtime are ready, after ${secondsSince(waiting)}`);
+  progress(`definitions, function and controller are ready after ${secondsSince(waiting)}`);
   return wanted;
 }
 
-/** Builds the images, and puts them where nodes and Crossplane find them. */
+/** Builds the images and makes them available to the nodes and to Crossplane. */
 async function bringOperator(cluster: Cluster, progress: Progress): Promise<Installed> {
   const started = performance.now();
   const runtime = await buildRuntime({ progress });
   const pack = await buildFunctionPackage(cluster.crossplane, { progress });
   progress(`built in ${secondsSince(started)}`);
 
-  const bringing = performance.now();
+  const loadStarted = performance.now();
   using registry = await openRegistry(cluster, progress);
   const { forPush, forNodes, forCrossplane } = registry;
   await Promise.all([
-    // The local nodes load the runtime's image from its archive. That saves one push and three pulls.
+    // The local nodes load the controller image from its archive, which saves one push and three pulls.
     cluster.local ? bringImage(cluster, runtime, progress) : push(cluster, forPush, at(forPush, runtime), progress),
     push(cluster, forPush, at(forPush, pack), progress),
   ]);
-  progress(`images are where the cluster finds them, after ${secondsSince(bringing)}`);
+  progress(`images are available to the cluster after ${secondsSince(loadStarted)}`);
   return {
     runtimeImage: reference(cluster.local ? runtime : at(forNodes, runtime)),
     functionPackage: reference(at(forCrossplane, pack)),
@@ -102,7 +102,7 @@ const at = (registry: string, image: BuiltImage): BuiltImage => ({
 async function openRegistry(cluster: Cluster, progress: Progress): Promise<Registry> {
   if (cluster.registry === undefined || cluster.registry === '') {
     progress(
-      `no registry is named, so one runs in the namespace ${registryNamespace}; if nodes cannot pull from it, name another by --registry`,
+      `no registry was specified, so one is started in the namespace ${registryNamespace}; if nodes cannot pull from it, specify another with --registry`,
     );
     return startDemoRegistry(cluster);
   }
@@ -113,7 +113,7 @@ async function openRegistry(cluster: Cluster, progress: Progress): Promise<Regis
 function registryOf(cluster: Cluster): string {
   if (cluster.registry !== undefined && cluster.registry !== '') return cluster.registry.replace(/\/+$/, '');
   throw new Error(
-    'No registry is known for this cluster: set ETCD_OPERATOR_REGISTRY ' +
+    'No registry is configured for this cluster: set ETCD_OPERATOR_REGISTRY ' +
       '(or --registry) to one that this machine may push to and the cluster pulls from, such as ghcr.io/you or ' +
       '192.168.1.5:5000. Its host needs a dot; plain HTTP works for private addresses.',
   );
@@ -145,7 +145,7 @@ async function push(cluster: Cluster, registry: string, image: BuiltImage, progr
   progress(`pushed ${reference(image)} in ${secondsSince(started)}`);
 }
 
-/** Whether the registry has this tag. Each tag is a digest of the content, so the image is then the right one. */
+/** Whether the registry has this tag. Tags are content digests, so a match means the same image. */
 async function isInRegistry(registry: string, { name, tag }: BuiltImage): Promise<boolean> {
   const url = `http://${registry}/v2/${name.slice(registry.length + 1)}/manifests/${tag}`;
   const accept = [
@@ -196,7 +196,7 @@ async function waitUntilReady(cluster: Cluster, wanted: Installed, timeoutMs: nu
     );
   };
   const theFunction = async (): Promise<void> => {
-    // First wait until Crossplane uses the new package. Otherwise Healthy could still belong to the old one.
+    // Wait until Crossplane uses the new package, or Healthy could still refer to the old one.
     await wait(
       `function.pkg.crossplane.io/${functionName}`,
       `jsonpath={.status.currentIdentifier}=${wanted.functionPackage}`,

@@ -13,7 +13,7 @@ test('on a machine that cannot run the cluster, the message names the reason and
       () => requireCapableMachine(platform, uid),
       (error: Error) => {
         assert.match(error.message, why);
-        assert.match(error.message, /set KUBECONFIG to use a cluster that exists\.$/);
+        assert.match(error.message, /set KUBECONFIG to use an existing cluster\.$/);
         assert.equal(error.message.split('. ').length, 1);
         return true;
       },

@@ -52,13 +52,13 @@ const daemonNames = [
 
 /**
  * Checks that this machine can run the cluster.
- * @throws if it is not Linux, or if this process is not root. The message says what to do instead.
+ * @throws if it is not Linux, or if this process is not root
  */
 export function requireCapableMachine(
   platform: string = process.platform,
   uid: number | undefined = process.getuid?.(),
 ): void {
-  const instead = 'set KUBECONFIG to use a cluster that exists';
+  const instead = 'set KUBECONFIG to use an existing cluster';
   if (platform !== 'linux') throw new Error(`The local cluster needs Linux and this is ${platform}; ${instead}.`);
   if (uid !== 0) {
     throw new Error(
@@ -69,7 +69,7 @@ export function requireCapableMachine(
 
 export type UpOptions = {
   readonly addons?: readonly OptionalAddon[];
-  /** The etcd versions that members can run. By default all that the tests use. */
+  /** The etcd versions that members can run. Defaults to all that the tests use. */
   readonly etcdVersions?: readonly string[];
   /** The full Kubernetes version. Defaults to `ETCD_OPERATOR_KUBERNETES`, and without it to that of the existing cluster. */
   readonly kubernetes?: string | undefined;
@@ -99,9 +99,9 @@ export function neededBuilds(
 }
 
 /**
- * Starts the local cluster, or repairs it. If its etcd still runs, the cluster keeps its objects, and all injected faults are
- * undone. Otherwise everything is removed and made again. Its etcd does not sync to disk, so its data may be damaged after a
- * crash. A cluster of another Kubernetes version than the requested one is replaced, too.
+ * Starts or repairs the local cluster. If its etcd is still running, the cluster keeps its objects and all injected
+ * faults are undone. Otherwise it is recreated, because its etcd does not fsync and the data may be corrupt after a
+ * crash. A cluster that runs a different Kubernetes version than requested is also recreated.
  */
 export async function up(options: UpOptions = {}): Promise<void> {
   const progress = options.progress ?? toStderr;
@@ -117,7 +117,7 @@ export async function up(options: UpOptions = {}): Promise<void> {
   const extra = await ensureImages(addonImages(addons), progress);
   await withLock(lockFile, progress, async () => {
     const record = await readRecord();
-    // After an interrupted start, any part may be incomplete. Only a new cluster is sure to work then.
+    // An interrupted start can leave any component incomplete, so the cluster is recreated.
     const complete = record?.applied.includes('base') === true;
     if (complete && record.kubernetes === kubernetes && (await findDaemon(daemon('etcd'))) !== undefined) {
       await repair(record, { system, members, extra, addons, etcdVersions, progress });
@@ -158,8 +158,7 @@ async function startFresh(kubernetes: string, parts: Parts): Promise<void> {
   const nodes = Promise.all(
     nodeNames.map(async (node) => {
       await bootNode(node);
-      // Load the images before the kubelet starts. If a Pod's image is missing, the kubelet waits ten seconds before it tries
-      // again.
+      // Load the images before the kubelet starts, because it backs off for ten seconds if an image is missing.
       await importImages(node, [...parts.system, ...parts.extra]);
       await controlPlane;
       await startNodePrograms(node);
@@ -177,7 +176,7 @@ async function repair(record: ClusterRecord, parts: Parts): Promise<void> {
   await Promise.all([startRegistry(), startProvisioner()]);
   for (const { node, powered, programs } of await Promise.all(nodeNames.map(nodeState))) {
     if (!powered) parts.progress(`node ${node} is off; starting it`);
-    else if (programs.length < nodePrograms.length) parts.progress(`starting what is missing on node ${node}`);
+    else if (programs.length < nodePrograms.length) parts.progress(`starting the stopped components of node ${node}`);
   }
   await localFaults.healAll();
   // If a node was off, its Pods must start again.
@@ -210,7 +209,7 @@ async function settle(parts: Parts, record: ClusterRecord): Promise<void> {
   }
 }
 
-/** Waits for all promises, and then throws the first error. So no work still runs when the caller gets the error. */
+/** Waits for all promises to settle before throwing the first error, so that no work outlives the call. */
 async function allSettledOrFirstError(work: readonly Promise<unknown>[]): Promise<void> {
   const results = await Promise.allSettled(work);
   const failed = results.find((result) => result.status === 'rejected');
@@ -222,7 +221,7 @@ function stopwatch(progress: Progress): (what: string) => void {
   return (what) => progress(`  ${secondsSince(started).padStart(6)}  ${what}`);
 }
 
-/** Ends all processes that `up` has started, and removes everything that it has made, except the cache. */
+/** Stops all processes that `up` started and removes everything that it created, except the cache. */
 export async function down(options: { readonly progress?: Progress } = {}): Promise<void> {
   const progress = options.progress ?? toStderr;
   requireCapableMachine();
@@ -233,17 +232,17 @@ export async function down(options: { readonly progress?: Progress } = {}): Prom
 
 async function clear(progress: Progress): Promise<void> {
   const record = await readRecord();
-  if (existsSync(stateFolder)) progress('clearing the cluster that was here');
-  // First end process 1 of each node. The kernel then ends all other processes, mounts and network namespaces of the node.
+  if (existsSync(stateFolder)) progress('removing the existing cluster');
+  // Kill each node's PID 1 first. The kernel then removes the node's other processes, mounts and network namespaces.
   await Promise.all(nodeNames.map(powerOff));
   await Promise.all(daemonNames.map((name) => stopDaemon(daemon(name), 0)));
-  // Processes that are still in our control groups are ours too, so end them as well.
+  // Any process left in the cluster's cgroups also belongs to it.
   const left: ProcessIdentity[] = [];
   for (const pid of await processesInGroups()) {
     try {
       left.push(await identify(pid));
     } catch {
-      // The process has ended in the meantime.
+      // The process has already exited.
     }
   }
   await stopProcesses(left, 0);
@@ -260,7 +259,7 @@ export type ClusterStatus = {
   readonly ready: boolean;
 };
 
-/** Which parts of the local cluster run. Undefined if there is no cluster. */
+/** Returns which components of the local cluster are running, or undefined if there is no cluster. */
 export async function status(): Promise<ClusterStatus | undefined> {
   const record = await readRecord();
   if (record === undefined) return undefined;

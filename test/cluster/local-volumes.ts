@@ -1,7 +1,8 @@
 /**
- * The provisioner of the local cluster: a program that makes each volume as a folder on the node that the scheduler has chosen.
- * It runs beside the nodes and reaches their disks directly. The usual provisioners start a Pod to make a folder and another to
- * delete it, so most Pods of a test would be theirs. One in Go would take longer to build than all else in a first run.
+ * The local cluster's volume provisioner, which creates each volume as a directory on the node that the scheduler
+ * selected. It runs on the host and accesses the nodes' disks directly. Common provisioners start one Pod to create a
+ * directory and another to delete it, which would account for most Pods in a test, and a Go provisioner would dominate
+ * the first build.
  */
 import { chmod, mkdir, rm } from 'node:fs/promises';
 import { basename, join } from 'node:path';
@@ -21,7 +22,7 @@ const MADE_BY = 'pv.kubernetes.io/provisioned-by';
 
 const kube = createKube({ access: await kubeconfigAccess({ file: adminKubeconfig }), userAgent: 'local-volumes' });
 
-/** The disk of a node that is off or cut off can be reached from here, but in a real cluster it could not. */
+/** The disk of a stopped or disconnected node is accessible from here, but would not be in a real cluster. */
 async function stateOf(name: string): Promise<'ready' | 'not ready' | 'gone'> {
   const node = await kube.get({ resource: resources.nodes, name });
   if (node === undefined) return 'gone';
@@ -76,13 +77,13 @@ async function reclaim({ metadata, spec, status }: Stored<PersistentVolume>): Pr
   if (metadata.annotations?.[MADE_BY] !== provisioner || !isReleased) return;
   const node = spec.nodeAffinity?.required?.nodeSelectorTerms[0]?.matchExpressions?.[0]?.values?.[0] ?? '';
   const folder = basename(spec.hostPath?.path ?? '');
-  if (!folder.startsWith(`${metadata.name}_`)) throw new Error(`${folder} is not the folder of this volume`);
+  if (!folder.startsWith(`${metadata.name}_`)) throw new Error(`${folder} is not the directory of this volume`);
   if ((await stateOf(node)) !== 'ready') throw new Error(`node ${node} is not ready`);
   await rm(join(nodeDisks, node, 'volumes', folder), { recursive: true, force: true });
   await kube.delete({ resource: resources.persistentvolumes, name: metadata.name }, { uid: metadata.uid });
 }
 
-/** Calls `work` for each object of this kind, after each change of it, and again until it succeeds. */
+/** Calls `work` for each object of this kind whenever it changes, and retries until it succeeds. */
 function control<T extends KubeObject>(resource: Resource<T>, work: (object: Stored<T>) => Promise<void>): void {
   const cache = startWatchCache({ kube, resource });
   const queue = createWorkQueue({

@@ -8,12 +8,12 @@ import { run } from '../../scripts/lib/command.ts';
 import { adminKubeconfig } from './places.ts';
 import { PATIENCE_MS } from './processes.ts';
 
-/** The argument with which kubectl waits as long as we do. */
+/** The kubectl flag that applies the cluster's standard timeout. */
 export const PATIENCE = `--timeout=${PATIENCE_MS / 1000}s`;
 
 const root = join(import.meta.dirname, '../..');
 
-/** Runs kubectl in the root of the repository, so that it finds files by the paths in the documentation. */
+/** Runs kubectl in the repository root, so that the paths in the documentation resolve. */
 export function adminKubectl(args: readonly string[], input?: string): Promise<string> {
   return run([programPath(builds.kubernetes, 'kubectl'), `--kubeconfig=${adminKubeconfig}`, ...args], {
     ...present({ input }),
@@ -32,7 +32,7 @@ export async function apply(manifests: readonly Manifest[]): Promise<void> {
   await adminKubectl(['apply', '--server-side', '--force-conflicts', '-f', '-'], JSON.stringify(list));
 }
 
-/** Reads a file of the folder `manifests`, and fills in the values. */
+/** Reads a file from `manifests/` and substitutes the values. */
 export async function ownManifests(name: string, values: Readonly<Record<string, string>>): Promise<Manifest[]> {
   const text = await readFile(join(import.meta.dirname, 'manifests', `${name}.yaml`), 'utf8');
   return parseManifests(fillIn(text, values));
@@ -46,12 +46,12 @@ export function fillIn(text: string, values: Readonly<Record<string, string>>): 
   const used = new Set<string>();
   const filled = text.replaceAll(/\$\((\w+)\)/g, (_, name: string) => {
     const value = values[name];
-    if (value === undefined) throw new Error(`the manifest asks for "${name}", which has no value`);
+    if (value === undefined) throw new Error(`the manifest's placeholder "${name}" has no value`);
     used.add(name);
     return value;
   });
-  const idle = Object.keys(values).filter((name) => !used.has(name));
-  if (idle.length > 0) throw new Error(`the manifest does not ask for ${idle.join(', ')}`);
+  const unused = Object.keys(values).filter((name) => !used.has(name));
+  if (unused.length > 0) throw new Error(`the manifest has no placeholder for ${unused.join(', ')}`);
   return filled;
 }
 

@@ -10,7 +10,7 @@ import {
   serviceNetwork,
 } from './places.ts';
 
-/** The comment of our iptables rules on the host. With it we find them again, and only them. */
+/** The comment that identifies the cluster's iptables rules on the host. */
 const mark = 'etcd-operator-cluster';
 
 const forwardRules = [
@@ -23,7 +23,7 @@ async function bridgeExists(): Promise<boolean> {
 }
 
 /**
- * Makes the network bridge that connects the nodes.
+ * Creates the bridge that connects the nodes.
  * @returns the host's setting for IP forwarding before this call. {@link removeBridge} restores it.
  */
 export async function makeBridge(): Promise<{ forwarding: string }> {
@@ -34,7 +34,7 @@ export async function makeBridge(): Promise<{ forwarding: string }> {
     await run(['ip', 'link', 'set', bridge, 'up']);
   }
   await run(['sysctl', '-qw', 'net.ipv4.ip_forward=1']);
-  // Docker and firewalls set the policy of this chain to DROP. So we add two rules for our bridge and do not change the policy.
+  // Docker and firewalls set this chain's policy to DROP. Add two rules for the bridge rather than change the policy.
   for (const rule of forwardRules) {
     if (!(await succeeds(['iptables', '-w', '-C', ...rule]))) await run(['iptables', '-w', '-I', ...rule]);
   }
@@ -42,7 +42,7 @@ export async function makeBridge(): Promise<{ forwarding: string }> {
   return { forwarding };
 }
 
-/** The host forwards what no kube-proxy has translated. Without this route, such packets would leave by its default route. */
+/** Keeps Service traffic that no kube-proxy translated from leaving through the host's default route. */
 export async function blockServiceNetwork(): Promise<void> {
   await run(['ip', 'route', 'replace', 'unreachable', serviceNetwork]);
 }
@@ -65,7 +65,7 @@ export async function removeBridge(before: { forwarding: string } | undefined): 
 export async function plugIn(node: NodeName, member: number): Promise<void> {
   const inside = ['nsenter', '-t', String(member), '-n'];
   const cable = cableName(node);
-  // After a power loss the kernel removes the node's old cable, but only some time after the last process. So it may still exist.
+  // After a power loss, the node's old veth pair can outlive its last process for a while.
   if (await succeeds(['ip', 'link', 'show', 'dev', cable])) await run(['ip', 'link', 'del', cable]);
   await run(['ip', 'link', 'add', cable, 'type', 'veth', 'peer', 'name', 'eth0', 'netns', String(member)]);
   await run(['ip', 'link', 'set', cable, 'master', bridge, 'up']);
@@ -82,7 +82,7 @@ export async function plugIn(node: NodeName, member: number): Promise<void> {
   await run(['ip', 'route', 'replace', podSubnet(node), 'via', nodeAddress(node)]);
 }
 
-/** Cuts a node off from the whole network, also from the API server. */
+/** Disconnects a node from the whole network, including the API server. */
 export async function unplug(node: NodeName): Promise<void> {
   await run(['ip', 'link', 'set', cableName(node), 'down']);
 }
@@ -100,7 +100,7 @@ function dropsFrom(other: NodeName): string[][] {
   return [nodeAddress(other), podSubnet(other)].map((source) => ['PREROUTING', '-s', source, '-j', 'DROP']);
 }
 
-/** Two nodes. `member` is a process in the node's network namespace, where we make the rules. */
+/** Two nodes. `member` is a process in the node's network namespace, where the rules are created. */
 export type Pair = readonly [{ node: NodeName; member: number }, { node: NodeName; member: number }];
 
 /** Drops all packets between two nodes and their Pods, in both directions. Both nodes still reach all others. */
@@ -130,7 +130,7 @@ async function dropAt(member: number, other: NodeName): Promise<void> {
   }
 }
 
-/** The command for the raw table, which comes before connection tracking. So its rules also cut open connections. */
+/** The command for the raw table, which precedes connection tracking, so its rules also affect open connections. */
 function rawTable(member: number): string[] {
   // Also enter the node's mount namespace, because iptables locks a file in /run, and each node has its own /run.
   return ['nsenter', '-t', String(member), '-n', '-m', 'iptables', '-w', '-t', 'raw'];

@@ -1,9 +1,9 @@
 #!/bin/sh
-# Process 1 of a node. unshare runs it in its own namespaces (mount, network, process, host name). This script makes the mounts
-# and settings that differ from the host. Then it becomes WAIT_PROGRAM, which only waits for the end of other processes. All
-# mounts belong to the node's namespace, so they end with the node.
+# PID 1 of a node, which unshare runs in new mount, network, PID and UTS namespaces. It sets up the mounts and settings
+# that differ from the host, and then execs WAIT_PROGRAM, which only reaps child processes. All mounts belong to the
+# node's namespace and disappear with it.
 #   node-boot.sh NAME DISK DISK_IN_NODE RESOLV_CONF WAIT_PROGRAM KEEP…
-# KEEP: folders of the host that the node must see too, at the same path.
+# KEEP: host directories that the node must also see, at the same path.
 set -eu
 name=$1 disk=$2 disk_in_node=$3 resolv_conf=$4 wait_program=$5
 shift 5
@@ -13,11 +13,11 @@ mount --make-rshared /
 mount -t proc proc /proc
 hostname "$name"
 
-# Sockets, locks and the network namespaces of Pods are in memory. So they are lost with the power, as on a real machine.
+# Sockets, locks and Pod network namespaces are in memory, so a power loss clears them as on a real machine.
 mount -t tmpfs -o mode=755 tmpfs /run
 mkdir -p /run/netns /run/lock
-# Kubelet and network plugins use fixed folders below /var. Each node gets empty ones, so that nodes do not share them and leave
-# nothing on the host.
+# The kubelet and CNI plugins use fixed directories below /var. Each node gets empty ones, so that nodes share no state
+# and leave nothing on the host.
 number=0
 for folder in "$@"; do
   number=$((number + 1))
@@ -34,8 +34,7 @@ for folder in "$@"; do
 done
 mount --bind "$disk" "$disk_in_node"
 
-# A node may not reach the host's name server. Then the lookup of a registry would hang instead of fail. So use our own
-# resolv.conf.
+# If a node cannot reach the host's name server, registry lookups would hang instead of failing.
 resolved=$(readlink -m /etc/resolv.conf)
 mkdir -p "$(dirname "$resolved")"
 [ -e "$resolved" ] || : >"$resolved"

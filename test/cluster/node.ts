@@ -41,13 +41,13 @@ import {
 } from './processes.ts';
 import { clusterProgram } from './record.ts';
 
-/** The programs of a node, with the names that the kernel shows. */
+/** The components of a node, by their kernel process names. */
 export type NodeProgram = 'containerd' | 'kubelet' | 'kube-proxy';
 export const nodePrograms: readonly NodeProgram[] = ['containerd', 'kubelet', 'kube-proxy'];
 
 const registryConfigFolder = join(configFolder, 'registries');
 
-/** The host's ID of the node's process 1. Undefined if the node has no power. */
+/** Returns the host PID of the node's PID 1, or undefined if the node is powered off. */
 export async function nodeInit(node: NodeName): Promise<number | undefined> {
   const wrapper = await findDaemon(daemon(node));
   if (wrapper === undefined) return undefined;
@@ -70,7 +70,7 @@ async function runningPrograms(node: NodeName): Promise<NodeProgram[]> {
   return nodePrograms.filter((_, index) => (found[index]?.length ?? 0) > 0);
 }
 
-/** Turns a node on, connects it to the network and starts its container runtime. Programs that already run are not changed. */
+/** Powers a node on, connects it to the network and starts its container runtime. Running components are left alone. */
 export async function bootNode(node: NodeName): Promise<void> {
   const init = (await nodeInit(node)) ?? (await powerOn(node));
   if ((await findInNamespaceOf(init, 'containerd')).length === 0) await startContainerd(node, init);
@@ -83,7 +83,8 @@ async function powerOn(node: NodeName): Promise<number> {
   await mkdir(configFolder, { recursive: true });
   await makeNodeGroup(node);
   const resolvConf = join(configFolder, 'resolv.conf');
-  // No name server listens on this address. So outside names fail at once, and so does the pull of an image that was not loaded.
+  // No name server listens on this address, so external lookups and pulls of images that were not loaded fail
+  // immediately.
   await writeFile(resolvConf, `nameserver ${hostAddress}\n`);
   const wrapper = await startDaemon(daemon(node), [
     ...['unshare', '--mount', '--propagation', 'private', '--net', '--pid', '--uts', '--fork', '--kill-child'],
@@ -96,10 +97,10 @@ async function powerOn(node: NodeName): Promise<number> {
   return init;
 }
 
-/** Waits until the boot script has finished. Its process then runs the program that only waits. */
+/** Waits until the boot script has finished and exec'd the reaper. */
 async function initOf(node: NodeName, wrapper: ProcessIdentity): Promise<number> {
-  const giveUp = performance.now() + PATIENCE_MS;
-  while (performance.now() < giveUp && (await isRunning(wrapper))) {
+  const deadline = performance.now() + PATIENCE_MS;
+  while (performance.now() < deadline && (await isRunning(wrapper))) {
     const [init] = await childrenOf(wrapper.pid);
     if (init !== undefined && (await readComm(init)) === 'pause') return init;
     await pause(10);
@@ -134,8 +135,8 @@ async function startContainerd(node: NodeName, init: number): Promise<void> {
 }
 
 async function socketAnswers(node: NodeName): Promise<void> {
-  const giveUp = performance.now() + PATIENCE_MS;
-  while (performance.now() < giveUp) {
+  const deadline = performance.now() + PATIENCE_MS;
+  while (performance.now() < deadline) {
     const answers = await new Promise<boolean>((resolve) => {
       const socket = connect(containerdSocket(node), () => {
         socket.destroy();
@@ -146,11 +147,11 @@ async function socketAnswers(node: NodeName): Promise<void> {
     if (answers) return;
     await pause(25);
   }
-  throw new Error(`containerd of ${node} does not answer:\n${await lastWords(daemon(`${node}-containerd`))}`);
+  throw new Error(`containerd of ${node} is not responding:\n${await lastWords(daemon(`${node}-containerd`))}`);
 }
 
 /**
- * Starts the programs of a node that do not run. If the node can reach the API server, it is Ready when this returns.
+ * Starts a node's stopped components and, if it can reach the API server, waits until it is Ready.
  * @throws if it does not become Ready in time
  */
 export async function startNodePrograms(node: NodeName): Promise<void> {
@@ -198,12 +199,12 @@ export async function startNodePrograms(node: NodeName): Promise<void> {
 }
 
 /**
- * Waits for a report that the node is Ready. A report from before `since` does not count, because it may be older than the
- * failure. `since` is in milliseconds, rounded down to a second like the times of the reports.
+ * Waits for a Ready heartbeat from `since` or later, because an earlier one may predate the failure. `since` is in
+ * milliseconds, rounded down to a second like heartbeat times.
  */
 async function reportsReady(node: NodeName, since: number): Promise<void> {
-  const giveUp = performance.now() + PATIENCE_MS;
-  while (performance.now() < giveUp) {
+  const deadline = performance.now() + PATIENCE_MS;
+  while (performance.now() < deadline) {
     const answer = await askApiServer(`/api/v1/nodes/${node}`);
     const conditions = answer.status === 200 ? (JSON.parse(answer.body) as Node).status?.conditions : undefined;
     const ready = conditions?.find(({ type }) => type === 'Ready');
@@ -224,7 +225,7 @@ export async function importImages(node: NodeName, archives: readonly string[]):
   }
 }
 
-/** Kills kubelet and container runtime. The node becomes NotReady, but its Pods run on. */
+/** Kills the kubelet and container runtime. The node becomes NotReady, but its Pods keep running. */
 export async function haltNodePrograms(node: NodeName): Promise<void> {
   const init = await requireInit(node);
   const programs = await Promise.all(
@@ -238,11 +239,11 @@ export async function powerOff(node: NodeName): Promise<void> {
   const wrapper = await findDaemon(daemon(node));
   if (wrapper === undefined) return;
   const init = await nodeInit(node);
-  // When process 1 of a process namespace ends, the kernel kills all other processes in it, also those in nested namespaces.
+  // When PID 1 of a PID namespace exits, the kernel kills all other processes in it, including nested namespaces.
   await stopProcesses([wrapper], 0);
-  const giveUp = performance.now() + PATIENCE_MS;
+  const deadline = performance.now() + PATIENCE_MS;
   while (init !== undefined && (await readComm(init)) !== '') {
-    if (performance.now() > giveUp) throw new Error(`processes of node ${node} do not end`);
+    if (performance.now() > deadline) throw new Error(`processes of node ${node} did not exit`);
     await pause(20);
   }
 }
@@ -278,7 +279,7 @@ function podNetworkConfig(node: NodeName): unknown {
         mtu: 1500,
         ipam: {
           type: 'host-local',
-          // /run is empty after a power loss. So the addresses of the lost Pods are free again.
+          // /run is empty after a power loss, which frees the addresses of the lost Pods.
           dataDir: '/run/cni-addresses',
           ranges: [[{ subnet: podSubnet(node) }]],
           routes: [{ dst: '0.0.0.0/0' }],
@@ -345,9 +346,10 @@ function kubeletConfig(node: NodeName): unknown {
     clusterDomain: 'cluster.local',
     containerRuntimeEndpoint: `unix://${containerdSocketInNode}`,
     podLogsDir: join(diskInNode, 'pod-logs'),
-    // The default is a folder of the host.
+    // The default is a host directory.
     volumePluginDir: join(diskInNode, 'volume-plugins'),
-    // The kubelet must not remove images from a full disk. Other programs may fill it, and a node cannot pull our images again.
+    // Disable image garbage collection: other processes may fill the disk, and a node cannot pull the preloaded images
+    // again.
     imageGCHighThresholdPercent: 100,
     evictionHard: { 'memory.available': '100Mi', 'nodefs.available': '2%', 'imagefs.available': '2%' },
     nodeStatusUpdateFrequency: '4s',

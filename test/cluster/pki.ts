@@ -36,7 +36,7 @@ export function kubeconfigOf(identity: string): string {
   return join(configFolder, `${identity}.kubeconfig`);
 }
 
-/** Makes the CA, and a certificate and a kubeconfig for each identity. The cluster keeps them until it is removed. */
+/** Creates the CA, and a certificate and kubeconfig for each identity. They last as long as the cluster. */
 export async function makePki(): Promise<void> {
   try {
     await access(adminKubeconfig);
@@ -96,7 +96,7 @@ async function makeIdentity({ file, subject, names }: Identity): Promise<void> {
       '-CAkey',
       pkiFile('ca.key'),
     ],
-    // A random serial number. Several openssl processes run at the same time, and they would all write to the usual serial file.
+    // Use a random serial number, because concurrent openssl processes would all write to the same serial file.
     ...['-set_serial', `0x${crypto.randomUUID().replaceAll('-', '')}`, '-days', '3650'],
     ...['-extfile', pkiFile(`${file}.ext`), '-out', pkiFile(`${file}.crt`)],
   ]);

@@ -2,8 +2,8 @@ import { join } from 'node:path';
 import type { Daemon } from './processes.ts';
 
 /**
- * The folder for the state of the running cluster. It does not depend on the cache, because a machine has only one bridge, one
- * set of addresses and one control group for a cluster. So a user with another cache must find the same cluster.
+ * The state directory of the running cluster. It is independent of the cache, because a machine has only one bridge,
+ * address range and cgroup for the cluster, whichever cache is in use.
  */
 export const stateFolder = '/var/lib/etcd-operator-cluster';
 
@@ -38,7 +38,7 @@ export function podSubnet(node: NodeName): string {
   return `10.244.${nodeIndex(node)}.0/24`;
 }
 
-/** The name of the host's end of the virtual cable to a node. */
+/** The name of the host's end of a node's veth pair. */
 export function cableName(node: NodeName): string {
   return `etcdop-${node}`;
 }
@@ -49,14 +49,14 @@ export const adminKubeconfig = join(configFolder, 'admin.kubeconfig');
 
 export const nodeDisks = join(stateFolder, 'nodes');
 
-/** The folder that serves as a node's disk. It has the image store, the volumes and the kubelet's folder. */
+/** The directory that acts as a node's disk, with the image store, the volumes and the kubelet's directory. */
 export function nodeDisk(node: NodeName): string {
   return join(nodeDisks, node);
 }
 
 /**
- * The path at which each node sees its own disk. It is the same on all nodes, so they can share one configuration. And the path
- * of a volume cannot lead to the data of another node.
+ * The path at which each node sees its own disk. It is the same on all nodes, so they can share one configuration and a
+ * volume path can never refer to another node's data.
  */
 export const diskInNode = join(stateFolder, 'node');
 
@@ -75,5 +75,5 @@ export function daemon(name: string): Daemon {
   };
 }
 
-/** The name by which the StorageClass asks for `local-volumes.ts`. */
+/** The provisioner name by which the StorageClass refers to `local-volumes.ts`. */
 export const provisioner = 'etcd-operator.test/local-volumes';

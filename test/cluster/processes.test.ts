@@ -21,8 +21,8 @@ test('isRunning returns false if the ID now belongs to another process or anothe
   assert.equal(await isRunning({ ...me, boot: 'another' }), false);
 });
 
-test('isRunning returns false for a process that has ended but whose parent has not yet noticed it', async () => {
-  // The shell starts `cat` and then becomes `sleep`, which never waits for its child. `cat` ends at the end of its input.
+test('isRunning returns false for a zombie process', async () => {
+  // The shell starts `cat` and then execs `sleep`, which never reaps it. `cat` exits when its input closes.
   const script = 'cat <&3 >/dev/null & echo $!; exec sleep 60 3<&-';
   const parent = spawn('sh', ['-c', script], { stdio: ['ignore', 'pipe', 'ignore', 'pipe'] });
   try {
@@ -33,16 +33,16 @@ test('isRunning returns false for a process that has ended but whose parent has 
     assert.equal(await isRunning(identity), true);
     (parent.stdio[3] as Writable).end();
     await eventually(async () => !(await isRunning(identity)));
-    assert.deepEqual(await identify(identity.pid), identity, 'the kernel still knows it');
+    assert.deepEqual(await identify(identity.pid), identity, 'the process is still listed');
   } finally {
     parent.kill('SIGKILL');
   }
 });
 
 async function eventually(holds: () => boolean | Promise<boolean>): Promise<void> {
-  const giveUp = performance.now() + 60_000;
+  const deadline = performance.now() + 60_000;
   while (!(await holds())) {
-    if (performance.now() > giveUp) throw new Error('it does not happen');
+    if (performance.now() > deadline) throw new Error('timed out waiting for the condition');
     await new Promise((resolve) => setImmediate(resolve));
   }
 }
@@ -53,7 +53,7 @@ function scratch(t: TestContext): string {
   return folder;
 }
 
-test('findDaemon finds a daemon by its file, and stopDaemon also ends a daemon that ignores SIGTERM', async (t) => {
+test('findDaemon finds a daemon by its PID file, and stopDaemon kills one that ignores SIGTERM', async (t) => {
   const folder = scratch(t);
   const daemon = { name: 'stubborn', pidFile: join(folder, 'pid.json'), logFile: join(folder, 'log') };
   const started = await startDaemon(daemon, ['sh', '-c', 'trap "" TERM; while :; do sleep 1; done']);
@@ -63,7 +63,7 @@ test('findDaemon finds a daemon by its file, and stopDaemon also ends a daemon t
   assert.equal(await findDaemon(daemon), undefined);
 });
 
-test('startDaemon fails at once if the program does not exist', async (t) => {
+test('startDaemon fails immediately if the binary does not exist', async (t) => {
   const folder = scratch(t);
   const daemon = { name: 'absent', pidFile: join(folder, 'pid.json'), logFile: join(folder, 'log') };
   await assert.rejects(startDaemon(daemon, ['/does/not/exist']), /absent could not be started: .*ENOENT/);

@@ -4,8 +4,7 @@ import { dirname, join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 
 /**
- * Identifies one process. Its ID alone is not enough, because the kernel uses IDs again, at the latest after a reboot.
- * `started` is the start time of the process, and `boot` the ID of the boot.
+ * Identifies a process by PID, start time and boot ID, because the kernel reuses PIDs.
  */
 export type ProcessIdentity = { readonly pid: number; readonly started: string; readonly boot: string };
 
@@ -19,7 +18,7 @@ async function readStat(pid: number): Promise<{ parent: number; started: string;
   }
 }
 
-/** The name in the second field may have spaces and parentheses. So we count the fields from the last parenthesis. */
+/** The name in the second field may contain spaces and parentheses, so fields are counted from the last parenthesis. */
 export function parseStat(text: string): { parent: number; started: string; state: string } | undefined {
   const fields = text.slice(text.lastIndexOf(')') + 2).split(' ');
   const [state, parent] = fields;
@@ -35,7 +34,7 @@ async function bootId(): Promise<string> {
 /** @throws if there is no process with this ID */
 export async function identify(pid: number): Promise<ProcessIdentity> {
   const stat = await readStat(pid);
-  if (stat === undefined) throw new Error(`process ${pid} ended before it could be recorded`);
+  if (stat === undefined) throw new Error(`process ${pid} exited before it could be recorded`);
   return { pid, started: stat.started, boot: await bootId() };
 }
 
@@ -47,17 +46,20 @@ export async function isRunning(identity: ProcessIdentity): Promise<boolean> {
 }
 
 /**
- * How long to wait until a program of the cluster starts or ends. Alone each needs seconds. But the cluster starts while tests keep the
- * processors busy, and then the API server took a minute.
+ * The timeout for a cluster component to start or stop. That normally takes seconds, but the API server has taken a
+ * minute while tests kept the CPUs busy.
  */
 export const PATIENCE_MS = 300_000;
 
-/** A process that outlives this one. Its identity is in a file, so a later command can stop exactly this process. */
+/**
+ * A process that outlives this one. Its identity is stored in a file, so that a later command can stop exactly that
+ * process.
+ */
 export type Daemon = { readonly name: string; readonly pidFile: string; readonly logFile: string };
 
 /**
- * Starts a daemon. Daemons are Go programs, and this machine has more memory than processor time for them. With Go's default of 100, the
- * API server spent more than a tenth of its time on collecting memory.
+ * Starts a daemon. The daemons are Go binaries, and GOGC is raised to trade memory for CPU time: with the default of
+ * 100, the API server spent over a tenth of its time on garbage collection.
  */
 export async function startDaemon(
   daemon: Daemon,
@@ -76,7 +78,7 @@ export async function startDaemon(
       child.once('error', (error) => reject(new Error(`${daemon.name} could not be started: ${error.message}`)));
     });
     child.unref();
-    if (child.pid === undefined) throw new Error(`${daemon.name} has no process number`);
+    if (child.pid === undefined) throw new Error(`${daemon.name} has no PID`);
     const identity = await identify(child.pid);
     await writeFile(daemon.pidFile, JSON.stringify(identity));
     return identity;
@@ -85,7 +87,7 @@ export async function startDaemon(
   }
 }
 
-/** The process from the daemon's file, if it still runs. */
+/** Returns the process recorded in the daemon's file, if it is still running. */
 export async function findDaemon(daemon: Daemon): Promise<ProcessIdentity | undefined> {
   try {
     const identity = JSON.parse(await readFile(daemon.pidFile, 'utf8')) as ProcessIdentity;
@@ -95,7 +97,7 @@ export async function findDaemon(daemon: Daemon): Promise<ProcessIdentity | unde
   }
 }
 
-/** The last lines of a daemon's log, which usually show why it ended. */
+/** Returns the last lines of a daemon's log, which usually show why it exited. */
 export async function lastWords(daemon: Daemon, lines = 8): Promise<string> {
   try {
     return (await readFile(daemon.logFile, 'utf8')).trimEnd().split('\n').slice(-lines).join('\n');
@@ -110,7 +112,7 @@ export async function stopDaemon(daemon: Daemon, graceMs: number): Promise<void>
   await rm(daemon.pidFile, { force: true });
 }
 
-/** Ends the processes with SIGTERM, and kills those that still run after `graceMs`. With 0 it kills them at once. */
+/** Sends SIGTERM, and SIGKILL to the processes still running after `graceMs`. With 0 it kills them immediately. */
 export async function stopProcesses(identities: readonly ProcessIdentity[], graceMs: number): Promise<void> {
   if (graceMs > 0) {
     for (const identity of identities) await signal(identity, 'SIGTERM');
@@ -118,7 +120,7 @@ export async function stopProcesses(identities: readonly ProcessIdentity[], grac
   }
   for (const identity of identities) await signal(identity, 'SIGKILL');
   if (!(await allGone(identities, PATIENCE_MS))) {
-    throw new Error(`processes ${identities.map((identity) => identity.pid).join(', ')} do not end, even by SIGKILL`);
+    throw new Error(`processes ${identities.map((identity) => identity.pid).join(', ')} did not exit after SIGKILL`);
   }
 }
 
@@ -127,7 +129,7 @@ async function signal(identity: ProcessIdentity, name: 'SIGTERM' | 'SIGKILL'): P
   try {
     process.kill(identity.pid, name);
   } catch {
-    // The process ended just before the signal.
+    // The process exited just before the signal.
   }
 }
 
@@ -155,8 +157,8 @@ export async function childrenOf(parent: number): Promise<number[]> {
 }
 
 /**
- * The processes with the program `name` in the same process namespace as `member`, without nested namespaces. `member` is an ID
- * as this process sees it.
+ * Returns the processes called `name` in the same PID namespace as `member`, excluding nested namespaces. `member` is a
+ * PID in this process's namespace.
  */
 export async function findInNamespaceOf(member: number, name: string): Promise<ProcessIdentity[]> {
   const namespace = await pidNamespace(member);

@@ -1,4 +1,4 @@
-/** What `up` stores about the local cluster, so that other processes can repair it and restart its programs. */
+/** The state that `up` stores, so that other processes can repair the local cluster and restart its components. */
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { kubernetesBuild, programPath } from '../../scripts/lib/builds.ts';
@@ -8,7 +8,7 @@ import { stateFolder } from './places.ts';
 export type ClusterRecord = {
   /** The machine's settings before `up`. `down` restores them. */
   readonly before: { readonly forwarding: string };
-  /** The add-ons that are installed completely. `base` stands for the parts that every cluster has. */
+  /** The add-ons that are fully installed. `base` represents the components that every cluster has. */
   readonly applied: readonly string[];
   /** The etcd versions whose images are on the nodes. */
   readonly etcdVersions: readonly string[];
@@ -21,7 +21,7 @@ const recordFile = join(stateFolder, 'record.json');
 export async function readRecord(): Promise<ClusterRecord | undefined> {
   try {
     const record = JSON.parse(await readFile(recordFile, 'utf8')) as ClusterRecord;
-    // A cluster of an earlier commit lacks these fields.
+    // A cluster started from an earlier commit lacks these fields.
     return { ...record, etcdVersions: record.etcdVersions ?? [], kubernetes: record.kubernetes ?? versions.kubernetes };
   } catch {
     return undefined;
@@ -32,7 +32,7 @@ export async function writeRecord(record: ClusterRecord): Promise<void> {
   await writeFile(recordFile, JSON.stringify(record));
 }
 
-/** The path of a Kubernetes program in the cluster's version. A program that restarts after a fault must keep its version. */
+/** Returns the path of a Kubernetes binary in the cluster's version, which a component must keep when it restarts. */
 export async function clusterProgram(program: string): Promise<string> {
   const record = await readRecord();
   if (record === undefined) throw new Error('There is no local cluster; start one with "npm run cluster -- up".');

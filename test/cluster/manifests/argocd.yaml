@@ -1,4 +1,4 @@
-# Argo CD's server makes this key at its first start. It does not run here, and the controller refuses settings without the key.
+# argocd-server normally creates this key. It does not run here, and the controller rejects settings without the key.
 apiVersion: v1
 kind: Secret
 metadata:
@@ -8,7 +8,7 @@ metadata:
 stringData:
   server.secretkey: $(secretKey)
 ---
-# An Application without a project belongs to this one. Argo CD's server would make it too.
+# The default project for Applications, which argocd-server would also create.
 apiVersion: argoproj.io/v1alpha1
 kind: AppProject
 metadata: {name: default, namespace: argocd}

@@ -19,7 +19,7 @@ apiVersion: v1
 kind: ConfigMap
 metadata: {name: coredns, namespace: kube-system}
 data:
-  # The cluster cannot reach outside name servers, so it answers that outside names do not exist. TTL and cache are those of
+  # The cluster cannot reach external name servers, so external names get NXDOMAIN. TTL and cache match those of
   # kubeadm, because tests measure how soon other Pods can resolve the name of a new member.
   Corefile: |
     cluster.local:53 in-addr.arpa:53 ip6.arpa:53 {

@@ -16,7 +16,8 @@ spec:
       enableServiceLinks: false
       securityContext: {runAsNonRoot: true, runAsUser: 1000, fsGroup: 1000, seccompProfile: {type: RuntimeDefault}}
       containers:
-        # Only kubectl port-forward reaches this one. Otherwise every Pod could replace the image of the runtime, and gain its rights.
+        # Reachable only through kubectl port-forward. Otherwise any Pod could replace the controller image and gain its
+        # permissions.
         - name: push
           image: $(image)
           env: [{name: REGISTRY_HTTP_ADDR, value: "127.0.0.1:5001"}]
