@@ -12,7 +12,7 @@ test('links to pages stay on the site, and links to other files lead to the forg
 });
 
 test('the menu follows the README, and also has a page that the README lacks', () => {
-  const readme = '# x\n## Read on\n\n| You want to | Read |\n|---|---|\n| use it | [TLS](docs/guides/tls.md) |\n';
+  const readme = '# x\n## Read on\n\n| You want to | Read |\n|---|---|\n| use it | [TLS](docs/tls.md) |\n';
   const pages = new Map(Object.entries({ 'README.md': '# Home', 'tls.md': '# Long title', 'new.md': '# New' }));
   assert.deepEqual(menuOf(readme, pages), [
     { text: 'Use it', items: [{ text: 'TLS', link: '/tls.md' }] },

@@ -57,7 +57,7 @@ const slowestUnitTests = ['test/controllers/scenarios-*.test.ts'];
 const slowUnitTests = ['test/controllers/{bad-days,many}.test.ts', 'test/{model,scenarios}/*.test.ts'];
 
 const nodeOnlyContracts = [
-  'runtime/adapters/etcd/{faults,health-probe,hostile-answers,message-fields}.test.ts',
+  'runtime/adapters/etcd/{errors,health-probe,hostile-answers,message-fields}.test.ts',
   'test/contract/{kube-in-process,s3-options}.test.ts',
 ];
 
