@@ -3,6 +3,7 @@ import { glob, readFile, stat } from 'node:fs/promises';
 import { dirname, join, relative } from 'node:path';
 import { test } from 'node:test';
 import { helmVersions, kubernetesVersions, memberEtcdVersions, oldestKubernetes, versions } from './lib/versions.ts';
+import { isRedirect } from './redirects.ts';
 import { anchorOf } from './site.ts';
 
 const root = join(import.meta.dirname, '..');
@@ -21,23 +22,22 @@ const linksOf = (page: string, text: string): Link[] =>
 
 const links = (await Promise.all(pages.map(async (page) => linksOf(page, await read(page))))).flat();
 
-test('every link leads somewhere, to a heading where it names one', async () => {
+const exists = async (page: string, target: string): Promise<boolean> => {
+  const [path = '', anchor] = target.split('#');
+  const file = path === '' ? page : join(dirname(page), path);
+  const found = await stat(join(root, file)).catch(() => undefined);
+  if (found === undefined || anchor === undefined) return found !== undefined;
+  return [...(await read(file)).matchAll(/^#+ (.*)$/gm)].some(([, heading = '']) => anchorOf(heading) === anchor);
+};
+
+test('every link leads to an existing file and heading', async () => {
   const broken: string[] = [];
-  for (const { page, target } of links) {
-    const [path = '', anchor] = target.split('#');
-    const file = path === '' ? page : join(dirname(page), path);
-    const found = await stat(join(root, file)).catch(() => undefined);
-    const headings =
-      anchor === undefined || found?.isFile() !== true
-        ? []
-        : [...(await read(file)).matchAll(/^#+ (.*)$/gm)].map(([, heading = '']) => anchorOf(heading));
-    if (found === undefined || (anchor !== undefined && !headings.includes(anchor))) broken.push(`${page}: ${target}`);
-  }
+  for (const { page, target } of links) if (!(await exists(page, target))) broken.push(`${page}: ${target}`);
   assert.ok(links.length > 50, `${links.length} links`);
   assert.deepEqual(broken, []);
 });
 
-test('every page can be reached from the README, since readers follow links', () => {
+test('every page except the redirects is reachable from the README', () => {
   const reached = new Set(['README.md']);
   // This loop also visits the pages that it adds to the set.
   for (const page of reached) {
@@ -46,26 +46,23 @@ test('every page can be reached from the README, since readers follow links', ()
     }
   }
   assert.deepEqual(
-    pages.filter((page) => !reached.has(page)),
+    pages.filter((page) => reached.has(page) === isRedirect(relative('docs', page))),
     [],
   );
 });
 
-test('every decision stands in the list under its own title, with a number that no other one has', async () => {
-  const listed = await read('docs/decisions/README.md');
-  const decisions = pages.filter((page) => /decisions\/\d{4}-/.test(page)).sort();
-  const rows = await Promise.all(
-    decisions.map(async (page) => {
-      const [, number, title] = /^# (\d+)\. (.*)$/m.exec(await read(page)) ?? [];
-      return `| [${number}](${page.slice('docs/decisions/'.length)}) | ${title} |`;
-    }),
-  );
-  assert.deepEqual(
-    listed.split('\n').filter((line) => line.startsWith('| [')),
-    rows,
-  );
-  const numbers = rows.map((row) => /\[(\d+)\]/.exec(row)?.[1]);
-  assert.equal(new Set(numbers).size, rows.length, String(numbers));
+test('every documentation path that the source mentions exists, with its heading', async () => {
+  const broken: string[] = [];
+  const sources = glob('{api,compositions,deploy,examples,functions,kubectl,runtime,xrds}/**/*.{ts,yaml,txt,lua}', {
+    cwd: root,
+  });
+  for await (const file of sources) {
+    if (file.endsWith('.test.ts')) continue;
+    for (const [target, path = ''] of (await read(file)).matchAll(/\bdocs\/([\w/-]+\.md)(?:#[\w-]+)?/g)) {
+      if (isRedirect(path) || !(await exists('README.md', target))) broken.push(`${file}: ${target}`);
+    }
+  }
+  assert.deepEqual(broken, []);
 });
 
 test('the page about the installation names the versions that the tests run', async () => {

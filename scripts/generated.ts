@@ -13,6 +13,7 @@ import { dashboards } from './dashboards.ts';
 import { withDefaults } from './defaults-schema.ts';
 import { withFlagRules, withOptions } from './option-schemas.ts';
 import { prometheusRule } from './prometheus-rule.ts';
+import { redirects } from './redirects.ts';
 import { definitions, kindsOf } from './schema.ts';
 import { typesOf } from './schema-types.ts';
 import { withStores } from './store-schema.ts';
@@ -33,7 +34,8 @@ export const generated = async (root: string): Promise<Map<string, string>> => {
   files.set('deploy/policy/admission.gen.yaml', admissionManifests());
   files.set('deploy/argocd/argocd-cm.yaml', await argocdSettings(root));
   files.set('deploy/monitoring/prometheusrule.yaml', await prometheusRule(root));
-  for (const [path, text] of [...dashboards(), ...apiReference(all), conditionsReference()]) files.set(path, text);
+  for (const [path, text] of [...dashboards(), ...apiReference(all), conditionsReference(), ...redirects()])
+    files.set(path, text);
   files.set('docs/reference/commands.md', commandReference());
   return files;
 };

@@ -1,8 +1,8 @@
-/** What the site needs to know about docs/: its menu, and where links lead. The pages themselves are written for a forge. */
+/** The menu and link targets of the documentation site. The pages in docs/ are written to be read on GitHub. */
 import { posix } from 'node:path';
 import { project } from './release/names.ts';
 
-/** The anchor that GitHub makes from a heading. The site makes the same, so one link serves both. */
+/** The anchor that GitHub derives from a heading. The site uses the same, so that links work in both places. */
 export const anchorOf = (heading: string): string =>
   heading
     .replaceAll(/\[([^\]]*)\]\([^)]*\)/g, '$1')
@@ -11,10 +11,10 @@ export const anchorOf = (heading: string): string =>
     .trim()
     .replaceAll(/\s/g, '-');
 
-/** A forge shows README.md for a folder, and a web server shows the index. */
+/** GitHub shows README.md for a directory, while a web server shows the index. */
 export const asIndex = (path: string): string => path.replace(/(^|\/)README\.md/, '$1index.md');
 
-/** Where a link leads on the site. `page` is a path in docs/. The site has only pages, so all other files are shown by the forge. */
+/** The target of a link on the site. `page` is a path in docs/. Links to anything but a page lead to GitHub. */
 export const linkOnSite = (page: string, target: string): string => {
   if (/^([a-z]+:|#)/.test(target)) return target;
   const path = posix.join('docs', posix.dirname(page), target);
@@ -25,23 +25,26 @@ type Entry = { text: string; link: string };
 type Group = { text: string; items: Entry[] };
 
 /**
- * The menu is the table "Read on" of the README, so no second list has to be kept. Pages that the table lacks come last.
+ * Builds the menu from the README's table under "Documentation", so that there is only one list to maintain. A page that the table
+ * omits follows the index of its directory. Pages without such an index are reached by links.
  * @param pages the text of each page by its path in docs/
  */
 export const menuOf = (readme: string, pages: ReadonlyMap<string, string>): Group[] => {
-  const rows = [...(readme.split('\n## Read on\n')[1] ?? '').matchAll(/^\| (.)(.*?) \| (\[.*)$/gm)];
-  if (rows.length === 0)
-    throw new Error('README.md has no table below "Read on", and the menu of the site is made from it');
-  const groups = rows.map(([, initial = '', rest, links = '']) => ({
-    text: initial.toUpperCase() + rest,
-    items: [...links.matchAll(/\[(.+?)\]\((.+?)\)/g)].map(([, text = '', target = '']) => ({
-      text: text.replaceAll('`', ''),
-      link: linkOnSite('../README.md', target),
-    })),
+  const rows = [...(readme.split('\n## Documentation\n')[1] ?? '').matchAll(/^\| (.+?) \| (\[.*)$/gm)];
+  if (rows.length === 0) throw new Error('README.md has no table under "Documentation" to build the menu from');
+  const all = [...pages].map(([path, text]) => ({
+    text: /^# (.*)/m.exec(text)?.[1] ?? path,
+    link: `/${asIndex(path)}`,
   }));
-  const listed = new Set(['/index.md', ...groups.flatMap(({ items }) => items.map(({ link }) => link))]);
-  const others = [...pages]
-    .map(([path, text]) => ({ text: /^# (.*)/m.exec(text)?.[1] ?? path, link: `/${asIndex(path)}` }))
-    .filter(({ link }) => !listed.has(link));
-  return others.length === 0 ? groups : [...groups, { text: 'More', items: others }];
+  const siblings = (index: string): Entry[] =>
+    /^\/.+\/index\.md$/.test(index)
+      ? all.filter(({ link }) => link !== index && posix.dirname(link) === posix.dirname(index))
+      : [];
+  return rows.map(([, text = '', links = '']) => ({
+    text,
+    items: [...links.matchAll(/\[(.+?)\]\((.+?)\)/g)].flatMap(([, title = '', target = '']) => {
+      const link = linkOnSite('../README.md', target);
+      return [{ text: title.replaceAll('`', ''), link }, ...siblings(link)];
+    }),
+  }));
 };

@@ -1,20 +1,20 @@
-/** `npm run site` builds docs/ into build/site. SITE_BASE is the path below which a server offers it, such as /etcd-operator/. */
+/** `npm run site` builds docs/ into build/site. SITE_BASE is the path under which it is served, such as /etcd-operator/. */
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { defineConfig } from 'vitepress';
 import { project } from '../../scripts/release/names.ts';
 import { anchorOf, asIndex, menuOf } from '../../scripts/site.ts';
-import { asOnAForge, wideTablesAsCards } from './markdown.js';
+import { likeGitHub, wideTablesAsCards } from './markdown.js';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 const docs = join(root, 'docs');
-const paths = globSync('*.md', { cwd: docs }).sort();
+const paths = globSync('**/*.md', { cwd: docs }).sort();
 const pages = new Map(paths.map((path) => [path, readFileSync(join(docs, path), 'utf8')]));
 
 export default defineConfig({
   title: 'etcd operator',
-  description: 'etcd clusters on Kubernetes that repair themselves',
+  description: 'A Kubernetes operator for etcd',
   base: process.env.SITE_BASE ?? '/',
   srcDir: docs,
   outDir: join(root, 'build/site'),
@@ -27,12 +27,12 @@ export default defineConfig({
     attrs: { disable: true },
     anchor: { slugify: anchorOf },
     theme: { light: 'github-light-high-contrast', dark: 'github-dark-high-contrast' },
-    config: (md) => md.use(asOnAForge).use(wideTablesAsCards),
+    config: (md) => md.use(likeGitHub).use(wideTablesAsCards),
   },
   vite: {
-    // Each page becomes a module that imports Vue, and docs/ lies outside of this package.
+    // Each page becomes a module that imports Vue, and docs/ is outside this package.
     resolve: { alias: { vue: join(root, 'site/node_modules/vue') } },
-    // The index of the search is that large. A browser loads it at the first search.
+    // The search index is this large, but it is only loaded on the first search.
     build: { chunkSizeWarningLimit: 1_000 },
   },
   themeConfig: {
@@ -45,9 +45,9 @@ export default defineConfig({
       provider: 'local',
       options: {
         detailedView: true,
-        // A person who searches at night needs what to do before why it was decided.
+        // Rank runbooks and guides above design documents and generated reference.
         miniSearch: {
-          searchOptions: { combineWith: 'AND', boostDocument: (id) => (/\/(decisions|api)\//.test(id) ? 0.3 : 1) },
+          searchOptions: { combineWith: 'AND', boostDocument: (id) => (/\/(design|reference)\//.test(id) ? 0.3 : 1) },
         },
       },
     },

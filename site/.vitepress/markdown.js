@@ -1,11 +1,11 @@
-/** Plugins for markdown-it, with which a page that was written for a forge needs no change for the site. */
+/** markdown-it plugins that render pages written for GitHub without changes. */
 import { linkOnSite } from '../../scripts/site.ts';
 
-/** Vue would run what stands between double braces. */
+/** Vue would evaluate text between double braces. */
 const withoutBraces = (html) => html.replaceAll('{{', '&#123;&#123;');
 
-/** HTML is switched off, since `<name>` in a sentence would end the build. Only comments and `<br>` keep their meaning. */
-export const asOnAForge = (md) => {
+/** HTML is disabled because `<name>` in a sentence would break the build. Only comments and `<br>` keep their meaning. */
+export const likeGitHub = (md) => {
   const { rules } = md.renderer;
   const { text, code_inline: code, link_open: link } = rules;
   rules.text = (...args) => withoutBraces(text(...args)).replaceAll('&lt;br&gt;', '<br>');
@@ -21,12 +21,12 @@ export const asOnAForge = (md) => {
   });
 };
 
-/** With four columns or more, a cell of so many characters would be a narrow strip. Tables of figures have none. */
+/** With four or more columns, a cell this long would become a narrow strip. Tables of figures have no such cells. */
 const LONG_CELL = 100;
 
 const titleOf = ({ children }) => children.map(({ content }) => content).join('');
 
-/** Shows each row of a wide table of sentences, or of fields, as a card, in which each cell has the title of its column. */
+/** Renders each row of a wide table of text as a card, with the column title beside each cell. */
 export const wideTablesAsCards = (md) => {
   md.renderer.rules.table_open = (tokens, at) => {
     const table = tokens.slice(

@@ -56,9 +56,9 @@ for (const [screen, options] of Object.entries(screens)) {
     for (const path of [
       'index.html',
       'alerts.html#etcdleaderunstable',
-      'quickstart-argocd.html',
-      'faults/nodes.html',
-      'api/etcddefrag.html#spec',
+      'guides/gitops.html',
+      'runbooks/node-failure.html',
+      'reference/api/etcddefrag.html#spec',
     ]) {
       await page.goto(address + path, { waitUntil: 'networkidle' });
       await page.screenshot({ path: join(root, `build/site-pictures/${screen}-${/^\w+/.exec(path)}.png`) });
@@ -76,8 +76,8 @@ test('the search finds the answer first, and asks no other server', async () => 
   await page.getByRole('button', { name: 'Search' }).click();
   const first = page.locator('a.result').first();
   for (const [question, answer] of [
-    ['node died', /node-died/],
-    ['database space exceeded', /full-database/],
+    ['node failure', /node-failure/],
+    ['database space exceeded', /database-full/],
     ['EtcdDiskSlow', /alerts.html#etcddiskslow/],
   ] as const) {
     await page.locator('#localsearch-input').fill(question);

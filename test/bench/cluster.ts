@@ -18,13 +18,13 @@ const GIVE_UP_MS = 300_000;
 /** Crossplane's circuit breaker gets the tokens of a change back in this time. If it opened, later runs would take longer. */
 const BETWEEN_CHANGES_MS = 30_000;
 
-/** The best and worst times of the operator from which this API comes, on such a cluster with the same images and volumes. */
+/** The best and worst times of cozystack/etcd-operator, measured side by side on the local cluster (docs/reference/benchmarks.md). */
 const PEER = {
-  disk: { best: 32, worst: 35 },
-  memory: { best: 35, worst: 38 },
-  grow: { best: 22, worst: 24 },
-  shrink: { best: 0.9, worst: 0.9 },
-  memoryPod: { best: 15, worst: 15 },
+  disk: { best: 26.4, worst: 27.1 },
+  memory: { best: 20.9, worst: 24.6 },
+  grow: { best: 18.3, worst: 18.3 },
+  shrink: { best: 0.3, worst: 0.3 },
+  memoryPod: { best: 15.2, worst: 15.3 },
 } as const;
 
 const say = (line: string): void => {

@@ -49,7 +49,7 @@ describe('generated files', async () => {
       'snapshotschedule',
     ];
     assert.deepEqual(
-      [...files.keys()].filter((path) => /\.(ts|md)$/.test(path)),
+      [...files.keys()].filter((path) => /\.ts$|^docs\/reference\//.test(path)),
       [
         ...kinds.map((kind) => `api/generated/etcd${kind}.gen.ts`),
         ...kinds.map((kind) => `docs/reference/api/etcd${kind}.md`),
