@@ -1,4 +1,4 @@
-/** Finds the meaning and the remedy of a reason, for the object that has it. */
+/** Looks up the meaning of a reason and its remedy for the affected object. */
 import { present } from '../../api/present.ts';
 import { REASONS, type Reason } from '../../api/reasons.ts';
 import type { Action, Kubectl, Offer, Subject } from './actions.ts';
@@ -6,20 +6,24 @@ import { REMEDIES, type RemedyDefinition } from './remedies.ts';
 
 export type Remedy = { readonly actions: readonly Action[]; readonly page?: string };
 
-/** Reasons of Crossplane, which only a claim has. The rest of the project does not use them, so their texts are here. */
+/** Reasons that Crossplane sets on an EtcdCluster. They are described here because only the plugin uses them. */
 const CROSSPLANE: Readonly<Record<string, { readonly means: string; readonly offer: Offer }>> = {
   ReconcilePaused: {
-    means: 'A person has paused Crossplane for this claim, so edits of it have no effect. The members keep running.',
+    means:
+      'Crossplane reconciliation is paused for this EtcdCluster, so edits have no effect. The members keep running.',
     offer: ({ cluster }, kubectl) => [
-      { purpose: 'let it go on', command: kubectl(`annotate etcdcluster ${cluster} crossplane.io/paused-`) },
+      { purpose: 'resume reconciliation', command: kubectl(`annotate etcdcluster ${cluster} crossplane.io/paused-`) },
     ],
   },
   ReconcileError: {
-    means: 'Crossplane cannot carry out the claim, so edits of it have no effect. The members keep running.',
+    means: 'Crossplane cannot reconcile the EtcdCluster, so edits have no effect. The members keep running.',
     offer: (_, kubectl) => [
-      { purpose: 'see whether the function is healthy', command: kubectl('get functions.pkg.crossplane.io', null) },
       {
-        purpose: 'read what Crossplane says',
+        purpose: 'check that the composition function is healthy',
+        command: kubectl('get functions.pkg.crossplane.io', null),
+      },
+      {
+        purpose: 'check the Crossplane logs',
         command: kubectl('logs deployment/crossplane --tail=50', 'crossplane-system'),
       },
     ],
@@ -30,19 +34,19 @@ const isReason = (reason: string): reason is Reason => Object.hasOwn(REASONS, re
 
 const ofCrossplane = (reason: string) => (Object.hasOwn(CROSSPLANE, reason) ? CROSSPLANE[reason] : undefined);
 
-/** What a reason means and asks for, in the words that the whole project uses. Undefined for reasons of other programs. */
+/** The description of a reason from api/reasons.ts. Undefined for reasons that other components set. */
 export const meaningOf = (reason: string, member: string | undefined): string | undefined =>
   isReason(reason) ? REASONS[reason].replaceAll(/\bNAME\b/g, member ?? 'NAME') : ofCrossplane(reason)?.means;
 
 /**
- * Names of objects have only these characters. A status is free text: what stands there could end in a command that a person
- * copies into a shell.
+ * Drops anything that is not a valid object name. Status fields are untrusted text, and these names end up in commands
+ * that the user pastes into a shell.
  */
 const ifName = (name: string | undefined): string | undefined =>
   name !== undefined && /^[a-z0-9.-]+$/.test(name) ? name : undefined;
 
 export const remedyFor = (reason: string, subject: Subject, kubectl: Kubectl): Remedy => {
-  // A Pod that waits for the node of its volume is not on a node, so only the details name that node.
+  // A Pod that is waiting for its volume's node is unscheduled, so only the details name that node.
   const { member, pod, node = subject.details?.node } = subject;
   const safe = { ...subject, member: ifName(member), pod: ifName(pod), node: ifName(node) };
   const remedies: Readonly<Partial<Record<Reason, RemedyDefinition>>> = REMEDIES;

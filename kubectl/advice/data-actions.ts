@@ -1,4 +1,7 @@
-/** Commands to copy for a problem with the data or the members of etcd. Those that give data up ask first, or lack a word. */
+/**
+ * Suggested commands for problems with etcd's data or membership. Those that discard data either prompt for
+ * confirmation or contain a placeholder.
+ */
 
 import { LABELS, SEED_ROLE } from '../../api/names.ts';
 import { removableMemberID } from '../cluster/details.ts';
@@ -10,15 +13,14 @@ export const volume: Offer = ({ pod }, kubectl) =>
     ? []
     : [
         {
-          purpose: 'see which disk, node and StorageClass are behind its volume',
+          purpose: 'check which disk, node and StorageClass back its volume',
           command: kubectl(`describe pvc ${pod}`),
         },
       ];
 
 export const pastRepairs: Offer = ({ cluster }, kubectl) => [
   {
-    purpose:
-      'see when it failed. For these times, look for disk errors in the log of its node, and for jobs that clean disks',
+    purpose: "see when it failed, then check the node's logs at those times for disk errors and for disk cleanup jobs",
     command: kubectl(`etcd timeline ${cluster}`),
   },
 ];
@@ -29,18 +31,18 @@ export const replaceRefused: Offer = ({ member, serving }, kubectl) =>
     : [
         {
           purpose:
-            'replace the member: the others have all data of this cluster. It asks, then deletes the refused volume. If another cluster may need that, first set the reclaim policy of its PersistentVolume to Retain',
+            "replace the member, since the others have all of this cluster's data. After confirmation, this deletes the rejected volume. If another cluster may need that volume, first set the reclaim policy of its PersistentVolume to Retain",
           command: kubectl(`etcd replace ${member}`),
         },
       ];
 
-/** An only member cannot be replaced, and the operator never lets revisions go back. */
+/** The only member of a cluster cannot be replaced, and the operator never lets the revision decrease. */
 export const backToSnapshot: Offer = ({ isOnlyMember, cluster }, kubectl) =>
   isOnlyMember === true
     ? [
         {
           purpose:
-            'if the right volume is lost: return to a snapshot. This leads you through it, and asks before it changes anything',
+            'if the correct volume is lost, recover from a snapshot. This command guides you and asks for confirmation before changing anything',
           command: kubectl(`etcd recover ${cluster}`),
         },
       ]
@@ -51,7 +53,7 @@ export const avoidNode: Offer = ({ node, serving }, kubectl) =>
     ? []
     : [
         {
-          purpose: 'if you find no cause: keep the next member off this node, then allow the repair',
+          purpose: 'if you find no cause, keep the replacement off this node, then allow the repair',
           command: kubectl(`cordon ${node}`, null),
         },
       ];
@@ -59,17 +61,17 @@ export const avoidNode: Offer = ({ node, serving }, kubectl) =>
 export const beingRepaired: Offer = (subject, kubectl) =>
   watch(subject, kubectl).map(({ command }) => ({
     purpose:
-      'delete nothing: this should pass by itself. The operator checks the other members, and replaces this one. If it has not begun in five minutes, ask explain again',
+      'do not delete anything: this should resolve automatically. The operator checks the other members and then replaces this one. If that has not started within five minutes, run explain again',
     command,
   }));
 
 export const runningVersion: Offer = ({ cluster }, kubectl) => [
-  { purpose: 'see which version the members run that serve', command: kubectl(`etcd status ${cluster}`) },
+  { purpose: 'check which version the serving members run', command: kubectl(`etcd status ${cluster}`) },
 ];
 
 export const seeding: Offer = ({ cluster }, kubectl) => [
   {
-    purpose: 'only if it fails again: see why the Pod ends that fills the volume',
+    purpose: 'only if it fails again: check why the seed Pod, which restores the data, exits',
     command: kubectl(`describe pod -l ${LABELS.cluster}=${cluster},${LABELS.role}=${SEED_ROLE}`),
   },
 ];
@@ -81,35 +83,38 @@ export const growVolume: Offer = (subject, kubectl) =>
 
 export const stillWrites: Offer = ({ cluster }, kubectl) => [
   {
-    purpose: `writes still work. See how full ${cluster} is and how fast it grows: if slowly, the rest can wait until morning`,
+    purpose: `writes still work. Check how full ${cluster} is and how fast it is growing; if it grows slowly, the remaining steps are not urgent`,
     command: kubectl('etcd ui'),
   },
 ];
 
-/** The flags of kubectl have to stand before the two hyphens. */
+/** The kubectl flags must come before `--`. */
 export const makeRoom: Offer = (subject, kubectl) => {
   const { cluster } = subject;
   const [read, write] = ['', ' --write'].map((flag) => `${kubectl(`etcd ctl ${cluster}${flag}`)} --`);
   return [
     {
-      purpose: `the way that loses nothing: raise options.quotaBackendBytes in the EtcdCluster, for example by half. Keep storage.size${sizeNow(subject)} above three times the quota`,
+      purpose: `to keep all data, raise options.quotaBackendBytes in the EtcdCluster, for example by half. Keep storage.size${sizeNow(subject)} above three times the quota`,
       command: kubectl(`edit etcdcluster ${cluster}`),
     },
-    { purpose: 'or make room. First see which keys take it', command: kubectl(`etcd space ${cluster}`) },
+    { purpose: 'or free up space. First check which keys use it', command: kubectl(`etcd space ${cluster}`) },
     {
       purpose:
-        'only if their application no longer needs them: delete keys. Take a snapshot first: nothing else can bring them back',
+        'only if the application no longer needs them, delete keys. Take a snapshot first, because there is no other way to get them back',
       command: `${write} del PREFIX --prefix`,
     },
     {
       purpose:
-        'then drop deleted keys and old versions for good. Present values stay, and watches that lag behind begin anew',
+        'then compact to permanently discard deleted keys and old revisions. Current values are kept, and watches that lag behind must restart',
       command: `${write} compact --physical "$(${read} get / -w fields | sed -n 's/^"Revision" : //p')"`,
     },
   ];
 };
 
-/** With a majority, the operator replaces the member that differs. Without one, hashes do not tell which data is right. */
+/**
+ * If a majority agrees, the operator replaces the member that differs. Otherwise, hashes cannot show which data is
+ * correct.
+ */
 export const chooseData: Offer = (subject, kubectl) => {
   const { cluster, details } = subject;
   return details?.noMajority === true
@@ -117,7 +122,7 @@ export const chooseData: Offer = (subject, kubectl) => {
         ...snapshots(subject, kubectl),
         {
           purpose:
-            'hashes do not tell whose data is right, so the safe way is a snapshot. This command changes nothing: it lists what each one would lose',
+            'hashes cannot show which member has the correct data, so the safe option is to restore a snapshot. This command changes nothing and lists what each snapshot would lose',
           command: kubectl(`etcd restore ${cluster}`),
         },
       ]
@@ -129,14 +134,14 @@ export const inspectUnknownMember: Offer = ({ cluster, details }, kubectl) => {
   return [
     {
       purpose:
-        'see whether that member is a learner. Then this can wait until morning. Otherwise it counts for the quorum, and fewer members may fail',
+        'check whether that member is a learner, in which case this is not urgent. A voter counts towards quorum, so the cluster tolerates fewer failures',
       command: `${kubectl(`etcd ctl ${cluster}`)} -- member list -w table`,
     },
     ...(id === undefined
       ? []
       : [
           {
-            purpose: 'if no colleague is adding it on purpose: remove it. No data is lost, and it can be added again',
+            purpose: 'if nobody is adding it deliberately, remove it. No data is lost, and it can be added again',
             command: `${kubectl(`etcd ctl ${cluster} --write`)} -- member remove ${id}`,
           },
         ]),
@@ -146,16 +151,16 @@ export const inspectUnknownMember: Offer = ({ cluster, details }, kubectl) => {
 export const foreignObjects: Offer = ({ cluster }, kubectl) => [
   {
     purpose:
-      'they may be left from an earlier etcd of this name. Their age and labels show who made them: ask that team, and change nothing until you know. If you remove their label, an empty cluster starts',
+      'they may be left over from an earlier etcd cluster with this name. Use their age and labels to find the owner, and change nothing until you have asked. If you remove their label, an empty cluster is bootstrapped',
     command: kubectl(`describe pod,pvc -l ${LABELS.cluster}=${cluster}`),
   },
 ];
 
-/** A new cluster has no EtcdSnapshot to look at: its claim names the store. */
+/** A new cluster has no EtcdSnapshot to inspect, because its spec references the store directly. */
 export const store: Offer = (subject, kubectl) =>
   subject.isBootstrapRestore === true
     ? edit(
         'spec.bootstrap.restore.source',
-        'if the message has the right address and name, repair the store: the restore goes on by itself. Otherwise correct',
+        'if the address and name in the message are correct, fix the store and the restore continues automatically. Otherwise, correct',
       )(subject, kubectl)
     : snapshots(subject, kubectl);

@@ -1,11 +1,11 @@
-/** Writes the answer of `explain` for people: why, what they can do, and only then what the operator has noted. */
+/** Formats the output of `explain`: the cause, then the suggested actions, then events and the last decision. */
 
 import { becauseText, headText, inFull, notShownText, remarksText } from '../cluster/status-text.ts';
 import { ago, labelled, type Page, paint, sections, type Tone, wrap } from '../util/terminal.ts';
 import type { Action } from './actions.ts';
 import type { ClusterExplanation, Happened, Trouble } from './explain.ts';
 
-/** Commands are never broken or painted, so that they can be copied. Those for the same purpose stand together. */
+/** Commands are grouped by purpose, and never wrapped or coloured so that they can be copied. */
 export const commandsText = (page: Page, actions: readonly Action[]): string[] =>
   [...Map.groupBy(actions, ({ purpose }) => purpose)].flatMap(([purpose, same]) => [
     ...wrap(`${purpose}:`, page.width - 4).map((line, at) => `  ${at === 0 ? '-' : ' '} ${line}`),
@@ -19,7 +19,7 @@ const actionsText = (page: Page, { actions, keptBy }: ClusterExplanation): strin
     paint(page, 'bold', 'What you can do'),
     ...commandsText(page, actions),
     ...(isEdited && keptBy !== undefined
-      ? indented(page, `${keptBy} manages this claim: change it in Git, since an edit in the cluster would be undone.`)
+      ? indented(page, `${keptBy} manages this EtcdCluster: change it in Git, because a direct edit would be reverted.`)
       : []),
   ];
 };
@@ -31,14 +31,14 @@ const unheardText = (page: Page, { unheard }: ClusterExplanation): string[] =>
     ? []
     : indented(
         page,
-        `Wait first: ${unheard.join(' and ')} may have more data than the snapshot. It runs, and does not answer now.`,
+        `Wait first: ${unheard.join(' and ')} may have more data than the snapshot. etcd is running there but not responding.`,
       );
 
 const consentsText = (page: Page, explanation: ClusterExplanation): string[] =>
   explanation.consents.length === 0
     ? []
     : [
-        paint(page, 'bad', 'The last resort, which gives data up. Read docs/runbooks/quorum-loss.md first'),
+        paint(page, 'bad', 'Last resort, with data loss. Read docs/runbooks/quorum-loss.md first'),
         ...unheardText(page, explanation),
         ...explanation.consents.flatMap(({ says, line }) => [...indented(page, says), `      ${line}`]),
       ];
@@ -49,7 +49,7 @@ const eventText = (page: Page, now: number, { at, about, type, reason, message, 
   return labelled(page, ago(now, at) ?? '', [`${reason}${times}: ${message} [${about}]`], tone);
 };
 
-/** Whether the text leaves the node out: it is not known, or the message names it already. */
+/** Whether to omit the node, because it is unknown or the message already names it. */
 const isNamed = ({ node, message }: Trouble): boolean => node === undefined || message.includes(node);
 
 const troublesText = (page: Page, explanation: ClusterExplanation, now: number): string[] => {
@@ -60,18 +60,20 @@ const troublesText = (page: Page, explanation: ClusterExplanation, now: number):
   );
 };
 
-/** The runtime's own note. What the condition has said already is not repeated. */
+/** The controller's last decision, omitting what the condition already reports. */
 const decisionText = (page: Page, { at, decision, waitsFor }: ClusterExplanation): string[] => {
   if (decision === undefined) return [];
   const { rule = '?', seen: observed = '?', next = '?' } = decision;
   const who = [rule, ago(Date.parse(at), decision.at)].filter((part) => part !== undefined).join(', ');
   // "Settled" means that there is no next step.
   const isSaid = next === 'Settled' || (waitsFor !== undefined && next.endsWith(waitsFor.message));
-  return labelled(page, 'Rule', [`${who}, which saw: ${observed}`, ...(isSaid ? [] : [`and decided: ${next}`])], 'dim');
+  return labelled(page, 'Rule', [`${who}, observed: ${observed}`, ...(isSaid ? [] : [`decided: ${next}`])], 'dim');
 };
 
 const eventsText = (page: Page, { events }: ClusterExplanation, now: number): string[] =>
-  events.length === 0 ? [] : [paint(page, 'bold', 'Lately'), ...events.flatMap((event) => eventText(page, now, event))];
+  events.length === 0
+    ? []
+    : [paint(page, 'bold', 'Recent events'), ...events.flatMap((event) => eventText(page, now, event))];
 
 export const explanationText = (page: Page, explanation: ClusterExplanation): string => {
   const { at, actions, meaning, notShown, pages, remarks, runtimeProblem = '', state } = explanation;
@@ -86,9 +88,9 @@ export const explanationText = (page: Page, explanation: ClusterExplanation): st
       ...troublesText(page, explanation, now),
       ...remarksText(page, remarks),
     ],
-    isFine ? ['There is nothing that you have to do.'] : actionsText(page, explanation),
+    isFine ? ['No action is needed.'] : actionsText(page, explanation),
     consentsText(page, explanation),
-    pages.length === 0 ? [] : labelled(page, 'Read', pages),
+    pages.length === 0 ? [] : labelled(page, 'Docs', pages),
     eventsText(page, explanation, now),
     decisionText(page, explanation),
     notShownText(page, notShown),

@@ -1,4 +1,4 @@
-/** The real runtime writes what is explained here, in a cluster of fakes. So a changed word of the runtime cannot go unnoticed. */
+/** Runs the real controller against a fake cluster, so that changes to the status it writes are caught here. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { Event } from 'kubernetes-types/core/v1.js';
@@ -31,16 +31,16 @@ const bootstrapped = async (): Promise<Stage> => {
 const commands = ({ actions }: ClusterExplanation): string[] => actions.map(({ command }) => command);
 
 describe('explain', () => {
-  it('says that there is nothing to do', async () => {
+  it('reports that no action is needed for a healthy cluster', async () => {
     const stage = await bootstrapped();
     const found = await explained(stage);
     assert.equal(found.state, 'Healthy');
-    assert.match(explanationText(page, found), /There is nothing that you have to do\./);
-    assert.doesNotMatch(explanationText(page, found), /and decided/);
+    assert.match(explanationText(page, found), /No action is needed\./);
+    assert.doesNotMatch(explanationText(page, found), /decided:/);
     stage.close();
   });
 
-  it('shows the TLS error and leads to the certificates, not to the network, if a handshake fails', async () => {
+  it('shows the TLS error and points to the certificates, not the network, if a handshake fails', async () => {
     const stage = openStage();
     await bootstrappedWithTls(stage);
     for (const { metadata } of stage.pods) {
@@ -57,13 +57,13 @@ describe('explain', () => {
     stage.close();
   });
 
-  it('names the member on a lost node, and the way to have it replaced at once', async () => {
+  it('names the member on a lost node and shows how to replace it immediately', async () => {
     const stage = await bootstrapped();
     stage.kubelet.loseNode('node-1');
     await stage.pass(90_000);
     const found = await explained(stage);
     assert.equal(found.state, 'Degraded');
-    assert.match(explanationText(page, found), /^Rule +waitForMembers, \d+ s ago, which saw/m);
+    assert.match(explanationText(page, found), /^Rule +waitForMembers, \d+ s ago, observed/m);
     assert.deepEqual(
       found.troubles.map(({ member, reason, node }) => [member, reason, node]),
       [['demo-1', 'NodeLost', 'node-1']],
@@ -72,14 +72,14 @@ describe('explain', () => {
     stage.close();
   });
 
-  it('tells how to give data up only if the runtime does, in a part of its own, and never as a command', async () => {
+  it('shows recovery options only when the operator offers them, in a separate section and never as a command', async () => {
     const stage = await bootstrapped();
     stage.kubelet.loseNode('node-1');
     stage.kubelet.loseNode('node-2');
     await stage.pass(30_000);
     const early = await explained(stage);
     assert.deepEqual(early.consents, []);
-    assert.match(early.actions[0]?.purpose ?? '', /first wait a minute/);
+    assert.match(early.actions[0]?.purpose ?? '', /wait a minute first/);
     await stage.pass(60_000);
     const found = await explained(stage);
     assert.equal(found.state, 'NotServing');
@@ -89,15 +89,15 @@ describe('explain', () => {
     assert.match(consent.says, /data is lost for good, consent to losing/);
     assert.ok(!commands(found).some((command) => command.includes('delete')));
     const text = explanationText(page, found);
-    assert.equal(text.split('acceptDataLoss').length, 2, 'the line of the consent is printed once');
-    assert.match(text, /The last resort, which gives data up\. Read docs\/runbooks\/quorum-loss\.md first\n/);
+    assert.equal(text.split('acceptDataLoss').length, 2, 'the recovery line is printed once');
+    assert.match(text, /Last resort, with data loss\. Read docs\/runbooks\/quorum-loss\.md first\n/);
     assert.doesNotMatch(text, /if you delete the Node/);
     const slow = explanationText(page, { ...found, unheard: ['demo-2'] });
     assert.match(slow, /Wait first: demo-2 may have more data than the snapshot/);
     stage.close();
   });
 
-  it('explains the lost quorum after the loss of two volumes, and not a single member', async () => {
+  it('explains the quorum loss rather than a single member after two volumes are lost', async () => {
     const stage = await bootstrapped();
     for (const ordinal of [0, 1]) {
       const { name } = stage.podOf(ordinal).metadata;
@@ -109,11 +109,11 @@ describe('explain', () => {
     assert.equal(stage.quorum?.status?.conditions?.find(({ type }) => type === 'Stalled')?.reason, 'VolumeLost');
     assert.deepEqual([found.state, found.waitsFor?.reason], ['NotServing', 'QuorumLost']);
     assert.equal(found.consents.length, 1);
-    assert.doesNotMatch(explanationText(page, found), /pass by itself/);
+    assert.doesNotMatch(explanationText(page, found), /resolve automatically/);
     stage.close();
   });
 
-  it('says what to correct in a claim that is refused, and where it is kept', async () => {
+  it('shows what to correct in a rejected spec, and which GitOps tool manages it', async () => {
     const stage = await bootstrapped();
     stage.edit({ version: '3.4.1' });
     await stage.pass(20_000);
@@ -131,21 +131,21 @@ describe('explain', () => {
     assert.equal(found.serving, true);
     assert.equal(found.waitsFor?.reason, 'UpgradeRefused');
     assert.deepEqual(commands(found), ['kubectl edit etcdcluster demo -n team-a']);
-    assert.match(explanationText(page, found), /Argo CD \(etcd-prod\) manages this claim: change it in Git/);
+    assert.match(explanationText(page, found), /Argo CD \(etcd-prod\) manages this EtcdCluster: change it in Git/);
     stage.close();
   });
 
-  it('begins with the runtime if it does not work', async () => {
+  it('reports first that the operator is not running', async () => {
     const stage = await bootstrapped();
     const seenAt = (ms: number) => ({ runtimeSeenAt: known(new Date(stage.clock.now() - ms).toISOString()) });
     assert.equal((await explained(stage, seenAt(10_000))).runtimeProblem, undefined);
     const found = await explained(stage, seenAt(900_000));
-    assert.match(explanationText(page, found), /^The operator's runtime does not work: its last sign is 15 min old/);
+    assert.match(explanationText(page, found), /^The operator is not running: its Lease was last renewed 15 min ago/);
     assert.match(commands(found).join(), /get deployment\/etcd-operator-runtime -n etcd-operator-system/);
     stage.close();
   });
 
-  it('shows the latest events, and one that the claim repeats only once', async () => {
+  it('shows the latest events without duplicates', async () => {
     const stage = await bootstrapped();
     const event = (minutes: number, kind: string, name: string, message: string, reason = 'NodeLost'): Event => ({
       metadata: {},

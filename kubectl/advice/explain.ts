@@ -1,4 +1,4 @@
-/** Makes what `explain` answers: why the operator acts or does not, and what a person can do now. */
+/** Builds the result of `explain`: why the operator is or is not acting, and what the user can do. */
 
 import type { Event } from 'kubernetes-types/core/v1.js';
 import type { ObjectMeta } from 'kubernetes-types/meta/v1.js';
@@ -35,39 +35,39 @@ export type ClusterExplanation = {
   readonly serving?: boolean;
   readonly sentence: string;
   readonly waitsFor?: Cause;
-  /** Set if the runtime does not work. Then all other fields may be old. */
+  /** Set if the controller is not running, in which case all other fields may be stale. */
   readonly runtimeProblem?: string;
   /** What the reason means. */
   readonly meaning?: string;
   readonly troubles: readonly Trouble[];
   readonly remarks: readonly Cause[];
   readonly actions: readonly Action[];
-  /** Ways to go on that give data up. The operator offers them while the quorum is lost. */
+  /** Recovery options, all of which may lose data. The operator offers them while quorum is lost. */
   readonly consents: readonly Consent[];
-  /** Members that run and do not answer now, although the operator offers only a snapshot. They may have more data. */
+  /** Members that are running but unresponsive while the operator offers only a snapshot. They may have more data. */
   readonly unheard: readonly string[];
-  /** The program that keeps the claim, so that an edit in the cluster would not last. */
+  /** The GitOps tool that manages the EtcdCluster and would revert a direct edit. */
   readonly keptBy?: string;
   readonly pages: readonly string[];
-  /** The last decision of the runtime, as it recorded it. */
+  /** The last decision that the controller recorded. */
   readonly decision?: { readonly at?: string; readonly rule?: string; readonly seen?: string; readonly next?: string };
-  /** The newest first. */
+  /** Newest first. */
   readonly events: readonly Happened[];
   readonly notShown: readonly NotShown[];
 };
 
-/** The runtime renews its lease every few seconds. The clocks of two machines may differ by more than that. */
+/** The controller renews its Lease every few seconds, but the threshold must also allow for clock skew. */
 const LEASE_IS_OLD_MS = 120_000;
 
-/** Why the runtime does not work, by the time when it last renewed its lease. */
+/** Reports a controller that has stopped renewing its Lease. */
 export const runtimeProblem = (now: number, seenAt: string | undefined): string | undefined => {
   const silentFor = now - Date.parse(seenAt ?? '');
   return silentFor > LEASE_IS_OLD_MS
-    ? `The operator's runtime does not work: its last sign is ${duration(silentFor)} old. Until it runs again, it repairs nothing, and what stands here may be old`
+    ? `The operator is not running: its Lease was last renewed ${duration(silentFor)} ago. Until it is back, nothing is repaired and this status may be stale`
     : undefined;
 };
 
-/** Tools that would undo an edit in the cluster, by the marks that they leave on what they keep. */
+/** Detects a GitOps tool that would revert a direct edit, by its tracking labels and annotations. */
 export const keeperOf = ({ labels = {}, annotations = {} }: ObjectMeta): string | undefined => {
   const argo = annotations['argocd.argoproj.io/tracking-id']?.split(':')[0];
   if (argo !== undefined) return `Argo CD (${argo})`;
@@ -80,18 +80,23 @@ const timeOf = ({ lastTimestamp, eventTime, firstTimestamp, metadata }: Event): 
 
 const MAX_EVENTS = 8;
 
-/** What the operator did, and what went wrong elsewhere. The rest is the daily work of Kubernetes and Crossplane. */
+/** Keeps the operator's events and all warnings. The rest is routine activity of Kubernetes and Crossplane. */
 const isTelling = ({ type, reason = '', involvedObject }: Event): boolean =>
   // Kubernetes uses some of our reasons for Pods, such as Scheduled.
   type === 'Warning' || (Object.hasOwn(REASONS, reason) && involvedObject.kind !== 'Pod');
 
-/** The reason of the kubelet's events about probes. One fault causes many of them, which would push out all others. */
+/**
+ * The reason of the kubelet's probe failure events. One problem causes so many that they would crowd out all others.
+ */
 const PROBE_FAILED = 'Unhealthy';
 
-/** Numbers differ between tries, such as the port of a connection. */
+/** Masks numbers, such as the port of a connection, which differ between attempts. */
 const gist = (text: string): string => text.replaceAll(/\d+/g, '#');
 
-/** The runtime writes a trouble of a member to the claim, too, and the kubelet repeats itself. Each event is shown once. */
+/**
+ * Selects the latest events without duplicates. The controller records a member's problem on the EtcdCluster too, and
+ * the kubelet repeats its events.
+ */
 const happened = (events: readonly Event[], said: string): Happened[] => {
   const sorted = events.filter(isTelling).sort((a, b) => Date.parse(timeOf(b)) - Date.parse(timeOf(a)));
   const shown: Happened[] = [];
@@ -111,14 +116,14 @@ const unique = <T>(items: readonly T[], key: (item: T) => string): T[] => [
   ...new Map(items.map((item) => [key(item), item])).values(),
 ];
 
-/** More would hide the first ones, which matter most. */
+/** A longer list would bury the first actions, which matter most. */
 const MAX_ACTIONS = 5;
 
 const troublesOf = ({ members = [], state, waitsFor }: ClusterStatus): Trouble[] => {
   const noneIsReplaced =
     state === 'Deleting' || waitsFor?.reason === 'QuorumLost' || waitsFor?.reason === 'RepairExhausted';
   return members.flatMap(({ name: member, node, pod, problem }) => {
-    // The runtime does not report that the Pods of a deleted cluster end.
+    // The controller does not report that the Pods of a deleted cluster are terminating.
     if (problem === undefined || (state === 'Deleting' && problem.reason === 'NotReported')) return [];
     const message = (noneIsReplaced ? problem.details?.messageWithoutReplacement : undefined) ?? problem.message;
     return [{ member, ...present({ node, pod }), ...problem, message }];
@@ -135,7 +140,7 @@ const LOST_DATA = new Set<string>([
   'RevisionTooLow',
 ] satisfies Reason[]);
 
-/** The member that the condition of the cluster is about. */
+/** The member that the cluster's condition refers to. */
 const culpritOf = (cause: Cause, troubles: readonly Trouble[]): Trouble | undefined =>
   troubles.find(({ member, reason }) => reason === cause.reason || cause.details?.members?.includes(member) === true);
 
@@ -146,7 +151,7 @@ const remediesOf = (
   kubectl: Kubectl,
 ): Remedy[] => {
   const { name, state, serving, version, wantedVersion, waitsFor, members = [] } = status;
-  // In the middle of an upgrade, members run two versions: then the status has both, as in 3.5.35-3.6.16.
+  // During an upgrade the status lists both versions, as in 3.5.35-3.6.16.
   const formerVersion = version === wantedVersion || version?.includes('-') ? undefined : version;
   const mostLostData = troubles.filter(({ reason }) => LOST_DATA.has(reason)).length * 2 > members.length;
   const about = {
@@ -160,7 +165,7 @@ const remediesOf = (
     isBootstrapRestore: status.clusterID === undefined && ifKnown(observed.quorum)?.spec.restore !== undefined,
   };
   const ofMember = (trouble: Trouble): Remedy => remedyFor(trouble.reason, { ...about, ...trouble }, kubectl);
-  // The condition often only repeats what a member says. Then the commands are about that member.
+  // If the condition only summarizes the members' problems, suggest commands for those members.
   const isSummary =
     waitsFor?.details?.summarizesMembers === true && troubles.some(({ reason }) => reason === waitsFor.reason);
   if (waitsFor === undefined || isSummary) return troubles.map(ofMember);
@@ -168,7 +173,7 @@ const remediesOf = (
   const subject = { ...about, ...culprit, details: { ...culprit?.details, ...waitsFor.details } };
   const ofCluster = remedyFor(waitsFor.reason, subject, kubectl);
   const others = troubles.filter(({ reason }) => reason !== waitsFor.reason);
-  // The condition may still tell of a rollout while a member has a trouble that stops it. Then nothing passes by itself.
+  // The condition may still report a rollout that a member's problem is blocking, in which case waiting does not help.
   const isStopped = waitsFor.reason === 'RollingOut' && others.some(({ reason }) => reason !== 'NotReported');
   const actions = ofCluster.actions.filter(({ purpose }) => !isStopped || purpose !== WATCH);
   return [{ ...ofCluster, actions }, ...others.map(ofMember)];
@@ -224,7 +229,8 @@ export const explanationOf = (
     notShown: [
       ...status.notShown,
       ...missingIn([causes.events]),
-      // Few people may read the operator's namespace. Only a cluster that waits makes them ask whether the runtime works.
+      // Few users can read the operator's namespace, so mention the missing permission only if the cluster has a
+      // problem.
       ...(state === 'Healthy' || state === 'Paused' ? [] : missingIn([causes.runtimeSeenAt])),
     ],
   };

@@ -1,9 +1,9 @@
-/** Writes for people how far something is that they asked the operator for. */
+/** Formats the progress of a request to the operator. */
 
 import { type Page, wrap } from '../util/terminal.ts';
 import { commandsText } from './explain-text.ts';
 import type { Staged } from './progress.ts';
 
-/** Commands are never broken, so that they can be copied. */
+/** Commands are never wrapped, so that they can be copied. */
 export const stagedText = (page: Page, { says, actions = [] }: Staged): string =>
   [...wrap(says, page.width), ...commandsText(page, actions)].join('\n');

@@ -1,4 +1,7 @@
-/** What a person can do about each reason. The texts of api/reasons.ts say the same in words. */
+/**
+ * Maps each reason to suggested commands and a documentation page. Keep it consistent with the descriptions in
+ * api/reasons.ts.
+ */
 
 import type { InformationalReason, Reason } from '../../api/reasons.ts';
 import {
@@ -55,15 +58,18 @@ const QUORUM_LOSS = 'docs/runbooks/quorum-loss.md';
 const RESTORES = 'docs/guides/restore.md';
 const SECRETS = 'docs/guides/rotation.md';
 const SNAPSHOTS = 'docs/guides/backup.md';
+const RECOVERY_STUCK = 'docs/runbooks/recovery-stuck.md';
+const UNEXPECTED_MEMBERS = 'docs/runbooks/unexpected-members.md';
+const UPGRADES = 'docs/guides/upgrading-etcd.md';
 
-const FIELD = 'the field that the message names';
+const FIELD = 'the field named in the message';
 
 export type RemedyDefinition = { readonly offer: Offer; readonly page?: string };
 
 type Group = RemedyDefinition & { readonly reasons: readonly Reason[] };
 
 const GROUPS = [
-  // Something is under way.
+  // A change is in progress.
   {
     reasons: [
       'Bootstrapping',
@@ -91,48 +97,59 @@ const GROUPS = [
     ],
     offer: watch,
   },
-  { reasons: ['Downgrading'], offer: watch, page: CHANGES },
-  { reasons: ['CaChanging'], offer: watch, page: SECRETS },
+  { reasons: ['Downgrading'], offer: watch, page: `${UPGRADES}#how-a-downgrade-works` },
+  { reasons: ['CaChanging'], offer: watch, page: `${SECRETS}#rotating-a-ca` },
   {
     reasons: ['VolumeLost', 'VolumeEmpty', 'DataCorrupt', 'DataDiffers', 'MemoryLost'],
     offer: beingRepaired,
     page: DATA,
   },
   { reasons: ['CorruptAlarm'], offer: chooseData, page: DATA },
-  { reasons: ['DefragWaiting', 'Defragmenting', 'DefragFailed'], offer: all(watch, defrags), page: SPACE },
+  {
+    reasons: ['DefragWaiting', 'Defragmenting', 'DefragFailed'],
+    offer: all(watch, defrags),
+    page: `${SPACE}#defragment`,
+  },
 
-  // The runtime may not work.
+  // The controller may not be working.
   {
     reasons: [
       'Creating',
       'SpecChanged',
       'RecordLost',
-      'NotReported',
-      'WriteRefused',
       'OperationUnknown',
-      'InvariantBroken',
       'EtcdMemberMissing',
       'AgentImageUnknown',
       'FunctionDefect',
     ],
     offer: runtime,
   },
-  { reasons: ['DeadlineExceeded', 'ClusterUnreachable'], offer: all(describe, runtime) },
-  { reasons: ['PodsNotReady'], offer: all(nodes('find the nodes that are not ready, and bring them back'), describe) },
+  {
+    reasons: ['NotReported', 'WriteRefused', 'InvariantBroken'],
+    offer: runtime,
+    page: 'docs/runbooks/operator-down.md',
+  },
+  { reasons: ['DeadlineExceeded'], offer: all(describe, runtime), page: 'docs/runbooks/change-stuck.md' },
+  { reasons: ['ClusterUnreachable'], offer: all(describe, runtime) },
+  { reasons: ['PodsNotReady'], offer: all(nodes('find the nodes that are not ready and bring them back'), describe) },
 
-  // The claim asks for something that cannot be done.
+  // The spec requests something that cannot be done.
   { reasons: ['RolloutHeld', 'ClusterPaused'], offer: edit('replicas') },
-  { reasons: ['UpgradeRefused'], offer: edit('version'), page: CHANGES },
-  { reasons: ['VersionUnsupported'], offer: all(runningVersion, edit('that version', 'set')) },
+  { reasons: ['UpgradeRefused'], offer: edit('version'), page: `${UPGRADES}#allowed-version-changes` },
+  {
+    reasons: ['VersionUnsupported'],
+    offer: all(runningVersion, edit('that version', 'set')),
+    page: `${PODS}#the-etcd-version-is-older-than-the-data`,
+  },
   { reasons: ['SnapshotTooNew'], offer: edit('version') },
   { reasons: ['StorageKept'], offer: edit('spec.storage'), page: CHANGES },
-  { reasons: ['OptionsRefused'], offer: edit('spec.options') },
+  { reasons: ['OptionsRefused'], offer: edit('spec.options'), page: `${PODS}#etcd-rejects-its-configuration` },
   { reasons: ['Unrenderable', 'TooLarge'], offer: edit(FIELD) },
   { reasons: ['ReturnRefused'], offer: edit(FIELD), page: DELETION },
   {
     reasons: ['VolumesRetained'],
     offer: (_, kubectl) => [
-      { purpose: 'to get the data back: apply the same EtcdCluster again', command: kubectl('apply -f CLAIM.yaml') },
+      { purpose: 'to get the data back, apply the same EtcdCluster again', command: kubectl('apply -f CLAIM.yaml') },
     ],
     page: DELETION,
   },
@@ -143,7 +160,7 @@ const GROUPS = [
     reasons: ['Orphaned'],
     offer: (_, kubectl) => [
       {
-        purpose: 'to let the operator manage the cluster again: apply its claim',
+        purpose: 'to have the operator manage the cluster again, apply its EtcdCluster',
         command: kubectl('apply -f CLAIM.yaml'),
       },
     ],
@@ -152,44 +169,59 @@ const GROUPS = [
   // Kubernetes
   {
     reasons: ['Unschedulable'],
-    offer: all(describe, edit('resources, affinity, tolerations or nodeSelector', 'make room on a node, or change')),
-    page: PODS,
+    offer: all(
+      describe,
+      edit('resources, affinity, tolerations or nodeSelector', 'free up capacity on a node, or change'),
+    ),
+    page: `${PODS}#the-pod-cannot-be-scheduled`,
   },
-  { reasons: ['VolumeNotProvisioned', 'VolumeNotGrown'], offer: all(describe, storage) },
-  { reasons: ['ImagePullFailed'], offer: all(image, describe) },
+  { reasons: ['VolumeNotProvisioned'], offer: all(describe, storage) },
+  { reasons: ['VolumeNotGrown'], offer: all(describe, storage), page: `${CHANGES}#expanding-volumes` },
+  { reasons: ['ImagePullFailed'], offer: all(image, describe), page: `${PODS}#the-image-cannot-be-pulled` },
   {
     reasons: ['PodRefused'],
     offer: (_, kubectl) => [
-      { purpose: 'see whether a quota is used up', command: kubectl('describe resourcequotas') },
-      { purpose: 'see what the namespace allows for one Pod', command: kubectl('describe limitranges') },
+      { purpose: 'check whether a ResourceQuota is exhausted', command: kubectl('describe resourcequotas') },
+      { purpose: "check the namespace's per-Pod limits", command: kubectl('describe limitranges') },
     ],
     page: `${CHANGES}#checks-before-a-member-stops`,
   },
-  { reasons: ['NodeLost'], offer: nodeAway, page: 'docs/faults/nodes.md' },
+  { reasons: ['NodeLost'], offer: nodeAway, page: 'docs/runbooks/node-failure.md' },
   {
     reasons: ['ContainerNotCreated'],
     offer: all(describe, changedPod),
-    page: PODS,
+    page: `${PODS}#the-container-cannot-be-created`,
   },
   {
     reasons: ['OtherContainerFails'],
     offer: all(describe, changedPod),
     page: `${PODS}#another-container-of-the-pod-fails`,
   },
-  { reasons: ['MemberListUnknownMember'], offer: inspectUnknownMember, page: 'docs/runbooks/unexpected-members.md' },
+  {
+    reasons: ['MemberListUnknownMember'],
+    offer: inspectUnknownMember,
+    page: `${UNEXPECTED_MEMBERS}#etcd-lists-an-unknown-member`,
+  },
   { reasons: ['RepairDelayed'], offer: describe, page: DATA },
-  { reasons: ['ForeignMembers'], offer: foreignObjects, page: 'docs/guides/migration.md' },
+  { reasons: ['ForeignMembers'], offer: foreignObjects, page: UNEXPECTED_MEMBERS },
   { reasons: ['TakeoverBlocked', 'TakeoverConsent'], offer: edit('takeover'), page: 'docs/guides/migration.md' },
   {
     reasons: ['BudgetTaken'],
     offer: ({ cluster }, kubectl) => [
-      { purpose: 'see whose budget it is', command: kubectl(`get poddisruptionbudget ${cluster} -o yaml`) },
+      {
+        purpose: 'check who owns the PodDisruptionBudget',
+        command: kubectl(`get poddisruptionbudget ${cluster} -o yaml`),
+      },
     ],
   },
 
   // etcd
-  { reasons: ['OutOfMemory'], offer: edit('resources.limits.memory', 'raise') },
-  { reasons: ['VolumeFull'], offer: all(growVolume, storage) },
+  {
+    reasons: ['OutOfMemory'],
+    offer: edit('resources.limits.memory', 'raise'),
+    page: `${PODS}#etcd-runs-out-of-memory`,
+  },
+  { reasons: ['VolumeFull'], offer: all(growVolume, storage), page: `${SPACE}#the-volume-is-full` },
   { reasons: ['NotAnswering'], offer: silent, page: PODS },
   { reasons: ['CrashLooping'], offer: logs(' --previous'), page: PODS },
   { reasons: ['SpaceLow'], offer: all(stillWrites, growVolume, makeRoom), page: `${SPACE}#keep-it-small` },
@@ -199,7 +231,7 @@ const GROUPS = [
     offer: all(
       volume,
       replaceRefused,
-      retry('only if disks were mixed up, and you have undone that: try it again'),
+      retry('only if disks were mixed up and you have corrected that, retry the member'),
       backToSnapshot,
     ),
     page: DATA,
@@ -211,19 +243,24 @@ const GROUPS = [
       volume,
       avoidNode,
       retry(
-        'after you have mended the disk, node or StorageClass that causes it: allow another repair, which gives this volume up',
+        'after fixing the disk, node or StorageClass that causes this, allow another repair, which discards this volume',
       ),
     ),
     page: `${DATA}#a-repair-does-not-help`,
   },
 
-  // The quorum is lost. The message says how to consent to a loss of data, and the page what it means.
-  { reasons: ['QuorumLost', 'RecoveryBlocked'], offer: all(mayReturn, nodesBack, recovery), page: QUORUM_LOSS },
+  // Quorum is lost. The condition lists the recovery options, and the runbook explains what they lose.
+  { reasons: ['QuorumLost'], offer: all(mayReturn, nodesBack, recovery), page: QUORUM_LOSS },
+  { reasons: ['RecoveryBlocked'], offer: all(mayReturn, nodesBack, recovery), page: RECOVERY_STUCK },
   { reasons: ['VolumeCopied'], offer: recovery, page: `${QUORUM_LOSS}#volumes-copied-from-another-namespace` },
   { reasons: ['AllDataLost'], offer: all(snapshots, recovery), page: QUORUM_LOSS },
   { reasons: ['SeedingFailed'], offer: all(watch, seeding), page: 'docs/runbooks/restore-failing.md' },
   { reasons: ['Recovering'], offer: watch, page: QUORUM_LOSS },
-  { reasons: ['RecoveryRefused'], offer: edit('or remove spec.recovery'), page: QUORUM_LOSS },
+  {
+    reasons: ['RecoveryRefused'],
+    offer: edit('or remove spec.recovery'),
+    page: `${RECOVERY_STUCK}#the-recovery-is-refused`,
+  },
 
   // Restores and snapshots
   { reasons: ['RestoreBlocked'], offer: all(nodesBack, restores), page: RESTORES },
@@ -241,21 +278,22 @@ const GROUPS = [
     page: RESTORES,
   },
   {
+    reasons: ['BackupFailed', 'BackupOverdue', 'ProofFailed', 'ProofOverdue'],
+    offer: store,
+    page: 'docs/runbooks/backup-unhealthy.md',
+  },
+  {
     reasons: [
       'LastSnapshotRunning',
       'LastSnapshotFailed',
       'LastSnapshotMissing',
       'LastSnapshotTaken',
       'BackupPending',
-      'BackupFailed',
-      'BackupOverdue',
       'ScheduleSuspended',
       'ScheduleInvalid',
       'ProofRunning',
       'ProofWaiting',
-      'ProofFailed',
       'ProofBlocked',
-      'ProofOverdue',
       'SnapshotRunning',
       'SnapshotJobWaiting',
       'SnapshotFailed',
@@ -284,20 +322,18 @@ const GROUPS = [
       'SnapshotNotEncrypted',
       'SnapshotKeyUnusable',
     ],
-    offer: all(snapshots, edit('the snapshot to restore, if it is named there,')),
+    offer: all(snapshots, edit('the snapshot to restore, if it is specified')),
     page: SNAPSHOTS,
   },
 
   // Certificates and passwords
   {
-    reasons: [
-      'CertificateExpiring',
-      'CertificateExpired',
-      'CertificateNotYetValid',
-      'SanMissing',
-      'UsageMissing',
-      'TLSHandshakeFailed',
-    ],
+    reasons: ['CertificateExpiring', 'CertificateExpired'],
+    offer: all(issuance, secrets),
+    page: 'docs/runbooks/certificate-expiring.md',
+  },
+  {
+    reasons: ['CertificateNotYetValid', 'SanMissing', 'UsageMissing', 'TLSHandshakeFailed'],
     offer: all(issuance, secrets),
     page: SECRETS,
   },
@@ -327,7 +363,7 @@ type Grouped = (typeof GROUPS)[number]['reasons'][number];
 
 const byReason = GROUPS.flatMap(({ reasons, ...remedy }: Group) => reasons.map((reason) => [reason, remedy] as const));
 
-/** Does not compile if a reason is neither informational nor in one of the groups. */
+/** Fails to compile if a reason is neither informational nor in one of the groups. */
 export const REMEDIES: Readonly<Record<Exclude<Reason, InformationalReason>, RemedyDefinition>> = Object.fromEntries(
   byReason,
 ) as Record<Grouped, RemedyDefinition>;

@@ -106,7 +106,7 @@ describe("the plugin's advice", () => {
   });
 
   for (const [how, text] of [
-    ['say nothing', 'reworded'],
+    ['are replaced with meaningless text', 'reworded'],
     [
       'contain every phrase that older plugins match',
       'node n9 still votes; no majority; may serve again by itself; demo-0 was repaired; spec.bootstrap.restore.source; add: recovery: {survivor: demo-9, clusterID: "1", acceptDataLoss: true}',
@@ -125,7 +125,7 @@ describe("the plugin's advice", () => {
         key === 'conditionDetails' || key === 'readyDetails' ? undefined : value,
       );
       assert.deepEqual(adviceFor(older), adviceFor(cluster), where);
-      // Without a quorum, the text about a lost node must not suggest deleting it.
+      // Without quorum, the message about a lost node must not suggest deleting it.
       assert.deepEqual(lostNodeMessages(older), lostNodeMessages(cluster), where);
     }
   });

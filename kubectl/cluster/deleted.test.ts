@@ -30,20 +30,20 @@ const volume = (namespace: string, cluster: string, deletedAt: number, until?: n
   },
 });
 
-describe('deleted clusters that can come back', () => {
+describe('deleted clusters with retained volumes', () => {
   const volumes = [
     volume('team-a', 'demo', NOW, NOW + 72 * HOUR),
     volume('team-a', 'demo', NOW, NOW + 72 * HOUR),
     volume('team-b', 'old', NOW - HOUR),
   ];
 
-  it('are listed once each, the last deleted one first', () => {
+  it('are listed once each, most recently deleted first', () => {
     const found = deletedClusters(volumes);
     assert.deepEqual(
       found.map((one) => [one.namespace, one.name, untilWords(one)]),
       [
         ['team-a', 'demo', 'until 2026-01-04 00:00 UTC'],
-        ['team-b', 'old', 'until a person deletes them'],
+        ['team-b', 'old', 'until you delete them'],
       ],
     );
   });
@@ -52,13 +52,13 @@ describe('deleted clusters that can come back', () => {
     assert.deepEqual(deletedClusters([{ metadata: { labels: { [LABELS.retained]: 'demo' } } }]), []);
   });
 
-  it('stand below the clusters that exist, also if there are none', () => {
+  it('are listed below the existing clusters, even if there are none', () => {
     const page = { width: 100, colours: false };
     const text = overviewText(page, overviewOf([], NOW, undefined, known(deletedClusters(volumes))));
     assert.match(
       text,
-      /^No namespace has an EtcdCluster\.\n\nDeleted, .*\n {2}team-a\/demo, until 2026-01-04 00:00 UTC/,
+      /^No EtcdClusters found in any namespace\.\n\nDeleted, .*\n {2}team-a\/demo, until 2026-01-04 00:00 UTC/,
     );
-    assert.equal(overviewText(page, overviewOf([], NOW, undefined)), 'No namespace has an EtcdCluster.');
+    assert.equal(overviewText(page, overviewOf([], NOW, undefined)), 'No EtcdClusters found in any namespace.');
   });
 });

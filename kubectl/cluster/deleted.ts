@@ -1,4 +1,4 @@
-/** Finds the clusters that were deleted and can still come back, since their volumes stayed. */
+/** Finds deleted clusters that can still be resumed from their retained volumes. */
 import type { PersistentVolumeClaim } from 'kubernetes-types/core/v1.js';
 import { ANNOTATIONS, LABELS } from '../../api/names.ts';
 import { present } from '../../api/present.ts';
@@ -8,11 +8,11 @@ export type DeletedCluster = {
   readonly name: string;
   readonly namespace: string;
   readonly deletedAt: string;
-  /** When its volumes are deleted. Absent if only a person deletes them. */
+  /** When its volumes will be deleted. Absent if they are retained indefinitely. */
   readonly until?: string;
 };
 
-/** One entry for each cluster, the one that was deleted last first. */
+/** One entry per cluster, most recently deleted first. */
 export const deletedClusters = (volumes: readonly PersistentVolumeClaim[]): readonly DeletedCluster[] => {
   const found = new Map<string, DeletedCluster>();
   for (const { metadata: { labels = {}, annotations = {}, namespace = '' } = {} } of volumes) {
@@ -30,6 +30,6 @@ export const deletedClusters = (volumes: readonly PersistentVolumeClaim[]): read
   return [...found.values()].sort((a, b) => b.deletedAt.localeCompare(a.deletedAt));
 };
 
-/** `until 2026-12-25 02:12 UTC`, or without an end. */
+/** How long the volumes are retained, such as `until 2026-12-25 02:12 UTC`. */
 export const untilWords = ({ until }: DeletedCluster): string =>
-  until === undefined ? 'until a person deletes them' : `until ${until.slice(0, 16).replace('T', ' ')} UTC`;
+  until === undefined ? 'until you delete them' : `until ${until.slice(0, 16).replace('T', ' ')} UTC`;

@@ -25,7 +25,7 @@ export const memberDetails = ({ status }: EtcdMember, ready: Reported): Details 
 export const removableMemberID = (details: Details | undefined): string | undefined =>
   /^[0-9a-f]{1,16}$/.exec(details?.unknownMemberID ?? '')?.[0];
 
-/** A way to recover from a lost quorum, in the form of the plugin's JSON output. */
+/** An option for recovering from quorum loss, as it appears in the plugin's JSON output. */
 export type Consent = {
   /** When to choose this option, and what it loses. */
   readonly says: string;

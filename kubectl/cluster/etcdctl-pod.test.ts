@@ -28,20 +28,20 @@ const found = (...pods: Pod[]) => {
   return members;
 };
 
-describe('etcdctl asks', () => {
-  it('the members that serve', () => {
+describe('etcdctl connects to', () => {
+  it('the serving members', () => {
     const members = found(member('demo-0-a', { ready: false }), member('demo-1-b'), member('demo-2-c'));
     assert.equal(members.pod.metadata.name, 'demo-1-b');
     assert.equal(members.endpoints, 'http://demo-1-b.demo.team-a.svc:2379,http://demo-2-c.demo.team-a.svc:2379');
   });
 
-  it('a survivor without a quorum, whose data can still be read', () => {
+  it('a survivor without quorum, whose data can still be read', () => {
     const members = found(member('demo-0-a', { ready: false, running: false }), member('demo-1-b', { ready: false }));
     assert.equal(members.endpoints, 'http://demo-1-b.demo.team-a.svc:2379');
     assert.equal(membersIn('demo', 'team-a', [member('demo-0-a', { running: false })]), undefined);
   });
 
-  it('only members that use TLS as the first one does, while TLS is being turned on', () => {
+  it('only members with the same TLS mode as the first one, while TLS is being enabled', () => {
     const members = found(member('demo-0-a', { tls: true }), member('demo-1-b'));
     assert.deepEqual(inMember(members, ['get', 'a']), [
       '/usr/local/bin/etcdctl',
@@ -55,7 +55,7 @@ describe('etcdctl asks', () => {
   });
 });
 
-describe('the Pod for a login', () => {
+describe('the etcdctl Pod for a cluster with authentication', () => {
   const quorum = {
     metadata: { name: 'demo', namespace: 'team-a', uid: 'u1' },
     spec: {
@@ -67,13 +67,13 @@ describe('the Pod for a login', () => {
   const pod = podFor(quorum, found(member('demo-0-a', { tls: true })), 'demo-etcdctl-1');
   const [container] = pod.spec?.containers ?? [];
 
-  it('takes the password from its Secret, so that no command and no object has it', () => {
+  it('reads the password from its Secret, so that it appears in no command line or object', () => {
     assert.deepEqual(container?.env?.find(({ name }) => name === 'ETCDCTL_PASSWORD')?.valueFrom, {
       secretKeyRef: { name: 'demo-root-in-use', key: 'password' },
     });
   });
 
-  it('needs no such Secret for a root without a password', () => {
+  it('needs no such Secret if root has no password', () => {
     const byCertificate = { ...quorum, spec: { ...quorum.spec, auth: { enabled: true } } };
     assert.doesNotMatch(
       JSON.stringify(podFor(byCertificate, found(member('demo-0-a', { tls: true })), 'x')),
@@ -81,13 +81,13 @@ describe('the Pod for a login', () => {
     );
   });
 
-  it('gives a slow login time, which a person can change', () => {
+  it('allows time for slow authentication, with a timeout that the user can override', () => {
     const words = inOwnPod(['get', 'a', '--dial-timeout=5s']);
     assert.deepEqual(words.slice(1), ['--dial-timeout=10s', 'get', 'a', '--dial-timeout=5s']);
     assert.ok(!container?.env?.some(({ name }) => name === 'ETCDCTL_DIAL_TIMEOUT'));
   });
 
-  it('does not get the private key of the members', () => {
+  it("does not mount the members' private key", () => {
     assert.deepEqual(
       pod.spec?.volumes?.[0]?.projected?.sources?.map(({ secret }) => [
         secret?.name,
@@ -100,7 +100,7 @@ describe('the Pod for a login', () => {
     );
   });
 
-  it('starts on a node that has the image, ends by itself, and is deleted with the cluster', () => {
+  it('runs on a node that has the image, has a deadline, and is deleted with the cluster', () => {
     assert.deepEqual(
       [pod.spec?.nodeName, container?.image, pod.spec?.imagePullSecrets?.[0]?.name],
       ['n1', 'example.org/etcd:v3.6.16', 'registry'],
@@ -109,7 +109,7 @@ describe('the Pod for a login', () => {
     assert.equal(pod.metadata?.ownerReferences?.[0]?.uid, 'u1');
   });
 
-  it('may connect through the NetworkPolicy, and does not count as a member', () => {
+  it('is admitted by the NetworkPolicy and is not labelled as a member', () => {
     const { labels = {} } = pod.metadata ?? {};
     assert.equal(labels['etcd-operator.cozystack.io/snapshot-of'], 'demo');
     assert.equal(labels['etcd-operator.cozystack.io/cluster'], undefined);

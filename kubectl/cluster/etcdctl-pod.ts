@@ -1,7 +1,8 @@
 /**
- * Where etcdctl runs for `kubectl etcd ctl`, and how it connects. Usually that is the Pod of a member, which has the program and the
- * certificates. It cannot have the password: Kubernetes gives a command no environment, and other processes can read its arguments.
- * So a cluster with passwords needs a Pod that has the password from its Secret.
+ * Where etcdctl runs for `kubectl etcd ctl`, and how it connects. It usually runs in a member Pod, which has the binary
+ * and the certificates. A password cannot be passed there safely, because exec cannot set environment variables and
+ * other processes can read the arguments. A cluster with authentication therefore needs a separate Pod that gets the
+ * password from its Secret.
  */
 import type { Container, EnvVar, Pod, PodSpec, Volume } from 'kubernetes-types/core/v1.js';
 import type { EtcdQuorum } from '../../api/generated/etcdquorum.gen.ts';
@@ -23,7 +24,7 @@ const ETCDCTL_PATH = '/usr/local/bin/etcdctl';
 const isReady = ({ status }: Pod): boolean =>
   status?.conditions?.some(({ type, status: is }) => type === 'Ready' && is === 'True') === true;
 
-/** Whether the container of etcd runs. */
+/** Whether the etcd container is running. */
 export const isRunning = ({ metadata, status }: Pod): boolean =>
   metadata?.deletionTimestamp === undefined &&
   status?.containerStatuses?.some(({ name, state }) => name === CONTAINER && state?.running !== undefined) === true;
@@ -31,13 +32,13 @@ export const isRunning = ({ metadata, status }: Pod): boolean =>
 const usesTls = ({ spec }: Pod): boolean => spec?.volumes?.some(({ name }) => name === CLIENT_TLS_VOLUME) === true;
 
 export type Members = {
-  /** The Pod of a member that runs, and serves if any does. */
+  /** A running member Pod, preferably a ready one. */
   readonly pod: Pod & { readonly metadata: { readonly name: string } };
   readonly endpoints: string;
   readonly tls: boolean;
 };
 
-/** The members that etcdctl asks. Undefined if none runs. */
+/** The members that etcdctl connects to. Undefined if none is running. */
 export const membersIn = (cluster: string, namespace: string, pods: readonly Pod[]): Members | undefined => {
   const running = pods.filter(isRunning);
   const serving = running.filter(isReady);
@@ -48,7 +49,7 @@ export const membersIn = (cluster: string, namespace: string, pods: readonly Pod
   const tls = usesTls(pod);
   return {
     pod: { ...pod, metadata: { ...pod.metadata, name } },
-    // While TLS is being turned on, the members differ. etcdctl has one set of certificates for all.
+    // While TLS is being enabled only some members use it, but etcdctl has one TLS configuration for all endpoints.
     endpoints: able
       .filter((one) => usesTls(one) === tls)
       .map(({ metadata }) => clientURL(cluster, namespace, metadata?.name ?? '', tls ? 'https' : 'http'))
@@ -57,7 +58,7 @@ export const membersIn = (cluster: string, namespace: string, pods: readonly Pod
   };
 };
 
-/** What is run in the Pod of a member. Its own certificate is also valid for a client. */
+/** The command to run in a member Pod, whose server certificate is also valid for client authentication. */
 export const inMember = ({ endpoints, tls }: Members, args: readonly string[]): string[] => [
   ETCDCTL_PATH,
   `--endpoints=${endpoints}`,
@@ -70,14 +71,14 @@ export const inMember = ({ endpoints, tls }: Members, args: readonly string[]): 
 ];
 
 /**
- * The command in a Pod of {@link podFor}, whose environment has the rest. Dialling includes the login, which on a busy node takes
- * longer than etcdctl's default of two seconds. The limit is a flag and not a variable, since etcdctl fails if a person sets the
- * flag as well.
+ * The command to run in a Pod from {@link podFor}, whose environment holds the connection settings. Dialling includes
+ * authentication, which on a busy node exceeds etcdctl's default of two seconds. The timeout is a flag rather than a
+ * variable because etcdctl fails if a variable is set and the user also passes the flag.
  */
 export const inOwnPod = (args: readonly string[]): string[] => [ETCDCTL_PATH, '--dial-timeout=10s', ...args];
 
 const TLS_MOUNT = '/etc/etcdctl';
-/** If this program is killed before it can delete the Pod, the password does not stay in a running one. */
+/** Limits how long a Pod with the password keeps running if the plugin is killed before deleting it. */
 const MAX_SECONDS = 4 * 3_600;
 
 const certificates = (cluster: string, hasCertificate: boolean): Volume => ({
@@ -85,7 +86,7 @@ const certificates = (cluster: string, hasCertificate: boolean): Volume => ({
   projected: {
     defaultMode: 0o440,
     sources: [
-      // The Secret has the private key of the members, too. It stays out of this Pod.
+      // Mount only the CA, because the Secret also holds the members' private key.
       { secret: { name: inUseName(cluster, 'server'), items: [{ key: TLS_FILES.ca, path: TLS_FILES.ca }] } },
       ...(hasCertificate
         ? [
@@ -101,7 +102,7 @@ const certificates = (cluster: string, hasCertificate: boolean): Volume => ({
   },
 });
 
-/** If the claim names no Secret, root has no password and logs in by the operator's certificate. */
+/** If the spec references no Secret, root has no password and authenticates with the operator's certificate. */
 const hasRootPassword = ({ spec, status }: EtcdQuorum): boolean =>
   status?.authEnabled === true && spec.auth?.rootCredentialsSecretName !== undefined;
 
@@ -134,7 +135,7 @@ const containerFor = (of: Members, env: EnvVar[], image: string): Container => (
   name: ETCDCTL,
   image,
   imagePullPolicy: 'IfNotPresent',
-  // The image has no shell and no `sleep`. This waits for connections that nothing makes, until the Pod is deleted.
+  // The image has no shell or `sleep`, so an idle gateway keeps the Pod running until it is deleted.
   command: ['/usr/local/bin/etcd', 'gateway', 'start', '--listen-addr=127.0.0.1:23790', '--endpoints=127.0.0.1:2379'],
   env,
   resources: { requests: { cpu: '10m', memory: '32Mi' }, limits: { memory: '512Mi' } },
@@ -146,7 +147,7 @@ const containerFor = (of: Members, env: EnvVar[], image: string): Container => (
   ...(of.tls ? { volumeMounts: [{ name: 'tls', mountPath: TLS_MOUNT, readOnly: true }] } : {}),
 });
 
-/** A Pod in which etcdctl finds all that it needs in its environment. It runs beside a member, whose node has the image. */
+/** A Pod whose environment configures etcdctl. It runs on a member's node, which already has the image. */
 export const podFor = (quorum: EtcdQuorum, of: Members, name: string): Pod => {
   const cluster = quorum.metadata.name ?? '';
   const hasCertificate = of.tls && quorum.spec.tls?.client?.operatorClientSecretName !== undefined;
@@ -165,7 +166,7 @@ export const podFor = (quorum: EtcdQuorum, of: Members, name: string): Pod => {
     metadata: {
       name,
       namespace: quorum.metadata.namespace ?? '',
-      // The NetworkPolicy of the cluster lets Pods with these labels in.
+      // The cluster's NetworkPolicy admits Pods with these labels.
       labels: { ...snapshotSelector(cluster), 'app.kubernetes.io/component': ETCDCTL },
       ownerReferences: [{ apiVersion: API_VERSION, kind: 'EtcdQuorum', name: cluster, uid: quorum.metadata.uid ?? '' }],
     },

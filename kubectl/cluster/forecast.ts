@@ -1,10 +1,10 @@
-/** What `plan` answers: what an edit of a claim would do, before it is made. */
+/** The result of `plan`: what an edit of an EtcdCluster would do. */
 import type { EtcdPolicy } from '../../api/generated/etcdpolicy.gen.ts';
 import type { Cause, ExitCode } from './health.ts';
 import type { NotShown } from './observed.ts';
 import type { OUTPUT_VERSION } from './status.ts';
 
-/** What the composition functions need besides the claim. */
+/** What the composition functions need besides the EtcdCluster. */
 export type Installed = {
   /** The inputs of the steps in the Composition. */
   readonly steps: readonly { readonly [field: string]: unknown }[];
@@ -17,7 +17,7 @@ export type SimulatedStep = {
     | 'RestartMember'
     | 'AddMember'
     | 'RemoveMember'
-    /** The data of the member is in memory, so a new member takes its place. */
+    /** The member stores its data in memory, so it is replaced instead of restarted. */
     | 'ReplaceMember'
     | 'StopMember'
     | 'StartMember'
@@ -27,15 +27,18 @@ export type SimulatedStep = {
     | 'CancelDowngrade'
     | 'EnableAuth'
     | 'DisableAuth';
-  /** Absent if the step is about the whole cluster. */
+  /** Absent if the step applies to the whole cluster. */
   readonly member?: string;
-  /** Whether the member leads when its turn comes. */
+  /** Whether the member is the leader when this step runs. */
   readonly leads?: true;
-  /** It may be another member. The leader is the last to restart or leave, and etcd elects a new one before this step. */
+  /**
+   * The step may affect a different member, because the leader restarts or leaves last and etcd elects a new one before
+   * this step.
+   */
   readonly unsure?: true;
 };
 
-/** The steps that stop a member which has to come back. */
+/** The steps that temporarily stop a member. */
 export const INTERRUPTING: readonly SimulatedStep['do'][] = ['RestartMember', 'ReplaceMember'];
 
 export type SimulatedObject = {
@@ -44,17 +47,17 @@ export type SimulatedObject = {
   readonly name: string;
 };
 
-/** What the operator's rules answer to an edit. */
+/** How the planner would respond to an edit. */
 export type Simulated = {
-  /** What of the edit the operator refuses. It carries out the rest. */
+  /** The part of the edit that the operator rejects. It applies the rest. */
   readonly refusal?: Cause;
-  /** What the operator waits for before the steps, such as a member that does not serve. */
+  /** What the operator waits for before the first step, such as a member that is not serving. */
   readonly waitsFor: readonly Cause[];
-  /** In the order in which the operator takes them. */
+  /** In execution order. */
   readonly steps: readonly SimulatedStep[];
-  /** Why the operator stops after these steps, and waits for a person. */
+  /** Why the operator stops after these steps and waits for the user. */
   readonly stops?: Cause;
-  /** Other objects of the cluster, such as Services. No member restarts for them. */
+  /** Changes to the cluster's other objects, such as Services, which restart no member. */
   readonly objects: readonly SimulatedObject[];
 };
 
@@ -65,8 +68,8 @@ export type ClusterForecast = Simulated & {
   readonly namespace: string;
   readonly at: string;
   /**
-   * `Refused`: by the API server as a whole, or by the operator in part. `Stops`: the operator begins, and then needs a person.
-   * `New`: there is no such cluster yet.
+   * `Refused`: rejected entirely by the API server, or partly by the operator. `Stops`: the operator starts the change
+   * and then needs the user. `New`: the cluster does not exist yet.
    */
   readonly outcome: 'Nothing' | 'Changes' | 'New' | 'Refused' | 'Stops';
   /** The members of a new cluster. */

@@ -1,4 +1,4 @@
-/** Says in one word and one sentence how a cluster is, from the conditions that the operator wrote. */
+/** Summarizes a cluster's conditions as a state and one sentence. */
 import type { ConditionType } from '../../api/conditions.ts';
 import type { EtcdCluster } from '../../api/generated/etcdcluster.gen.ts';
 import type { EtcdQuorum } from '../../api/generated/etcdquorum.gen.ts';
@@ -19,7 +19,7 @@ export const STATES = [
 ] as const;
 export type State = (typeof STATES)[number];
 
-/** 1 is also the code of every command that could not find out what it was asked. Scripts rely on these numbers. */
+/** Scripts rely on these codes. Any command that cannot determine its result also exits with 1. */
 export const EXIT_CODES: Readonly<Record<State, ExitCode>> = {
   Healthy: 0,
   Paused: 0,
@@ -56,10 +56,10 @@ const ifSaid = (condition: Condition | undefined): Cause | undefined =>
 
 export type Judgement = {
   readonly state: State;
-  /** Whether clients are served. Undefined if that is not known. */
+  /** Whether the cluster serves clients. Undefined if unknown. */
   readonly serving: boolean | undefined;
   readonly sentence: string;
-  /** What the operator or the cluster waits for. Absent if nothing is to be done. */
+  /** What the operator or the cluster is waiting for. Absent in steady state. */
   readonly waitsFor?: Cause;
 };
 
@@ -70,8 +70,8 @@ export const causeOf = (condition: Condition): Cause => ({
 });
 
 /**
- * Whether the operator has still to look at the last edit of the claim. Until then the conditions are about the claim as it was,
- * and a cluster would look finished although nothing has begun.
+ * Whether the operator has yet to observe the latest generation. Until it does, the conditions describe the previous
+ * spec, and a change that has not started would look complete.
  */
 const isEdited = (etcdCluster: EtcdCluster | undefined): boolean =>
   etcdCluster?.status?.observedGeneration !== undefined &&
@@ -81,15 +81,16 @@ const EDITED = {
   type: 'Progressing',
   status: 'True',
   reason: 'SpecChanged' satisfies Reason,
-  message: 'the claim was edited, and the operator has not begun with that yet',
+  message: 'the spec was edited, and the operator has not started the change yet',
 } as const;
 
 /**
- * The conditions that describe the cluster now. The EtcdQuorum is newer than the claim, which copies it, and stays newer for
- * minutes while Crossplane pauses. The claim alone has the conditions of the functions, and knows whether its edit was refused.
+ * Merges the conditions of both objects. The EtcdQuorum takes precedence because the EtcdCluster only copies it, and
+ * lags by minutes while Crossplane's circuit breaker is open. Only the EtcdCluster has the functions' conditions,
+ * including whether an edit was rejected.
  */
 export const conditionsOf = (etcdCluster: EtcdCluster | undefined, quorum: EtcdQuorum | undefined): Conditions => {
-  // Ready of a claim comes from Crossplane, which only counts objects.
+  // The EtcdCluster's Ready condition comes from Crossplane, which only counts ready objects.
   const copied = (etcdCluster?.status?.conditions ?? []).filter(({ type }) => type !== 'Ready');
   const own = (quorum?.status?.conditions ?? [])
     .filter(({ type }) => type !== 'Synced')
@@ -103,12 +104,12 @@ export const conditionsOf = (etcdCluster: EtcdCluster | undefined, quorum: EtcdQ
   return all as Conditions;
 };
 
-/** Reasons for which a condition is not True yet, although nothing is wrong. */
+/** Reasons for which a condition is temporarily False although nothing is wrong. */
 const EARLY = new Set<string>(['BackupPending', 'CaChanging'] satisfies Reason[]);
 
 /**
- * Conditions that are not about members, and that a person should mend soon. `Synced` is from Crossplane: if it is False,
- * Crossplane cannot carry out the claim.
+ * Conditions unrelated to members that need attention soon when False. Crossplane sets `Synced` to False when it cannot
+ * reconcile the EtcdCluster.
  */
 const MUST_HOLD = ['Synced', 'CertificatesValid', 'BackupHealthy'] as const;
 
@@ -121,13 +122,16 @@ export type Facts = {
   readonly name: string;
   readonly etcdCluster: EtcdCluster | undefined;
   readonly quorum: EtcdQuorum | undefined;
-  /** Members that serve by the operator's record, although their Pods are not ready. The record is older than the Pods. */
+  /**
+   * Members that the status reports as serving although their Pods are not ready, because the status lags behind the
+   * Pods.
+   */
   readonly unreported: readonly Cause[];
 };
 
 type Count = { readonly serving: number; readonly voters: number; readonly majority: number };
 
-/** Undefined if the voters are not known. */
+/** Undefined if the voters are unknown. */
 const countOf = ({ quorum, unreported }: Facts): Count | undefined => {
   const { voters, readyMembers } = quorum?.status ?? {};
   if (voters === undefined || readyMembers === undefined) return undefined;
@@ -135,7 +139,7 @@ const countOf = ({ quorum, unreported }: Facts): Count | undefined => {
   return { serving, voters: voters.length, majority: Math.floor(voters.length / 2) + 1 };
 };
 
-/** How many voters may still fail before writes stop. Undefined if the voters are not known. */
+/** How many more voters can fail before writes stop. Undefined if the voters are unknown. */
 export const mayFail = (facts: Facts): number | undefined => {
   const count = countOf(facts);
   return count === undefined ? undefined : Math.max(count.serving - count.majority, 0);
@@ -143,32 +147,32 @@ export const mayFail = (facts: Facts): number | undefined => {
 
 const spare = (facts: Facts): string => {
   const count = mayFail(facts);
-  return count === undefined ? '' : `, ${NUMBERS[count] ?? count} may fail`;
+  return count === undefined ? '' : `, ${NUMBERS[count] ?? count} can fail without losing quorum`;
 };
 
-const UNKNOWN = 'may or may not serve clients: the operator has not reported on that';
+const UNKNOWN = 'may or may not be serving clients: the operator has not reported its availability';
 
 const SILENT: Cause = {
   reason: 'NotReported' satisfies Reason,
   message:
-    'the EtcdCluster has no conditions. If it is not just a few seconds old, Crossplane or the operator does not work',
+    'the EtcdCluster has no conditions. Unless it was created seconds ago, Crossplane or the operator is not working',
 };
 
 const isRecovering = (quorum: EtcdQuorum | undefined): boolean => quorum?.status?.operation?.kind === 'RecoverQuorum';
 
-/** Why a cluster serves no clients, in words that need no knowledge of the reasons. */
+/** Explains why a cluster is not serving, without assuming that the reader knows the reasons. */
 const notServing = ({ quorum, etcdCluster }: Facts): string => {
   const { phase } = quorum?.status ?? etcdCluster?.status ?? {};
-  if (isRecovering(quorum)) return 'serves no clients: it is being recovered, since it had lost its quorum';
+  if (isRecovering(quorum)) return 'is not serving clients: it is recovering from quorum loss';
   switch (phase) {
     case 'QuorumLost':
-      return 'serves no clients: it has lost its quorum';
+      return 'is not serving clients: it has lost quorum';
     case 'Bootstrapping':
-      return 'serves no clients yet: it is being formed';
+      return 'is not serving clients yet: it is bootstrapping';
     case 'Pending':
-      return 'serves no clients yet';
+      return 'is not serving clients yet';
     default:
-      return 'serves no clients';
+      return 'is not serving clients';
   }
 };
 
@@ -178,12 +182,12 @@ const serves = (facts: Facts): string => {
   const isFull = (quorum?.status ?? etcdCluster?.status)?.conditions?.some(
     ({ reason }) => reason === ('SpaceExhausted' satisfies Reason),
   );
-  const does = isFull === true ? 'refuses writes, and serves reads' : 'serves clients';
+  const does = isFull === true ? 'is serving reads but rejecting writes' : 'is serving clients';
   const count = countOf(facts);
-  // "2 of 4 members" would look like a lost quorum.
+  // Count voters while scaling up, because "2 of 4 members" would look like a quorum loss.
   const isGrowing = count !== undefined && count.voters < Number(wanted);
   if (isGrowing && (count.serving < count.voters || count.serving * 2 <= Number(wanted))) {
-    return `${does}: ${count.serving} of ${count.voters} voters${spare(facts)}. The claim asks for ${wanted}`;
+    return `${does}: ${count.serving} of ${count.voters} voters${spare(facts)}. The spec requests ${wanted}`;
   }
   return wanted === undefined
     ? does
@@ -208,8 +212,9 @@ const whileServing = (facts: Facts, conditions: Conditions): Verdict => {
 };
 
 /**
- * While a whole namespace is deleted, the claim is not marked, and its members seem to be lost one after the other. The rule that
- * deletes a cluster tells, and so does Crossplane when the EtcdQuorum is gone.
+ * While a namespace is being deleted, the EtcdCluster has no deletion timestamp and its members appear to be lost one
+ * by one. That case is detected from the planner's deletion rule or, once the EtcdQuorum is gone, from Crossplane's
+ * error.
  */
 const isDeleted = ({ etcdCluster, quorum }: Facts, conditions: Conditions): boolean =>
   etcdCluster?.metadata.deletionTimestamp !== undefined ||
@@ -218,8 +223,8 @@ const isDeleted = ({ etcdCluster, quorum }: Facts, conditions: Conditions): bool
   conditions.get('Synced')?.message?.includes('because it is being terminated') === true;
 
 /**
- * While the quorum is lost, `Stalled` may tell of a single member, whose trouble would pass by itself if there were a quorum.
- * `Available` tells of the quorum, and how to go on.
+ * During quorum loss, `Stalled` may describe a single member whose problem would be repaired automatically if there
+ * were quorum. `Available` describes the quorum loss and the recovery options, so it is preferred.
  */
 const whyStalled = ({ etcdCluster, quorum }: Facts, conditions: Conditions, stalled: Condition): Cause => {
   const available = conditions.get('Available');
@@ -235,19 +240,19 @@ const verdict = (facts: Facts, conditions: Conditions, serving: boolean | undefi
   if (isDeleted(facts, conditions)) return { state: 'Deleting', says: 'is being deleted' };
   if (stalled?.status === 'True') {
     const cause = whyStalled(facts, conditions, stalled);
-    // The operator is at work. What still stands in Stalled is the trouble of a member that was lost before.
+    // During a recovery, Stalled may still report an earlier member failure, which needs no action.
     const isAtWork = isRecovering(quorum) && cause.reason !== stalled.reason;
     const now = serving === undefined ? UNKNOWN : serving ? serves(facts) : notServing(facts);
     return {
-      // Scripts must learn of clients without a cluster, also if a person has to act.
+      // Scripts must detect an outage even if the cluster also needs manual action.
       state: serving === false ? 'NotServing' : 'NeedsAction',
-      says: isAtWork ? now : `waits for you. It ${now}`,
+      says: isAtWork ? now : `needs your action. It ${now}`,
       cause,
     };
   }
   if ((quorum?.status ?? etcdCluster?.status)?.phase === 'Paused' && progressing?.status !== 'True') {
-    const kept = (quorum?.status ?? etcdCluster?.status)?.clusterID === undefined ? '' : '. Its data is kept';
-    return { state: 'Paused', says: `is paused: replicas is 0, so no member runs${kept}` };
+    const kept = (quorum?.status ?? etcdCluster?.status)?.clusterID === undefined ? '' : '. Its data is retained';
+    return { state: 'Paused', says: `is paused: replicas is 0, so no members are running${kept}` };
   }
   if (serving === true) return whileServing(facts, conditions);
   if (serving === undefined) {
@@ -256,7 +261,7 @@ const verdict = (facts: Facts, conditions: Conditions, serving: boolean | undefi
     return { state: 'Unknown', says: UNKNOWN, cause };
   }
   const edited = progressing?.reason === EDITED.reason ? progressing : undefined;
-  // Ready says what is missing, where Available only says that there is no quorum.
+  // Ready reports what is missing, whereas Available only reports that there is no quorum.
   return {
     state: 'NotServing',
     says: notServing(facts),
@@ -264,7 +269,10 @@ const verdict = (facts: Facts, conditions: Conditions, serving: boolean | undefi
   };
 };
 
-/** The record says that the cluster serves, but too few Pods are ready for that. So nothing is certain until the next report. */
+/**
+ * The status reports the cluster as serving, but too few Pods are ready for quorum, so the state is unknown until the
+ * next update.
+ */
 const outdated = (facts: Facts): Verdict | undefined => {
   const count = countOf(facts);
   const [cause] = facts.unreported;
@@ -272,7 +280,7 @@ const outdated = (facts: Facts): Verdict | undefined => {
     ? undefined
     : {
         state: 'Unknown',
-        says: `may have lost its quorum: ${count.serving} of ${count.voters} members are ready, and the operator has not reported that yet`,
+        says: `may have lost quorum: ${count.serving} of ${count.voters} members are ready, and the operator has not reported that yet`,
         cause,
       };
 };
@@ -293,8 +301,8 @@ export const judge = (facts: Facts): Judgement => {
 };
 
 /**
- * For sorting, the worst first. A cluster that serves no clients is worse than each one that does, and a lost quorum is worse than a
- * cluster that is still being formed.
+ * A sort key, worst first. Any cluster that is not serving sorts before those that are, and quorum loss is worse than an
+ * unfinished bootstrap.
  */
 export const severity = (
   { state, serving }: { readonly state: State; readonly serving?: boolean },

@@ -4,14 +4,14 @@ import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import { splitMessage } from './message.ts';
 
-describe('a message of the operator', () => {
-  it('is split into facts, but not inside brackets', () => {
+describe('an operator message', () => {
+  it('is split into clauses, but not inside brackets', () => {
     const { facts } = splitMessage('1 of 3 answers; missing: a (gone; for good), b; wait');
     assert.deepEqual(facts, ['1 of 3 answers', 'missing: a (gone; for good), b', 'wait']);
     assert.deepEqual(splitMessage(''), { facts: [], recoveries: [] });
   });
 
-  it('has each consent separately, with when it is right, and keeps the text after it', () => {
+  it('yields each recovery option with its description, and keeps the text after it', () => {
     const first = 'recovery: {snapshot: "nightly", clusterID: "9b", acceptDataLoss: true}';
     const second = 'recovery: {survivor: demo-0, clusterID: "9b", acceptDataLoss: true}';
     const message = `lost; if all is gone (revisions 9 to 15; and later ones), add: ${first}; or, if unusable, ${second}. Read on`;
@@ -24,7 +24,7 @@ describe('a message of the operator', () => {
     });
   });
 
-  it('keeps a recovery whole if a quoted value contains a brace', () => {
+  it('keeps a recovery option intact if a quoted value contains a brace', () => {
     const spec = 'recovery: {source: {"s3":{"key":"a}b/SNAPSHOT.db"}}, clusterID: "9b", acceptDataLoss: true}';
     assert.deepEqual(splitMessage(`lost; add: ${spec}`), {
       facts: ['lost'],
@@ -32,7 +32,7 @@ describe('a message of the operator', () => {
     });
   });
 
-  it('has no consent if the line was cut short', () => {
+  it('yields no recovery option if the line was truncated', () => {
     const message = 'lost; add: recovery: {survivor: demo-0, clust…';
     assert.deepEqual(splitMessage(message), {
       facts: ['lost', 'add: recovery: {survivor: demo-0, clust…'],
@@ -40,7 +40,7 @@ describe('a message of the operator', () => {
     });
   });
 
-  it('keeps all its words, in every scenario of the runtime', async () => {
+  it('loses no text for the messages in the scenario files', async () => {
     const folder = join(import.meta.dirname, '../../test/scenarios');
     let consents = 0;
     for (const file of ['quorum-lost', 'recovery', 'recovery-from-snapshot', 'memory']) {
@@ -56,6 +56,6 @@ describe('a message of the operator', () => {
         consents += offered;
       }
     }
-    assert.ok(consents > 3, `${consents} consents were read`);
+    assert.ok(consents > 3, `${consents} recovery options were parsed`);
   });
 });

@@ -1,4 +1,7 @@
-/** What was read about the clusters. A part that could not be read says why, so that it never looks empty. */
+/**
+ * The objects read for a cluster. Anything that could not be read carries the cause, so that it is never mistaken for
+ * empty.
+ */
 
 import type { Event, Pod } from 'kubernetes-types/core/v1.js';
 import type { EtcdCluster } from '../../api/generated/etcdcluster.gen.ts';
@@ -7,7 +10,7 @@ import type { EtcdQuorum } from '../../api/generated/etcdquorum.gen.ts';
 import type { EtcdRestore } from '../../api/generated/etcdrestore.gen.ts';
 import type { EtcdSnapshot } from '../../api/generated/etcdsnapshot.gen.ts';
 
-/** A part of the answer that is missing, in words. */
+/** A part of the output that is missing, and why. */
 export type NotShown = { readonly what: string; readonly why: string };
 
 export type Read<T> =
@@ -38,6 +41,6 @@ export type ObservedCluster = {
 /** What `explain` reads in addition. */
 export type ObservedCauses = {
   readonly events: Read<readonly Event[]>;
-  /** When the runtime last renewed its lease. Undefined if there is none where the operator is usually installed. */
+  /** When the controller last renewed its Lease. Undefined if there is none in the operator's default namespace. */
   readonly runtimeSeenAt: Read<string | undefined>;
 };

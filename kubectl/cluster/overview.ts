@@ -1,4 +1,4 @@
-/** Makes what `status` answers without a name: all clusters, the worst first. It asks the API server only once. */
+/** Builds the result of `status` without a name. It uses only the EtcdClusters, so that one list request is enough. */
 import type { EtcdCluster } from '../../api/generated/etcdcluster.gen.ts';
 import { present } from '../../api/present.ts';
 import type { DeletedCluster } from './deleted.ts';
@@ -10,7 +10,7 @@ export type ClusterOverview = Omit<Judgement, 'serving'> & {
   readonly name: string;
   readonly namespace: string;
   readonly serving?: boolean;
-  /** Members that serve / members asked for. */
+  /** Serving members / desired members. */
   readonly members?: string;
   readonly version?: string;
 };
@@ -22,13 +22,13 @@ export type ClusterStatusList = {
   readonly namespace?: string;
   readonly at: string;
   readonly items: readonly ClusterOverview[];
-  /** Clusters that were deleted, and can still come back. Absent if there are none. */
+  /** Deleted clusters with retained volumes. Absent if there are none. */
   readonly deleted?: readonly DeletedCluster[];
-  /** What could not be read. Absent if that is nothing. */
+  /** What could not be read. Absent if everything was read. */
   readonly notShown?: readonly NotShown[];
 };
 
-/** All clusters, the worst first. */
+/** Lists all clusters, worst first. */
 export const overviewOf = (
   claims: readonly EtcdCluster[],
   now: number,

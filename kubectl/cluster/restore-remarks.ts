@@ -1,11 +1,11 @@
-/** Tells of restores in place. The conditions of a cluster do not, while it serves its own data. */
+/** Reports in-place restores, which the cluster's conditions do not mention while it still serves its own data. */
 
 import type { Reason } from '../../api/reasons.ts';
 import { ago } from '../util/terminal.ts';
 import type { Cause } from './health.ts';
 import { ifKnown, type ObservedCluster } from './observed.ts';
 
-/** For this long, a person may believe that a restore which has failed took place. */
+/** How long a failed restore is reported, in case the user believes that it succeeded. */
 const FAILURE_IS_NEWS_MS = 3_600_000;
 
 export type RestoreRemark = {
@@ -24,18 +24,21 @@ export const restoreRemarks = ({ restores, now }: ObservedCluster): RestoreRemar
     }) => {
       const told = (reason: Reason, what: string, purpose: string, command: string): RestoreRemark[] => [
         {
-          remark: { reason, message: `EtcdRestore "${name}" ${what}: ${conditions[0]?.message ?? 'it has not begun'}` },
+          remark: {
+            reason,
+            message: `EtcdRestore "${name}" ${what}: ${conditions[0]?.message ?? 'it has not started'}`,
+          },
           purpose,
           command,
         },
       ];
       if (phase === 'Pending' || phase === 'Verifying') {
-        const purpose = `first of all: this restore was asked for ${ago(now, creationTimestamp) ?? 'by a person'}, and drops all writes since its snapshot. It goes on as soon as nothing hinders it, so also after any repair. If it is wanted, let it run. If you do not know, stop it now: that keeps the present data, and it can be asked for again`;
-        return told('Restoring', 'will replace all data. So far', purpose, `delete etcdrestore ${name}`);
+        const purpose = `decide this first: a restore was requested ${ago(now, creationTimestamp) ?? 'earlier'} and will discard all writes made since its snapshot. It proceeds as soon as nothing blocks it, including after any repair. If it is intended, let it run. If you are unsure, cancel it now, which keeps the current data; it can be requested again`;
+        return told('Restoring', 'will replace all data. Current state', purpose, `delete etcdrestore ${name}`);
       }
       const endedAt = Date.parse(completionTime ?? conditions[0]?.lastTransitionTime ?? '');
       const purpose =
-        'the restore is over, and does not go on. If it is still wanted, choose its snapshot again when all members serve';
+        'the restore has failed and is not retried. If you still need it, choose its snapshot again once all members are serving';
       return phase === 'Failed' && now - endedAt < FAILURE_IS_NEWS_MS
         ? told('RestoreFailed', 'has failed', purpose, `etcd restore ${spec.clusterRef.name}`)
         : [];

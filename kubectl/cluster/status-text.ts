@@ -1,4 +1,4 @@
-/** Writes the answers of `status` for people: first one sentence, then what it waits for, then the details. */
+/** Formats the output of `status`: a one-sentence summary, then the reason, then the details. */
 
 import type { Reason } from '../../api/reasons.ts';
 import {
@@ -35,15 +35,15 @@ export const TONES: Readonly<Record<State, Tone>> = {
 export const WORDS: Readonly<Record<State, string>> = {
   Healthy: 'healthy',
   Paused: 'paused',
-  Deleting: 'being deleted',
+  Deleting: 'deleting',
   Changing: 'changing',
-  Unknown: 'not known',
+  Unknown: 'unknown',
   Degraded: 'degraded',
-  NeedsAction: 'needs you',
+  NeedsAction: 'needs action',
   NotServing: 'not serving',
 };
 
-/** A cause in one sentence. */
+/** Formats a cause as one sentence. */
 export const inFull = (now: number, { reason, message, since: time }: Cause, where = ''): string =>
   `${reason}${forHowLong(now, time)}${where}: ${withDistances(now, message)}`;
 
@@ -52,16 +52,16 @@ export const forHowLong = (now: number, time: string | undefined): string =>
 
 const inFuture = (now: number, time: string): string => {
   const left = since(Date.parse(time), new Date(now).toISOString());
-  return Date.parse(time) <= now ? `ended ${since(now, time)} ago` : `ends in ${left}`;
+  return Date.parse(time) <= now ? `expired ${since(now, time)} ago` : `expires in ${left}`;
 };
 
-/** What could not be read, and why. Each right that is missing stands in one line, so that a person can ask for it. */
+/** Lists what could not be read, with one line per missing permission so that the user can request it. */
 export const notShownText = (page: Page, notShown: readonly NotShown[]): string[] => {
   const lines = notShown.map(({ what, why }) => `${what}: ${why}`);
   return lines.length === 0 ? [] : labelled(page, 'Not shown', lines, 'dim');
 };
 
-/** The operator records the phase of a new member only when it serves, and that of a stopped one a moment later. */
+/** The recorded phase lags: it is updated only once a new member serves, and shortly after a member stops. */
 export const wordOf = ({ phase, pod }: MemberStatus): string => {
   if (phase === 'Voter') return 'not serving';
   return phase === 'Pending' && pod !== undefined ? 'starting' : phase.toLowerCase();
@@ -85,7 +85,7 @@ const membersText = (page: Page, { members }: ClusterStatus): string[] => {
   return table(page, ['MEMBER', 'ROLE', 'NODE', 'STATE', 'VERSION', 'PROBLEM'], rows);
 };
 
-/** Problems of members, in full. What the first paragraph has said already is not repeated. */
+/** The members' problems in full, except those already printed under the summary. */
 const problemsText = (page: Page, status: ClusterStatus, now: number): string[] => {
   const said = status.waitsFor?.message ?? '';
   return (status.members ?? []).flatMap(({ name, problem }) =>
@@ -106,9 +106,10 @@ const backupText = (page: Page, { backup, waitsFor }: ClusterStatus, now: number
   const { lastSnapshot, lastSuccessfulTime, provenTime, problem } = backup;
   const taken = ago(now, lastSuccessfulTime);
   const proven = ago(now, provenTime);
-  const last = taken === undefined ? 'there is no good snapshot' : `last good snapshot ${taken}`;
+  const last = taken === undefined ? 'no usable snapshot' : `last usable snapshot ${taken}`;
   const name = lastSnapshot === undefined ? '' : ` (${lastSnapshot})`;
-  const proof = taken === undefined ? '' : proven === undefined ? ', not proven' : `, restored as a proof ${proven}`;
+  const proof =
+    taken === undefined ? '' : proven === undefined ? ', no restore test' : `, restore test passed ${proven}`;
   const isSaid = problem === undefined || problem.message === waitsFor?.message;
   return [
     ...labelled(page, 'Backup', [`${last}${name}${proof}`], taken === undefined ? 'warn' : undefined),
@@ -120,7 +121,7 @@ const certificatesText = (page: Page, { certificates, waitsFor }: ClusterStatus,
   if (certificates === undefined) return [];
   const { expireAt, problem } = certificates;
   return [
-    ...(expireAt === undefined ? [] : labelled(page, 'TLS', [`the first certificate ${inFuture(now, expireAt)}`])),
+    ...(expireAt === undefined ? [] : labelled(page, 'TLS', [`the earliest certificate ${inFuture(now, expireAt)}`])),
     ...(problem === undefined || problem.message === waitsFor?.message
       ? []
       : labelled(page, expireAt === undefined ? 'TLS' : '', [inFull(now, problem)], 'bad')),
@@ -131,29 +132,32 @@ const policiesText = (page: Page, { policies }: ClusterStatus, now: number): str
   if (policies === undefined) return [];
   const { matched, problem } = policies;
   if (problem !== undefined) return labelled(page, 'Policies', [inFull(now, problem)], 'warn');
-  return matched.length === 0 ? [] : labelled(page, 'Policies', [`kept: ${matched.join(', ')}`]);
+  return matched.length === 0 ? [] : labelled(page, 'Policies', [`compliant with ${matched.join(', ')}`]);
 };
 
 export const headText = (page: Page, { sentence, state }: Pick<ClusterStatus, 'sentence' | 'state'>): string[] =>
   wrap(sentence, page.width).map((line) => paint(page, TONES[state], line));
 
-/** What the cluster waits for. How to give data up is left out: `explain` says it in its own place, with a warning. */
+/**
+ * What the cluster is waiting for. Recovery options are omitted because `explain` prints them separately, with a
+ * warning.
+ */
 export const becauseText = (page: Page, { waitsFor, at }: Pick<ClusterStatus, 'waitsFor' | 'at'>): string[] => {
   if (waitsFor === undefined) return [];
   const now = Date.parse(at);
   const facts = splitMessage(waitsFor.message).facts.map((fact) => withDistances(now, fact));
-  return labelled(page, 'Because', [`${waitsFor.reason}${forHowLong(now, waitsFor.since)}`, ...facts]);
+  return labelled(page, 'Reason', [`${waitsFor.reason}${forHowLong(now, waitsFor.since)}`, ...facts]);
 };
 
 export const remarksText = (page: Page, remarks: readonly Cause[]): string[] =>
   remarks.flatMap(({ reason, message }) => labelled(page, 'Note', [`${reason}: ${message}`], 'warn'));
 
 const versionText = ({ version, wantedVersion, clusterID }: ClusterStatus): string => {
-  const wanted = wantedVersion === undefined || wantedVersion === version ? '' : `, ${wantedVersion} is wanted`;
-  return `etcd ${version ?? 'of unknown version'}${wanted}${clusterID === undefined ? '' : `, cluster ID ${clusterID}`}`;
+  const wanted = wantedVersion === undefined || wantedVersion === version ? '' : `, desired ${wantedVersion}`;
+  return `etcd ${version ?? '(unknown version)'}${wanted}${clusterID === undefined ? '' : `, cluster ID ${clusterID}`}`;
 };
 
-/** `explain` is the whole command `kubectl etcd explain`, for a person to copy. */
+/** `explain` is the full `kubectl etcd explain` command line for the user to copy. */
 export const statusText = (page: Page, status: ClusterStatus, explain: string): string => {
   const now = Date.parse(status.at);
   const losesData = status.remarks.some(({ reason }) => reason === ('Restoring' satisfies Reason));
@@ -165,7 +169,7 @@ export const statusText = (page: Page, status: ClusterStatus, explain: string): 
     [
       ...problemsText(page, status, now),
       ...changeText(page, status, now),
-      ...labelled(page, 'Runs', [versionText(status)]),
+      ...labelled(page, 'Version', [versionText(status)]),
       ...backupText(page, status, now),
       ...certificatesText(page, status, now),
       ...policiesText(page, status, now),
@@ -176,17 +180,17 @@ export const statusText = (page: Page, status: ClusterStatus, explain: string): 
   );
 };
 
-/** Without the ways to give data up, which need the warnings of `explain`. */
+/** Omits the recovery options, which need the warnings that `explain` prints. */
 export const becauseOf = ({ waitsFor }: ClusterOverview): string =>
   waitsFor === undefined ? '' : `${waitsFor.reason}: ${splitMessage(waitsFor.message).facts.join('; ')}`;
 
-/** Names the clusters that were deleted and can come back. A person may look for one of them. */
+/** Lists deleted clusters with retained volumes, in case the user is looking for one of them. */
 const deletedText = ({ deleted = [], namespace }: ClusterStatusList): string[] =>
   deleted.length === 0
     ? []
     : [
         '',
-        'Deleted, and their volumes are still there. To get one back, apply the same EtcdCluster again:',
+        'Deleted, with retained volumes. To resume one, apply the same EtcdCluster again:',
         ...deleted.map(
           (one) => `  ${namespace === undefined ? `${one.namespace}/` : ''}${one.name}, ${untilWords(one)}`,
         ),
@@ -198,9 +202,9 @@ export const overviewText = (page: Page, list: ClusterStatusList): string =>
 const clustersText = (page: Page, list: ClusterStatusList): string => {
   const { items, namespace } = list;
   if (items.length === 0) {
-    const where = namespace === undefined ? 'No namespace' : `Namespace ${namespace}`;
+    const where = namespace === undefined ? 'any namespace' : `namespace ${namespace}`;
     const hint = namespace === undefined ? '' : ' To see all namespaces: kubectl etcd status -A';
-    return `${where} has ${namespace === undefined ? 'an' : 'no'} EtcdCluster.${hint}`;
+    return `No EtcdClusters found in ${where}.${hint}`;
   }
   const isAll = namespace === undefined;
   const rows = items.map((one): Cell[] => [
@@ -211,6 +215,6 @@ const clustersText = (page: Page, list: ClusterStatusList): string => {
     one.version ?? '-',
     becauseOf(one),
   ]);
-  const head = [...(isAll ? ['NAMESPACE'] : []), 'CLUSTER', 'STATE', 'MEMBERS', 'VERSION', 'BECAUSE'];
+  const head = [...(isAll ? ['NAMESPACE'] : []), 'CLUSTER', 'STATE', 'MEMBERS', 'VERSION', 'REASON'];
   return table(page, head, rows).join('\n');
 };

@@ -23,7 +23,7 @@ type Found = { kind: string; metadata: { name: string } };
 const documents = async (path: string): Promise<Found[]> =>
   parseAllDocuments(await readFile(join(golden, path), 'utf8')).map((one) => one.toJS() as Found);
 
-/** The objects of a case for which the real Crossplane renders the claim. Its claim has the conditions that came out. */
+/** Loads the objects of a golden case, with the EtcdCluster status that Crossplane rendered for it. */
 const seenIn = async (folder: string): Promise<ObservedCluster> => {
   const observed = await documents(`${folder}/observed.yaml`);
   const [etcdCluster] = await documents(`${folder}/claim.yaml`);
@@ -44,17 +44,17 @@ const seenIn = async (folder: string): Promise<ObservedCluster> => {
 
 const hidden = (what: string): Read<never> => ({
   known: false,
-  missing: { what, why: 'you lack the right to list pods in namespace team-a' },
+  missing: { what, why: 'you lack permission to list pods in namespace team-a' },
 });
 
 describe('the state of a cluster', () => {
   const cases: readonly [folder: string, state: keyof typeof EXIT_CODES, sentence: RegExp][] = [
-    ['settled', 'Healthy', /^demo serves clients: 3 of 3 members, one may fail\.$/],
-    ['bootstrapping', 'NotServing', /^demo serves no clients yet: it is being formed\.$/],
-    ['changed', 'Changing', /^demo serves clients: 3 of 3 members/],
-    ['paused', 'Paused', /replicas is 0.*data is kept/],
-    ['quorum-lost', 'NotServing', /^demo waits for you\. It serves no clients: it has lost its quorum\.$/],
-    ['record-lost', 'Unknown', /may or may not serve/],
+    ['settled', 'Healthy', /^demo is serving clients: 3 of 3 members, one can fail without losing quorum\.$/],
+    ['bootstrapping', 'NotServing', /^demo is not serving clients yet: it is bootstrapping\.$/],
+    ['changed', 'Changing', /^demo is serving clients: 3 of 3 members/],
+    ['paused', 'Paused', /replicas is 0.*data is retained/],
+    ['quorum-lost', 'NotServing', /^demo needs your action\. It is not serving clients: it has lost quorum\.$/],
+    ['record-lost', 'Unknown', /may or may not be serving/],
   ];
   for (const [folder, state, sentence] of cases) {
     it(`is ${state} for the objects of test/golden/${folder}`, async () => {
@@ -64,7 +64,7 @@ describe('the state of a cluster', () => {
     });
   }
 
-  it('is Deleting once the claim is deleted, whatever its conditions still say', async () => {
+  it('is Deleting once the EtcdCluster is deleted, regardless of its conditions', async () => {
     const observed = await seenIn('settled');
     assert.ok(observed.etcdCluster.known && observed.etcdCluster.value !== undefined);
     const { metadata } = observed.etcdCluster.value;
@@ -75,10 +75,10 @@ describe('the state of a cluster', () => {
     assert.equal(statusOf({ ...observed, etcdCluster: known(etcdCluster) }).state, 'Deleting');
   });
 
-  it('is Deleting while its namespace is deleted, which does not mark the claim and takes one member after the other', async () => {
+  it('is Deleting while its namespace is being deleted, although the EtcdCluster has no deletion timestamp', async () => {
     const rules = PHASES.flatMap((phase) => phase.rules.map(([name]) => name));
     const rule = 'deleteCluster';
-    assert.ok(rules.includes(rule), 'the runtime still has a rule of this name');
+    assert.ok(rules.includes(rule), 'the planner still has a rule with this name');
     const observed = await seenIn('quorum-lost');
     assert.ok(observed.quorum.known && observed.quorum.value?.status !== undefined);
     const { status } = observed.quorum.value;
@@ -86,7 +86,7 @@ describe('the state of a cluster', () => {
     assert.equal(statusOf({ ...observed, quorum }).state, 'Deleting');
   });
 
-  it('is Unknown, with a reason, for a claim without conditions', async () => {
+  it('is Unknown, with a reason, for an EtcdCluster without conditions', async () => {
     const observed = await seenIn('settled');
     assert.ok(observed.etcdCluster.known && observed.etcdCluster.value !== undefined);
     const { status: _, ...etcdCluster } = observed.etcdCluster.value;
@@ -99,7 +99,7 @@ describe('the state of a cluster', () => {
     assert.deepEqual([found.state, found.waitsFor?.reason], ['Unknown', 'NotReported']);
   });
 
-  it('is that of the EtcdQuorum, while Crossplane has not copied it into the claim', async () => {
+  it('follows the EtcdQuorum until Crossplane has copied its status to the EtcdCluster', async () => {
     const { etcdCluster } = await seenIn('settled');
     const lost = await seenIn('quorum-lost');
     assert.equal(statusOf({ ...lost, etcdCluster }).state, 'NotServing');
@@ -117,11 +117,11 @@ describe('the state of a cluster', () => {
     });
     assert.equal(found.state, 'Degraded');
     assert.equal(found.waitsFor?.reason, 'StoreFull');
-    assert.match(statusText(page, found, 'x'), /there is no good snapshot/);
+    assert.match(statusText(page, found, 'x'), /no usable snapshot/);
   });
 });
 
-describe('the last good snapshot', () => {
+describe('the last usable snapshot', () => {
   const snapshot = (name: string, minute: number, proof?: 'Passed' | 'Failed'): EtcdSnapshot =>
     ({
       metadata: { name },
@@ -134,22 +134,22 @@ describe('the last good snapshot', () => {
           : { proof: { request: 'x', result: proof, reason: 'x', time: '2026-01-01T00:03:30Z' } }),
       },
     }) as EtcdSnapshot;
-  it('is not one that a proof found damaged, and shows only its own proof', async () => {
+  it('excludes snapshots that failed a restore test, and shows only its own test', async () => {
     const observed = await seenIn('settled');
     const both = [snapshot('older', 1, 'Passed'), snapshot('damaged', 3, 'Failed')];
     const status = statusOf({ ...observed, snapshots: known(both) });
-    assert.match(statusText(page, status, 'x'), /good snapshot 3 min ago \(older\), restored as a proof 30 s ago/);
+    assert.match(statusText(page, status, 'x'), /usable snapshot 3 min ago \(older\), restore test passed 30 s ago/);
     const newer = statusOf({ ...observed, snapshots: known([...both, snapshot('newest', 2)]) });
-    assert.match(statusText(page, newer, 'x'), /good snapshot 2 min ago \(newest\), not proven/);
+    assert.match(statusText(page, newer, 'x'), /usable snapshot 2 min ago \(newest\), no restore test/);
     const none = statusOf({ ...observed, snapshots: known([snapshot('damaged', 3, 'Failed')]) });
-    assert.match(statusText(page, none, 'x'), /there is no good snapshot/);
+    assert.match(statusText(page, none, 'x'), /no usable snapshot/);
   });
 });
 
-describe('a part that the user may not read', () => {
-  it('is named, and all other parts are shown', async () => {
+describe('a resource that the user cannot read', () => {
+  it('is reported as missing, and everything else is shown', async () => {
     const text = statusText(page, statusOf(await seenIn('settled')), 'kubectl etcd explain demo');
-    assert.match(text, /Not shown +the nodes of the members: you lack the right to list pods/);
+    assert.match(text, /Not shown +the nodes of the members: you lack permission to list pods/);
     assert.match(text, /^demo-0 +voter|^demo-0 +-/m);
   });
 
@@ -158,12 +158,12 @@ describe('a part that the user may not read', () => {
     const status = statusOf(observed);
     assert.equal(status.members, undefined);
     assert.equal(status.backup, undefined);
-    assert.doesNotMatch(statusText(page, status, 'x'), /no good snapshot/);
+    assert.doesNotMatch(statusText(page, status, 'x'), /no usable snapshot/);
   });
 });
 
 describe('a member', () => {
-  /** The record says that all serve. `ready` are the members whose Pods are ready. */
+  /** The status reports all members as serving, but only the Pods of those in `ready` are ready. */
   const withPods = async (ready: readonly string[], node = (name: string): string => `node-of-${name}`) => {
     const observed = await seenIn('settled');
     assert.ok(observed.members.known);
@@ -179,13 +179,13 @@ describe('a member', () => {
     return statusOf({ ...observed, members: known(members), pods: known(pods) });
   };
   const all = ['demo-0', 'demo-1', 'demo-2'];
-  it('has the node of its Pod', async () => {
+  it('shows the node of its Pod', async () => {
     const { members, remarks } = await withPods(all);
     const [first] = members ?? [];
     assert.deepEqual([first?.node, first?.serving, first?.problem], ['node-of-demo-0', true, undefined]);
     assert.deepEqual(remarks, []);
   });
-  it('does not serve if its Pod is not ready, also if the operator has not said so yet', async () => {
+  it('is not serving if its Pod is not ready, even before the operator reports it', async () => {
     const { members, state, sentence } = await withPods(['demo-0', 'demo-2']);
     assert.deepEqual(
       members?.map(({ serving, problem }) => [serving, problem?.reason]),
@@ -196,24 +196,24 @@ describe('a member', () => {
       ],
     );
     assert.equal(state, 'Degraded');
-    assert.equal(sentence, 'demo serves clients: 2 of 3 members, none may fail.');
+    assert.equal(sentence, 'demo is serving clients: 2 of 3 members, none can fail without losing quorum.');
   });
-  it('that is ready does not count as a quorum alone, even if the old record says so', async () => {
+  it('that is the only ready one does not count as a quorum, even if the stale status reports one', async () => {
     const { serving, state, sentence } = await withPods(['demo-2']);
     assert.deepEqual([state, serving], ['Unknown', undefined]);
-    assert.match(sentence, /^demo may have lost its quorum: 1 of 3 members are ready/);
+    assert.match(sentence, /^demo may have lost quorum: 1 of 3 members are ready/);
   });
-  it('gets a remark if its node has so many members that the quorum depends on it', async () => {
+  it('gets a note if quorum depends on its node', async () => {
     const { remarks } = await withPods(all, (name) => (name === 'demo-1' ? 'n1' : 'n2'));
     assert.deepEqual(
       remarks.map(({ message }) => message),
-      ['demo-0, demo-2 run on the same node, n2: if it fails, the cluster loses its quorum'],
+      ['demo-0, demo-2 run on the same node, n2: if it fails, the cluster loses quorum'],
     );
   });
 });
 
-describe('the list', () => {
-  it('begins with the worst cluster', async () => {
+describe('the cluster list', () => {
+  it('shows the worst cluster first', async () => {
     const claims: EtcdCluster[] = [];
     for (const folder of ['settled', 'paused', 'quorum-lost', 'changed', 'bootstrapping']) {
       const { etcdCluster } = await seenIn(folder);
@@ -227,10 +227,10 @@ describe('the list', () => {
       ['quorum-lost', 'bootstrapping', 'changed', 'paused', 'settled'],
     );
     const [head = '', first = ''] = overviewText(page, list).split('\n');
-    assert.match(head, /^NAMESPACE +CLUSTER +STATE +MEMBERS +VERSION +BECAUSE$/);
+    assert.match(head, /^NAMESPACE +CLUSTER +STATE +MEMBERS +VERSION +REASON$/);
     assert.match(first, /^team-a +quorum-lost +not serving +1\/3 +3\.6\.16 +QuorumLost: /);
   });
-  it('does not tell how to give data up', () => {
+  it('omits the recovery options', () => {
     const message = 'too few answer; if all is lost, add: recovery: {survivor: demo-0, acceptDataLoss: true}';
     const lost = { type: 'Available', status: 'False', reason: 'QuorumLost', message, lastTransitionTime: '' };
     const etcdCluster = {
@@ -240,14 +240,14 @@ describe('the list', () => {
     } as unknown as EtcdCluster;
     assert.match(overviewText(page, overviewOf([etcdCluster], NOW, undefined)), /QuorumLost: too few answer$/);
   });
-  it('names the namespace that it has searched if there is no cluster', () => {
-    assert.match(overviewText(page, overviewOf([], NOW, 'team-a')), /^Namespace team-a has no EtcdCluster\./);
-    assert.equal(overviewText(page, overviewOf([], NOW, undefined)), 'No namespace has an EtcdCluster.');
+  it('names the namespace if it contains no cluster', () => {
+    assert.match(overviewText(page, overviewOf([], NOW, 'team-a')), /^No EtcdClusters found in namespace team-a\./);
+    assert.equal(overviewText(page, overviewOf([], NOW, undefined)), 'No EtcdClusters found in any namespace.');
   });
 });
 
-describe('a restore that has not begun', () => {
-  it('is named beside a healthy cluster, since it will replace the data', async () => {
+describe('a restore that has not started', () => {
+  it('is reported even for a healthy cluster, because it will replace the data', async () => {
     const restore = { metadata: { name: 'back' }, spec: { clusterRef: { name: 'demo' } } } as EtcdRestore;
     const status = statusOf({ ...(await seenIn('settled')), restores: known([restore]) });
     assert.match(

@@ -1,6 +1,6 @@
 /**
- * Makes what `status` answers. `-o json` prints these objects as they are, and the text says nothing more. Scripts read them, so
- * fields may be added, but not renamed or removed without another version in {@link OUTPUT_VERSION}.
+ * Builds the result of `status`. `-o json` prints these objects unchanged, and the text output adds nothing to them.
+ * Scripts parse them, so fields may be added, but renaming or removing one requires a new {@link OUTPUT_VERSION}.
  */
 
 import type { Pod } from 'kubernetes-types/core/v1.js';
@@ -20,7 +20,7 @@ export const OUTPUT_VERSION = 'kubectl.etcd-operator.cozystack.io/v1';
 
 export type MemberStatus = {
   readonly name: string;
-  /** Absent if no Pod of the member has a node, or if Pods could not be read. */
+  /** Absent if the member has no scheduled Pod, or if Pods could not be read. */
   readonly node?: string;
   readonly pod?: string;
   readonly role: 'Leader' | 'Voter' | 'Learner' | 'None';
@@ -31,11 +31,11 @@ export type MemberStatus = {
   readonly problem?: Cause;
 };
 
-/** Without a time there is no good snapshot. */
+/** `lastSuccessfulTime` is absent if there is no usable snapshot. */
 export type Backup = {
   readonly lastSnapshot?: string;
   readonly lastSuccessfulTime?: string;
-  /** When this snapshot was last restored as a proof. */
+  /** When this snapshot last passed a restore test. */
   readonly provenTime?: string;
   readonly problem?: Cause;
 };
@@ -57,25 +57,25 @@ export type ClusterStatus = {
   readonly serving?: boolean;
   readonly sentence: string;
   readonly waitsFor?: Cause;
-  /** The version that runs. */
+  /** The running version. */
   readonly version?: string;
   readonly wantedVersion?: string;
   readonly clusterID?: string;
-  /** How many voters may fail before writes stop. */
+  /** How many voters can fail before writes stop. */
   readonly mayFail?: number;
   /** Absent if they could not be read. */
   readonly members?: readonly MemberStatus[];
   readonly change?: Change;
-  /** Absent if it is not known which snapshots there are. */
+  /** Absent if the snapshots are unknown. */
   readonly backup?: Backup;
   readonly certificates?: { readonly expireAt?: string; readonly problem?: Cause };
   readonly policies?: { readonly matched: readonly string[]; readonly problem?: Cause };
-  /** What a person should know beside all that, such as a way around the passwords. */
+  /** Other warnings, such as a way to bypass authentication. */
   readonly remarks: readonly Cause[];
   readonly notShown: readonly NotShown[];
 };
 
-/** States of a member that pass by themselves. The phase says enough about them. */
+/** Member reasons that are normal or transient, and that the phase already describes. */
 const PASSING = new Set<string>([
   'Serving',
   'Creating',
@@ -96,7 +96,10 @@ const isPodReady = (pod: Pod): boolean =>
 
 const UNREPORTED: Reason = 'NotReported';
 
-/** The record says that the member serves, but its Pod does not. Either the operator is about to report it, or it does not run. */
+/**
+ * The status reports the member as serving, but its Pod is not ready. The operator is either about to report that or
+ * not running.
+ */
 const contradiction = (podName: string, pod: Pod | undefined): Cause => ({
   reason: UNREPORTED,
   message: `Pod ${podName} ${pod === undefined ? 'does not exist' : 'is not ready'}, and the operator has not reported that yet`,
@@ -131,7 +134,7 @@ const memberOf = (member: EtcdMember, pods: readonly Pod[] | undefined, leader: 
   };
 };
 
-/** Members of another operator have no ordinal. They come last. */
+/** Members managed by another operator have no ordinal and sort last. */
 const byOrdinal =
   (cluster: string) =>
   (a: MemberStatus, b: MemberStatus): number => {
@@ -154,7 +157,7 @@ const changeOf = ({ quorum }: ObservedCluster): Change | undefined => {
     : undefined;
 };
 
-/** The condition as a problem, if it has the value that means one. */
+/** Returns the condition as a problem if its status is `bad`. */
 const problemIn = (
   conditions: Conditions,
   type: ConditionType<'EtcdCluster'>,
@@ -167,10 +170,7 @@ const problemIn = (
 
 const takenAt = ({ status }: EtcdSnapshot): number => Date.parse(status?.completionTime ?? '');
 
-/**
- * The newest snapshot that can bring the data back. Snapshots that a person asked for count too. A complete snapshot does not
- * count if a proof found it damaged.
- */
+/** The newest usable snapshot, whether scheduled or on demand. One that failed its restore test does not count. */
 const newestGood = (snapshots: readonly EtcdSnapshot[]): EtcdSnapshot | undefined =>
   snapshots
     .filter(({ status }) => status?.phase === 'Complete' && status.proof?.result !== 'Failed')
@@ -198,10 +198,12 @@ const backupOf = (
 
 const ORPHANED: Cause = {
   reason: 'Orphaned' satisfies Reason,
-  message: 'the EtcdCluster was deleted and its members were kept; the operator no longer looks after them',
+  message: 'the EtcdCluster was deleted and its members were kept; the operator no longer manages them',
 };
 
-/** A node whose failure would end the quorum, although the number of members suggests that one may fail. */
+/**
+ * Finds a node whose failure would cause quorum loss, although the member count suggests that a failure is tolerated.
+ */
 const sharedNode = (members: readonly MemberStatus[], spare: number | undefined): Cause | undefined => {
   const byNode = Map.groupBy(
     members.filter(({ serving, role }) => serving && role !== 'Learner'),
@@ -212,7 +214,7 @@ const sharedNode = (members: readonly MemberStatus[], spare: number | undefined)
     const names = sharing.map(({ name }) => name).join(', ');
     return {
       reason: 'SharedNode',
-      message: `${names} run on the same node, ${node}: if it fails, the cluster loses its quorum`,
+      message: `${names} run on the same node, ${node}: if it fails, the cluster loses quorum`,
     };
   }
   return undefined;

@@ -1,6 +1,6 @@
 /**
- * Finds members that may have data of which the operator does not know now. On a busy node, a member answers only now and then. The
- * operator then sometimes offers a snapshot that has less data.
+ * Finds members that may have data the operator is currently unaware of. A member on an overloaded node responds only
+ * intermittently, so the operator may offer a snapshot that has less data.
  */
 import { LABELS } from '../../api/names.ts';
 import type { Reason } from '../../api/reasons.ts';
@@ -12,7 +12,10 @@ const NODE_LOST: Reason = 'NodeLost';
 
 type Troubled = { readonly member: string; readonly reason: string };
 
-/** Members whose etcd runs, but from which the operator has no revision. Kubernetes also calls the Pods of a lost node running. */
+/**
+ * Members whose etcd is running but has reported no revision. Members on lost nodes are excluded, because Kubernetes
+ * still shows their Pods as running.
+ */
 export const silentMembers = ({ pods, quorum }: ObservedCluster, troubles: readonly Troubled[]): string[] => {
   const away = troubles.filter(({ reason }) => reason === NODE_LOST).map(({ member }) => member);
   const heard = (ifKnown(quorum)?.status?.survivors ?? []).map(({ member }) => member);
@@ -22,7 +25,7 @@ export const silentMembers = ({ pods, quorum }: ObservedCluster, troubles: reado
     .filter((member) => !heard.includes(member) && !away.includes(member));
 };
 
-/** Members to wait for before a person consents to go back to a snapshot. None if the cluster can continue with a member. */
+/** Members to wait for before confirming a recovery from a snapshot. Empty if a survivor is offered. */
 export const unheardMembers = (
   observed: ObservedCluster,
   troubles: readonly Troubled[],
