@@ -1,4 +1,4 @@
-/** Checks a person's consent to recover a cluster that has lost its quorum. */
+/** Validates the user's confirmation (`spec.recovery`) to recover a cluster that has lost quorum. */
 
 import type { EtcdQuorumLoss, EtcdQuorumRecovery } from '../../../api/generated/etcdquorum.gen.ts';
 import { present } from '../../../api/present.ts';
@@ -24,21 +24,21 @@ const refused = (...clauses: readonly (string | Advice | undefined)[]): Consent 
 });
 
 /** Introduces the option that the operator would accept instead. */
-const INSTEAD = 'a valid consent is';
+const INSTEAD = 'you can use';
 
 /**
- * Whether the claim consents to giving up data in this loss. A consent that names another cluster ID does not count: a claim in
- * Git can still have the consent to a loss that is long over.
+ * Evaluates whether the spec confirms data loss for this outage. A confirmation for another cluster ID is ignored,
+ * because a manifest in Git may still contain one from an earlier outage.
  */
 export const consentOf = (s: ClusterState): Consent => {
   const consent = s.quorum?.spec.recovery;
   const loss = s.quorum?.status.loss;
-  // The runtime records the loss first, together with a consent that was in the claim before it.
+  // The loss must be recorded first, along with any confirmation that predates it.
   if (consent?.acceptDataLoss !== true || consent.clusterID !== s.clusterID || loss === undefined)
     return { is: 'absent' };
   if (isSame(loss.priorConsent, consent)) {
     return refused(
-      'spec.recovery was in the claim before quorum was lost, so it is no consent to this loss: remove it from the claim, then add it again',
+      'spec.recovery was set before quorum was lost, so it does not confirm this recovery: remove it from the EtcdCluster, then add it again',
     );
   }
   if (mayOldMembersRun(s)) return refused(OLD_MEMBERS_FIRST);
@@ -51,25 +51,28 @@ const toSurvivorNamed = (s: ClusterState, name: string): Consent => {
   const named = survivorsOf(s).find(({ slot }) => slot.member.name === name);
   const [best] = able;
   if (named === undefined) {
-    return refused(`spec.recovery.survivor is ${name}, which does not answer`, best && offerSurvivor(s, INSTEAD, best));
+    return refused(
+      `spec.recovery.survivor is ${name}, which does not respond`,
+      best && offerSurvivor(s, INSTEAD, best),
+    );
   }
   const { slot, isLearner, revision, source } = named;
   if (slot.volatile) {
     return refused(
-      `${name} keeps its data in memory and loses it with its Pod: save the data with "etcdctl snapshot save" against that Pod, put the file where spec.recovery.source can name it, and recover from that file`,
+      `${name} stores its data in memory and would lose it with its Pod: run "etcdctl snapshot save" against that Pod, upload the file to a store, and recover from it with spec.recovery.source`,
     );
   }
   if (slot.volume?.deleting !== false) {
     return refused(
-      `the volume of ${name} is being deleted and goes when its Pod ends: save its data with "etcdctl snapshot save" against that Pod`,
+      `the volume of ${name} is being deleted and will be gone when its Pod terminates: save its data by running "etcdctl snapshot save" against that Pod`,
     );
   }
   if (isLearner) return refused(`${name} is a learner, and a cluster cannot be recovered from a learner`);
-  // A snapshot with more data does not rule a survivor out: until it is fetched, the runtime cannot know whether it is usable.
-  // Nor do the notes on copied volumes, which are only lower bounds.
+  // A snapshot with more data does not rule out a survivor, because it may turn out to be unusable once downloaded.
+  // Neither do the revision annotations on copied volumes, which are only lower bounds.
   if (best !== undefined && revision < best.revision && source !== 'volume') {
     return refused(
-      `${name} has data up to revision ${revision}, and ${best.slot.member.name} up to ${best.revision}, so more would be lost than necessary`,
+      `${name} has data up to revision ${revision}, and ${best.slot.member.name} up to ${best.revision}, so more data would be lost than necessary`,
       offerSurvivor(s, INSTEAD, best),
     );
   }
@@ -90,7 +93,7 @@ const toStored = (s: ClusterState, { snapshot: name, source }: EtcdQuorumRecover
   const named = s.observed.snapshots?.find((one) => one.name === name);
   if (named === undefined) {
     return refused(
-      `spec.recovery.snapshot is ${name}, but this cluster has no complete EtcdSnapshot of that name`,
+      `spec.recovery.snapshot is ${name}, but this cluster has no complete EtcdSnapshot with that name`,
       possible,
     );
   }
@@ -98,21 +101,21 @@ const toStored = (s: ClusterState, { snapshot: name, source }: EtcdQuorumRecover
     return refused(
       `${named.name} is a snapshot of cluster ${named.clusterID ?? '?'}, not of this one`,
       possible,
-      'to recover from it all the same, name its place in spec.recovery.source',
+      'to recover from it anyway, set its location in spec.recovery.source',
     );
   }
   const { version } = target.member.spec;
   if (named.etcdVersion !== undefined && compareMinors(named.etcdVersion, version) > 0) {
     return refused(
-      `${named.name} was taken from etcd ${named.etcdVersion}, and etcd ${version} cannot read it: set spec.version to ${named.etcdVersion}`,
+      `${named.name} was taken with etcd ${named.etcdVersion}, and etcd ${version} cannot read it: set spec.version to ${named.etcdVersion}`,
     );
   }
   const [best] = ableSurvivors(s);
   if (best !== undefined && best.revision > named.revision) {
     return refused(
-      `${named.name} has data up to revision ${named.revision}, and ${best.slot.member.name} up to ${best.revision}, so more would be lost than necessary`,
+      `${named.name} has data up to revision ${named.revision}, and ${best.slot.member.name} up to ${best.revision}, so more data would be lost than necessary`,
       offerSurvivor(s, INSTEAD, best),
-      `if the data of ${best.slot.member.name} is of no use, delete its volume and its Pod`,
+      `if the data of ${best.slot.member.name} is unusable, delete its volume and its Pod`,
     );
   }
   const { location, uri, revision, takenAt, sha256 } = named;
@@ -132,7 +135,7 @@ const toStored = (s: ClusterState, { snapshot: name, source }: EtcdQuorumRecover
 
 type Prior = NonNullable<EtcdQuorumLoss['priorConsent']>;
 
-/** The part of a consent that is recorded: which data it names, but not how to reach the store. */
+/** The recorded part of a confirmation, which identifies the data but omits how to access the store. */
 export const remembered = ({ survivor, snapshot, source, clusterID }: EtcdQuorumRecovery): Prior => ({
   ...present({ survivor, snapshot, uri: source === undefined ? undefined : nameIn(source) }),
   clusterID,

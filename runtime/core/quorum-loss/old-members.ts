@@ -1,6 +1,7 @@
 /**
- * Quorum losses during a takeover. The old members vote, too, and the runtime cannot stop them. If it made a new cluster from the new
- * members, the old ones could come back and take writes beside it. So nothing is given up before the old members are gone.
+ * Handles quorum loss during a takeover. The old members are voters that the controller cannot stop, so after a
+ * recovery from the new members they could come back and accept writes as a second cluster. No recovery therefore
+ * starts until the old members are gone.
  */
 import { answersOfOld, mayOldMembersRun } from '../cluster/old-members.ts';
 import { RETRY_MS, wait } from '../cluster/rule.ts';
@@ -8,16 +9,18 @@ import { majority, type Unlisted } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
 
 export const OLD_MEMBERS_FIRST =
-  'start the old members of the takeover again, since they may have the latest data. If they are lost for good, delete their StatefulSet and Pods, and keep spec.takeover: then this message tells how to go on without them';
+  'restart the old members of the takeover, because they may have the latest data. If they are permanently lost, delete their StatefulSet and Pods but keep spec.takeover, and this message will then explain how to recover without them';
 
 const wayOut = (s: Unlisted, silent: readonly string[]): string => {
-  if (s.occupied.length === 0) return 'start the old members again, since no new member has their data yet';
+  if (s.occupied.length === 0) return 'restart the old members, because no new member has their data yet';
   return answersOfOld(s).some(({ name }) => silent.includes(name))
     ? OLD_MEMBERS_FIRST
-    : 'the old members have all data, and need the missing votes to serve it';
+    : 'the old members have all the data, but need the missing voters to serve it';
 };
 
-/** Answers if fewer than a majority of old and new members know a leader, and the old ones may still run. */
+/**
+ * Applies if fewer than a majority of the old and new members have a leader, and the old members may still be running.
+ */
 export const lostWithOldMembers = (s: Unlisted): Step | undefined => {
   const old = answersOfOld(s);
   if (old.length === 0 || (s.occupied.length > 0 && !mayOldMembersRun(s))) return undefined;
@@ -32,8 +35,8 @@ export const lostWithOldMembers = (s: Unlisted): Step | undefined => {
   return wait(
     'QuorumLost',
     silent.length === 0
-      ? `all ${all.length} old and new members answer, but only ${led} know a leader`
-      : `${all.length - silent.length} of ${all.length} old and new members answer; missing: ${silent.join(', ')}; ${wayOut(s, silent)}`,
+      ? `all ${all.length} old and new members respond, but only ${led} have a leader`
+      : `${all.length - silent.length} of ${all.length} old and new members respond; missing: ${silent.join(', ')}; ${wayOut(s, silent)}`,
     RETRY_MS,
   );
 };

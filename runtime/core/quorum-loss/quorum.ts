@@ -1,4 +1,4 @@
-/** Clusters without a quorum, and the PodDisruptionBudget that keeps evictions from ending the quorum. */
+/** Rules for clusters without quorum, and for the PodDisruptionBudget that protects quorum from evictions. */
 
 import { incarnationName } from '../../../api/names.ts';
 import { foreignSaid } from '../bootstrap/foreign-members.ts';
@@ -21,7 +21,7 @@ import { lostWithOldMembers } from './old-members.ts';
 import { advice, adviceOnCopy, adviceOnPlace, joinAdvice, whatIsLeft } from './recovery-options.ts';
 import { lastSeenOf } from './survivors.ts';
 
-/** The step that begins the recovery to which a person consented. */
+/** The step that starts the recovery that the user has confirmed. */
 const beginning = (s: Bootstrapped, consent: Extract<Consent, { is: 'given' }>): Step | undefined => {
   const lastRevision = lastSeenOf(s)?.revision;
   const common = { do: 'BeginRecovery', clusterID: s.clusterID, lastRevision } as const;
@@ -43,21 +43,22 @@ const beginning = (s: Bootstrapped, consent: Extract<Consent, { is: 'given' }>):
     : { ...common, target: slot.member.name, source: slot.volume.name, revision, replaces: slot.volume.name };
 };
 
-/** Answers if no member has a Pod or a volume with data any more. */
+/** Applies if no member has a Pod or volume with data any more. */
 export const dataLost: Rule<Unlisted> = {
   about: 'DataLost',
   answer: (s) => {
-    if (s.slots.length === 0) return wait('Creating', 'waiting for Crossplane to make the EtcdMembers');
-    // Members of the cluster that is being taken over have the data.
+    if (s.slots.length === 0) return wait('Creating', 'waiting for Crossplane to create the EtcdMembers');
+    // During a takeover, the old members have the data.
     if (hasOldMembers(s) || !s.occupied.every(isDataless)) return undefined;
-    // Leave out the Pods of the members themselves. They have no data: each has ended, or never ran before its volume went.
+    // Ignore the members' own Pods, which have no data because they have terminated or never ran before losing their
+    // volume.
     const known = s.occupied.flatMap(({ pod }) => (pod === undefined ? [] : [pod.uid]));
     const [one] = [...allPods(s), ...allVolumes(s)].filter(({ deleting, uid }) => !deleting && !known.includes(uid));
     if (one !== undefined) {
-      const why = `${one.name} exists, but no record names it; it may hold the data, so the runtime gives nothing up yet`;
+      const why = `${one.name} exists but is not recorded for any member; it may hold the data, so the operator does not discard anything yet`;
       return wait('ClusterUnreachable', why, RETRY_MS);
     }
-    const lost = 'no member has a Pod or a volume with its data any more';
+    const lost = 'no member has a Pod or volume with its data any more';
     const foreign = foreignSaid(s);
     if (foreign !== undefined) return wait('ForeignMembers', `${lost}, but ${foreign}`, RETRY_MS);
     const consent = consentOf(s);
@@ -69,24 +70,25 @@ export const dataLost: Rule<Unlisted> = {
   },
 };
 
-/** Answers if the runtime does not make a missing Pod again, because etcd could not start with what the claim asks for. */
+/** Applies if a missing Pod is not recreated because etcd could not start with the current spec. */
 export const refusedToStart = (s: ClusterState): Step | undefined =>
   refusedSpec(s.occupied.filter((slot) => slot.pod === undefined && !slot.member.deleting));
 
 /**
- * How long members may take to start again before the condition tells how to give data up. On a busy node a start takes tens of
- * seconds.
+ * How long members get to restart before the condition offers a recovery with data loss. On a busy node, startup takes
+ * tens of seconds.
  */
 const COMING_BACK_MS = 60_000;
 
 const ENOUGH_LEFT = 'a majority still has its data and may serve again by itself';
 
-/** Whether etcd listed the member as a voter when the runtime last saw the list. A member that was just being added has no vote. */
+/** Whether the member was a voter in the last observed member list. A member that was being added is not. */
 const isVoter = ({ quorum }: ClusterState, { member }: Slot): boolean =>
   quorum?.status.voters?.includes(member.name) !== false;
 
 /**
- * Whether the members may still return by themselves: a majority has its data, and the loss is younger than a start may take.
+ * Whether quorum may still return without intervention, because a majority has its data and the loss is recent enough
+ * for members to be restarting.
  */
 const mayEndByItself = (s: ClusterState, voters: number): boolean => {
   const since = s.quorum?.status.loss?.since;
@@ -94,13 +96,13 @@ const mayEndByItself = (s: ClusterState, voters: number): boolean => {
   return s.occupied.filter((slot) => !isDataless(slot) && isVoter(s, slot)).length >= majority(voters);
 };
 
-/** Copied volumes never regain a quorum by themselves, so the recovery is offered at once. */
+/** Copied volumes never regain quorum by themselves, so a recovery is offered immediately. */
 const copiedCluster = (s: ClusterState, consent: Consent): Step | undefined => {
   const [origin] = s.occupied.flatMap((slot) => copiedFrom(s, slot) ?? []);
   if (origin === undefined) return undefined;
-  const cause = `no member starts, because the volumes were ${copyWarning(origin)}`;
+  const cause = `no member is started because the volumes were ${copyWarning(origin)}`;
   if (consent.is === 'refused') return { do: 'AskHuman', reason: 'RecoveryRefused', ...joinAdvice(cause, consent.why) };
-  const way = adviceOnCopy(s) ?? 'a recovery is offered once the restored Pods have ended';
+  const way = adviceOnCopy(s) ?? 'a recovery will be offered once the restored Pods have terminated';
   return { do: 'AskHuman', reason: 'VolumeCopied', ...joinAdvice(cause, way) };
 };
 
@@ -114,9 +116,8 @@ export const quorumLost: Rule<Unlisted> = {
     const led = answering.filter(({ pod }) => pod?.etcd.known === true && pod.etcd.value.leaderId !== undefined);
     const old = s.quorum.status.takingOver?.oldMembers ?? [];
     const voters = (s.quorum.status.voters?.length ?? s.occupied.length) + old.length;
-    // The kubelet may find a Pod ready that does not answer the runtime. Then only the runtime is cut off, and the member can
-    // vote. It may also find a Pod ready whose member knows no leader. That member had a leader seconds ago and can elect
-    // another one.
+    // A ready Pod counts even if the controller cannot reach it, because then only the controller is cut off and the
+    // member can still vote. It also counts without a leader, because it had one seconds ago and can elect another.
     const able = s.occupied.filter((slot) => led.includes(slot) || (slot.pod?.ready === true && !slot.pod.deleting));
     if (able.length >= majority(voters)) return undefined;
     const refused = refusedToStart(s);
@@ -128,21 +129,27 @@ export const quorumLost: Rule<Unlisted> = {
     const copied = foreign === undefined ? copiedCluster(s, consent) : undefined;
     if (copied !== undefined) return copied;
     const missing = [
-      ...s.occupied.filter((slot) => !answering.includes(slot)).map(({ member }) => member.name),
+      ...s.occupied
+        .filter((slot) => !answering.includes(slot))
+        .map((slot) => (isVoter(s, slot) ? slot.member.name : `${slot.member.name} (not a voter)`)),
       ...old.map(({ name }) => name),
     ];
     if (missing.length === 0) {
-      return wait('QuorumLost', `all ${voters} voters answer, but only ${led.length} know a leader`, RETRY_MS);
+      return wait('QuorumLost', `all ${voters} voters respond, but only ${led.length} have a leader`, RETRY_MS);
     }
     const answers = answering.filter((slot) => isVoter(s, slot)).length;
-    const lost = `${answers} of ${voters} voters answer, ${majority(voters)} ${voters === 1 ? 'is' : 'are'} needed; missing: ${missing.join(', ')}`;
+    const lost = `${answers} of ${voters} voters respond, ${majority(voters)} ${voters === 1 ? 'is' : 'are'} needed; missing: ${missing.join(', ')}`;
     if (consent.is === 'refused') {
       return { do: 'AskHuman', reason: 'RecoveryRefused', ...joinAdvice(lost, consent.why) };
     }
     if (foreign !== undefined) {
-      return wait('QuorumLost', `${lost}; ${foreign}. The runtime gives up no data while they exist`, RETRY_MS);
+      return wait(
+        'QuorumLost',
+        `${lost}; ${foreign}. The operator does not discard any data while they exist`,
+        RETRY_MS,
+      );
     }
-    // Do not tell how to give data up while members may still return by themselves: a person might do it.
+    // Do not offer a recovery while members may still come back, because the user might discard data needlessly.
     const advised = advice(s);
     if (advised !== undefined && mayEndByItself(s, voters)) {
       return wait('QuorumLost', [lost, ...whatIsLeft(s), ENOUGH_LEFT].join('; '), RETRY_MS, { quorumMayReturn: true });
@@ -163,7 +170,7 @@ export const setBudget: Rule<Listed> = {
     const { membership, budget: present } = s.observed;
     if (s.observed.budgetTaken === true) return undefined;
     const voters = membership.value.members.filter(({ isLearner }) => !isLearner).length;
-    // No budget for a single member: it would block every drain for ever, and there is no quorum to protect.
+    // A single member gets no budget, because it would block every drain without protecting quorum.
     const minAvailable = voters > 1 ? majority(voters) : undefined;
     const alwaysEvictUnhealthy = s.quorum.spec.medium === '';
     const extra = s.quorum.spec.additionalMetadata;
@@ -175,7 +182,8 @@ export const setBudget: Rule<Listed> = {
         : present.minAvailable === minAvailable &&
           present.alwaysEvictUnhealthy === alwaysEvictUnhealthy &&
           (minAvailable === undefined || present.metadata === metadata);
-    // A new EtcdQuorum does not name the disruption budget yet, and `crossplane resource trace` shows only what it names.
+    // A new EtcdQuorum does not reference the PodDisruptionBudget yet, and `crossplane resource trace` shows only
+    // referenced objects.
     const referred = (s.quorum.spec.resourceRefs ?? []).length > 0 === (minAvailable !== undefined);
     return right && referred ? undefined : { do: 'SetBudget', minAvailable, alwaysEvictUnhealthy };
   },

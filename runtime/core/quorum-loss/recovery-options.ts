@@ -39,14 +39,14 @@ export const offerSurvivor = (s: ClusterState, description: string, { slot: { me
 export const offerSnapshot = (s: ClusterState, description: string, { name }: KnownSnapshot): Advice =>
   offer(s, description, `snapshot: "${name}"`, { snapshot: name });
 
-const ADD = 'adding this line to spec of the EtcdCluster:';
+const ADD = 'adding this line to the EtcdCluster spec:';
 
 const listed = ({ slot, revision, source, isLearner }: Survivor): string => {
   const notes = [
     ...(isLearner ? ['learner'] : []),
-    ...(source === 'metrics' ? ['restarted, serves no reads'] : []),
-    ...(source === 'volume' ? ['or later: a copied volume'] : []),
-    ...(slot.volatile ? ['in memory: its data ends with its Pod'] : []),
+    ...(source === 'metrics' ? ['restarted, not serving reads'] : []),
+    ...(source === 'volume' ? ['or later: copied volume'] : []),
+    ...(slot.volatile ? ['in memory: data is lost with its Pod'] : []),
   ];
   return `${slot.member.name} at revision ${revision}${notes.length === 0 ? '' : ` (${notes.join(', ')})`}`;
 };
@@ -54,7 +54,7 @@ const listed = ({ slot, revision, source, isLearner }: Survivor): string => {
 const described = ({ name, revision, takenAt }: KnownSnapshot): string =>
   `${name} at revision ${revision}${takenAt === undefined ? '' : `, taken ${takenAt}`}`;
 
-/** The survivors and the newest snapshot, without a word on how to recover from them. */
+/** Lists the survivors and the newest snapshot, without recovery instructions. */
 export const whatIsLeft = (s: ClusterState): readonly string[] => {
   const survivors = survivorsOf(s);
   const [snapshot] = snapshotsOf(s);
@@ -64,7 +64,7 @@ export const whatIsLeft = (s: ClusterState): readonly string[] => {
   ];
 };
 
-/** Tells a person who reads the condition how to recover the cluster. Undefined if nothing is left to recover it from. */
+/** Recovery instructions for the condition message, or undefined if there is nothing to recover from. */
 export const advice = (s: ClusterState): Advice | undefined => {
   const survivors = survivorsOf(s);
   const [snapshot] = snapshotsOf(s);
@@ -79,7 +79,11 @@ export const advice = (s: ClusterState): Advice | undefined => {
     return joinAdvice(
       ...left,
       ...more,
-      offerSurvivor(s, `if the others' data is lost for good, consent to losing what only they had by ${ADD}`, best),
+      offerSurvivor(
+        s,
+        `if the other members' data is permanently lost, accept losing any writes that only they had by ${ADD}`,
+        best,
+      ),
     );
   }
   if (snapshot === undefined) return joinAdvice(...left);
@@ -89,7 +93,7 @@ export const advice = (s: ClusterState): Advice | undefined => {
       ? ['the snapshot has more data']
       : further !== undefined && further.revision > snapshot.revision
         ? [
-            `${further.slot.member.name} has more data, but the runtime cannot recover the cluster from it: save that data with "etcdctl snapshot save" against its Pod before anything else`,
+            `${further.slot.member.name} has more data, but the operator cannot recover from it: first save that data by running "etcdctl snapshot save" against its Pod`,
           ]
         : [];
   const loss = lossSentence({ ...snapshot, last: lastSeenOf(s) });
@@ -98,23 +102,26 @@ export const advice = (s: ClusterState): Advice | undefined => {
     ...more,
     offerSnapshot(
       s,
-      `if the members' data is lost for good, consent to going back to that snapshot (${loss}) by ${ADD}`,
+      `if the members' data is permanently lost, accept reverting to that snapshot (${loss}) by ${ADD}`,
       snapshot,
     ),
     best && offerSurvivor(s, 'or, if the snapshot turns out to be unusable,', best),
   );
 };
 
-/** How to turn copied volumes into a cluster of their own. Undefined while a backup tool may still be filling all of them. */
+/**
+ * How to turn copied volumes into a separate cluster. Undefined while a backup tool may still be restoring all of them.
+ */
 export const adviceOnCopy = (s: ClusterState): Advice | undefined => {
   const [best] = ableSurvivors(s);
-  return best === undefined ? undefined : offerSurvivor(s, `give the copy a cluster ID of its own by ${ADD}`, best);
+  return best === undefined ? undefined : offerSurvivor(s, `give the copy its own cluster ID by ${ADD}`, best);
 };
 
 const SOME_PLACE = '{s3: {endpoint: URL, bucket: BUCKET, key: KEY, credentialsSecretRef: {name: SECRET}}}';
 
 /**
- * Where the schedule stores snapshots. A person fills in the end of the key, which only the store knows. JSON is valid YAML.
+ * The location of scheduled snapshots, as JSON (which is valid YAML). The user has to fill in the file name, which is
+ * available only from the store.
  */
 const placeIn = ({ observed }: ClusterState): string => {
   const [destination] = observed.backups ?? [];
@@ -127,5 +134,5 @@ const placeIn = ({ observed }: ClusterState): string => {
 export const adviceOnPlace = (s: ClusterState): Advice =>
   joinAdvice(
     'this cluster has no complete EtcdSnapshot',
-    offer(s, `if a store has a snapshot all the same, name its place by ${ADD}`, `source: ${placeIn(s)}`),
+    offer(s, `if a store contains a snapshot anyway, specify its location by ${ADD}`, `source: ${placeIn(s)}`),
   );

@@ -1,6 +1,6 @@
 /**
- * Records a recovery in the status of the EtcdQuorum: its source, and which data is lost. If the runtime does not know how much
- * was lost, the record says so. Otherwise people would believe that nothing was lost.
+ * Records the source of a recovery and the lost data in the EtcdQuorum status. If the extent of the loss is unknown,
+ * the record states that explicitly, so that nobody assumes that nothing was lost.
  */
 
 import type {
@@ -23,11 +23,10 @@ export type LossOf = {
 
 export const lossSentence = ({ revision, takenAt, last }: LossOf): string => {
   const since = takenAt === undefined ? '' : `, written since ${takenAt},`;
-  if (last === undefined)
-    return `everything after revision ${revision}${since} is lost; it is not known how much that is`;
+  if (last === undefined) return `everything after revision ${revision}${since} is lost; the amount is unknown`;
   return last.revision > revision
-    ? `revisions ${revision + 1n} to ${last.revision}${since} are lost, and everything after them`
-    : `it has the last revision that the runtime knows; anything after revision ${revision}${since} is lost`;
+    ? `revisions ${revision + 1n} to ${last.revision}${since} are lost, along with any later ones`
+    : `it has the last known revision; anything after revision ${revision}${since} is lost`;
 };
 
 type Recovered = Pick<EtcdQuorumRecovered, 'survivor' | 'etcdSnapshot' | 'uri'>;

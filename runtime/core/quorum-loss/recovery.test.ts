@@ -8,6 +8,7 @@ import type { Observed, ObservedPod } from '../cluster/observed.ts';
 import { type ClusterState, classify, isBootstrapped } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
 import { brokenInvariant } from '../invariants.ts';
+import { plan } from '../plan.ts';
 import { bumpOver, REVISION_BUMP } from '../restore/seeding.ts';
 import type { KnownSnapshot, StoredSource } from '../store/known-snapshots.ts';
 import type { StoreLocation } from '../store/location.ts';
@@ -74,12 +75,12 @@ const why = (s: ClusterState): string => {
 };
 
 describe('survivors', () => {
-  it('are the members that answer for this cluster, highest revision first', () => {
+  it('are the responding members of this cluster, highest revision first', () => {
     const told = survivorsOf(setup(LOST)).map(({ slot, revision }) => `${slot.member.name}@${revision}`);
     assert.deepEqual(told, ['demo-2@9', 'demo-0@7']);
   });
 
-  it('are found by their metrics after a restart, since the client port does not serve then', () => {
+  it('are detected through their metrics after a restart, when the client port does not serve', () => {
     const s = setup(LOST, {
       pod: ({ incarnation, etcd }) =>
         incarnation === 'ccccc'
@@ -95,7 +96,7 @@ describe('survivors', () => {
     );
   });
 
-  it('come with snapshots of restored data, but not with snapshots of data that the restore replaced', () => {
+  it('include snapshots of restored data, but not of the data that the restore replaced', () => {
     const verified = { at: since, revision: '5', keys: '1', sha256: 'a', clusterID: 'c0' };
     const status = { pastRestores: [{ outcome: 'Complete', lostClusterID: 'c0', verified }] };
     const snapshots = [snapshot('before', 4n, 'c0'), snapshot('restored', 5n, 'c0'), snapshot('accident', 9n, 'c0')];
@@ -105,7 +106,7 @@ describe('survivors', () => {
     );
   });
 
-  it('are not members with the data of another cluster', () => {
+  it("exclude members with another cluster's data", () => {
     const foreign = LOST.replace('answers c1/c1@9', 'answers c9/c1@900');
     assert.deepEqual(
       survivorsOf(setup(foreign)).map(({ slot }) => slot.member.name),
@@ -114,40 +115,59 @@ describe('survivors', () => {
   });
 });
 
-describe('consent', () => {
-  it('is followed if it names the survivor with the most data of the lost cluster', () =>
+describe('the quorum loss message', () => {
+  it('marks a missing member that is not a voter, so that the counts add up', () => {
+    const { step } = plan(
+      parseObserved(`
+formed c1
+want 3
+voters demo-0 demo-1
+slot 0 inc=aaaaa id=a1 phase=Voter begun=aaaaa
+slot 1 inc=bbbbb id=b1 phase=Voter begun=bbbbb | pod bbbbb running | answers c1/b1@7 | volume bbbbb id=b1 cluster=c1
+slot 2 inc=ccccc id=c1 phase=Voter begun=ccccc`),
+    );
+    assert.ok(step.do === 'Wait');
+    assert.match(step.message, /^1 of 2 voters respond, 2 are needed; missing: demo-0, demo-2 \(not a voter\);/);
+  });
+});
+
+describe('a recovery confirmation', () => {
+  it('is accepted for the survivor with the most data', () =>
     assert.equal(why(setup(LOST, { recovery: consent('demo-2') })), 'given'));
 
-  it('does not count if it names another cluster, as one that Git still has from an earlier loss', () =>
+  it('is ignored for another cluster ID, such as one left in Git from an earlier outage', () =>
     assert.equal(why(setup(LOST, { recovery: consent('demo-2', 'c0') })), 'absent'));
 
-  it('does not count before the loss is recorded, since it could be older than the loss', () =>
+  it('is ignored until the loss is recorded, because it could predate the loss', () =>
     assert.equal(why(setup(LOST, { recovery: consent('demo-2'), status: { loss: undefined } })), 'absent'));
 
-  it('to less data than another survivor has is refused, with the better line', () =>
+  it('is rejected if another survivor has more data, and that survivor is suggested', () =>
     assert.match(
       why(setup(LOST, { recovery: consent('demo-0') })),
       /revision 7, and demo-2 up to 9.*survivor: demo-2/,
     ));
 
-  it('to a member that does not answer is refused, with a valid line', () =>
+  it('is rejected for an unreachable member, and a valid option is suggested', () =>
     assert.match(
       why(setup(LOST, { recovery: consent('demo-1') })),
-      /demo-1, which does not answer; a valid consent is recovery/,
+      /demo-1, which does not respond; you can use recovery/,
     ));
 
-  it('to a learner is refused, since a learner has no vote', () => {
+  it('is rejected for a learner', () => {
     const learner = LOST.replace('answers c1/c1@9', 'answers c1/c1@9 learner');
     assert.match(why(setup(learner, { recovery: consent('demo-2') })), /is a learner/);
   });
 
-  it('to a member whose volume goes with its Pod is refused before that Pod is stopped', () => {
+  it('is rejected for a member whose volume is being deleted, before its Pod is stopped', () => {
     const doomed = LOST.replace('volume ccccc', 'volume ccccc deleting');
-    assert.match(why(setup(doomed, { recovery: consent('demo-2') })), /is being deleted and goes when its Pod ends/);
+    assert.match(
+      why(setup(doomed, { recovery: consent('demo-2') })),
+      /is being deleted and will be gone when its Pod terminates/,
+    );
   });
 });
 
-describe('consent to going back to a snapshot', () => {
+describe('a confirmation to recover from a snapshot', () => {
   const GONE = `
 formed c1
 want 3
@@ -158,25 +178,25 @@ slot 2 inc=ccccc id=c1 phase=Voter begun=ccccc`;
   const asked = (name: string, ...snapshots: KnownSnapshot[]): string =>
     why(setup(LOST, { recovery: consentToSnapshot(name), snapshots }));
 
-  it('is followed if the snapshot has more data than every survivor, or no member survives', () => {
+  it('is accepted if no survivor has more data than the snapshot', () => {
     assert.equal(asked('far', snapshot('far', 10n)), 'given');
     assert.equal(asked('same', snapshot('same', 9n)), 'given');
     const withoutSurvivors = setup(GONE, { recovery: consentToSnapshot('old'), snapshots: [snapshot('old', 3n)] });
     assert.equal(why(withoutSurvivors), 'given');
   });
 
-  it('is refused if a survivor has more data, with the line that loses less', () =>
+  it('is rejected if a survivor has more data, and that survivor is suggested', () =>
     assert.match(
       asked('old', snapshot('old', 8n)),
       /old has data up to revision 8, and demo-2 up to 9.*survivor: demo-2/,
     ));
 
-  it('is refused if there is no such snapshot, or if it is of another cluster', () => {
+  it('is rejected if the snapshot does not exist or belongs to another cluster', () => {
     assert.match(asked('gone', snapshot('far', 10n)), /gone, but this cluster has no complete.*snapshot: "far"/);
     assert.match(asked('foreign', snapshot('foreign', 90n, 'c9')), /a snapshot of cluster c9, not of this one/);
   });
 
-  it('is followed if the snapshot is from before an earlier recovery of this cluster', () => {
+  it('is accepted if the snapshot predates an earlier recovery of this cluster', () => {
     const status = {
       recovered: [
         { id: 'op', at: since, lostClusterID: 'c0', clusterID: 'c1', revisionBefore: '1', revisionAfter: '2' },
@@ -186,18 +206,18 @@ slot 2 inc=ccccc id=c1 phase=Voter begun=ccccc`;
     assert.equal(why(setup(GONE, { recovery, status, snapshots: [snapshot('before', 1n, 'c0')] })), 'given');
   });
 
-  it('is refused if the claim asks for an etcd that cannot read it, before anything is made', () => {
+  it('is rejected before anything is created if spec.version cannot read the snapshot', () => {
     const newer = snapshot('newer', 90n, 'c1', '3.7.1');
     assert.match(asked('newer', newer), /set spec.version to 3.7.1/);
     assert.equal(asked('older', snapshot('older', 90n, 'c1', '3.5.35')), 'given');
   });
 
-  it('is refused if its source names no store', () => {
+  it('is rejected if its source specifies no store', () => {
     const recovery = { source: {}, clusterID: 'c1', acceptDataLoss: true };
     assert.match(why(setup(LOST, { recovery })), /^spec\.recovery\.source must have exactly one of s3 and pvc/);
   });
 
-  it('does not count if it was in the claim before the loss, by whatever name', () => {
+  it('is rejected if it predates the loss, whether it uses snapshot or source', () => {
     const source = { s3: { endpoint: 'https://s3', bucket: 'b', key: 'k' } };
     for (const [recovery, priorConsent] of [
       [consentToSnapshot('far'), { snapshot: 'far', clusterID: 'c1' }],
@@ -213,7 +233,7 @@ slot 2 inc=ccccc id=c1 phase=Voter begun=ccccc`;
     }
   });
 
-  it('is offered first if the snapshot has more data, with the survivor as well, since the snapshot may be unusable', () => {
+  it('is offered first if the snapshot has more data, with the survivor as a fallback', () => {
     const said = advice(setup(LOST, { snapshots: [snapshot('near', 8n), snapshot('far', 12n)] }))?.message ?? '';
     assert.match(
       said,
@@ -225,7 +245,7 @@ slot 2 inc=ccccc id=c1 phase=Voter begun=ccccc`;
     );
   });
 
-  it('is offered with the place where a schedule stores, if no EtcdSnapshot is left', () => {
+  it("is offered with the schedule's store location if no EtcdSnapshot is left", () => {
     const s3 = { endpoint: 'https://s3', bucket: 'b', key: 'etcd', credentialsSecretRef: { name: 's3' } };
     const said = adviceOnPlace(setup(GONE, { backups: [{ kind: 's3', ...s3 }] })).message;
     const line = /recovery: (\{.*\})$/.exec(said)?.[1] ?? '';
@@ -234,7 +254,7 @@ slot 2 inc=ccccc id=c1 phase=Voter begun=ccccc`;
     assert.match(adviceOnPlace(setup(GONE)).message, /source: \{s3: \{endpoint: URL/);
   });
 
-  it('begins with the highest revision that any record has', () => {
+  it('uses the highest recorded revision as the last known one', () => {
     const floor = GONE.replace('phase=Voter begun=ccccc', 'phase=Voter begun=ccccc | volume ccccc cluster=c1 floor=70');
     const lastOf = (notation: string, change: Change): bigint | undefined =>
       lastSeenOf(setup(notation, change))?.revision;
@@ -246,29 +266,29 @@ slot 2 inc=ccccc id=c1 phase=Voter begun=ccccc`;
   });
 });
 
-describe('the data that a recovery loses', () => {
-  it('is named if it is known, and called unknown otherwise', () => {
+describe('data loss in a recovery', () => {
+  it('is described as a revision range if known, and as unknown otherwise', () => {
     const takenAt = '2026-11-30T02:00:00Z';
     assert.match(
       lossSentence({ revision: 55n, takenAt, last: { revision: 60n } }),
       /^revisions 56 to 60, written since 2026/,
     );
-    assert.match(lossSentence({ revision: 55n, takenAt, last: undefined }), /not known how much that is/);
+    assert.match(lossSentence({ revision: 55n, takenAt, last: undefined }), /the amount is unknown/);
     assert.match(
       lossSentence({ revision: 55n, takenAt, last: { revision: 55n } }),
       /anything after revision 55.* is lost/,
     );
   });
 
-  it('never leads to the same revision twice, however old the snapshot is', () => {
+  it('never causes a revision to be reused, however old the snapshot is', () => {
     assert.equal(bumpOver(undefined, 5n), REVISION_BUMP);
     assert.equal(5n + bumpOver(9_000_000_000n, 5n), 9_000_000_000n + REVISION_BUMP);
     assert.equal(bumpOver(3n, 5n), REVISION_BUMP);
   });
 });
 
-describe('a recovery that a newer runtime began from a store that this one does not know', () => {
-  it('is left to that runtime', () => {
+describe('a recovery that a newer controller started from an unknown store type', () => {
+  it('is left to that controller', () => {
     const recovery = { source: 'new://x', clusterID: 'c1', revision: '12', location: { new: {} } };
     const begun = { id: 'op-1', kind: 'RecoverQuorum', target: 'demo-0', step: 'filling', since, incarnation: 'ddddd' };
     const s = setup(LOST, { status: { operation: { ...begun, recovery } } });
@@ -280,7 +300,7 @@ describe('a recovery that a newer runtime began from a store that this one does 
   });
 });
 
-describe('the veto', () => {
+describe('the recovery invariants', () => {
   const fromSnapshot = (step: string): Change => ({
     recovery: consentToSnapshot('far'),
     status: {
@@ -296,7 +316,7 @@ describe('the veto', () => {
     },
   });
 
-  it('protects everything of the lost cluster until the snapshot was verified', () => {
+  it('protect the lost cluster until the snapshot is verified', () => {
     const fence: Step = { do: 'Fence', why: '', pods: [{ name: 'demo-2-ccccc', uid: 'u' }] };
     assert.match(brokenInvariant(setup(LOST, fromSnapshot('filling')), fence) ?? '', /has not been verified/);
     assert.equal(brokenInvariant(setup(LOST, fromSnapshot('fencing')), fence), undefined);
@@ -306,7 +326,7 @@ describe('the veto', () => {
     assert.equal(brokenInvariant(setup(LOST, fromSnapshot('filling')), advance), undefined);
   });
 
-  it('stops a recovery from another snapshot than the one that the consent names', () => {
+  it('block a recovery from a snapshot other than the confirmed one', () => {
     const begin = (name: string): Step => ({
       do: 'BeginRecovery',
       target: 'demo-0',
@@ -346,7 +366,7 @@ describe('the veto', () => {
   };
   const EMPTY = LOST.replaceAll(/ \| pod \w+ running \| answers \S+/g, '');
 
-  it('stops a recovery without a consent', () => {
+  it('block an unconfirmed recovery', () => {
     const begin: Step = {
       do: 'BeginRecovery',
       target: 'demo-2',
@@ -360,32 +380,32 @@ describe('the veto', () => {
     assert.equal(brokenInvariant(setup(LOST, { recovery: consent('demo-2') }), begin), undefined);
   });
 
-  it('stops a recovery while a Pod of the lost cluster is left, since it could still take a write', () => {
+  it('block a recovery while a Pod of the lost cluster remains, because it could still accept writes', () => {
     assert.match(brokenInvariant(setup(LOST, recovering('seeding')), seed) ?? '', /demo-0-aaaaa .* is still there/);
     assert.equal(brokenInvariant(setup(EMPTY, recovering('seeding')), seed), undefined);
   });
 
-  it('stops every other step while quorum is being recovered', () => {
+  it('block all other steps during a recovery', () => {
     const begin: Step = { do: 'BeginOperation', kind: 'AddMember', target: 'demo-1', why: '' };
     assert.notEqual(brokenInvariant(setup(EMPTY, recovering('starting')), begin), undefined);
     const step: Step = { do: 'SetBudget', minAvailable: undefined, alwaysEvictUnhealthy: true };
     assert.match(brokenInvariant(setup(EMPTY, recovering('starting')), step) ?? '', /while quorum is being recovered/);
   });
 
-  it('stops an option that would remove all other members from reaching a member that serves', () => {
+  it('keep force-new-cluster from reaching a serving member', () => {
     const config = 'name: "demo-2-ccccc"\nforce-new-cluster: true\n';
     const step: Step = { do: 'Configure', why: '', pods: [{ name: 'demo-2-ccccc', uid: 'u', config }] };
     assert.match(brokenInvariant(setup(LOST), step) ?? '', /remove all others/);
   });
 
-  it('accepts a new cluster ID only from a member that was started for the recovery', () => {
+  it('accept a new cluster ID only from a member that was started for the recovery', () => {
     const complete: Step = { do: 'CompleteRecovery', clusterID: 'c2', revision: 1_000_000_009n, lost: '' };
     assert.match(brokenInvariant(setup(EMPTY, recovering('seeding')), complete) ?? '', /in step seeding/);
     assert.equal(brokenInvariant(setup(EMPTY, recovering('starting')), complete), undefined);
     assert.match(brokenInvariant(setup(EMPTY), complete) ?? '', /no recovery is recorded/);
   });
 
-  it('lets only one rule delete volumes of a lost cluster, and only once all members serve', () => {
+  it("allow only RetireLost to delete a lost cluster's volumes, and only once all members serve", () => {
     const NEXT = `
 formed c2
 want 2

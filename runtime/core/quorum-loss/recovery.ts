@@ -1,10 +1,10 @@
 /**
- * Recovers a cluster that has lost its quorum from one survivor or from a stored snapshot, with a person's consent.
+ * Recovers a cluster that has lost quorum from a survivor or a stored snapshot, after the user has confirmed it.
  *
- * The runtime never writes to the volumes of the lost cluster: the recovered data gets a volume of its own. So each phase can
- * begin again, and the recovery can be undone until the new cluster ID is recorded. A survivor must stop before its data can be
- * copied. A snapshot is fetched, verified and restored before the runtime touches the lost cluster, so a bad snapshot does no
- * harm.
+ * The recovered data gets a new volume and the lost cluster's volumes are never written to, so every phase can be
+ * retried and the recovery can be undone until the new cluster ID is recorded. A survivor must be stopped before its
+ * data is copied. A snapshot is downloaded, verified and restored before the lost cluster is touched, so a bad snapshot
+ * does no harm.
  */
 import type { EtcdQuorumOperation, EtcdQuorumRecovery } from '../../../api/generated/etcdquorum.gen.ts';
 import { incarnationName } from '../../../api/names.ts';
@@ -29,7 +29,7 @@ type Recovery = {
   readonly incarnation: string;
   readonly since: number;
   readonly step: string;
-  /** Name of the survivor's volume, or the place of the snapshot. */
+  /** The name of the survivor's volume, or the snapshot's URI. */
   readonly source: string;
   readonly clusterID: string;
   readonly revision: bigint;
@@ -42,7 +42,7 @@ type Recovery = {
     | undefined;
 };
 
-/** Reads the recorded recovery. Returns a step instead if the record cannot be used. */
+/** Parses the recorded recovery, or returns a step if the record is unusable. */
 const inFlight = (s: ClusterState, operation: EtcdQuorumOperation): Recovery | Step => {
   const slot = s.slots.find(({ member }) => member.name === operation.target);
   if (operation.recovery === undefined || operation.incarnation === undefined || slot === undefined) {
@@ -53,7 +53,7 @@ const inFlight = (s: ClusterState, operation: EtcdQuorumOperation): Recovery | S
   const { incarnation, since, step } = operation;
   const place = location === undefined ? undefined : readLocation(location);
   if (place?.kind === 'unclear') {
-    const message = `status.operation.recovery.location of the EtcdQuorum ${place.why}: install the newer runtime that wrote it, or report this`;
+    const message = `status.operation.recovery.location of the EtcdQuorum ${place.why}: install the newer operator version that wrote it, or report this as a bug`;
     return { do: 'AskHuman', reason: 'OperationUnknown', message };
   }
   return {
@@ -75,8 +75,8 @@ const inFlight = (s: ClusterState, operation: EtcdQuorumOperation): Recovery | S
 };
 
 /**
- * Whether the claim still has the consent with which the recovery began. Another way to name the same snapshot is a new
- * consent.
+ * Whether the spec still contains the confirmation that started the recovery. Referring to the same snapshot in a
+ * different way counts as a new confirmation.
  */
 const isConsented = (
   consent: EtcdQuorumRecovery | undefined,
@@ -99,13 +99,13 @@ const isSameLocation = (a: unknown, b: unknown): boolean => {
 };
 
 /**
- * A Pod that filled a volume from a store until its node became unavailable. It never had access to the lost cluster, so
- * nothing waits for its end.
+ * Whether this is a seed Pod that was restoring from a store when its node became unavailable. It never had access to
+ * the lost cluster, so nothing has to wait for it to terminate.
  */
 const isIdle = ({ stored }: Recovery, pod: ObservedPod): boolean =>
   stored !== undefined && isSeedPod(pod) && isLeftBehind(pod);
 
-/** Ends all Pods of the lost cluster. A single Pod that still runs could take a write, or vote for one. */
+/** Stops all Pods of the lost cluster, because even one running Pod could accept or vote for a write. */
 const fencing = (s: ClusterState, of: Recovery, pods: readonly ObservedPod[]): Step | undefined => {
   if (pods.length === 0) return undefined;
   const running = pods.filter(({ deleting }) => !deleting);
@@ -114,15 +114,15 @@ const fencing = (s: ClusterState, of: Recovery, pods: readonly ObservedPod[]): S
     return { do: 'Fence', why: `recovery from ${from}`, pods: running.map(named) };
   }
   return s.observed.now - (of.fencedSince ?? of.since) < STUCK_AFTER_MS
-    ? wait('Recovering', `waiting for the end of ${placesOf(pods)}`, RETRY_MS)
+    ? wait('Recovering', `waiting for these Pods to terminate: ${placesOf(pods)}`, RETRY_MS)
     : wait(
         'RecoveryBlocked',
-        `these Pods may still run and take writes: ${placesOf(pods)}. Bring the node back; or make sure that it is off, then "kubectl taint nodes NODE node.kubernetes.io/out-of-service=nodeshutdown:NoExecute"`,
+        `these Pods may still be running and accepting writes: ${placesOf(pods)}. Bring the node back; or make sure that it is powered off, then run "kubectl taint nodes NODE node.kubernetes.io/out-of-service=nodeshutdown:NoExecute"`,
         RETRY_MS,
       );
 };
 
-/** The Pods and volumes that the recovery itself has made. */
+/** The Pods and volumes created by the recovery. */
 const made = ({ slot, incarnation }: Recovery) => {
   const { name } = slot.member;
   const own = [incarnationName(name, incarnation), seedPodName(name, incarnation)];
@@ -138,13 +138,15 @@ const abandon = (of: Recovery, why: string): Step => {
 };
 
 /**
- * Begins again when a node is lost. That is safe here: the lost cluster is untouched, and the consent is still in the claim.
+ * Restarts the recovery when a node is lost, which is safe here because the lost cluster is untouched and the
+ * confirmation is still in the spec.
  */
 const onLoss = (s: ClusterState, of: Recovery): OnLoss => beginAgain(s, (why) => abandon(of, why));
 
 /**
- * Waits for proof that the Pods on a lost node have ended, and only then begins again. A Pod that only seems to be gone may
- * still read the survivor's volume. It may also run an etcd, which the next try would have to stop first.
+ * Restarts the recovery only once the Pods on a lost node are known to have terminated. A Pod that is merely
+ * unreachable may still be reading the survivor's volume, or running an etcd that the next attempt would have to stop
+ * first.
  */
 const onLossLater =
   (of: Recovery): OnLoss =>
@@ -153,7 +155,7 @@ const onLossLater =
       ? abandon(of, why)
       : wait(
           'RecoveryBlocked',
-          `${why}, and the recovery from ${of.source} needs its Pod or volume there. Bring the node back; or make sure that it is off, then "kubectl taint nodes NODE node.kubernetes.io/out-of-service=nodeshutdown:NoExecute", and the recovery begins again on another node if it can`,
+          `${why}, and the recovery from ${of.source} needs its Pod or volume there. Bring the node back; or make sure that it is powered off, then run "kubectl taint nodes NODE node.kubernetes.io/out-of-service=nodeshutdown:NoExecute" so that the recovery restarts on another node if possible`,
           RETRY_MS,
         );
 
@@ -161,29 +163,26 @@ const wordsOf = ({ slot: { member }, stored, source }: Recovery): SeedWords => (
   reason: 'Recovering',
   filling:
     stored === undefined
-      ? `the runtime saves the data of ${member.name} and restores it on a new volume`
-      : `the runtime fetches, verifies and restores ${source} beside the lost cluster`,
-  starting: `${member.name} starts on the recovered data`,
+      ? `saving the data of ${member.name} and restoring it to a new volume`
+      : `downloading, verifying and restoring ${source} alongside the lost cluster`,
+  starting: `${member.name} is starting with the recovered data`,
   ...(stored === undefined
     ? {}
     : {
         failing:
-          'the lost cluster is untouched: remove this cause, name another snapshot in spec.recovery, or remove spec.recovery from the claim',
+          'the lost cluster is untouched: fix the cause, choose another snapshot in spec.recovery, or remove spec.recovery',
       }),
 });
 
 const clusterTokenOf = ({ clusterID, incarnation }: Recovery): string => `${clusterID}-${incarnation}`;
 
-/**
- * How much is added to the revisions of the restored data. The result is above every revision that watchers are known to have
- * seen.
- */
+/** The revision bump for the restored data, which puts it above every revision that watchers are known to have seen. */
 const bumpOf = ({ lastRevision, revision }: Recovery): bigint => bumpOver(lastRevision, revision);
 
 /**
- * Asks a person if a survivor has more data than the snapshot. This is the last check before the runtime ends any Pod: a member
- * may have come back meanwhile. For a snapshot that the claim names by its place, the revision is known only now. Without a
- * manifest it stays unknown, and the runtime follows the consent.
+ * Requires manual action if a survivor has more data than the snapshot. This is the last check before any Pod is
+ * stopped, because a member may have come back in the meantime, and the revision of a snapshot given by location is
+ * known only now. Without a manifest the revision stays unknown, and the recovery proceeds as confirmed.
  */
 const lessThanSurvivor = (s: ClusterState, { source }: Recovery, revision: bigint): Step | undefined => {
   const [best] = ableSurvivors(s);
@@ -192,7 +191,7 @@ const lessThanSurvivor = (s: ClusterState, { source }: Recovery, revision: bigin
   return {
     do: 'AskHuman',
     reason: 'RecoveryRefused',
-    message: `${source} has data up to revision ${revision}, and ${name} up to ${best.revision}, so more would be lost than necessary; the lost cluster is untouched. Set survivor: ${name} in spec.recovery instead of the snapshot; or, if the data of ${name} is of no use, delete its volume and its Pod`,
+    message: `${source} has data up to revision ${revision}, and ${name} up to ${best.revision}, so more data would be lost than necessary; the lost cluster is untouched. Set survivor: ${name} in spec.recovery instead of the snapshot; or, if the data of ${name} is unusable, delete its volume and its Pod`,
   };
 };
 
@@ -242,7 +241,7 @@ const starting = (s: ClusterState, of: Recovery): Step => {
     return {
       do: 'AskHuman',
       reason: 'ForeignData',
-      message: `${slot.pod?.name} answers as cluster ${next.clusterId} at revision ${next.revision}, which is not the recovered data: keep Pods and volumes and report this`,
+      message: `${slot.pod?.name} reports cluster ${next.clusterId} at revision ${next.revision}, which is not the recovered data: keep the Pods and volumes, and report this as a bug`,
     };
   }
   const last = of.lastRevision === undefined ? undefined : { revision: of.lastRevision };
@@ -259,13 +258,13 @@ export const recoverQuorum: Rule<Bootstrapped> = {
     if ('do' in of) return of;
     const { slot, source, step, stored } = of;
     if (step === 'fencing' || step === 'filling') {
-      if (observed.membership.known) return abandon(of, 'the cluster has a quorum again');
-      if (!isConsented(quorum.spec.recovery, of)) return abandon(of, 'the consent was removed or changed');
+      if (observed.membership.known) return abandon(of, 'the cluster has regained quorum');
+      if (!isConsented(quorum.spec.recovery, of)) return abandon(of, 'spec.recovery was removed or changed');
     }
     if (step === 'filling') return seeding(s, of);
     const kept = slot.member.volumes.find((volume) => volume.name === source);
     if (stored === undefined && step !== 'starting' && (kept === undefined || kept.deleting)) {
-      return abandon(of, `the volume ${source} of the survivor was deleted`);
+      return abandon(of, `the survivor's volume ${source} was deleted`);
     }
     const own = made(of).pods;
     const others = allPods(s).filter((pod) => !own.includes(pod) && !isIdle(of, pod));
@@ -277,8 +276,8 @@ export const recoverQuorum: Rule<Bootstrapped> = {
 };
 
 /**
- * Deletes the volumes of the lost cluster once all members of the new one serve. Until then, a person may still need data that
- * is only on one of these volumes.
+ * Deletes the lost cluster's volumes once all members of the new cluster serve. Until then, the user may still need
+ * data that exists only on one of them.
  */
 export const deleteLostVolumes: Rule<Listed> = {
   answer: (s) => {

@@ -1,7 +1,4 @@
-/**
- * What is left when quorum is lost: members that answer, and stored snapshots. Also the last revision that the cluster is known
- * to have had.
- */
+/** Determines what remains after quorum loss: responding members, stored snapshots, and the last known revision. */
 import { present } from '../../../api/present.ts';
 import type { ClusterState, Slot } from '../cluster/state.ts';
 import { copiedFrom } from '../members/copied-volumes.ts';
@@ -11,22 +8,21 @@ export type Survivor = {
   readonly slot: Slot;
   readonly revision: bigint;
   /**
-   * `metrics`: the member has restarted and serves no clients, but its metrics port still tells the revision of its data. `volume`: no
-   * member may start on a copied volume, so the revision is the one noted there, and the data may go further.
+   * Where the revision comes from. With `metrics`, the member has restarted and serves no clients, but its metrics port
+   * still reports the revision. With `volume`, the volume is a copy on which no member may start, so the revision comes
+   * from its annotation and is a lower bound.
    */
   readonly source: 'status' | 'metrics' | 'volume';
   readonly isLearner: boolean;
 };
 
-/**
- * Whether the member was being added when quorum was lost, and has received nothing yet. An empty etcd is at revision 1.
- */
+/** Whether the member was being added when quorum was lost and has no data yet. An empty etcd is at revision 1. */
 const isStillEmpty = ({ quorum }: ClusterState, { slot: { member }, revision }: Survivor): boolean =>
   quorum?.status.operation?.kind === 'AddMember' && quorum.status.operation.target === member.name && revision <= 1n;
 
 /**
- * Members that still answer and copied volumes, highest revision first. Leaves out Pods that are ending, and members with another
- * cluster's data or none.
+ * Responding members and copied volumes, highest revision first. Excludes terminating Pods and members with foreign
+ * data or none.
  */
 export const survivorsOf = (s: ClusterState): readonly Survivor[] =>
   s.occupied
@@ -49,14 +45,14 @@ export const survivorsOf = (s: ClusterState): readonly Survivor[] =>
       a.revision === b.revision ? a.slot.member.ordinal - b.slot.member.ordinal : a.revision > b.revision ? -1 : 1,
     );
 
-/** Survivors from which the cluster can be recovered. A learner is none: it has no vote, so it could not lead alone. */
+/** The survivors that the cluster can be recovered from. Learners are excluded, because they cannot become leader. */
 export const ableSurvivors = (s: ClusterState): readonly Survivor[] =>
   survivorsOf(s).filter(({ isLearner, slot }) => !isLearner && !slot.volatile && slot.volume?.deleting === false);
 
 /**
- * Stored snapshots of this cluster, highest revision first. Snapshots from before an earlier recovery count too, since revisions
- * only went up with it. After a restore in place, also snapshots of the cluster from which the restored data came. These count
- * only up to the restored revision: a person has consented to losing everything after it.
+ * This cluster's stored snapshots, highest revision first. Snapshots from before an earlier recovery are included,
+ * because a recovery only increases revisions. After an in-place restore, snapshots of the source cluster are included
+ * up to the restored revision, because the user has accepted losing everything after it.
  */
 export const snapshotsOf = (s: ClusterState): readonly KnownSnapshot[] => {
   const { recovered = [], pastRestores = [] } = s.quorum?.status ?? {};
@@ -74,13 +70,13 @@ export const snapshotsOf = (s: ClusterState): readonly KnownSnapshot[] => {
 
 export type LastSeen = {
   readonly revision: bigint;
-  /** When a member was seen at this revision, RFC 3339. Absent if the revision comes from a record. */
+  /** When a member was observed at this revision, in RFC 3339 format. Absent if the revision comes from a record. */
   readonly at?: string;
 };
 
 /**
- * The highest revision that the cluster is known to have had. The real one may be higher. The runtime writes no record of it
- * while the cluster is healthy. So this looks at records with another purpose, and at what this process remembers.
+ * A lower bound for the highest revision that the cluster reached. The controller does not record it while the cluster
+ * is healthy, so it is derived from other records and from this process's memory.
  */
 export const lastSeenOf = (s: ClusterState): LastSeen | undefined => {
   const { loss, survivors = [] } = s.quorum?.status ?? {};

@@ -1,4 +1,6 @@
-/** Tells whether the certificates of a cluster can be used, when the first one ends, and how far a change of CA is. */
+/**
+ * Reports whether a cluster's certificates are usable, when the first one expires, and the progress of a CA rotation.
+ */
 import type { EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
 import { present } from '../../../api/present.ts';
 import { caChangeMessage, caChangeOf, unusable } from '../certificates/ca-change.ts';
@@ -7,7 +9,7 @@ import { handshakeFailure } from '../cluster/handshakes.ts';
 import type { ClusterState } from '../cluster/state.ts';
 import { authoritiesOf, endingSoon, firstProblem, firstToEnd, trustBundle } from '../cluster/trust.ts';
 
-/** Whether the certificates can be used, and whether one ends soon. Undefined without TLS. */
+/** The CertificatesValid condition, or undefined for a cluster without TLS. */
 export const certificatesSaid = (s: ClusterState): ConditionValue | undefined => {
   const { certificates, cluster, namespace, now } = s.observed;
   if (certificates === undefined) return undefined;
@@ -24,7 +26,7 @@ export const certificatesSaid = (s: ClusterState): ConditionValue | undefined =>
     ? {
         status: 'True',
         reason: 'CertificatesValid',
-        message: 'every certificate is valid and covers what it is used for',
+        message: 'all certificates are valid for their intended use',
       }
     : { status: 'True', ...soon };
 };

@@ -8,8 +8,8 @@ import { changeBegunBy, outcomeRecorded, recordedChange } from './changes.ts';
 const since = '2030-01-01T00:00:00.000Z';
 const decided = (step: Step): Decision => ({ ...plan(parseObserved('formed c1')), step });
 
-describe('the change that is recorded', () => {
-  it('is the operation, with its ID', () => {
+describe('a recorded change', () => {
+  it('is the current operation and has its ID', () => {
     const operation = { id: 'x', kind: 'AddMember', target: 'demo-3', step: 'begun', since, incarnation: 'aaaaa' };
     assert.deepEqual(recordedChange({ operation }), {
       id: 'x',
@@ -19,7 +19,7 @@ describe('the change that is recorded', () => {
     });
   });
 
-  it('is the bootstrap until every member has served, since clients cannot use a cluster that has only formed', () => {
+  it('is the bootstrap until every member has served, even after the cluster ID is known', () => {
     const bootstrap = { attempt: 2, token: 'claim-2', startedAt: since, members: [] };
     for (const [status, kind] of [
       [{ bootstrap }, 'Bootstrap'],
@@ -32,7 +32,7 @@ describe('the change that is recorded', () => {
     }
   });
 
-  it('is a change of authorities from its first phase to its last, with all restarts', () => {
+  it('covers all phases and restarts of a CA rotation', () => {
     const status = { caChange: { phase: 'Delivering' as const, certificates: ['peer' as const], since } };
     const change = recordedChange(status);
     assert.equal(change?.kind, 'CaChange');
@@ -41,7 +41,7 @@ describe('the change that is recorded', () => {
     assert.equal(outcomeRecorded(change, decided({ do: 'Settled' }), status), 'abandoned');
   });
 
-  it('ends as the last step says, and otherwise as abandoned', () => {
+  it('takes its outcome from the last step, and is otherwise abandoned', () => {
     const recovery = { id: 'x', kind: 'RecoverQuorum', since: 0, targets: [] };
     const complete = { do: 'CompleteRecovery' } as unknown as Step;
     assert.equal(outcomeRecorded(recovery, decided(complete), {}), 'recovered');
@@ -52,17 +52,17 @@ describe('the change that is recorded', () => {
   });
 });
 
-describe('a change that is not recorded', () => {
+describe('an unrecorded change', () => {
   const one = (slot: string): Decision => plan(parseObserved(`formed c1\nlist 0-aaaaa=a1\nwant 1\n${slot}`));
 
-  it('is none if nothing stops or starts', () => {
+  it('does not exist if no Pod stops or starts', () => {
     const settled = one(
       'slot 0 inc=aaaaa id=a1 phase=Voter begun=aaaaa | pod aaaaa running ready voter proven | volume aaaaa id=a1 | answers c1/a1@9 leader=a1',
     );
     assert.equal(changeBegunBy({ ...settled, step: { do: 'Settled' } }), undefined);
   });
 
-  it('is a restart if a Pod is made again on its volume, and the next process computes the same ID', () => {
+  it('is a restart if a Pod is recreated on its volume, with the same ID in every process', () => {
     const slot = 'slot 0 inc=aaaaa id=a1 phase=Voter begun=aaaaa | volume aaaaa id=a1';
     const [first, second] = [one(slot), one(slot)].map(changeBegunBy);
     assert.equal(first?.kind, 'Restart');

@@ -1,9 +1,9 @@
 /**
- * Finds the change of the cluster that a pass is part of. Every process computes the same ID for the same change. So one trace
- * covers the whole change, however many passes and processes it takes.
+ * Identifies the cluster change that a reconcile belongs to. The ID is deterministic, so one trace covers the whole
+ * change across reconciles and controller restarts.
  *
- * The runtime records a bootstrap or a change of members in EtcdQuorum.status before it begins. A restart is not recorded: its
- * ID is the UID of the Pod that ends, which the member's status keeps until the next Pod serves.
+ * A bootstrap or membership change is recorded in EtcdQuorum.status before it starts. A member restart is not recorded,
+ * so its ID is the UID of the old Pod, which stays in the member's status until the new Pod serves.
  */
 
 import type { EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
@@ -21,11 +21,11 @@ export type Change = {
   readonly kind: string;
   readonly since: Instant;
   readonly targets: readonly ChangeTarget[];
-  /** The running version and the one in the claim, if they differ. */
+  /** The running and the desired version, if they differ. */
   readonly versions?: { readonly from: string; readonly to: string };
 };
 
-/** The change that the quorum's status records. */
+/** The change recorded in the EtcdQuorum's status. */
 export const recordedChange = (status: EtcdQuorumStatus | undefined): Change | undefined => {
   const { operation, bootstrap, clusterID, phase } = status ?? {};
   if (operation !== undefined) {
@@ -41,7 +41,7 @@ export const recordedChange = (status: EtcdQuorumStatus | undefined): Change | u
     const { since } = status.caChange;
     return { id: `ca/${status.clusterUID ?? ''}/${since}`, kind: 'CaChange', since: Date.parse(since), targets: [] };
   }
-  // The cluster has its ID early in a bootstrap. Only the phase tells that all members have served.
+  // The cluster ID is assigned early in a bootstrap, so only the phase shows whether all members have served.
   if (bootstrap === undefined || (clusterID !== undefined && phase !== 'Bootstrapping')) return undefined;
   return {
     id: bootstrap.token,
@@ -56,9 +56,7 @@ const readySince = ({ member }: Slot): string | undefined => {
   return ready?.status === 'False' ? ready.lastTransitionTime : undefined;
 };
 
-/**
- * Identifies a restart by the Pod that ended. If its UID is no longer known, by the time since which the member is not ready.
- */
+/** Identifies a restart by the UID of the old Pod or, if that is no longer known, by when the member became unready. */
 const restartedPodOf = (slot: Slot): string =>
   slot.member.status.podUID ?? `${slot.member.uid}/${slot.incarnation ?? ''}/${readySince(slot) ?? ''}`;
 
@@ -84,7 +82,7 @@ const restart = (s: ClusterState, slots: readonly Slot[], kind: string, sameCont
   };
 };
 
-/** The change that this step begins or continues, if the status records none. */
+/** The change that this step starts or continues, if none is recorded in the status. */
 export const changeBegunBy = ({ clusterState: s, step }: Decision): Change | undefined => {
   const withPods = (pods: readonly ObjectName[]): readonly Slot[] =>
     s.occupied.filter(({ pod }) => pods.some(({ uid }) => uid === pod?.uid));
@@ -135,7 +133,7 @@ export type ChangeOutcome =
   | 'stopped'
   | 'deleted';
 
-/** How a change ended whose end is not recorded. Undefined while it goes on. */
+/** The outcome of an unrecorded change, or undefined while it is in progress. */
 export const outcomeSeen = ({ kind, targets }: Change, s: ClusterState): ChangeOutcome | undefined => {
   if (kind === 'Deletion') return undefined;
   const asked = s.quorum?.spec.replicas;
@@ -152,7 +150,7 @@ export const outcomeSeen = ({ kind, targets }: Change, s: ClusterState): ChangeO
   return present.every(({ serving }) => serving) ? 'serving' : undefined;
 };
 
-/** How the recorded change `was` has ended: from the step that was taken and the status after it. */
+/** The outcome of a recorded change, derived from the executed step and the resulting status. */
 export const outcomeRecorded = (
   was: Change,
   { step }: Decision,

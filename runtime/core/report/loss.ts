@@ -1,4 +1,4 @@
-/** Records the loss of a quorum: since when, and which members and snapshots still have data. */
+/** Records a quorum loss: when it started, and which members and snapshots still have data. */
 import type { EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
 import { present } from '../../../api/present.ts';
 import type { Topic } from '../cluster/rule.ts';
@@ -8,7 +8,7 @@ import { lastSeenOf, snapshotsOf, survivorsOf } from '../quorum-loss/survivors.t
 
 const SNAPSHOTS_SHOWN = 3;
 
-/** Both lists begin with the highest revision. At equal revisions the member wins, since its data need not be fetched. */
+/** Both lists are sorted by descending revision. The survivor wins a tie, because its data needs no download. */
 const furthestOf = (
   [survivor]: EtcdQuorumStatus['survivors'] & object = [],
   [snapshot]: EtcdQuorumStatus['snapshots'] & object = [],
@@ -20,8 +20,8 @@ const furthestOf = (
 };
 
 /**
- * What is recorded while there is no quorum. The loss stays recorded whatever the rules answer meanwhile, since a consent is
- * only valid for this loss. The survivors stay as they were last seen, since a recovery stops them.
+ * The status fields for a cluster without quorum. The loss stays recorded whichever rule fires in the meantime, because
+ * a confirmation is valid only for this loss. The survivors are frozen as last observed, because a recovery stops them.
  */
 export const lossOf = (
   s: ClusterState,
@@ -29,7 +29,7 @@ export const lossOf = (
 ): Pick<EtcdQuorumStatus, 'loss' | 'survivors' | 'snapshots' | 'furthest'> => {
   const { status, spec } = s.quorum ?? {};
   const isLost = about === 'QuorumLost' || about === 'DataLost';
-  // While a snapshot is fetched, the members of the lost cluster keep running, and one that was silent may answer again.
+  // While a snapshot is being downloaded, the old members keep running, and an unreachable one may come back.
   const isUntouched = isLost || (about === 'Recovery' && status?.operation?.step === 'filling');
   if (s.observed.membership.known || (status?.loss === undefined && !isLost)) return {};
   const consent = spec?.recovery?.clusterID === s.clusterID ? spec?.recovery : undefined;

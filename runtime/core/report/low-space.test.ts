@@ -7,7 +7,7 @@ import { memberReport } from './member-report.ts';
 
 const SERVING = 'pod aaaaa running ready voter proven | answers c1/a1@9 leader=a1';
 
-/** The report of an only member whose volume has this capacity, or whose tmpfs has this size. */
+/** The report for a single member whose volume or tmpfs has the given size. */
 const reportFor = (pod: string, size: string, medium: 'volume' | 'memory' = 'volume') => {
   const observed = parseObserved(`
     formed c1
@@ -29,11 +29,11 @@ const reportFor = (pod: string, size: string, medium: 'volume' | 'memory' = 'vol
 const holding = (databaseMiB: number, quotaMiB: number) =>
   `${SERVING} | space ${databaseMiB}/${databaseMiB}/${quotaMiB}`;
 
-it('warns before a volume is full that is too small for the quota', () => {
+it('warns before a volume that is too small for the quota fills up', () => {
   assert.equal(reportFor(holding(250, 2048), '1Gi').reason, 'Serving');
   const { reason, message } = reportFor(holding(280, 2048), '1Gi');
   assert.equal(reason, 'SpaceLow');
-  assert.match(message, /a volume of 1 GiB.*quota of 2 GiB does not protect it: raise spec\.storage\.size/);
+  assert.match(message, /a volume of 1 GiB.*quota of 2 GiB does not protect it: increase spec\.storage\.size/);
 });
 
 it('warns about a tmpfs in the same way', () => {
@@ -42,17 +42,17 @@ it('warns about a tmpfs in the same way', () => {
 
 it('warns about the quota if that is the smaller limit', () => {
   assert.equal(reportFor(holding(3000, 4096), '20Gi').reason, 'Serving');
-  assert.match(reportFor(holding(3300, 4096), '20Gi').message, /four fifths of its quota of 4 GiB$/);
+  assert.match(reportFor(holding(3300, 4096), '20Gi').message, /80% of its quota of 4 GiB$/);
 });
 
-it('never finds a volume too small for its own default quota', () => {
+it('never considers a volume too small for its own default quota', () => {
   for (let bytes = 2 ** 24; bytes < 2 ** 40; bytes = Math.floor(bytes * 1.3)) {
     assert.ok(databaseLimitOfVolume(bytes) >= quotaForVolume(bytes), String(bytes));
   }
 });
 
-it('says that a full tmpfs gets a new size only with a new Pod', () => {
+it('explains that resizing a full tmpfs requires a new Pod', () => {
   const full = 'pod aaaaa crashed restarts=3 said="write /var/lib/etcd/wal: no space left on device"';
-  assert.match(reportFor(full, '200Mi', 'memory').message, /only after you have deleted the Pod/);
-  assert.doesNotMatch(reportFor(full, '200Mi').message, /deleted the Pod/);
+  assert.match(reportFor(full, '200Mi', 'memory').message, /only after you delete the Pod/);
+  assert.doesNotMatch(reportFor(full, '200Mi').message, /delete the Pod/);
 });

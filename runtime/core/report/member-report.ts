@@ -1,4 +1,4 @@
-/** The state of one member, and the status of its EtcdMember. It saves writes for the same reason as report.ts. */
+/** Computes a member's state and its EtcdMember status. Like report.ts, it avoids unnecessary status writes. */
 
 import { bytes } from '../../../api/bytes.ts';
 import type { MemberDetails } from '../../../api/conditions.ts';
@@ -22,20 +22,22 @@ import { fillingLoss, nodeLoss } from '../repair/lost-nodes.ts';
 import { expansionFailure } from '../updates/volume-expansion.ts';
 import { isOfReplacedCluster, waitsAfterDrain } from './planned.ts';
 
-/** The scheduler and the provisioner need a moment. Until then, a Pod without a node or volume is not reported as trouble. */
+/** Grace period for the scheduler and provisioner, during which a Pod without a node or volume is not a problem. */
 const PATIENCE_MS = 4_000;
 
-/** The time that the kubelet gets for the volume, the network and the image of a Pod. Cloud disks can take two minutes to move. */
+/**
+ * Time allowed for the kubelet to set up a Pod's volume, network and image. Moving a cloud disk can take two minutes.
+ */
 const SETUP_MS = 180_000;
 
-/** The time that a container other than etcd gets to become ready. */
+/** Time allowed for a container other than etcd to become ready. */
 const OTHER_READY_MS = 120_000;
 
 export type MemberReport = {
   readonly phase: NonNullable<EtcdMemberStatus['phase']>;
   readonly reason: Reason;
   readonly message: string;
-  /** True if a person may have to act. False for a state that passes by itself. */
+  /** True if the user may have to act, and false for a transient state. */
   readonly trouble: boolean;
   /** Undefined if the message was carried over from a status that had no details. */
   readonly details: MemberDetails | undefined;
@@ -71,12 +73,12 @@ const limitOf = ({ member }: Slot): string => {
   const limit = member.spec.template.spec.containers.find(({ name }) => name === CONTAINER)?.resources?.limits?.memory;
   return limit === undefined
     ? '; the container has no memory limit, so its node ran out of memory'
-    : `; the limit is ${limit} now`;
+    : `; the current limit is ${limit}`;
 };
 
-/** A tmpfs gets its size when the Pod is created, and the runtime does not delete a Pod that holds data in memory. */
+/** A tmpfs is sized when the Pod is created, and the controller does not delete a Pod that holds in-memory data. */
 const FULL_MEMORY =
-  '; this data is in memory, so the new size applies only after you have deleted the Pod, which discards its data. Without a quorum of the others, the cluster then needs a snapshot';
+  '; the data is in memory, so the new size applies only after you delete the Pod, which discards its data. If the other members have no quorum, the cluster must then be recovered from a snapshot';
 
 const hintFor = (slot: Slot, cause: string): string =>
   cause === 'OutOfMemory' ? limitOf(slot) : cause === 'DiskFull' && slot.volatile ? FULL_MEMORY : '';
@@ -96,54 +98,54 @@ const exitReport = (
 };
 
 /**
- * The kubelet restarts a container at once the first time, and after ten seconds the second time. DNS knows a new Pod by then.
+ * The kubelet restarts a container immediately the first time and after ten seconds the second time, by which time a
+ * new Pod is in DNS.
  */
 const EARLY_RESTARTS = 2;
 
 /**
- * With TLS between members, a member looks up the name of each new peer in DNS. DNS knows a Pod only a moment after its etcd
- * has started. So the others often refuse a new member once. If that were reported as a fault, every new member would
- * cause one.
+ * With peer TLS, members resolve the name of each new peer, but a Pod's DNS record appears only shortly after its etcd
+ * starts. New members are therefore often rejected once, which must not be reported as a failure.
  */
 const isTooEarly = (pod: ObservedPod): boolean =>
   pod.container.restarts < EARLY_RESTARTS && lastExitOf(pod, true)?.reason === 'PeersNotReached';
 
-/** Why a container other than etcd keeps the Pod from clients. Undefined while it may still be starting. */
+/** Why a container other than etcd keeps the Pod unready, or undefined while it may still be starting. */
 const otherFailure = (s: ClusterState, { unreadyOther: other, container }: ObservedPod): string | undefined => {
   if (other === undefined) return undefined;
   const { name, waitingReason = '', waitingMessage = waitingReason, lastExit } = other;
   if (IMAGE_REASONS.has(waitingReason) || CREATE_REASONS.has(waitingReason))
     return `container ${name} cannot start: ${waitingMessage}`;
-  if (isFailing(other)) return `container ${name} ends again and again, last with exit code ${lastExit?.code}`;
+  if (isFailing(other)) return `container ${name} is crash-looping, last exit code ${lastExit?.code}`;
   const runsForMs = s.observed.now - (other.startedAt ?? s.observed.now);
   return container.ready && runsForMs > OTHER_READY_MS
-    ? `container ${name} runs, and does not become ready`
+    ? `container ${name} is running but does not become ready`
     : undefined;
 };
 
-/** The status of a Pod does not show why the kubelet cannot set it up. Only its events do. */
+/** Pod setup failures appear only in Events, not in the Pod status, so they are detected with a timeout. */
 const isStuckInSetup = (s: ClusterState, { container, scheduledAt = s.observed.now }: ObservedPod): boolean =>
   container.state === 'waiting' &&
   container.id === undefined &&
   container.lastExit === undefined &&
   s.observed.now - scheduledAt > SETUP_MS;
 
-/** Reports a Pod that something other than etcd holds back. */
+/** Reports a Pod that is blocked by something other than etcd. */
 const heldReport = (s: ClusterState, phase: MemberReport['phase'], pod: ObservedPod): MemberReport | undefined => {
-  // The steps of a restore are init containers of the operator itself. They may take long, and the restore reports them.
+  // A restore runs in the operator's own init containers, which may take long and are reported by the restore.
   if (pod.seed !== undefined && pod.container.id === undefined) return undefined;
   const failure = otherFailure(s, pod);
   if (failure !== undefined) return report(phase, 'OtherContainerFails', `Pod ${pod.name}: ${failure}`, true);
   if (!isStuckInSetup(s, pod)) return undefined;
-  const why = 'the events of the Pod say what the kubelet cannot set up';
-  return report(phase, 'ContainerNotCreated', `Pod ${pod.name} has a node, and etcd has not started; ${why}`, true);
+  const why = "see the Pod's Events for what the kubelet cannot set up";
+  return report(phase, 'ContainerNotCreated', `Pod ${pod.name} is scheduled but etcd has not started; ${why}`, true);
 };
 
 const RESTORING = new Set<string>(['Restore', 'RestoreInPlace', 'RecoverQuorum']);
 
 /**
- * What is wrong with the node of this member. Undefined if the node is ready. A member that is being restored is not replaced
- * like others: the operation decides what happens to it, so its message comes from there.
+ * Reports a problem with the member's node, or undefined if the node is ready. A member that is being restored is not
+ * replaced in the usual way, so its message comes from the operation.
  */
 const nodeReport = (s: ClusterState, slot: Slot, phase: MemberReport['phase']): MemberReport | undefined => {
   const { kind = '', target, incarnation } = s.quorum?.status.operation ?? {};
@@ -161,11 +163,12 @@ const nodeReport = (s: ClusterState, slot: Slot, phase: MemberReport['phase']): 
 const startingReport = (s: ClusterState, slot: Slot, restarting: boolean): MemberReport => {
   const { pod, volume } = slot;
   const phase = restarting ? 'Restarting' : 'Provisioning';
-  if (pod === undefined) return report(phase, restarting ? 'Restarting' : 'Starting', 'the runtime is making its Pod');
-  if (waitsAfterDrain(s, slot)) return report(phase, 'Restarting', `Pod ${pod.name} waits for a node after a drain`);
+  if (pod === undefined) return report(phase, restarting ? 'Restarting' : 'Starting', 'creating its Pod');
+  if (waitsAfterDrain(s, slot))
+    return report(phase, 'Restarting', `Pod ${pod.name} is waiting for a node after a drain`);
   const away = nodeReport(s, slot, phase);
   if (away !== undefined) return away;
-  if (pod.deleting) return report(phase, 'Restarting', `Pod ${pod.name} is ending`);
+  if (pod.deleting) return report(phase, 'Restarting', `Pod ${pod.name} is terminating`);
   const patient = s.observed.now - pod.createdAt < PATIENCE_MS;
   if (volume?.trouble !== undefined && !patient) {
     return report(phase, 'VolumeNotProvisioned', `volume ${volume.name}: ${volume.trouble}`, true);
@@ -190,20 +193,20 @@ const startingReport = (s: ClusterState, slot: Slot, restarting: boolean): Membe
       true,
     );
   }
-  // The runtime has checked this container before, so etcd is not just starting: its process or its disk hangs.
+  // This container has already been verified, so etcd is past startup and its process or disk is hung.
   if (isProvenStart(pod) && !pod.etcd.known && !pod.ready) {
-    return report(phase, 'NotAnswering', `etcd runs in Pod ${pod.name} and does not answer`, true);
+    return report(phase, 'NotAnswering', `etcd is running in Pod ${pod.name} but does not respond`, true);
   }
   if (phase === 'Provisioning' && container.state !== 'running' && isTooEarly(pod)) {
     return report(
       phase,
       'Starting',
-      `Pod ${pod.name} starts again: the other members could not find its name in DNS yet`,
+      `Pod ${pod.name} is restarting because the other members could not resolve its DNS name yet`,
     );
   }
   const ended =
     container.state !== 'running'
-      ? exitReport(slot, phase, pod, `ended with exit code ${container.lastExit?.code}`)
+      ? exitReport(slot, phase, pod, `exited with code ${container.lastExit?.code}`)
       : container.restarts > 2 && !pod.ready
         ? exitReport(slot, phase, pod, `has restarted ${container.restarts} times`)
         : undefined;
@@ -213,35 +216,43 @@ const startingReport = (s: ClusterState, slot: Slot, restarting: boolean): Membe
   return report(
     phase,
     restarting ? 'Restarting' : 'Starting',
-    container.state === 'running' ? `etcd runs in Pod ${pod.name}, not ready yet` : `Pod ${pod.name} is starting`,
+    container.state === 'running'
+      ? `etcd is running in Pod ${pod.name} but is not ready yet`
+      : `Pod ${pod.name} is starting`,
   );
 };
 
-/** Warns at four fifths of the quota, or of what the volume holds if that is less. A full volume crashes etcd without any alarm. */
+/**
+ * Warns at 80% of the quota, or of the volume's usable size if that is smaller, because a full volume crashes etcd
+ * without raising an alarm.
+ */
 const lowSpace = (slot: Slot, space: Space): string | undefined => {
   const volume = volumeBytes(slot);
   const limit = volume === undefined ? space.quota : BigInt(databaseLimitOfVolume(volume));
   const quota = bytes(space.quota);
   if (volume === undefined || limit >= space.quota) {
-    return isNearQuota(space) ? `its database takes more than four fifths of its quota of ${quota}` : undefined;
+    return isNearQuota(space) ? `its database uses more than 80% of its quota of ${quota}` : undefined;
   }
   return isNearQuota({ ...space, quota: limit })
-    ? `its database takes more than four fifths of the ${bytes(limit)} that a volume of ${bytes(BigInt(Math.floor(volume)))} holds beside the write-ahead log and a defragmentation, and the quota of ${quota} does not protect it: raise spec.storage.size`
+    ? `its database uses more than 80% of the ${bytes(limit)} that a volume of ${bytes(BigInt(Math.floor(volume)))} can hold after allowing for the write-ahead log and defragmentation, and the quota of ${quota} does not protect it: increase spec.storage.size`
     : undefined;
 };
 
-/** What etcd's alarms mean for this member. The text has no sizes that change, since each new text costs a write. */
+/**
+ * Reports the effect of etcd's alarms on this member. Messages omit changing sizes, because every new message costs a
+ * status write.
+ */
 const alarmReport = (s: ClusterState, slot: Slot): MemberReport | undefined => {
   const { entry, pod, memberID } = slot;
   if (!entry.known || entry.value?.isLearner !== false || pod?.container.state !== 'running') return undefined;
   const alarms = alarmsIn(s);
   if (alarms.some(({ alarm }) => alarm === 'CORRUPT')) {
     const said = agreementOf(s)?.said.find((one) => one.slot === slot)?.said;
-    const differs = agreementOf(s)?.differing.includes(slot) === true ? ', but the majority has another hash' : '';
+    const differs = agreementOf(s)?.differing.includes(slot) === true ? ', but the majority has a different hash' : '';
     return report(
       'Voter',
       'CorruptAlarm',
-      `etcd refuses every write, since members have different data${said === undefined ? '' : `; hash of ${said}${differs}`}`,
+      `etcd rejects all writes because the members' data differs${said === undefined ? '' : `; hash of ${said}${differs}`}`,
       true,
     );
   }
@@ -253,7 +264,7 @@ const alarmReport = (s: ClusterState, slot: Slot): MemberReport | undefined => {
     return report(
       'Voter',
       'SpaceExhausted',
-      `etcd refuses every write until the database of each member has room below its quota, which is ${quota} here`,
+      `etcd rejects all writes until every member's database has free space below its quota, which is ${quota} for this member`,
       true,
     );
   }
@@ -269,19 +280,19 @@ export const memberReport = (s: ClusterState, slot: Slot): MemberReport => {
     operation?.target === member.name && (operation.kind === 'RemoveMember' || operation.kind === 'ReplaceMember');
   if (incarnation === undefined) {
     return member.status.phase === 'Removed' || isSpare(s, slot)
-      ? report('Removed', 'Removed', 'it has left the cluster and its volume is gone')
-      : report('Pending', 'Creating', 'the runtime has not started a member here yet');
+      ? report('Removed', 'Removed', 'the member has left the cluster and its volume is gone')
+      : report('Pending', 'Creating', 'no member has been started in this slot yet');
   }
-  // The new member has another cluster ID than the record until the runtime has written that of the new data.
+  // The new member's cluster ID differs from the recorded one until the controller records the new ID.
   const isNew = operation?.target === member.name && operation.incarnation === incarnation;
   if (operation?.kind === 'RestoreInPlace' && (pod?.voterRole !== true || isNew)) {
-    return report('Restarting', 'Restoring', 'the runtime replaces the data of the cluster with that of a snapshot');
+    return report('Restarting', 'Restoring', "replacing the cluster's data with a snapshot");
   }
   if (operation?.kind === 'RecoverQuorum' && isNew && identity.is === 'foreign') {
     return report(
       'Restarting',
       'Recovering',
-      'it serves the recovered data, and the runtime records the new cluster ID',
+      'serving the recovered data; the operator is recording the new cluster ID',
     );
   }
   const origin = operation?.kind === 'RecoverQuorum' ? undefined : copiedFrom(s, slot);
@@ -307,17 +318,22 @@ export const memberReport = (s: ClusterState, slot: Slot): MemberReport => {
       : report('Leaving', 'Leaving', 'this member is being removed');
   }
   if (isReplaced && isPodless(slot)) {
-    return report('Leaving', 'Replacing', 'the data of its cluster was replaced, so another member takes its place');
+    return report('Leaving', 'Replacing', "the cluster's data was replaced, so a new member will take over this slot");
   }
   if (isPaused(s) && s.clusterID !== undefined) {
     return report('Paused', 'Paused', 'replicas is 0: identity and volume are kept');
   }
   const begun = member.claimedPod === incarnationName(member.name, incarnation);
   if (slot.serving && !memory && (volume === undefined || volume.deleting)) {
-    return report('Voter', 'VolumeLost', 'its volume was deleted, so its data is lost when its Pod ends', true);
+    return report(
+      'Voter',
+      'VolumeLost',
+      'its volume was deleted, so its data will be lost when its Pod terminates',
+      true,
+    );
   }
   if (s.clusterID !== undefined && begun && memory && isPodless(slot)) {
-    return report('Failed', 'MemoryLost', 'its Pod is gone, and its data with it', true);
+    return report('Failed', 'MemoryLost', 'its Pod is gone, so its in-memory data is lost', true);
   }
   if (s.clusterID !== undefined && begun && !memory && (volume === undefined || volume.deleting)) {
     return report('Failed', 'VolumeLost', `volume ${incarnationName(member.name, incarnation)} is gone`, true);
@@ -330,11 +346,11 @@ export const memberReport = (s: ClusterState, slot: Slot): MemberReport => {
   if (alarmed !== undefined) return alarmed;
   const notGrown = slot.serving ? expansionFailure(s, slot) : undefined;
   if (notGrown !== undefined) return report('Voter', 'VolumeNotGrown', notGrown, true);
-  if (slot.serving) return report('Voter', 'Serving', 'it serves clients');
+  if (slot.serving) return report('Voter', 'Serving', 'serving clients');
   const joined =
     member.status.phase === 'Voter' || member.status.phase === 'Restarting' || slot.volume?.memberID !== undefined;
   if (entry.known && entry.value?.isLearner === true && pod?.container.state === 'running') {
-    return report('Learner', 'Learner', 'it is catching up');
+    return report('Learner', 'Learner', 'catching up with the leader');
   }
   return startingReport(s, slot, s.clusterID !== undefined && joined);
 };
@@ -368,7 +384,7 @@ const TROUBLE = new Set<string>([
   'VolumeCopied',
 ] satisfies Reason[]);
 
-/** The status to write, or undefined if the present one can stay. */
+/** The status to write, or undefined if no write is needed. */
 export const memberStatus = (s: ClusterState, slot: Slot): EtcdMemberStatus | undefined => {
   const { member, pod, incarnation } = slot;
   const before = member.status;
@@ -376,7 +392,7 @@ export const memberStatus = (s: ClusterState, slot: Slot): EtcdMemberStatus | un
   const ready = slot.serving && pod?.tlsFailure === undefined;
   const old = before.conditions?.find(({ type }) => type === 'Ready');
   if (incarnation === undefined && before.phase === undefined && said.phase !== 'Removed') return undefined;
-  // While a member starts or restarts, only trouble is worth a write.
+  // While a member is starting or restarting, only problems justify a write.
   const passing =
     !ready &&
     !said.trouble &&
@@ -391,7 +407,8 @@ export const memberStatus = (s: ClusterState, slot: Slot): EtcdMemberStatus | un
   const answer = pod?.etcd.known === true ? pod.etcd.value : undefined;
   const isVoter = slot.entry.known ? slot.entry.value?.isLearner === false : (before.isVoter ?? false);
   const version = answer?.version ?? (incarnation === before.incarnation ? before.version : undefined);
-  // Record the member ID only after the identity check: until then another cluster's etcd may be the one that answers.
+  // Record the member ID only after identity verification, because until then the response may come from another
+  // cluster.
   const memberID =
     slot.identity.is === 'proven' || slot.volume?.memberID !== undefined || before.memberID !== undefined
       ? slot.memberID
@@ -410,7 +427,7 @@ export const memberStatus = (s: ClusterState, slot: Slot): EtcdMemberStatus | un
     observedGeneration: member.generation,
     conditions: conditions(before.conditions, s.observed.now, member.generation, {
       Ready: { status: truth(ready), reason: said.reason, message: said.message },
-      Synced: { status: 'True', reason: 'Settled', message: 'the runtime manages this member' },
+      Synced: { status: 'True', reason: 'Settled', message: 'this member is managed by the operator' },
     }),
   };
   // Absent details equal empty ones, so that an operator upgrade does not rewrite the status of healthy members.

@@ -10,7 +10,7 @@ const since = '2030-01-01T00:00:00.000Z';
 const operation = { id: 'x', kind: 'AddMember', target: 'demo-3', step: 'begun', since, why: '4 are wanted' };
 const joined = { do: 'EndOperation', outcome: 'joined' } as unknown as Step;
 
-/** The past changes after a write that leaves `after`. */
+/** The value of `pastChanges` after a write that changes the status from `before` to `after`. */
 const after = (before: EtcdQuorumStatus, after: EtcdQuorumStatus, step = joined): EtcdQuorumStatus['pastChanges'] => {
   const observed = parseObserved('formed c1');
   assert.ok(observed.quorum !== undefined);
@@ -21,8 +21,8 @@ const after = (before: EtcdQuorumStatus, after: EtcdQuorumStatus, step = joined)
   return withPastChange({ ...decision, step }, after, 'abc').pastChanges;
 };
 
-describe('the past changes', () => {
-  it('get an operation in the write that ends it, also if the next one begins in that write', () => {
+describe('pastChanges', () => {
+  it('gains an operation in the write that ends it, even if that write starts the next one', () => {
     const { step: _, ...rest } = operation;
     const at = new Date(parseObserved('formed c1').now).toISOString();
     const ended = { ...rest, at, outcome: 'joined', traceID: 'abc' };
@@ -32,7 +32,7 @@ describe('the past changes', () => {
     assert.equal(after({}, { operation }), undefined);
   });
 
-  it('are the last twenty, each with a short reason', () => {
+  it('keeps the last twenty operations and truncates their reasons', () => {
     const pastChanges = Array.from({ length: 20 }, (_, i) => ({
       ...operation,
       id: `${i}`,
@@ -44,10 +44,10 @@ describe('the past changes', () => {
     assert.equal(found.at(-1)?.why?.length, 300);
   });
 
-  it('say why a recovery was given up', () => {
+  it('records why a recovery was abandoned', () => {
     const { why: _, ...recovery } = { ...operation, kind: 'RecoverQuorum' };
-    const step = { do: 'AbandonRecovery', why: 'the consent was withdrawn' } as unknown as Step;
+    const step = { do: 'AbandonRecovery', why: 'the confirmation was withdrawn' } as unknown as Step;
     const [found] = after({ operation: recovery }, {}, step) ?? [];
-    assert.deepEqual([found?.outcome, found?.why], ['abandoned', 'the consent was withdrawn']);
+    assert.deepEqual([found?.outcome, found?.why], ['abandoned', 'the confirmation was withdrawn']);
   });
 });

@@ -1,18 +1,18 @@
-/** Keeps the last operations in the EtcdQuorum. Kubernetes deletes events after an hour, but people ask in the morning. */
+/** Keeps a history of recent operations in the EtcdQuorum, because Kubernetes deletes Events after an hour. */
 import type { EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
 import { present } from '../../../api/present.ts';
 import { shortMessage } from '../cluster/conditions.ts';
 import type { Decision } from '../plan.ts';
 import { outcomeRecorded, recordedChange } from './changes.ts';
 
-/** The definition of the EtcdQuorum has the same limit. */
+/** The EtcdQuorum schema has the same limit. */
 export const MAX_PAST_CHANGES = 20;
-/** A reason may quote a name from etcd's member list. Twenty long ones would make each write of the status large. */
+/** A reason may quote a name from etcd's member list, and twenty long ones would bloat every status write. */
 const MAX_REASON_LENGTH = 300;
 
 /**
- * Adds the operation that the status `after` no longer has. The same write removes the operation and adds it here. So a crash can
- * neither lose it nor add it twice, and it costs no write of its own.
+ * Appends the operation that is no longer in `after` to the history. Removing and appending it in the same write costs
+ * no extra write, and means that a crash can neither lose nor duplicate it.
  */
 export const withPastChange = (
   decision: Decision,

@@ -1,6 +1,6 @@
 /**
- * Tells whether the members that do not serve are down because the runtime itself changes them, or because a person asked for it. Then
- * the phase names the change, and the cluster is not degraded.
+ * Distinguishes planned downtime, caused by the controller or requested by the user, from failures. During planned
+ * downtime the phase names the change, and the cluster is not Degraded.
  */
 import type { EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
 import type { Instant } from '../cluster/fact.ts';
@@ -12,25 +12,25 @@ import { trustsOthers } from '../updates/rollout.ts';
 
 type Phase = NonNullable<EtcdQuorumStatus['phase']>;
 
-/** How long a planned restart of one member may take. After that, the member counts as failed. */
+/** How long a member's planned restart may take before the member counts as failed. */
 const RESTART_MS = 300_000;
 
-/** The phases in which a member is down as planned. The phase is the record of that after the member's old Pod is gone. */
+/** Phases with planned member downtime. Once the old Pod is gone, the phase is the only record that it was planned. */
 const PLANNED = new Set<Phase | undefined>(['Updating', 'Moving', 'Restoring', 'Resuming'] satisfies Phase[]);
 
 const phaseBefore = (s: ClusterState): Phase | undefined => s.quorum?.status.phase;
 
-/** Whether the member does not run what the claim asks for, or trusts other CAs than it should. */
+/** Whether the member does not match the spec or trusts the wrong set of CAs. */
 const needsRestart = (s: ClusterState, slot: Slot): boolean =>
   isOutdated(slot) ||
   trustsOthers(s, slot) ||
   (s.quorum !== undefined && slot.member.spec.version !== s.quorum.spec.version);
 
-/** Whether the member needed a restart when its Pod began to end. */
+/** Whether the member needed a restart when its Pod started terminating. */
 const neededRestart = (s: ClusterState, slot: Slot): boolean =>
   slot.pod !== undefined && needsRestart(s, { ...slot, pod: { ...slot.pod, deleting: false } });
 
-/** IDs of the clusters whose data a recovery or a restore has replaced. */
+/** IDs of the clusters whose data was replaced by a recovery or restore. */
 const replacedClusters = ({ quorum, clusterID }: ClusterState): readonly string[] => {
   const { recovered = [], pastRestores = [] } = quorum?.status ?? {};
   return [...recovered, ...pastRestores.filter(({ outcome }) => outcome === 'Complete')].flatMap(({ lostClusterID }) =>
@@ -39,8 +39,8 @@ const replacedClusters = ({ quorum, clusterID }: ClusterState): readonly string[
 };
 
 /**
- * Whether the member belongs to a cluster whose data was replaced. Its Pod has ended, and the runtime makes another member in its
- * place.
+ * Whether the member belongs to a cluster whose data was replaced. Its Pod has terminated, and the controller creates a
+ * new member in its slot.
  */
 export const isOfReplacedCluster = (s: ClusterState, { member: { status }, incarnation }: Slot): boolean =>
   status.clusterID !== undefined &&
@@ -48,10 +48,10 @@ export const isOfReplacedCluster = (s: ClusterState, { member: { status }, incar
   status.incarnation === incarnation &&
   replacedClusters(s).includes(status.clusterID);
 
-/** Since when the member has been down. Its Pod is newer than that if the runtime has made it again. */
+/** When the member went down. If its Pod has been recreated, the Pod's creation time is used instead. */
 const downSince = (s: ClusterState, { member, pod }: Slot): Instant => {
   if (pod !== undefined && !pod.deleting) return pod.createdAt;
-  // After a pause this is the time of the pause.
+  // After a pause, the Ready condition's transition time would be the start of the pause.
   if (phaseBefore(s) === 'Paused' || phaseBefore(s) === 'Resuming') return s.observed.now;
   const ready = member.status.conditions?.find(({ type }) => type === 'Ready');
   return ready?.status === 'False' ? Date.parse(ready.lastTransitionTime) : s.observed.now;
@@ -60,25 +60,26 @@ const downSince = (s: ClusterState, { member, pod }: Slot): Instant => {
 const isLate = (s: ClusterState, slot: Slot): boolean => s.observed.now - downSince(s, slot) > RESTART_MS;
 
 /**
- * Whether a drain has evicted the member, and no node takes it yet. That is part of a drain: a member on a local disk waits until its
- * node is uncordoned, perhaps after a reboot. For an only member it is trouble, because its clients wait, too.
+ * Whether the member was evicted by a drain and cannot be scheduled yet. This is normal, because a member with a local
+ * volume waits until its node is uncordoned, possibly after a reboot. In a single-member cluster it is a problem,
+ * because clients have to wait too.
  */
 export const waitsAfterDrain = (s: ClusterState, slot: Slot): boolean =>
   phaseBefore(s) === 'Moving' && s.occupied.length > 1 && slot.pod?.unschedulable !== undefined && !isLate(s, slot);
 
 /**
- * Whether the member votes again after its restart in a rollout. On a busy node, a new Pod can be ready and then not ready for a second.
- * The next member restarts by then, and two would seem to be down.
+ * Whether the member is voting again after its restart in a rollout. On a busy node, a new Pod's readiness can flap
+ * briefly while the next member is already restarting, which would look like two members being down.
  */
 const isBackAlready = (s: ClusterState, slot: Slot): boolean =>
   phaseBefore(s) === 'Updating' && isHealthyVoter(slot) && !needsRestart(s, slot) && !isLate(s, slot);
 
-/** Why a single member is down, if that was planned. */
+/** The phase that explains a single member's downtime, or undefined if it was not planned. */
 const plannedFor = (s: ClusterState, slot: Slot): Phase | undefined => {
   const { pod } = slot;
   if (pod?.deleting === true) {
     if (neededRestart(s, slot)) return 'Updating';
-    // A drain cordons the node first. Any other Pod that ends was deleted by a person, or evicted for lack of resources.
+    // A drain cordons the node first. Any other terminating Pod was deleted by a user or evicted under node pressure.
     return isCordoned(slot) ? 'Moving' : undefined;
   }
   if (pod !== undefined && isTerminal(pod)) return undefined;
@@ -87,8 +88,8 @@ const plannedFor = (s: ClusterState, slot: Slot): Phase | undefined => {
 };
 
 /**
- * The phase of a cluster without a quorum whose members all start again as planned: after a pause, or because its only member
- * restarts. Otherwise undefined, since such a quorum is lost.
+ * The phase of a cluster that has no quorum because all members are restarting as planned, either after a pause or
+ * because it has only one member. Undefined otherwise, which means that quorum is lost.
  */
 export const plannedOutage = (s: ClusterState, troubled: ReadonlySet<string>): Phase | undefined => {
   const isOnTime = s.occupied.every((slot) => slot.serving || (!troubled.has(slot.member.name) && !isLate(s, slot)));
@@ -98,7 +99,7 @@ export const plannedOutage = (s: ClusterState, troubled: ReadonlySet<string>): P
   return first === undefined || second !== undefined ? undefined : plannedFor(s, first);
 };
 
-/** The phase while every member serves that should. */
+/** The phase while all members that are expected to serve do so. */
 const changeUnderWay = (s: ClusterState): Phase => {
   const { operation } = s.quorum?.status ?? {};
   const missing = wantedSize(s) - s.occupied.length;
@@ -106,7 +107,7 @@ const changeUnderWay = (s: ClusterState): Phase => {
   const before = phaseBefore(s);
   if (isJoining && (before === 'Restoring' || s.occupied.some((slot) => isOfReplacedCluster(s, slot))))
     return 'Restoring';
-  // Members in memory are replaced for a change, so members leave and join.
+  // In-memory members are updated by replacement, so members leave and join.
   const isReplacing = operation !== undefined || missing > 0;
   if (s.occupied.some((slot) => needsRestart(s, slot))) return 'Updating';
   if (before === 'Updating' && s.quorum?.spec.medium === 'Memory' && isReplacing) return 'Updating';
@@ -115,12 +116,12 @@ const changeUnderWay = (s: ClusterState): Phase => {
 };
 
 /**
- * The phase of a cluster that has formed and has its quorum. `down` are the members that should serve and do not, `troubled` the
- * names of members with a trouble.
+ * The phase of a bootstrapped cluster with quorum. `down` lists the members that should serve but do not, and the last
+ * argument names the members that report a problem.
  */
 export const phaseInService = (s: ClusterState, down: readonly Slot[], troubled: ReadonlySet<string>): Phase => {
   const { operation } = s.quorum?.status ?? {};
-  // Crossplane makes the lost EtcdMembers again. During a takeover, the old members serve.
+  // Crossplane recreates the missing EtcdMembers. During a takeover, the old members are serving.
   if (s.occupied.length === 0) return hasOldMembers(s) ? 'Growing' : 'Degraded';
   if (down.some(({ member }) => troubled.has(member.name))) return 'Degraded';
   if (operation?.kind === 'RestoreInPlace') return 'Restoring';
@@ -131,7 +132,7 @@ export const phaseInService = (s: ClusterState, down: readonly Slot[], troubled:
   if (outage !== undefined) return outage;
   const [first, second] = others.length > 1 ? others.filter((slot) => !isBackAlready(s, slot)) : others;
   if (first === undefined || second !== undefined || isLate(s, first)) return 'Degraded';
-  // A rollout replaces members in memory. Only a repair has a cause.
+  // A rollout replaces in-memory members too, but only a repair records a cause.
   if (operation?.kind === 'ReplaceMember' && operation.target === first.member.name) {
     const isUpdate = phaseBefore(s) === 'Updating' || neededRestart(s, first);
     return operation.cause === undefined && isUpdate ? 'Updating' : 'Degraded';

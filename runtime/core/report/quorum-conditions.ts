@@ -1,4 +1,4 @@
-/** Makes the conditions of an EtcdQuorum, one function for each type. */
+/** Builds the conditions of an EtcdQuorum, with one function per condition type. */
 
 import type { ProjectedConditionType } from '../../../api/conditions.ts';
 import { present } from '../../../api/present.ts';
@@ -17,7 +17,7 @@ import { type Progress, progressOf } from './waiting.ts';
 
 type State = StatusInput & Progress;
 
-/** The Pod that fills a volume may wait this long for a node and for that volume. */
+/** How long a seed Pod may wait for its node and volume before that is reported. */
 const RESTORE_PATIENCE_MS = 10_000;
 
 const available = (state: State): ConditionValue => {
@@ -27,9 +27,7 @@ const available = (state: State): ConditionValue => {
     return { status: 'False', reason: 'Paused', message: 'replicas is 0: identity and volumes are kept' };
   if (phase === 'QuorumLost') {
     const otherwise =
-      about === 'Recovery'
-        ? 'the runtime recovers the cluster; status.operation of the EtcdQuorum shows how far it is'
-        : 'no quorum';
+      about === 'Recovery' ? 'recovery is in progress; see status.operation of the EtcdQuorum' : 'no quorum';
     return {
       status: 'False',
       reason: step.do === 'AskHuman' && step.reason === 'AllDataLost' ? 'AllDataLost' : 'QuorumLost',
@@ -41,7 +39,7 @@ const available = (state: State): ConditionValue => {
   if (expired?.role === 'server') return { status: 'False', reason: expired.reason, message: expired.message };
   const failure = handshakeFailure(s);
   if (failure !== undefined && s.occupied.every((slot) => !slot.serving || slot.pod?.tlsFailure !== undefined)) {
-    // With mutual TLS, members may refuse only the certificate of the runtime.
+    // With mutual TLS, the members may be rejecting only the controller's certificate.
     return { ...failure, status: serving > 0 && s.quorum?.spec.tls?.client?.mutual === true ? 'Unknown' : 'False' };
   }
   if (s.clusterID !== undefined && serving > 0 && serving >= majority(voters)) {
@@ -49,32 +47,34 @@ const available = (state: State): ConditionValue => {
     return {
       status: 'True',
       reason: serving >= replicas ? 'QuorumHealthy' : 'QuorumAvailable',
-      message: isResizing ? 'a quorum serves while the size changes' : `${serving} of ${replicas} members serve`,
+      message: isResizing
+        ? 'a quorum is serving while the cluster scales'
+        : `${serving} of ${replicas} members are serving`,
     };
   }
   if (hasOldMembers(s) && s.observed.membership.known) {
     return {
       status: 'True',
       reason: 'TakingOver',
-      message: 'etcd has its quorum, and old members still vote',
+      message: 'etcd has quorum, and the old members are still voters',
     };
   }
-  // A majority has just confirmed the member list, so etcd has its quorum. Kubernetes may call Pods not ready all the same, for
-  // example because it has lost contact to their nodes.
+  // A majority has just confirmed the member list, so etcd has quorum. Kubernetes may still report Pods as not ready,
+  // for example because their nodes are unreachable.
   if (
     (phase === 'Degraded' || phase === 'Updating') &&
     s.observed.membership.known &&
     serving > 0 &&
     alarmsIn(s).length === 0
   ) {
-    const message = `etcd has its quorum, but Kubernetes calls Pods not ready, so the Service leads clients to only ${serving} of ${replicas} members`;
+    const message = `etcd has quorum, but Kubernetes reports Pods as not ready, so the Service routes clients to only ${serving} of ${replicas} members`;
     return { status: 'True', reason: 'PodsNotReady', message };
   }
-  // Members of another operator may serve the clients, and this operator does not check whether they do.
+  // Another operator's members may be serving clients, which this operator does not check.
   return { ...waiting, status: DATA_ELSEWHERE.has(waiting.reason) && isServedByOthers(s) ? 'Unknown' : 'False' };
 };
 
-/** Whether the present change takes longer than the claim allows. */
+/** Whether the current change has exceeded `progressDeadlineSeconds`. */
 const isLate = ({ s: { quorum, observed } }: StatusInput): boolean => {
   const progressing = quorum?.status.conditions?.find(({ type }) => type === 'Progressing');
   if (progressing?.reason === 'DeadlineExceeded') return true;
@@ -83,9 +83,9 @@ const isLate = ({ s: { quorum, observed } }: StatusInput): boolean => {
 };
 
 /**
- * What the runtime waits for right now, to add to the message about the whole change. Only for a change that is late: otherwise
- * every step of every change would cost a write. Other messages tell of members that start, and of a member list that cannot be
- * read.
+ * Describes what the controller is currently waiting for, as a suffix to the overall progress message. It is added only
+ * after the deadline, because otherwise every step would cost a status write. Starting members and an unreadable member
+ * list are covered by other messages.
  */
 const presentWait = ({ decision: { about, step }, waiting }: State): string =>
   step.do !== 'Wait' ||
@@ -99,7 +99,7 @@ const presentWait = ({ decision: { about, step }, waiting }: State): string =>
 const progressing = (state: State): ConditionValue => {
   const { s, decision, phase, whole, waiting } = state;
   if (decision.step.do === 'AskHuman') return { ...decision.step, status: 'False' };
-  // Members serve while their volumes grow, but the cluster does not have the size that the spec asks for yet.
+  // Members keep serving during volume expansion, but the cluster does not match the spec until it completes.
   if (decision.step.do === 'Wait' && decision.step.reason === 'VolumeGrowing')
     return { ...decision.step, status: 'True' };
   if (state.fault?.reason === 'VolumeNotGrown') return { ...state.fault, status: 'False' };
@@ -107,33 +107,34 @@ const progressing = (state: State): ConditionValue => {
   if (change !== undefined) return { status: 'True', reason: 'CaChanging', message: caChangeMessage(change) };
   if (whole || phase === 'Paused') {
     const reason = phase === 'Paused' ? 'Paused' : 'Settled';
-    return { status: 'False', reason, message: 'the cluster is as the claim asks' };
+    return { status: 'False', reason, message: 'the cluster matches the spec' };
   }
   if (!isLate(state)) return { ...waiting, status: 'True' };
-  const message = `the change takes longer than progressDeadlineSeconds: ${waiting.message}${presentWait(state)}`;
+  const message = `the change has exceeded progressDeadlineSeconds: ${waiting.message}${presentWait(state)}`;
   return { status: 'False', reason: 'DeadlineExceeded', message };
 };
 
-/** A danger for clients or data that no member reports. */
+/** A risk to clients or data that no individual member reports. */
 const dangerBeside = ({ s, serving, voters }: StatusInput): Cause | undefined => {
   const other = s.clusterID !== undefined && serving > 0 ? anotherDatabase(s) : undefined;
   if (other !== undefined) return { reason: 'ForeignMembers', message: other };
   return s.observed.budgetTaken === true && voters > 1
     ? {
         reason: 'BudgetTaken',
-        message: `PodDisruptionBudget ${s.observed.cluster} was made for something else, so a drain may take a majority of the members at once: delete it and create it again under another name`,
+        message: `PodDisruptionBudget ${s.observed.cluster} was not created for this cluster, so a drain may evict a majority of the members at once: delete it and recreate it under another name`,
       }
     : undefined;
 };
 
-/** Why the restore with which a new cluster begins does not go on. No member exists yet that could report it. */
+/** Why the initial restore of a new cluster is not progressing. No member exists yet that could report it. */
 const failingRestore = ({ s, decision: { step } }: StatusInput): Cause | undefined => {
   const { operation, conditions = [] } = s.quorum?.status ?? {};
   if (operation?.kind !== 'Restore') return undefined;
   const began = Date.parse(operation.since);
   if (s.observed.now - began < RESTORE_PATIENCE_MS) return undefined;
   if (step.do === 'Wait' && step.reason !== 'Restoring') return step;
-  // Each new try looks good at first. If the condition became False for it, an alert would begin to count anew and never fire.
+  // Every retry looks healthy at first. Setting the condition to False would reset an alert's `for` timer, so the alert
+  // would never fire.
   const before = conditions.find(({ type, status }) => type === 'Degraded' && status === 'True');
   if (before === undefined || operation.step !== 'filling') return undefined;
   const failedAt = Date.parse(before.lastTransitionTime);
@@ -149,32 +150,34 @@ const degraded = (state: State): ConditionValue => {
   if (phase === 'QuorumLost' || phase === 'Degraded') return { ...waiting, status: 'True' };
   const danger = failingRestore(state) ?? dangerBeside(state);
   if (danger !== undefined) return { ...danger, status: 'True' };
-  return { status: 'False', reason: phase === 'Paused' ? 'Paused' : 'Settled', message: 'no member is in trouble' };
+  return { status: 'False', reason: phase === 'Paused' ? 'Paused' : 'Settled', message: 'no member reports a problem' };
 };
 
 const stalled = ({ s, decision: { about, step }, phase, troubles, underway }: State): ConditionValue => {
   if (step.do === 'AskHuman') return { ...step, status: 'True' };
-  // Members that need a person. With a quorum, the runtime itself replaces a member that cannot come back.
+  // Members that need manual action. With quorum, the controller replaces an unrecoverable member by itself.
   const stuck = troubles.find(
     ({ said }) => REFUSALS.includes(said.reason) || (phase === 'QuorumLost' && said.phase === 'Failed'),
   );
   if (stuck !== undefined) return { ...summarize([stuck], stuck.said.reason), status: 'True' };
   if (underway?.reason === 'TakeoverConsent') return { ...underway, status: 'True' };
-  // An only member cannot be replaced until the claim asks for more members. Nothing is wrong, so no other condition tells that.
+  // A single member cannot be replaced until replicas is increased. The cluster is healthy, so no other condition
+  // reports this.
   if (about === 'BlockedReplacement' && step.do === 'Wait' && s.occupied.length === 1)
     return { ...step, status: 'True' };
   return { status: 'False', reason: 'Settled', message: 'no manual action is needed' };
 };
 
 const ready = ({ phase, replicas, serving, whole, waiting }: State): ConditionValue => {
-  if (whole) return { status: 'True', reason: 'QuorumHealthy', message: `${serving} of ${replicas} members serve` };
+  if (whole)
+    return { status: 'True', reason: 'QuorumHealthy', message: `${serving} of ${replicas} members are serving` };
   if (phase === 'Paused') return { status: 'False', reason: 'Paused', message: 'replicas is 0' };
   return { ...waiting, status: 'False' };
 };
 
 const synced = ({ s, decision: { about, step }, fault }: State): ConditionValue => {
   if (fault !== undefined) return { ...fault, status: 'False' };
-  // Only if no member answers: a single call that ran into its deadline is not worth a report.
+  // Report this only if no member responds, because a single timeout is not significant.
   const isCutOff =
     s.clusterID !== undefined &&
     about === 'MemberList' &&
@@ -182,7 +185,7 @@ const synced = ({ s, decision: { about, step }, fault }: State): ConditionValue 
     s.occupied.every(({ pod }) => pod?.etcd.known !== true);
   return isCutOff
     ? { status: 'False', reason: 'ClusterUnreachable', message: step.do === 'Wait' ? step.message : '' }
-    : { status: 'True', reason: 'Settled', message: 'the runtime manages this cluster' };
+    : { status: 'True', reason: 'Settled', message: 'this cluster is managed by the operator' };
 };
 
 type AlwaysPresent = ProjectedConditionType | 'Ready' | 'Synced';

@@ -31,12 +31,12 @@ const condition = (
   type: string,
 ): { status: string; reason: string; message?: string; lastTransitionTime: string } => {
   const found = status?.conditions?.find((one) => one.type === type);
-  assert.ok(found !== undefined, `a condition ${type}`);
+  assert.ok(found !== undefined, `missing condition ${type}`);
   return found;
 };
 
-describe('the status of a member', () => {
-  it('blames no policy for the init containers by which a member in memory is restored', () => {
+describe('the member status', () => {
+  it('does not report the init containers that restore an in-memory member as failing containers', () => {
     const { clusterState } = plan(
       parseObserved(
         'formed c1\nwant 1\nslot 0 inc=aaaaa | pod aaaaa scheduled=600 waiting=PodInitializing other=CrashLoopBackOff',
@@ -57,12 +57,12 @@ describe('the status of a member', () => {
     [
       'serves',
       `${recorded}\n${slot} | pod aaaaa running ready voter proven | answers c1/a1@9 leader=a1 | ${kept}`,
-      { phase: 'Voter', reason: 'Serving', trouble: false, says: /serves clients/ },
+      { phase: 'Voter', reason: 'Serving', trouble: false, says: /serving clients/ },
     ],
     [
-      'waits for its slot to be used',
+      'has not been started yet',
       'want 3\nslot 0',
-      { phase: 'Pending', reason: 'Creating', trouble: false, says: /has not started a member here/ },
+      { phase: 'Pending', reason: 'Creating', trouble: false, says: /no member has been started/ },
     ],
     [
       'is no longer needed',
@@ -70,47 +70,47 @@ describe('the status of a member', () => {
       { phase: 'Removed', reason: 'Removed', trouble: false, says: /has left/ },
     ],
     [
-      'is made for the first time',
+      'is created for the first time',
       forming,
-      { phase: 'Provisioning', reason: 'Starting', trouble: false, says: /making its Pod/ },
+      { phase: 'Provisioning', reason: 'Starting', trouble: false, says: /creating its Pod/ },
     ],
     [
-      'finds no node, for a moment',
+      'is briefly unschedulable',
       `${forming} | pod aaaaa new age=1 unschedulable="0/3 nodes" | volume aaaaa`,
       { phase: 'Provisioning', reason: 'Starting', trouble: false, says: /is starting/ },
     ],
     [
-      'finds no node',
+      'stays unschedulable',
       `${forming} | pod aaaaa new age=9 unschedulable="0/3 nodes" | volume aaaaa`,
       { phase: 'Provisioning', reason: 'Unschedulable', trouble: true, says: /0\/3 nodes/ },
     ],
     [
-      'gets no volume',
+      'has an unprovisioned volume',
       `${forming} | pod aaaaa new age=9 | volume aaaaa pending trouble="no class fast"`,
       { phase: 'Provisioning', reason: 'VolumeNotProvisioned', trouble: true, says: /no class fast/ },
     ],
     [
-      'has no image',
+      'cannot pull its image',
       `${forming} | pod aaaaa new waiting=ImagePullBackOff message="not found" | volume aaaaa`,
       { phase: 'Provisioning', reason: 'ImagePullFailed', trouble: true, says: /not found/ },
     ],
     [
-      'gets no container',
+      'cannot create its container',
       `${forming} | pod aaaaa new waiting=CreateContainerConfigError message="secret missing" | volume aaaaa`,
       { phase: 'Provisioning', reason: 'ContainerNotCreated', trouble: true, says: /secret missing/ },
     ],
     [
-      'is refused its options by etcd',
+      'has options that etcd rejects',
       `${recorded}\n${slot} | pod aaaaa crashed restarts=4 said="unexpected error setting up" | ${kept}`,
       { phase: 'Restarting', reason: 'OptionsRefused', trouble: true, says: /correct spec\.options/ },
     ],
     [
-      'catches up',
+      'is catching up',
       `formed c1\nwant 1\nlist 0-aaaaa=a1/learner\noperation AddMember demo-0 inc=aaaaa\nslot 0 begun=aaaaa | pod aaaaa running joining | volume aaaaa`,
       { phase: 'Learner', reason: 'Learner', trouble: false, says: /catching up/ },
     ],
     [
-      'starts again',
+      'is restarting',
       `${recorded}\n${slot} | pod aaaaa running | ${kept}`,
       { phase: 'Restarting', reason: 'Restarting', trouble: false, says: /not ready yet/ },
     ],
@@ -125,17 +125,17 @@ describe('the status of a member', () => {
       { phase: 'Failed', reason: 'RevisionTooLow', trouble: true, says: /./ },
     ],
     [
-      'was stopped for its data, and its Pod is still ending',
+      'was stopped for its data and its Pod is still terminating',
       `formed c1\nwant 1\nslot 0 inc=aaaaa id=a1 phase=Failed reason=ForeignData | pod aaaaa deleting | ${kept}`,
       { phase: 'Failed', reason: 'ForeignData', trouble: true, says: /./ },
     ],
     [
-      'is tried again with its data',
+      'is retried with its data',
       `formed c1\nwant 1\nslot 0 retry inc=aaaaa id=a1 phase=Failed reason=ForeignData begun=aaaaa | pod aaaaa running | ${kept}`,
       { phase: 'Restarting', reason: 'Restarting', trouble: false, says: /./ },
     ],
     [
-      'lost its memory',
+      'lost its in-memory data',
       'shape memory\nformed c1\nwant 1\nslot 0 inc=aaaaa id=a1 phase=Voter begun=aaaaa',
       { phase: 'Failed', reason: 'MemoryLost', trouble: true, says: /Pod is gone/ },
     ],
@@ -147,7 +147,7 @@ describe('the status of a member', () => {
     [
       'serves from a volume that is being deleted',
       `${recorded}\n${slot} | pod aaaaa running ready voter proven | answers c1/a1@9 leader=a1 | ${kept} deleting`,
-      { phase: 'Voter', reason: 'VolumeLost', trouble: true, says: /lost when its Pod ends/ },
+      { phase: 'Voter', reason: 'VolumeLost', trouble: true, says: /lost when its Pod terminates/ },
     ],
     [
       'leaves',
@@ -162,7 +162,7 @@ describe('the status of a member', () => {
     [
       'is not affected by an unknown operation',
       `${recorded}\noperation Defragment demo-0\n${slot} | pod aaaaa running ready voter proven | answers c1/a1@9 leader=a1 | ${kept}`,
-      { phase: 'Voter', reason: 'Serving', trouble: false, says: /serves/ },
+      { phase: 'Voter', reason: 'Serving', trouble: false, says: /serving/ },
     ],
     [
       'pauses',
@@ -199,7 +199,7 @@ const whole = (observed: Observed, fault?: Cause): EtcdQuorumStatus => {
   return written.status;
 };
 
-describe('the status of the cluster', () => {
+describe('the cluster status', () => {
   const silent = (flags: string): string =>
     three(
       Object.fromEntries(
@@ -220,7 +220,7 @@ describe('the status of the cluster', () => {
     assert.equal(condition(status, 'Progressing').reason, 'Settled');
   });
 
-  it('is Degraded and still Available while a majority serves, and names the member that does not', () => {
+  it('is Degraded but Available while a majority serves, and names the failed member', () => {
     const status = whole(
       parseObserved(
         three({
@@ -237,7 +237,7 @@ describe('the status of the cluster', () => {
   describe('while one member is down', () => {
     const changed = 'slot 2 inc=ccccc id=c1 phase=Voter begun=ccccc';
     const volume = 'volume ccccc id=c1';
-    /** The phase, if the one that is recorded is `before`, and `Degraded` of the conditions. */
+    /** The phase and the status of the Degraded condition, given that the recorded phase is `before`. */
     const told = (member: string, before: NonNullable<EtcdQuorumStatus['phase']>, laterMs = 0): string => {
       const observed = parseObserved(three({ 2: member }));
       assert.ok(observed.quorum !== undefined);
@@ -247,29 +247,33 @@ describe('the status of the cluster', () => {
     };
     const starting = `${changed} | pod ccccc running age=1 | ${volume}`;
 
-    it('is Updating only if the runtime has recorded a rollout before', () => {
+    it('is Updating only if a rollout was already recorded', () => {
       assert.equal(told(starting, 'Updating'), 'Updating False');
       assert.equal(told(starting, 'Running'), 'Degraded True');
       assert.equal(told(starting, 'Degraded'), 'Degraded True');
       assert.equal(told(`${changed} | ${volume}`, 'Updating'), 'Updating False');
     });
 
-    it('is Moving if its Pod leaves a cordoned node, and Degraded if it leaves another one', () => {
+    it('is Moving if its Pod terminates on a cordoned node, and Degraded on any other node', () => {
       const leaving = (host: string): string => `${changed} | pod ccccc running deleting host=${host} | ${volume}`;
       assert.equal(told(leaving('cordoned'), 'Running'), 'Moving False');
       assert.equal(told(starting, 'Moving'), 'Moving False');
       assert.equal(told(leaving('ready'), 'Running'), 'Degraded True');
-      assert.equal(told(leaving('ready'), 'Updating'), 'Degraded True', 'a member that the rollout need not restart');
+      assert.equal(
+        told(leaving('ready'), 'Updating'),
+        'Degraded True',
+        'the rollout does not need to restart this member',
+      );
     });
 
-    it('is no lost quorum if it is the only member and leaves a cordoned node', () => {
+    it('does not report quorum loss if the only member leaves a cordoned node', () => {
       const only = (host: string): string =>
         `formed c1\nwant 1\nlist unknown\nslot 0 inc=aaaaa id=a1 phase=Voter begun=aaaaa | pod aaaaa running deleting host=${host} | volume aaaaa id=a1`;
       assert.equal(whole(parseObserved(only('cordoned'))).phase, 'Moving');
       assert.equal(whole(parseObserved(only('ready'))).phase, 'QuorumLost');
     });
 
-    it('is Degraded after five minutes, and at once if the member has a trouble', () => {
+    it('is Degraded after five minutes, or immediately if the member reports a problem', () => {
       assert.equal(told(starting, 'Updating', 290_000), 'Updating False');
       assert.equal(told(starting, 'Updating', 310_000), 'Degraded True');
       const pull = `${changed} | pod ccccc new waiting=ImagePullBackOff message="not found" | ${volume}`;
@@ -277,7 +281,7 @@ describe('the status of the cluster', () => {
     });
   });
 
-  it('counts a member of a rollout when it serves again', () => {
+  it('counts a member as rolled out once it serves again', () => {
     const old = (i: number, x: string): string =>
       `slot ${i} inc=${x.repeat(5)} id=${x}1 phase=Voter begun=${x.repeat(5)} | pod ${x.repeat(5)} running ready voter proven outdated | answers c1/${x}1@9 leader=a1 | volume ${x.repeat(5)} id=${x}1`;
     const starting = 'slot 2 inc=ccccc id=c1 phase=Voter begun=ccccc | pod ccccc running age=1 | volume ccccc id=c1';
@@ -292,7 +296,7 @@ describe('the status of the cluster', () => {
     assert.match(progress({ 2: starting }), /^2 of 3 members run /);
   });
 
-  it('is Available if etcd has its quorum, although Kubernetes calls most Pods not ready', () => {
+  it('is Available if etcd has quorum, even though Kubernetes reports most Pods as not ready', () => {
     const silent = (i: number, x: string): string =>
       `slot ${i} inc=${x.repeat(5)} id=${x}1 phase=Voter begun=${x.repeat(5)} | pod ${x.repeat(5)} running voter proven host=60 | answers c1/${x}1@9 leader=a1 | volume ${x.repeat(5)} id=${x}1`;
     const available = condition(whole(parseObserved(three({ 1: silent(1, 'b'), 2: silent(2, 'c') }))), 'Available');
@@ -306,7 +310,7 @@ describe('the status of the cluster', () => {
     assert.equal(condition(status, 'Progressing').status, 'True');
   });
 
-  it('has lost its quorum only if neither etcd nor the kubelet reports otherwise', () => {
+  it('reports quorum loss only if neither etcd nor the kubelet contradicts it', () => {
     const lost = whole(parseObserved(silent('')));
     assert.equal(lost.phase, 'QuorumLost');
     assert.equal(condition(lost, 'Available').status, 'False');
@@ -318,7 +322,7 @@ describe('the status of the cluster', () => {
     );
   });
 
-  it('waits for a person if data was refused, not if the runtime replaces a lost member itself', () => {
+  it('is Stalled if data was rejected, but not if the controller can replace a lost member', () => {
     const refused = whole(
       parseObserved(
         three({ 1: 'slot 1 inc=bbbbb id=b1 phase=Failed reason=ForeignData begun=bbbbb | volume bbbbb id=b1' }),
@@ -330,7 +334,7 @@ describe('the status of the cluster', () => {
     assert.equal(condition(lost, 'Degraded').reason, 'VolumeLost');
   });
 
-  it('quotes the API server when it refuses something', () => {
+  it("includes the API server's message when a request is rejected", () => {
     const status = whole(
       parseObserved(three({ 1: 'slot 1 inc=bbbbb id=b1 phase=Voter begun=bbbbb | volume bbbbb id=b1' })),
       {
@@ -346,7 +350,7 @@ describe('the status of the cluster', () => {
     }
   });
 
-  it('reports a change as late after the deadline of the claim, and goes on', () => {
+  it('reports DeadlineExceeded after the progress deadline', () => {
     const observed = parseObserved(
       three({ 2: 'slot 2 inc=ccccc id=c1 phase=Voter begun=ccccc | pod ccccc running | volume ccccc id=c1' }),
     );
@@ -365,7 +369,7 @@ describe('the status of the cluster', () => {
     );
   });
 
-  it('adds what the runtime waits for once a change is late', () => {
+  it('adds what the controller is waiting for once the deadline has passed', () => {
     const observed = parseObserved(`${three()}\nwant 5`);
     const first = whole(observed);
     const later = (ms: number): string =>
@@ -379,10 +383,10 @@ describe('the status of the cluster', () => {
         'Progressing',
       ).message ?? '';
     assert.doesNotMatch(later(599_000), /Crossplane/, 'each phase of a change would cost a write');
-    assert.match(later(601_000), /members are added until there are 5; now: waiting for Crossplane/);
+    assert.match(later(601_000), /scaling up to 5 members; now: waiting for Crossplane/);
   });
 
-  it('changes the time of a transition only with the status value, not with reason or message', () => {
+  it('updates lastTransitionTime only when the status changes, not the reason or message', () => {
     const observed = parseObserved(three());
     const first = whole(observed);
     const hour = 3_600_000;
@@ -406,7 +410,7 @@ describe('the status of the cluster', () => {
     );
   });
 
-  it('cuts a message that no condition could hold', () => {
+  it('truncates a message that is too long for a condition', () => {
     const status = whole(
       parseObserved(three({ 1: 'slot 1 inc=bbbbb id=b1 phase=Voter begun=bbbbb | volume bbbbb id=b1' })),
       {
@@ -417,7 +421,7 @@ describe('the status of the cluster', () => {
     assert.equal(condition(status, 'Synced').message?.length, 1_000);
   });
 
-  it('is not written a second time when nothing has changed', () => {
+  it('is not rewritten when nothing has changed', () => {
     const observed = parseObserved(three());
     const settled = whole(observed);
     const again = {
@@ -428,7 +432,7 @@ describe('the status of the cluster', () => {
     assert.equal(quorumStatus(plan({ ...again, now: again.now + 86_400_000 })), undefined);
   });
 
-  it('is not written again while quorum is lost, even if the API server returns the keys in another order', () => {
+  it('is not rewritten during quorum loss, even if the API server reorders the keys', () => {
     const alphabetical = <T>(value: T): T =>
       JSON.parse(
         JSON.stringify(value, (_, part: unknown) =>
@@ -447,9 +451,9 @@ describe('the status of the cluster', () => {
   });
 });
 
-// Few writes
+// Status write budget
 
-/** Pods that become ready one after the other, a second apart. */
+/** Simulates a bootstrap in which the Pods become ready one second apart. */
 const bringUp = (replicas: number, shape: { medium?: 'Memory' }): Simulation => {
   const w = emptySimulation();
   applyCluster(w, replicas, shape);
@@ -463,10 +467,10 @@ const bringUp = (replicas: number, shape: { medium?: 'Memory' }): Simulation => 
     if (next !== undefined) next.lost = false;
     turn(w, 1_000);
   }
-  throw new Error(`${replicas} members do not settle: ${plan(observe(w)).sketch}`);
+  throw new Error(`${replicas} members did not reach steady state: ${plan(observe(w)).sketch}`);
 };
 
-describe('few writes', () => {
+describe('the status write budget', () => {
   for (const [replicas, shape] of [
     [1, {}],
     [3, {}],
@@ -480,13 +484,14 @@ describe('few writes', () => {
       }
       assert.equal(Object.keys(w.writes.member).length, replicas);
       assert.ok(w.writes.quorum <= 4, `the EtcdQuorum was written ${w.writes.quorum} times`);
-      // A write costs two of the claim's hundred tokens, and two more if the claim's status changes too.
+      // A write uses two of the 100 tokens in the EtcdCluster's circuit-breaker budget, and two more if the
+      // EtcdCluster's status changes too.
       const members = Object.values(w.writes.member).reduce((sum, writes) => sum + writes, 0);
       assert.ok(2 * members + 4 * w.writes.quorum < 80, `${2 * members + 4 * w.writes.quorum} tokens`);
     });
   }
 
-  it('writes nothing while a cluster is settled', () => {
+  it('writes nothing in steady state', () => {
     const w = bringUp(3, {});
     const before = structuredClone(w.writes);
     run(w);

@@ -1,6 +1,7 @@
 /**
- * Computes the status of the EtcdQuorum after each pass. member-report.ts computes that of each EtcdMember. A state that lasts
- * only seconds is not written, because each write costs the claim tokens of Crossplane's circuit breaker (see docs/design/architecture.md).
+ * Computes the EtcdQuorum status after each reconcile; member-report.ts does the same for each EtcdMember. Transient
+ * states are not written, because every write counts against Crossplane's circuit-breaker budget for the EtcdCluster
+ * (see docs/design/architecture.md#circuit-breaker-and-write-budget).
  */
 
 import type { ConditionType } from '../../../api/conditions.ts';
@@ -21,8 +22,8 @@ import { securityCondition } from './security.ts';
 import { buildStatusInput, type Cause, type StatusInput } from './status-input.ts';
 
 /**
- * The lower minor for which the data of every member is ready. The field stays while a Pod that runs this minor is made again.
- * It goes when all members run it, or when the claim no longer asks for it.
+ * The lower minor version that every member's data has been prepared for. It is kept while a Pod is being recreated,
+ * and cleared once all members run that version or the spec no longer requests it.
  */
 const preparedMinor = (s: ClusterState, { spec, status }: ObservedQuorum): string | undefined => {
   const minor = minorOf(spec.version);
@@ -34,7 +35,7 @@ const preparedMinor = (s: ClusterState, { spec, status }: ObservedQuorum): strin
   return status.downgradableTo === minor ? minor : undefined;
 };
 
-/** Names of the voters or of the learners. Undefined if the member list is not known. */
+/** Names of the voters or the learners, or undefined if the member list is unknown. */
 const listed = (s: ClusterState, learners: boolean): string[] | undefined =>
   s.observed.membership.known
     ? s.occupied.flatMap(({ entry, member }) =>
@@ -42,7 +43,7 @@ const listed = (s: ClusterState, learners: boolean): string[] | undefined =>
       )
     : undefined;
 
-/** The record of the takeover, with the old members that are left. */
+/** The takeover record, updated with the remaining old members. */
 const takingOver = (s: ClusterState): EtcdQuorumStatus['takingOver'] => {
   const record = s.quorum?.status.takingOver;
   return record === undefined || !s.observed.membership.known
@@ -79,7 +80,7 @@ const statusOf = (input: StatusInput, quorum: ObservedQuorum): EtcdQuorumStatus 
       operation: before.operation,
       pastChanges: before.pastChanges,
     }),
-    // While members start again as planned there may be no quorum, but none was lost.
+    // A planned restart may interrupt quorum, but is not recorded as a quorum loss.
     ...lossOf(s, about === 'QuorumLost' && phase !== 'QuorumLost' ? undefined : about),
     ...present({ recovered: before.recovered, repairs: before.repairs }),
     decision: {
@@ -98,7 +99,7 @@ const statusOf = (input: StatusInput, quorum: ObservedQuorum): EtcdQuorumStatus 
   };
 };
 
-/** The fields whose change is always worth a write. */
+/** The fields whose change always justifies a write. */
 const essence = (status: EtcdQuorumStatus) => ({
   phase: status.phase,
   clusterID: status.clusterID,
@@ -112,7 +113,7 @@ const essence = (status: EtcdQuorumStatus) => ({
   conditions: (status.conditions ?? []).map(({ type, status: value, reason }) => [type, value, reason] as const),
 });
 
-/** What is worth a write once the cluster has formed. */
+/** The fields whose change justifies a write once the cluster has bootstrapped. */
 const detail = (status: EtcdQuorumStatus): unknown => ({
   members: status.members,
   version: status.version,
@@ -128,9 +129,9 @@ const detail = (status: EtcdQuorumStatus): unknown => ({
 });
 
 /**
- * The fields of {@link essence} that users or programs wait for, so a change is written at once. Two changes are not urgent. A
- * forming cluster can have a quorum before all members serve. And the EtcdQuorum gets another generation when the runtime writes
- * the name of the disruption budget into it.
+ * The fields of {@link essence} that users or tools wait for, so that changes are written immediately. Two changes are
+ * not urgent: a bootstrapping cluster reaching quorum before all members serve, and the generation change caused by the
+ * controller writing the PodDisruptionBudget's name into the EtcdQuorum.
  */
 const awaited = (status: EtcdQuorumStatus, isBootstrapping: boolean): unknown => {
   const { generation: _, conditions: all, ...rest } = essence(status);
@@ -138,8 +139,9 @@ const awaited = (status: EtcdQuorumStatus, isBootstrapping: boolean): unknown =>
 };
 
 /**
- * The status to write, or undefined. While the cluster forms, counters and messages change with each member, so they alone
- * cause no write. An `urgent` change is written at once, because something waits for it. Other changes can be written together.
+ * The status to write, or undefined if no write is needed. During bootstrap, counters and messages change with every
+ * member and do not trigger a write on their own. An `urgent` change is written immediately, while others can be
+ * batched.
  */
 export const quorumStatus = (
   decision: Decision,

@@ -1,4 +1,4 @@
-/** What all parts of a cluster's status are made from: the decision of the pass, how the members are, and the phase. */
+/** The common input for all parts of a cluster's status: the planner's decision, the member states and the phase. */
 import type { ConditionDetails } from '../../../api/conditions.ts';
 import type { EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
 import type { Reason } from '../../../api/reasons.ts';
@@ -16,7 +16,7 @@ export type Phase = NonNullable<EtcdQuorumStatus['phase']>;
 export type StatusInput = {
   readonly s: ClusterState;
   readonly decision: Decision;
-  /** Why the API server or etcd refused the step. */
+  /** Why the API server or etcd rejected the step. */
   readonly fault: Cause | undefined;
   readonly phase: Phase;
   readonly replicas: number;
@@ -25,7 +25,7 @@ export type StatusInput = {
   readonly troubles: readonly { readonly name: string; readonly said: MemberReport }[];
 };
 
-/** With these reasons, no member has the data of the cluster, but other Pods or volumes may have it. */
+/** Reasons for which no member has the cluster's data, although other Pods or volumes may. */
 export const DATA_ELSEWHERE = new Set<string>([
   'ForeignMembers',
   'EtcdMemberMissing',
@@ -34,8 +34,8 @@ export const DATA_ELSEWHERE = new Set<string>([
 ] satisfies Reason[]);
 
 /**
- * A new voter that the kubelet has not reported ready yet, while the runtime adds the next member. Without this exception, the
- * cluster would be Degraded for a moment after each new member.
+ * Whether this is a new voter that the kubelet has not yet reported as ready while the next member is being added.
+ * Without this exception, the cluster would briefly be Degraded after each new member.
  */
 const isNewcomer = (s: ClusterState, { member, identity, pod }: Slot): boolean =>
   s.quorum?.status.operation?.kind === 'AddMember' &&
@@ -44,7 +44,7 @@ const isNewcomer = (s: ClusterState, { member, identity, pod }: Slot): boolean =
   (member.status.phase === undefined ||
     ['Pending', 'Removed', 'Provisioning', 'Learner'].includes(member.status.phase));
 
-/** A member that joins or leaves because the size changes. It need not serve. */
+/** Whether the member is joining or leaving because of scaling, in which case it is not expected to serve. */
 const isComingOrGoing = (s: ClusterState, slot: Slot): boolean => {
   const { kind, target } = s.quorum?.status.operation ?? {};
   const isTarget = (kind === 'AddMember' || kind === 'RemoveMember') && target === slot.member.name;
@@ -54,7 +54,7 @@ const isComingOrGoing = (s: ClusterState, slot: Slot): boolean => {
 const phaseOf = ({ s, decision, replicas, serving, troubles }: Omit<StatusInput, 'phase'>): Phase => {
   const { step, about } = decision;
   const { operation, bootstrap, phase } = s.quorum?.status ?? {};
-  // The runtime has made nothing for this cluster yet, even if another operator serves its data.
+  // The controller has created nothing for this cluster yet, although another operator may be serving its data.
   if ('reason' in step && DATA_ELSEWHERE.has(step.reason)) return 'Pending';
   if (s.clusterID === undefined) {
     if (step.do === 'AskHuman') return 'Failed';
@@ -62,19 +62,19 @@ const phaseOf = ({ s, decision, replicas, serving, troubles }: Omit<StatusInput,
     return replicas === 0 ? 'Paused' : 'Pending';
   }
   if (isPaused(s)) return 'Paused';
-  // All members of a deleted cluster start again on their volumes.
+  // A deleted cluster is resuming from its retained volumes.
   if (s.quorum?.status.returning !== undefined) return 'Resuming';
   const troubled = new Set(troubles.map(({ name }) => name));
   const outage = about === 'QuorumLost' && step.do !== 'AskHuman' ? plannedOutage(s, troubled) : undefined;
   if (outage !== undefined) return outage;
-  // The report is written together with the new cluster ID. From then on only members are missing.
+  // This status is written together with the new cluster ID, after which only the other members have to be added.
   if (step.do === 'CompleteRecovery' && operation === undefined) return 'Restoring';
   if (about === 'QuorumLost' || about === 'Recovery' || (about === 'DataLost' && step.do !== 'Wait'))
     return 'QuorumLost';
   if (step.do === 'AskHuman' && serving === 0) return 'Failed';
-  // What the restore waits for, if not for its own next step: a lost node, an image, a damaged snapshot.
+  // The restore is blocked, for example by a lost node, an image pull or a damaged snapshot.
   if (operation?.kind === 'RestoreInPlace' && step.do === 'Wait' && step.reason !== 'Restoring') return 'Degraded';
-  // The cluster has formed, but some members have never served yet.
+  // The cluster has bootstrapped, but some members have not served yet.
   if (phase === 'Bootstrapping' && serving < replicas && serving < s.occupied.length) return 'Bootstrapping';
   return phaseInService(
     s,

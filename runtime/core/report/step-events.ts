@@ -1,12 +1,15 @@
-/** The Events of the claim: each tells which step the runtime takes. Conditions tell the state; quorum-conditions.ts makes them. */
+/**
+ * Builds the Events on the EtcdCluster, each of which describes a step. State is reported in conditions instead; see
+ * quorum-conditions.ts.
+ */
 import type { EventDetails } from '../../../api/event-details.ts';
 import { LABELS } from '../../../api/names.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import type { Step, StepOf } from '../cluster/steps.ts';
 
 /**
- * Steps that give up data or replace a cluster, with a person's consent. They come after long troubles with many events, when
- * further events of the claim are held back. The events of these steps are sent all the same.
+ * Steps that discard data or replace a cluster with the user's confirmation. They tend to follow a long incident, when
+ * the cluster's Events are already being rate-limited, so their Events bypass the limit.
  */
 export const ESSENTIAL: ReadonlySet<Step['do']> = new Set([
   'BeginRecovery',
@@ -24,58 +27,57 @@ type Words = { readonly type: 'Normal' | 'Warning'; readonly reason: Reason; rea
 const volumesStay = ({ volumes }: StepOf<'Teardown'>): Words | undefined => {
   const [first] = volumes.flatMap(({ retain }) => (retain?.of === undefined ? [] : [retain]));
   if (first === undefined) return undefined;
-  const end =
-    first.until === undefined ? 'until a person deletes them' : `until ${new Date(first.until).toISOString()}`;
+  const end = first.until === undefined ? 'until you delete them' : `until ${new Date(first.until).toISOString()}`;
   return {
     type: 'Normal',
     reason: 'VolumesRetained',
-    message: `the EtcdCluster was deleted, and its volumes stay ${end}. Apply the same EtcdCluster again to get its data back. To delete the data now, delete the PersistentVolumeClaims with the label ${LABELS.retained}`,
+    message: `the EtcdCluster was deleted, and its volumes are retained ${end}. Apply the same EtcdCluster again to get its data back. To delete the data now, delete the PersistentVolumeClaims with the label ${LABELS.retained}`,
   };
 };
 
-/** The Event for a step. Steps that repeat or only prepare something have none. */
+/** The Event for a step. Repeated and preparatory steps have none. */
 export const wordsFor = (step: Step): Words | undefined => {
   switch (step.do) {
     case 'RecordAttempt':
       return {
         type: 'Normal',
         reason: 'Bootstrapping',
-        message: `attempt ${step.attempt} to form a cluster of ${step.members.length} members`,
+        message: `attempt ${step.attempt} to bootstrap a cluster of ${step.members.length} members`,
       };
     case 'AbandonAttempt':
       return { type: 'Warning', reason: 'BootstrapRestarted', message: step.why };
     case 'RecordClusterID':
-      // The ID comes from an older record: the cluster formed long ago, or under another operator.
+      // The ID comes from an existing record, so the cluster was bootstrapped earlier or by another operator.
       if (step.recorded === true) return undefined;
       return {
         type: 'Normal',
         reason: 'Bootstrapping',
-        message: `the cluster has formed: etcd cluster ID ${step.clusterID}`,
+        message: `the cluster has bootstrapped with etcd cluster ID ${step.clusterID}`,
       };
     case 'OpenToClients':
       return {
         type: 'Normal',
         reason: 'Serving',
-        message: `the runtime has checked the identity of these Pods and opens them to clients: ${step.pods.map(({ name }) => name).join(', ')}`,
+        message: `verified the identity of these Pods, opening them to clients: ${step.pods.map(({ name }) => name).join(', ')}`,
       };
     case 'CloseToClients':
       return {
         type: 'Normal',
         reason: 'Proving',
-        message: `the runtime closes these Pods to clients: ${step.pods.map(({ name }) => name).join(', ')} (${step.why})`,
+        message: `closing these Pods to clients: ${step.pods.map(({ name }) => name).join(', ')} (${step.why})`,
       };
     case 'StopWrongData':
       return {
         type: 'Warning',
         reason: step.reason,
-        message: `${step.why}; the runtime stops its Pod and keeps its volume`,
+        message: `${step.why}; stopping its Pod and keeping its volume`,
       };
     case 'Retire':
       return step.keep === true
         ? {
             type: 'Warning',
             reason: 'Replacing',
-            message: `these volumes of ${step.target} are kept for inspection; the cluster no longer uses them: ${step.volumes.map(({ name }) => name).join(', ')}`,
+            message: `these volumes of ${step.target} are no longer used and are kept for inspection: ${step.volumes.map(({ name }) => name).join(', ')}`,
           }
         : undefined;
     case 'DeletePods':
@@ -88,25 +90,25 @@ export const wordsFor = (step: Step): Words | undefined => {
       return {
         type: 'Normal',
         reason: 'TakingOver',
-        message: `EtcdSnapshot ${step.name} is stored before new members join`,
+        message: `taking EtcdSnapshot ${step.name} before new members join`,
       };
     case 'BeginTakeover':
       return {
         type: 'Normal',
         reason: 'TakingOver',
-        message: `the claim consents, so new members join cluster ${step.clusterID}, and then its old members leave: ${step.oldMembers.map(({ name }) => name).join(', ')}`,
+        message: `takeover confirmed: new members will join cluster ${step.clusterID}, and then its old members will be removed: ${step.oldMembers.map(({ name }) => name).join(', ')}`,
       };
     case 'BeginReturn':
       return {
         type: 'Normal',
         reason: 'Returning',
-        message: `an EtcdCluster of this name was deleted at ${new Date(step.deletedAt).toISOString()}, and its volumes are still there: its members ${step.members.join(', ')} come back with their data`,
+        message: `an EtcdCluster with this name was deleted at ${new Date(step.deletedAt).toISOString()}, and its volumes were retained: resuming members ${step.members.join(', ')} with their data`,
       };
     case 'Adopt':
       return {
         type: 'Normal',
         reason: 'Adopting',
-        message: 'the claim that was applied again takes over the running cluster',
+        message: 'the reapplied EtcdCluster is adopting the running cluster',
       };
     case 'BeginOperation':
       return {
@@ -133,19 +135,19 @@ export const wordsFor = (step: Step): Words | undefined => {
       return {
         type: 'Normal',
         reason: 'SpaceFragmented',
-        message: `the runtime defragments the database of ${step.target}: ${step.why}`,
+        message: `defragmenting the database of ${step.target}: ${step.why}`,
       };
     case 'DefragmentAsked':
       return {
         type: 'Normal',
         reason: 'Defragmenting',
-        message: `the runtime defragments the database of ${step.target}: ${step.why}`,
+        message: `defragmenting the database of ${step.target}: ${step.why}`,
       };
     case 'Disarm':
       return {
         type: 'Normal',
         reason: step.reason,
-        message: `the runtime disarms ${step.alarms.map(({ alarm, memberId }) => `${alarm} of ${memberId}`).join(', ')}: ${step.why}`,
+        message: `disarming ${step.alarms.map(({ alarm, memberId }) => `${alarm} of ${memberId}`).join(', ')}: ${step.why}`,
       };
     case 'BeginRecovery':
       return {
@@ -153,71 +155,71 @@ export const wordsFor = (step: Step): Words | undefined => {
         reason: 'Recovering',
         message:
           step.stored === undefined
-            ? `the claim consents, so the runtime recovers the cluster from ${step.target} at revision ${step.revision}: cluster ${step.clusterID} is given up, with all data that only the other members had`
-            : `the claim consents, so the runtime recovers the cluster from snapshot ${step.stored.name === undefined ? step.source : `${step.stored.name} (${step.source})`}: once the snapshot is verified, cluster ${step.clusterID} is given up, with all data written since the snapshot`,
+            ? `recovery confirmed, recovering from ${step.target} at revision ${step.revision}: cluster ${step.clusterID} is discarded, including any data that only the other members had`
+            : `recovery confirmed, recovering from snapshot ${step.stored.name === undefined ? step.source : `${step.stored.name} (${step.source})`}: once the snapshot is verified, cluster ${step.clusterID} is discarded, including all data written since the snapshot`,
       };
     case 'Fence':
       return {
         type: 'Normal',
         reason: 'Recovering',
-        message: `the runtime ends these Pods of the lost cluster and keeps their volumes: ${step.pods.map(({ name }) => name).join(', ')}`,
+        message: `stopping these Pods of the lost cluster and keeping their volumes: ${step.pods.map(({ name }) => name).join(', ')}`,
       };
     case 'AdvanceRecovery':
       return step.to === 'fencing'
         ? {
             type: 'Normal',
             reason: 'Recovering',
-            message: `the snapshot is verified and restored beside the lost cluster, at revision ${step.revision}`,
+            message: `the snapshot was verified and restored alongside the lost cluster, at revision ${step.revision}`,
           }
         : undefined;
     case 'CompleteRecovery':
       return {
         type: 'Normal',
         reason: 'Recovering',
-        message: `the recovered cluster is ${step.clusterID}, at revision ${step.revision}; etcd answers watches from older revisions with "compacted", so clients list again; ${step.lost}`,
+        message: `the recovered cluster is ${step.clusterID}, at revision ${step.revision}; watches from older revisions fail with "compacted", so clients relist; ${step.lost}`,
       };
     case 'AbandonRecovery':
-      return { type: 'Warning', reason: 'RecoveryRefused', message: `the runtime gives the recovery up: ${step.why}` };
+      return { type: 'Warning', reason: 'RecoveryRefused', message: `abandoning the recovery: ${step.why}` };
     case 'RetireLost':
       return {
         type: 'Normal',
         reason: 'Settled',
-        message: `all members serve; once their data is equal, the runtime deletes these volumes of the former cluster: ${step.volumes.map(({ name }) => name).join(', ')}`,
+        message: `all members are serving; these volumes of the former cluster will be deleted once the members' data matches: ${step.volumes.map(({ name }) => name).join(', ')}`,
       };
     case 'BeginRestoreInPlace':
       return {
         type: 'Normal',
         reason: 'RestoreVerifying',
-        message: `EtcdRestore ${step.restore.name}: the runtime restores ${step.uri} onto a new volume and opens it there; the cluster serves its own data meanwhile`,
+        message: `EtcdRestore ${step.restore.name}: restoring ${step.uri} to a new volume and verifying it there; the cluster keeps serving its current data`,
       };
     case 'PrepareElsewhere':
       return {
         type: 'Warning',
         reason: 'NodeLost',
-        message: `${step.why}: the runtime restores the snapshot again on another node; the cluster serves its own data meanwhile`,
+        message: `${step.why}: retrying the restore on another node; the cluster keeps serving its current data`,
       };
     case 'AbandonRestore':
       return step.done
         ? undefined
-        : { type: 'Warning', reason: 'Restoring', message: `the restore begins again: ${step.why}` };
+        : { type: 'Warning', reason: 'Restoring', message: `restarting the restore: ${step.why}` };
     case 'RecordVerified':
       return {
         type: 'Normal',
         reason: 'RestoreVerifying',
-        message: `the snapshot is good: ${step.verified.keys} keys at revision ${step.verified.revision}, SHA-256 ${step.verified.sha256}`,
+        message: `the snapshot is valid: ${step.verified.keys} keys at revision ${step.verified.revision}, SHA-256 ${step.verified.sha256}`,
       };
     case 'BeginCutOver':
       return {
         type: 'Warning',
         reason: 'Restoring',
         message:
-          'the runtime closes the cluster to clients, stops its members and starts the restored one; it keeps all volumes',
+          'closing the cluster to clients, stopping its members and starting the restored member; all volumes are kept',
       };
     case 'CompleteRestoreInPlace':
       return {
         type: 'Normal',
         reason: 'Restoring',
-        message: `cluster ${step.clusterID} serves the restored data from revision ${step.revision} on; etcd answers watches from older revisions with "compacted", so clients list again`,
+        message: `cluster ${step.clusterID} is serving the restored data from revision ${step.revision}; watches from older revisions fail with "compacted", so clients relist`,
       };
     case 'GiveUpRestore':
       return step.done
@@ -225,7 +227,7 @@ export const wordsFor = (step: Step): Words | undefined => {
         : {
             type: 'Warning',
             reason: step.reason,
-            message: `the runtime gives the restore up, and the cluster keeps its own data: ${step.why}`,
+            message: `abandoning the restore, so the cluster keeps its current data: ${step.why}`,
           };
     case 'MoveLeader':
       return step.why === undefined ? undefined : { type: 'Normal', reason: 'LeaderMoved', message: step.why };
@@ -235,38 +237,38 @@ export const wordsFor = (step: Step): Words | undefined => {
         reason: 'Downgrading',
         message:
           step.action === 'enable'
-            ? `the runtime asks etcd to rewrite its data for ${step.target}`
-            : `the runtime cancels the downgrade to ${step.target}`,
+            ? `enabling the etcd downgrade, which converts the data for ${step.target}`
+            : `cancelling the downgrade to ${step.target}`,
       };
     case 'EnableAuth':
       return {
         type: step.again ? 'Warning' : 'Normal',
         reason: 'AuthEnabled',
         message: step.again
-          ? 'authentication was turned off outside the operator; the runtime turns it on again, as the claim says'
-          : 'all members serve, so etcd asks for passwords from now on',
+          ? 'authentication was disabled outside the operator; re-enabling it to match the spec'
+          : 'all members are serving, so etcd now requires authentication',
       };
     case 'DisableAuth':
       return {
         type: 'Normal',
         reason: 'AuthDisabled',
-        message: 'etcd no longer asks for passwords, as the claim says',
+        message: 'authentication is disabled to match the spec',
       };
     case 'ChangePassword':
       return {
         type: 'Normal',
         reason: 'PasswordChanged',
-        message: 'the runtime gives root the password from the Secret',
+        message: 'setting the root password to the one in the Secret',
       };
     case 'UseCertificate': {
       const { what, from, authority } = step;
-      // No event for a plain renewal: it comes every few weeks, or every minute, and needs no action.
+      // A plain renewal needs no action and may happen as often as every minute, so it has no Event.
       if (authority === undefined) return undefined;
       const words = {
         begin: '',
-        widen: `Secret ${from}: members trust ${authority} as well from now on`,
-        'pass on': `Secret ${from}: every member trusts ${authority}, so members now get its certificate`,
-        narrow: `Secret ${from}: every member shows the new certificate, so members stop trusting ${authority}`,
+        widen: `Secret ${from}: members now also trust ${authority}`,
+        'pass on': `Secret ${from}: all members trust ${authority}, so they now receive the certificate that it issued`,
+        narrow: `Secret ${from}: all members present the new certificate, so they no longer need to trust ${authority}`,
       } as const;
       return { type: 'Normal', reason: 'CaChanging', message: words[what] };
     }

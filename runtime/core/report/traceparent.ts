@@ -1,13 +1,16 @@
-/** Reads from the claim's annotations in which trace it was applied, so that the runtime's traces continue that one. */
+/**
+ * Reads the trace context from the EtcdCluster's annotations, so that the controller's spans continue the trace in
+ * which it was applied.
+ */
 import { GROUP } from '../../../api/names.ts';
 import type { TraceContext } from '../../ports/tracing.ts';
 
-/** Our own annotation first: a tool may put the plain one on everything that it applies. */
+/** The operator's annotation takes precedence, because a tool may set the plain one on everything that it applies. */
 const TRACEPARENT_ANNOTATIONS = [`${GROUP}/traceparent`, 'traceparent'] as const;
 
 const FORMAT = /^([0-9a-f]{2})-([0-9a-f]{32})-([0-9a-f]{16})-([0-9a-f]{2})(-.*)?$/;
 
-/** Reads W3C Trace Context, level 1. Later versions may be longer: then this reads the part that level 1 has. */
+/** Parses W3C Trace Context Level 1. Additional fields of later versions are ignored. */
 export const parseTraceparent = (text: string): TraceContext | undefined => {
   const [, version, traceId = '', spanId = '', flags = '', more] = FORMAT.exec(text.trim()) ?? [];
   if (version === undefined || version === 'ff' || (version === '00' && more !== undefined)) return undefined;
@@ -25,7 +28,7 @@ export const parentOf = (annotations: Readonly<Record<string, string>>): Parent 
     const value = annotations[annotation];
     if (value === undefined) continue;
     const context = parseTraceparent(value);
-    // Do not fall back to the plain annotation: a person who set ours did not mean the other one.
+    // Do not fall back to the plain annotation, because a user who set the specific one meant to override it.
     return context === undefined ? { invalid: { annotation, value } } : { context };
   }
   return undefined;

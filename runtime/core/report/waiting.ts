@@ -1,4 +1,4 @@
-/** Tells whether a cluster is as its claim asks, and if not, why. */
+/** Determines whether a cluster matches its spec and, if not, why. */
 import type { Reason } from '../../../api/reasons.ts';
 import { caChangeMessage, caChangeOf } from '../certificates/ca-change.ts';
 import { alarmsIn } from '../cluster/alarms.ts';
@@ -13,48 +13,51 @@ import { waitsAfterDrain } from './planned.ts';
 import { authGap } from './security.ts';
 import { type Cause, DATA_ELSEWHERE, type Phase, type StatusInput, summarize } from './status-input.ts';
 
-/** Reasons of members that do not answer. Without a quorum they say nothing new: they are the loss itself. */
+/** Reasons for unreachable members. During quorum loss they only restate the loss itself. */
 const AWAY = new Set<string>(['NodeLost', 'NotAnswering'] satisfies Reason[]);
 
 const SLOW_JOIN_MS = 30_000;
 
-/** The phases in which every member serves that should, except for those that the runtime itself has stopped. */
+/** The phases in which all members serve, except those that the controller has stopped on purpose. */
 const COMPLETE = new Set<Phase>(['Running', 'Updating', 'Moving', 'Growing', 'Shrinking', 'Restoring']);
 
-/** What a joining member waits for. Most members join within seconds. If one does not, the cause is worth the tokens. */
+/** What a joining member is waiting for. Most members join within seconds, so a slow join justifies a status write. */
 const slowJoin = ({ s, decision: { step } }: StatusInput): string => {
   const since = s.quorum?.status.operation?.since;
   const isSlow = since !== undefined && s.observed.now - Date.parse(since) > SLOW_JOIN_MS;
   return isSlow && step.do === 'Wait' ? `; now: ${step.message}` : '';
 };
 
-/** How far a takeover is. Undefined if there is none, or if a person wants the old members to stay for now. */
+/**
+ * The progress of a takeover. Undefined if there is none, or if the user has chosen to keep the old members for now.
+ */
 const takeoverOf = (input: StatusInput): Cause | undefined => {
   const { s, replicas } = input;
   const { step } = input.decision;
   if (!hasOldMembers(s)) return undefined;
-  // A person may have to start an old member.
+  // The user may have to start an old member.
   if (step.do === 'Wait' && (step.reason === 'TakingOver' || step.reason === 'Removing')) return step;
   const { takingOver: { oldMembers = [], size = 0, clusterID = '' } = {} } = s.quorum?.status ?? {};
   const reason = 'TakingOver';
   if (isGivenBack(s)) {
-    return { reason, message: 'the claim does not consent to the takeover any more, so the new members leave' };
+    return { reason, message: 'the takeover is no longer confirmed in the spec, so the new members are being removed' };
   }
   if (!hasConsent(s)) {
-    const message = `${size - oldMembers.length} of ${size} old members have left, so the takeover can only be finished; set spec.takeover.clusterID to "${clusterID}" again`;
+    const message = `${size - oldMembers.length} of ${size} old members have been removed, so the takeover cannot be undone; set spec.takeover.clusterID to "${clusterID}" again to complete it`;
     return { reason: 'TakeoverConsent', message };
   }
   const stay = s.quorum?.spec.takeover?.keepOldMembers === true;
   if (stay && s.occupied.length >= replicas) return undefined;
   return {
     reason,
-    message: `new members join the cluster that ran before${stay ? '' : ', then its old members leave'}${slowJoin(input)}`,
+    message: `new members are joining the existing cluster${stay ? '' : ', after which its old members will be removed'}${slowJoin(input)}`,
   };
 };
 
 /**
- * The message stays the same while the size changes, because each change of a condition costs the claim tokens (see
- * docs/design/architecture.md). Other fields of the status tell how many members there are and which one is next.
+ * The message stays constant during scaling, because every condition change counts against Crossplane's circuit-breaker
+ * budget (see docs/design/architecture.md#circuit-breaker-and-write-budget). Other status fields show the member count
+ * and the next member.
  */
 const underwayOf = (input: StatusInput): Cause | undefined => {
   const { s, phase, replicas } = input;
@@ -63,7 +66,7 @@ const underwayOf = (input: StatusInput): Cause | undefined => {
   if (takeover !== undefined) return takeover;
   const missing = s.clusterID !== undefined && COMPLETE.has(phase) ? replicas - s.occupied.length : 0;
   if (kind === 'RemoveOrphan') {
-    const message = `etcd still lists ${target}, of which nothing is left; the runtime removes it from the list`;
+    const message = `etcd still lists ${target}, which no longer exists; removing it from the member list`;
     return { reason: 'MemberListOrphan', message };
   }
   if (kind === 'ReplaceMember')
@@ -73,32 +76,32 @@ const underwayOf = (input: StatusInput): Cause | undefined => {
       details: { members: target === undefined ? [] : [target] },
     };
   if (kind === 'AddMember' || missing > 0) {
-    return { reason: 'Adding', message: `members are added until there are ${replicas}${slowJoin(input)}` };
+    return { reason: 'Adding', message: `scaling up to ${replicas} members${slowJoin(input)}` };
   }
   if (kind === 'RemoveMember' || missing < 0) {
-    return { reason: 'Removing', message: `members are removed until ${replicas} are left` };
+    return { reason: 'Removing', message: `scaling down to ${replicas} ${replicas === 1 ? 'member' : 'members'}` };
   }
   return undefined;
 };
 
-/** The message stays the same during the restore. Only a step that has to wait for something else gives another one. */
+/** The message stays constant during the restore, unless a step is blocked by something else. */
 const restoringInPlace = ({ s, decision: { step } }: StatusInput): Cause | undefined => {
   const { operation, restoring } = s.quorum?.status ?? {};
   if (operation?.kind !== 'RestoreInPlace') return undefined;
   if (step.do === 'Wait' && step.reason !== 'Restoring') return step;
   return {
     reason: 'Restoring',
-    message: `EtcdRestore ${restoring?.restore ?? '?'} replaces the data of this cluster with that of a snapshot; delete it to bring the cluster's own data back`,
+    message: `EtcdRestore ${restoring?.restore ?? '?'} is replacing this cluster's data with a snapshot; delete it to return to the previous data`,
   };
 };
 
-/** Whether mutual TLS was turned on or off after the Pod was created. That changes no template. */
+/** Whether mutual TLS was toggled after the Pod was created, which does not change the Pod template. */
 const hasOtherClientAuth = ({ pod, member }: Slot): boolean =>
   pod?.deleting === false && (pod.trust?.client !== undefined) !== (member.spec.tls?.client?.mutual === true);
 
 /**
- * Members that do not run what the claim asks for. Crossplane changes the EtcdQuorum and the EtcdMembers one after the other, and
- * gives members a lower minor only later.
+ * Counts the members that do not match the spec. Crossplane updates the EtcdQuorum and the EtcdMembers one after
+ * another, and in a downgrade the members get the lower minor version only later.
  */
 const countOutdated = ({ quorum, occupied }: ClusterState): number =>
   occupied.filter(
@@ -109,15 +112,15 @@ const countOutdated = ({ quorum, occupied }: ClusterState): number =>
   ).length;
 
 /**
- * How many members the change has reached. A member counts when it serves again, so the message changes once for each. The recorded
- * version also tells what a member ran that is just restarting.
+ * Reports rollout progress. A member counts once it serves again, so the message changes once per member. For a
+ * restarting member, the recorded version shows what it ran before.
  */
 const updating = (s: ClusterState): Cause => {
   const { occupied, quorum } = s;
   if (countOutdated(s) === 0) {
     const change = caChangeOf(s);
     if (change !== undefined) return { reason: 'CaChanging', message: caChangeMessage(change) };
-    // While the last member restarts, no running one shows the change any more.
+    // While the last member restarts, the rotation is no longer visible on any running member.
     const before = quorum?.status.conditions?.find(({ type }) => type === 'Progressing');
     if (before?.reason === 'CaChanging') return { reason: 'CaChanging', message: before.message ?? '' };
   }
@@ -127,24 +130,26 @@ const updating = (s: ClusterState): Cause => {
   const runs = ({ pod, serving, member }: Slot): string | undefined =>
     serving && pod?.etcd.known === true ? pod.etcd.value.version : member.status.version;
   const isUpgrade = occupied.some((slot) => runs(slot) !== undefined && runs(slot) !== version);
-  const what = isUpgrade ? `etcd ${version}` : 'what the claim asks for';
+  const what = isUpgrade ? `etcd ${version}` : 'the current spec';
   return {
     reason: 'RollingOut',
     message: `${occupied.filter(isDone).length} of ${occupied.length} members run ${what}`,
   };
 };
 
-/** While no member answers, the runtime cannot see whether alarms are raised. So Ready keeps its last value. */
+/** Alarms cannot be read while no member responds, so Ready keeps its last value. */
 const hasNoAlarm = (s: ClusterState): boolean =>
   s.occupied.some(({ pod }) => pod?.etcd.known === true)
     ? alarmsIn(s).length === 0
     : s.quorum?.status.conditions?.some(({ type, status }) => type === 'Ready' && status === 'True') === true;
 
-/** Why a new client cannot connect with the security that the spec asks for, even if all members serve. */
+/** Why a new client cannot connect with the security settings in the spec, even if all members serve. */
 const accessProblem = (s: ClusterState): Cause | undefined =>
   expiredInUse(s.observed.certificates, s.observed.now) ?? handshakeFailure(s) ?? authGap(s);
 
-/** Why the cluster is not as the claim asks. The most important cause comes first, and only that one is reported. */
+/**
+ * Why the cluster does not match the spec. Causes are checked in order of importance, and only the first is reported.
+ */
 const waitingFor = (input: StatusInput, whole: boolean, underway: Cause | undefined): Cause => {
   const { s, decision, fault, phase, replicas, serving, troubles } = input;
   const { step, about } = decision;
@@ -155,7 +160,7 @@ const waitingFor = (input: StatusInput, whole: boolean, underway: Cause | undefi
   if (replacing !== undefined) return replacing;
   const wait = step.do === 'Wait' ? step : undefined;
   if (wait !== undefined && DATA_ELSEWHERE.has(wait.reason)) return wait;
-  // If a survivor or a snapshot is left, a person can choose to go on from it. That matters more than any other trouble.
+  // If a survivor or snapshot is available, the user can recover from it, which matters more than any other problem.
   const wayOut = about === 'Recovery' || advice(s) !== undefined;
   if (wait !== undefined && phase === 'QuorumLost' && wayOut) return wait;
   if (wait !== undefined && about === 'Certificates' && !whole) return wait;
@@ -167,29 +172,30 @@ const waitingFor = (input: StatusInput, whole: boolean, underway: Cause | undefi
   if (phase === 'Updating') return updating(s);
   const drained = s.occupied.find((slot) => waitsAfterDrain(s, slot));
   if (drained !== undefined && phase === 'Moving') {
-    const message = `${drained.member.name} waits for a node after a drain; if its volume is on the drained node, it starts when you uncordon that node`;
+    const message = `${drained.member.name} is waiting for a node after a drain; if its volume is on the drained node, it will start when you uncordon that node`;
     return { reason: 'Unschedulable', message, details: { members: [drained.member.name] } };
   }
-  if (phase === 'Resuming') return { reason: 'Starting', message: `${replicas} members start again on their data` };
+  if (phase === 'Resuming')
+    return { reason: 'Starting', message: `${replicas} members are restarting with their existing data` };
   if (wait !== undefined && about === 'RestoreAtStart') return wait;
   if (phase === 'Pending' || phase === 'Bootstrapping') {
-    // No count of started members here: each change of the message would cost the claim tokens.
+    // The message omits the number of started members, because every change would cost a status write.
     return { reason: 'Bootstrapping', message: `${replicas} members are starting for the first time` };
   }
   if (underway !== undefined && phase !== 'QuorumLost') return underway;
   const gap = wait === undefined && serving === replicas ? accessProblem(s) : undefined;
   if (gap !== undefined) return gap;
-  // The member list is missing for a moment, because of an election or a slow call. Then the count of members tells more.
+  // The member list is briefly unavailable because of an election or a slow call, so the member count is more useful.
   if (wait !== undefined && (about !== 'MemberList' || serving === 0)) return wait;
-  return { reason: 'Starting', message: `${serving} of ${replicas} members serve` };
+  return { reason: 'Starting', message: `${serving} of ${replicas} members are serving` };
 };
 
 export type Progress = {
-  /** The cluster is as the claim asks. */
+  /** Whether the cluster matches the spec. */
   readonly whole: boolean;
-  /** The change of the member list that is in flight or comes next. */
+  /** The membership change that is in progress or comes next. */
   readonly underway: Cause | undefined;
-  /** Why the cluster is not as the claim asks. */
+  /** Why the cluster does not match the spec. */
   readonly waiting: Cause;
 };
 
