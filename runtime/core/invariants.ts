@@ -1,6 +1,6 @@
 /**
- * The veto: what no step may do, whichever rule returned it. The invariants import no rule and repeat some of their checks on
- * purpose. So a mistake in a rule does not make the veto wrong as well.
+ * Safety invariants, which are checked before every step regardless of the rule that returned it. They import no rule
+ * and deliberately duplicate some of the rules' checks, so that a bug in a rule does not also disable the check.
  */
 import type { ClusterState } from './cluster/state.ts';
 import type { Step } from './cluster/steps.ts';
@@ -35,7 +35,7 @@ const INVARIANTS: readonly Invariant[] = [
   takenOverWithConsent,
 ];
 
-/** The first invariant that the step would break, and why. Undefined if the step is allowed. */
+/** Returns the first invariant that the step would violate, with the cause, or undefined if the step is allowed. */
 export const brokenInvariant = (s: ClusterState, step: Step): string | undefined => {
   for (const { name, broken } of INVARIANTS) {
     const why = broken(s, step);

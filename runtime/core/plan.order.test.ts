@@ -1,6 +1,6 @@
 /**
- * Shows for each rule of the plan why it comes before the next one of its phase. In `both`, the two rules return a step, and the
- * first one has to win. If the order does not matter, `free` has the reason.
+ * Documents why each rule precedes the next one in its phase. `both` builds a state in which both rules return a step
+ * and the first must win. If the order does not matter, `free` gives the reason.
  */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
@@ -47,7 +47,7 @@ const withSpec = (of: Observed, change: Partial<ObservedMember['spec']>): Observ
   members: of.members.map((one) => ({ ...one, spec: { ...one.spec, ...change } })),
 });
 
-/** Each Pod with the configuration that its next start should read. */
+/** Gives each Pod the locked configuration for its next start. */
 const locked = (of: Observed): Observed => {
   const s = classify(of);
   const configOf = (name: string, { incarnation }: ObservedPod): string | undefined => {
@@ -117,7 +117,7 @@ const restoreAsked: NonNullable<Observed['restores']> = [
 
 const ofAnother: Observed['foreign'] = [{ kind: 'Pod', name: 'demo-x', serving: true, slot: undefined }];
 
-/** A volume of a deleted cluster. Without a time it stays for good. */
+/** A retained volume of a deleted cluster. Without `until`, it never expires. */
 const retained = (until: number | undefined): ObservedRetained => ({
   name: 'demo-0-aaaaa',
   uid: 'v',
@@ -141,7 +141,7 @@ const ORDER: Readonly<Record<string, Order>> = {
       },
     }),
   },
-  'deleteCluster, closeToClients': { free: 'the Pods of a deleted cluster end either way' },
+  'deleteCluster, closeToClients': { free: 'the Pods of a deleted cluster terminate either way' },
   'closeToClients, keepLostVolumes': {
     both: () =>
       observed(
@@ -155,7 +155,7 @@ const ORDER: Readonly<Record<string, Order>> = {
     free: 'a member that still has such volumes keeps its finalizer, so they act on different members',
   },
   'dropFinalizer, deleteExpired': {
-    free: 'such volumes belong to no member any more, so they act on different objects',
+    free: 'retained volumes belong to no member, so the rules act on different objects',
   },
   'deleteExpired, adoptRecords': {
     both: () => ({
@@ -177,7 +177,7 @@ const ORDER: Readonly<Record<string, Order>> = {
   'foreignMembers, bringBack': {
     both: () => ({ ...observed('want 1', 'slot 0'), foreign: ofAnother, retained: known([retained(undefined)]) }),
   },
-  'bringBack, restoreInPlace': { free: 'a cluster that comes back has no restore yet' },
+  'bringBack, restoreInPlace': { free: 'a cluster that resumes from retained volumes has no restore yet' },
   'restoreInPlace, useCertificates': {
     both: () => ({
       ...withQuorum(observed(...FORMED, voter(0), voter(1), voter(2)), {
@@ -210,7 +210,7 @@ const ORDER: Readonly<Record<string, Order>> = {
         },
       ),
   },
-  'stopWrongData, commitEntry': { free: 'each is one call, and both are made within a second' },
+  'stopWrongData, commitEntry': { free: 'each makes one call, and both finish within a second' },
   'commitEntry, continueChange': {
     both: () =>
       withPod(
@@ -231,9 +231,9 @@ const ORDER: Readonly<Record<string, Order>> = {
     both: () =>
       observed('formed c1', 'want 0', 'slot 0 inc=aaaaa id=a1 | pod aaaaa crashed outdated | volume aaaaa id=a1'),
   },
-  'remakeOutdatedPods, recreatePods': { free: 'they act on different Pods, and both are done within a second' },
-  'recreatePods, lockConfig': { free: 'they act on different Pods, and both are done within a second' },
-  'lockConfig, openToClients': { free: 'a member is opened only once its own configuration is locked' },
+  'remakeOutdatedPods, recreatePods': { free: 'they act on different Pods, and both finish within a second' },
+  'recreatePods, lockConfig': { free: 'they act on different Pods, and both finish within a second' },
+  'lockConfig, openToClients': { free: 'a member is opened to clients only once its own configuration is locked' },
 
   'dataLost, quorumLost': { both: () => observed('formed c1', 'want 1', 'slot 0 inc=aaaaa id=a1 phase=Voter') },
   'quorumLost, waitForMemberList': {
@@ -268,13 +268,13 @@ const ORDER: Readonly<Record<string, Order>> = {
       ),
   },
 
-  'deleteLeftovers, unknownMembers': { free: 'what is deleted belongs to no member that etcd lists' },
+  'deleteLeftovers, unknownMembers': { free: 'leftovers belong to no member that etcd lists' },
   'unknownMembers, replaceMember': {
     both: () => observed(...FORMED, `${LIST} 7-zzzzz=f1`, 'budget 3', voter(0), voter(1), DEAD),
   },
   'replaceMember, scale': { both: () => observed(...FORMED, 'want 5', voter(0), voter(1), DEAD) },
   'scale, removeOldMembers': {
-    free: 'the second waits until the cluster has its size, and then the first has no work',
+    free: 'the second waits for the desired size, at which the first has nothing to do',
   },
 
   'moveLeaderOffNode, writeMetadata': {
@@ -293,11 +293,11 @@ const ORDER: Readonly<Record<string, Order>> = {
     both: () => withPod(observed(...ONLY, voter(0).replace('slot 0', 'slot 0 deleting')), 0, { templateHash: 'older' }),
   },
   'replacementBlocked, downgrade': {
-    free: 'while a replacement is not possible, a member is away, and that stops both',
+    free: 'a replacement is only blocked while a member is unavailable, which stops both',
   },
-  'downgrade, updatePeerAddress': { free: 'one call corrects an address, and neither needs what the other does' },
+  'downgrade, updatePeerAddress': { free: 'a peer URL is updated in one call, and neither depends on the other' },
   'updatePeerAddress, collectCaChanges': {
-    free: 'one call corrects an address, and neither needs what the other does',
+    free: 'a peer URL is updated in one call, and neither depends on the other',
   },
   'collectCaChanges, rollOut': {
     both: () => {
@@ -310,10 +310,14 @@ const ORDER: Readonly<Record<string, Order>> = {
     },
   },
 
-  'growFullVolume, configureAuth': { free: 'never both: one needs a member that is down, the other that all serve' },
-  'configureAuth, waitForMembers': { free: 'never both: one needs that all serve, the other a member that does not' },
+  'growFullVolume, configureAuth': {
+    free: 'mutually exclusive: the first needs a member that is down, the second needs all members serving',
+  },
+  'configureAuth, waitForMembers': {
+    free: 'mutually exclusive: the first needs all members serving, the second one that is not',
+  },
   'waitForMembers, deleteLostVolumes': {
-    free: 'never both: one needs a member that does not serve, the other that all do',
+    free: 'mutually exclusive: the first needs a member that is not serving, the second needs all of them serving',
   },
   'deleteLostVolumes, defragment': { free: 'one deletes volumes of a former cluster, the other changes no volume' },
   'defragment, moveLeaderOnRequest': { both: () => fullAndAskedToLead('defrag now all') },
@@ -338,7 +342,7 @@ const ORDER: Readonly<Record<string, Order>> = {
       };
     },
   },
-  'growVolumes, returnUnusedSlot': { free: 'the second only waits, for five seconds at most' },
+  'growVolumes, returnUnusedSlot': { free: 'the second only waits, for at most five seconds' },
   'returnUnusedSlot, waitForNewCertificates': { free: 'both only wait' },
   'waitForNewCertificates, waitForVolumes': { free: 'the second only reports' },
 };
@@ -362,7 +366,7 @@ const neighbours = PHASES.flatMap(({ rules }) =>
   }),
 );
 
-describe('the order of the rules', () => {
+describe('rule order', () => {
   for (const { pair, above, below } of neighbours) {
     const order = ORDER[pair];
     if (order !== undefined && 'free' in order) continue;
@@ -370,11 +374,11 @@ describe('the order of the rules', () => {
       assert.ok(order, 'plan.order.test.ts has neither an example for this order nor a reason why it does not matter');
       const input = order.both();
       assert.equal(plan(input).rule, above);
-      assert.notEqual(below[1].answer(classify(input)), undefined, `${below[0]} returns no step in this situation`);
+      assert.notEqual(below[1].answer(classify(input)), undefined, `${below[0]} returns no step in this state`);
     });
   }
 
-  it('is explained for all neighbouring rules, and for no others', () => {
+  it('is documented for exactly the pairs of adjacent rules', () => {
     assert.deepEqual(
       Object.keys(ORDER),
       neighbours.map(({ pair }) => pair),

@@ -16,7 +16,7 @@ const numRuns = 700;
 const text = (value: unknown): string =>
   JSON.stringify(value, (_, part: unknown) => (typeof part === 'bigint' ? String(part) : part));
 
-/** All that a pass would do and write. */
+/** Everything that a reconcile would execute and write, serialized for comparison. */
 const consequences = (observed: Observed): string => {
   const decision = plan(observed);
   const { clusterState } = decision;
@@ -44,12 +44,13 @@ const reversed = (observed: Observed): Observed => ({
 });
 
 /**
- * Steps that remove something. StopWrongData is not one: it needs a wrong answer from etcd, so a missing answer cannot cause it.
+ * Whether a step is destructive. StopWrongData is excluded because it takes a wrong response from etcd, so a missing
+ * response cannot cause it.
  */
 const isHarmful = (step: Step): boolean => {
   switch (step.do) {
     case 'DeletePods':
-      // Such a Pod has ended or does not run, so its deletion removes nothing.
+      // Such a Pod has terminated or is not running, so nothing is lost by deleting it.
       return step.reason !== 'Restarting';
     case 'ClearAttempt':
     case 'RemoveMember':
@@ -68,8 +69,8 @@ const isHarmful = (step: Step): boolean => {
 const isIdle = ({ do: what }: Step): boolean => what === 'Wait' || what === 'AskHuman' || what === 'Settled';
 
 /**
- * Whether a Pod does not answer with the ID of a member that etcd lists under another name. Only this answer shows such a Pod,
- * because names are never used twice. Without the answer, the plan cannot notice it.
+ * False if the Pod responds with the ID of a member that etcd lists under another name. Names are never reused, so that
+ * response is the planner's only way to detect such a Pod.
  */
 const isHonest =
   ({ membership }: Observed) =>
@@ -79,20 +80,20 @@ const isHonest =
     !membership.value.members.some((listed) => listed.id === etcd.value.memberId && listed.name !== name);
 
 /**
- * Whether a person deleted the EtcdMember and its Pod is unready. These two facts are enough to replace it, whatever etcd
- * answers.
+ * Whether the user deleted the EtcdMember and its Pod is unready, which is enough to replace it regardless of etcd's
+ * response.
  */
 const wasGivenUp = ({ members }: Observed, target: string): boolean =>
   members.some(({ name, deleting, pods }) => name === target && deleting && pods.every(({ ready }) => !ready));
 
-/** Copies of the observation, each with one fact less. */
+/** Copies of the observation, each with one fact turned unknown. */
 const forgetting = (observed: Observed): { readonly what: string; readonly observed: Observed }[] => [
-  { what: 'the claim', observed: { ...observed, etcdCluster: unknown('timeout') } },
+  { what: 'the EtcdCluster', observed: { ...observed, etcdCluster: unknown('timeout') } },
   { what: 'the namespace', observed: { ...observed, namespaceTerminating: unknown('timeout') } },
   { what: 'the member list', observed: { ...observed, membership: unknown('timeout') } },
   ...observed.members.flatMap((member, i) =>
     member.pods.filter(isHonest(observed)).map((pod) => ({
-      what: `the answer of ${pod.name}`,
+      what: `the response of ${pod.name}`,
       observed: {
         ...observed,
         members: observed.members.with(i, {
@@ -112,14 +113,14 @@ describe('plan, for any observation', () => {
     );
   };
 
-  it('returns a step without an error, and never one that the veto refuses', () => {
+  it('returns a step that violates no invariant, and never throws', () => {
     holds((observed) => {
       const { clusterState, step } = plan(observed);
       assert.equal(brokenInvariant(clusterState, step), undefined, text(step));
     });
   });
 
-  it('makes a valid status of each member and of the cluster', () => {
+  it('yields a valid status for each member and for the cluster', () => {
     holds((observed) => {
       const decision = plan(observed);
       for (const slot of decision.clusterState.slots) {
@@ -136,7 +137,7 @@ describe('plan, for any observation', () => {
     });
   });
 
-  it('returns the same step for the same observation, whatever the order of its lists', () => {
+  it('is deterministic and independent of the order of the observed lists', () => {
     holds((observed) => {
       assert.equal(consequences(observed), consequences(structuredClone(observed)));
       assert.equal(consequences(reversed(observed)), consequences(observed));
@@ -147,8 +148,8 @@ describe('plan, for any observation', () => {
     holds((observed) => {
       const knowing = plan(observed);
       if (!isIdle(knowing.step)) return;
-      // While a cluster is being deleted, the plan waits for deletions that have begun, and other steps can do no harm. And with
-      // a fact less, the plan may not see that records contradict each other, so it cannot ask a person about that.
+      // While a cluster is being deleted, the planner waits for deletions in progress and other steps can do no harm.
+      // With a fact missing, it may also be unable to detect and report contradictory records.
       if (knowing.step.do === 'Wait' && knowing.step.reason === 'Deleting') return;
       if (knowing.rule === 'stopWrongData') return;
       for (const { what, observed: less } of forgetting(observed)) {
@@ -159,7 +160,7 @@ describe('plan, for any observation', () => {
     });
   });
 
-  it('has nothing to do for a healthy cluster that is as the claim asks', () => {
+  it('is idle for a healthy cluster that matches its spec', () => {
     const settled = parseObserved(
       [
         'formed c1',

@@ -1,8 +1,10 @@
 /**
- * Decides the next step for one cluster. The plan is a list of phases, and each phase is a list of rules. The first rule that
- * returns a step decides what this pass does. So the order of the rules is the policy: read it from top to bottom. The rules use
- * only what the pass has observed, and ask neither Kubernetes nor etcd. Users see the name of the rule in `status.decision.rule`.
- * `plan.order.test.ts` shows for each two neighbouring rules what their order decides.
+ * The planner chooses the next step for one cluster. It evaluates an ordered list of phases, each an ordered list of
+ * rules, and the first rule that returns a step determines what this reconcile does. The order is therefore the policy,
+ * and the comment on each rule explains its position. `plan.order.test.ts` covers every pair of adjacent rules.
+ *
+ * Rules are pure functions of the observed state and call neither Kubernetes nor etcd. Their names are public, because
+ * users see them in `status.decision.rule`.
  */
 
 import { present } from '../../api/present.ts';
@@ -52,7 +54,7 @@ import { updatePeerAddress } from './updates/peer-address.ts';
 import { remakeOutdatedPods, rollOut, waitForMembers, writeMetadata } from './updates/rules.ts';
 import { growVolumes, waitForVolumes } from './updates/volume-expansion.ts';
 
-/** Rules with a common condition, which the plan checks once for all of them. */
+/** A group of rules with a common precondition, which is checked once for all of them. */
 export type Phase = {
   readonly name: string;
   readonly applies: (s: ClusterState) => boolean;
@@ -66,7 +68,7 @@ const phase = <S extends ClusterState>(
 ): Phase => ({
   name,
   applies,
-  // The cast is safe: the plan asks these rules only after `applies` has confirmed that the situation is an S.
+  // The cast is safe because these rules are evaluated only after `applies` has narrowed the state to S.
   rules: Object.entries(rules) as unknown as Phase['rules'],
 });
 
@@ -76,133 +78,136 @@ const isListedAndQuiet = (s: ClusterState): s is Listed => isListed(s) && s.quor
 
 export const PHASES: readonly Phase[] = [
   phase('deletion', always, {
-    // deleteCluster knows only the Pods and volumes of members, and would leave these behind.
+    // deleteCluster only handles the Pods and volumes of members, so it would leak these.
     deleteUnusedEarly,
     // The rules below would repair a cluster that is being deleted.
     deleteCluster,
-    // A Pod whose etcd has restarted must leave the client Service before any slow step.
+    // A Pod whose etcd has restarted must be removed from the client Service before any slow step.
     closeToClients,
-    // A deleted member with volumes of a former cluster would keep its finalizer for ever.
+    // A deleted member that holds volumes of a former cluster would otherwise keep its finalizer forever.
     keepLostVolumes,
-    // deleteCluster first decides whether the whole cluster was deleted or only a member.
+    // Follows deleteCluster, which determines whether the whole cluster or only a member was deleted.
     dropFinalizer,
-    // Needs no EtcdQuorum, because the cluster of these volumes is gone.
+    // Needs no EtcdQuorum, because the cluster that these volumes belonged to is gone.
     deleteExpired,
-    // All rules below need the EtcdQuorum, and it must belong to the present claim. Without an EtcdQuorum, this rule waits.
+    // The rules below need an EtcdQuorum that belongs to the current EtcdCluster. This rule waits if there is none.
     adoptRecords,
   }),
   phase('access', isRecorded, {
-    // The runtime finds Pods and volumes by their labels. Without them, the rules below would treat them as lost.
+    // Pods and volumes are listed by label, so the rules below would treat unlabelled ones as lost.
     labelAgain,
-    // Without a consent, the rules below must neither form a cluster nor look for data that another operator's members have.
+    // Until the user confirms a takeover, the rules below must neither bootstrap a cluster nor search for data that is
+    // held by another operator's members.
     takeOver,
-    // While members of another operator have this cluster's label, the rules below must not form a cluster or report one as lost.
+    // While another operator's members carry this cluster's label, the rules below must neither bootstrap a cluster nor
+    // report it as lost.
     foreignMembers,
-    // The rules below must neither form a cluster in place of a deleted one that can come back, nor repair it before its volumes are
-    // there.
+    // The rules below must neither bootstrap a cluster in place of one that can resume from retained volumes, nor
+    // repair it before those volumes are reattached.
     bringBack,
-    // A restore may have stopped the members. To finish or undo it, the runtime must not wait for certificates or passwords.
+    // A restore may have stopped the members, so finishing or undoing it must not wait for certificates or passwords.
     restoreInPlace,
-    // Members with an expired certificate do not answer. That must not look like a lost quorum.
+    // Members with an expired certificate are unreachable, which must not be mistaken for quorum loss.
     useCertificates,
-    // Members that refuse the runtime's passwords do not answer it either.
+    // The same applies to members that reject the controller's passwords.
     checkPassword,
   }),
-  phase('forming', isUnbootstrapped, {
-    // formCluster would form an empty cluster although the claim names a snapshot.
+  phase('bootstrap', isUnbootstrapped, {
+    // formCluster would bootstrap an empty cluster even though the spec references a snapshot.
     formFromSnapshot,
-    // Always returns a step, so the plan ends here until the cluster has formed.
+    // Always returns a step, so evaluation ends here until the cluster is bootstrapped.
     formCluster,
   }),
-  phase('change in flight', isBootstrapped, {
-    // The recovered member has a new cluster ID, and stopWrongData would stop it.
+  phase('operation in progress', isBootstrapped, {
+    // The recovered member has a new cluster ID, so stopWrongData would stop it.
     recoverQuorum,
-    // continueChange would wait for ever for a learner that runs another cluster's data.
+    // continueChange would wait forever for a learner that runs on another cluster's data.
     stopWrongData,
-    // continueChange may wait for a learner that answers only after this rule has written to etcd's log.
+    // continueChange may be waiting for a learner that only responds after this rule commits a Raft entry.
     commitEntry,
-    // Ends or undoes a membership change while the members still run that have to vote on it.
+    // Completes or rolls back a membership change while the members that must vote on it are still running.
     continueChange,
   }),
   phase('Pods', isBootstrapped, {
     // Always returns a step at `replicas: 0`, so no rule below starts a Pod of a paused cluster.
     pause,
-    // Members that cannot start need the corrected claim, even without a quorum.
+    // Members that cannot start need the corrected spec even when there is no quorum.
     remakeOutdatedPods,
-    // Without its Pods a cluster would never have a quorum again.
+    // Must not depend on quorum, which cannot return until the Pods are recreated.
     recreatePods,
-    // openToClients accepts only a member whose configuration is locked.
+    // openToClients only accepts members whose configuration is locked.
     lockConfig,
-    // Clients can connect only after this rule, so no slower rule comes first.
+    // Clients cannot connect until this rule has run, so it precedes all slower rules.
     openToClients,
   }),
   phase('no quorum', isUnlisted, {
-    // quorumLost would return a step too, but with a less exact message.
+    // quorumLost would also return a step, but with a less specific message.
     dataLost,
-    // Its message explains to a person how to continue. waitForMemberList would only wait.
+    // Reports the recovery options to the user, whereas waitForMemberList only waits.
     quorumLost,
     // Always returns a step, because all rules below need the member list.
     waitForMemberList,
   }),
   phase('data', isListed, {
-    // Kubernetes can evict Pods at any moment, and only a correct disruption budget protects the quorum.
+    // Pods can be evicted at any time, and only an up-to-date PodDisruptionBudget protects the quorum.
     setBudget,
-    // A restore may repair what the rules below wait for.
+    // A restore may fix the problem that the rules below are waiting on.
     prepareRestore,
-    // etcd refuses all writes until these alarms are cleared.
+    // etcd rejects all writes until these alarms are disarmed.
     clearCorruptAlarm,
     clearSpaceAlarm,
   }),
   phase('members', isListedAndQuiet, {
-    // scale needs a slot without old Pods and volumes.
+    // scale needs a slot without leftover Pods and volumes.
     deleteLeftovers,
-    // The rules below must not add or replace a member while etcd lists one without an EtcdMember.
+    // The rules below must not add or replace a member while etcd lists one that has no EtcdMember.
     unknownMembers,
-    // etcd adds no member while a voter does not answer, so the lost voter goes first.
+    // etcd rejects adding a member while a voter is unreachable, so the lost voter is removed first.
     replaceMember,
-    // Adds the second member that an only member needs before it can be replaced.
+    // Also adds the second member that a single-member cluster needs before its member can be replaced.
     scale,
-    // Needs all new members.
+    // Requires all new members to have joined.
     removeOldMembers,
   }),
   phase('updates', isListed, {
-    // Moves the leadership before a drain evicts the leader.
+    // Transfers leadership before a drain evicts the leader.
     moveLeaderOffNode,
-    // Restarts no Pod, so it waits for none of the rules below.
+    // Restarts no Pod, so it need not wait for any rule below.
     writeMetadata,
-    // The rules below must not restart a member while another one has to be replaced and cannot.
+    // The rules below must not restart a member while the replacement of another is blocked.
     replacementBlocked,
-    // etcd has to rewrite its data before a member starts with the lower version.
+    // etcd has to migrate its data before any member starts with the lower version.
     downgrade,
-    // Members that rollOut restarts later must find the new address.
+    // Members that rollOut restarts later must see the new peer URL.
     updatePeerAddress,
-    // One restart per member then serves all changes of trusted CAs.
+    // Batches changes to the trusted CAs, so that each member restarts only once.
     collectCaChanges,
-    // Restarts a member only if no rule above has work.
+    // Restarts a member only if no rule above has anything to do.
     rollOut,
   }),
   phase('finishing', isListed, {
-    // A member with a full volume cannot start, so waitForMembers would wait for ever.
+    // A member with a full volume cannot start, so waitForMembers would wait forever.
     growFullVolume,
-    // Comes after all repairs, so that none of them waits for a password.
+    // Follows all repairs, so that none of them is blocked by a missing password.
     configureAuth,
-    // Waits until every member serves. The rules below need that, or are not urgent.
+    // Waits until every member is serving. The rules below either require that or are not urgent.
     waitForMembers,
-    // Volumes of a lost cluster stay until the new one is complete.
+    // The volumes of a lost cluster are kept until the new cluster has all its members.
     deleteLostVolumes,
-    // Needs every member to serve. A person may have asked for it because of the alarm for which spaceExhausted asks a person.
+    // Requires every member to be serving. It precedes spaceExhausted because the user may have requested it to resolve
+    // the alarm that spaceExhausted reports.
     defragment,
-    // Rollouts and defragmentations move leadership too, and would undo this at once.
+    // Rollouts and defragmentation also transfer leadership and would immediately undo this.
     moveLeaderOnRequest,
-    // Asks a person only if no rollout can still raise the quota.
+    // Requests manual action only when no pending rollout can raise the quota.
     spaceExhausted,
-    // If a StorageClass refuses to grow a volume, this delays only the rules below.
+    // If a StorageClass rejects the expansion, only the rules below are delayed.
     growVolumes,
     // Only waits, for at most five seconds.
     returnUnusedSlot,
-    // Waits for kubelets and clients. No other rule should wait for them.
+    // Waits for kubelets and clients, which should not delay any rule that does work.
     waitForNewCertificates,
-    // An expansion can take minutes or never finish, and no other work depends on it.
+    // An expansion can take minutes or never finish, and nothing else depends on it.
     waitForVolumes,
   }),
 ];
@@ -213,7 +218,10 @@ export type Decision = Answer & { readonly sketch: string; readonly clusterState
 
 const SETTLED: Answer = { rule: 'settled', step: { do: 'Settled' } };
 
-/** A rule that has failed and can wait gets its turn last. So the claim still reports the failure when nothing else is to do. */
+/**
+ * Returns the step of the first rule that has one. A rule that recently failed and can wait is deferred until last, so
+ * that it blocks nothing but its failure is still reported when there is nothing else to do.
+ */
 const firstAnswer = (s: ClusterState, failedRules: readonly string[], heldRule?: string): Answer => {
   let waiting: Answer | undefined;
   for (const { applies, rules } of PHASES) {
@@ -230,8 +238,9 @@ const firstAnswer = (s: ClusterState, failedRules: readonly string[], heldRule?:
 };
 
 /**
- * Writes the end of one membership change and the beginning of the next together, because each write costs the claim tokens of
- * Crossplane's circuit breaker. If the disruption budget has to change in between, that step comes first.
+ * Combines the end of one membership change and the start of the next into a single status write, because every write
+ * uses up part of the EtcdCluster's budget in Crossplane's circuit breaker. If the PodDisruptionBudget has to change in
+ * between, that step is returned instead.
  */
 const withWhatFollows = (s: ClusterState, failedRules: readonly string[], heldRule?: string): Answer => {
   const answer = firstAnswer(s, failedRules, heldRule);
@@ -242,7 +251,10 @@ const withWhatFollows = (s: ClusterState, failedRules: readonly string[], heldRu
   return following.step.do === 'BeginOperation' ? { ...answer, step: { ...step, next: following.step } } : answer;
 };
 
-/** `failedRules` names the rules whose steps have failed a moment ago. `heldRule` is skipped, because a preflight check has refused its step. */
+/**
+ * Chooses the next step. `failedRules` names the rules whose steps failed recently. `heldRule` is skipped because a
+ * preflight check rejected its step.
+ */
 export const plan = (observed: Observed, failedRules: readonly string[] = [], heldRule?: string): Decision => {
   const clusterState = classify(observed);
   return { ...withWhatFollows(clusterState, failedRules, heldRule), sketch: sketch(clusterState), clusterState };

@@ -1,6 +1,6 @@
 /**
- * Lists the objects that have to be created after a step has stopped healthy members. The controller submits them in a server-side dry
- * run before it takes the step, so a namespace that would refuse them costs no member.
+ * Lists the objects that must be created after a step has stopped healthy members. The controller submits them in a
+ * server-side dry run before it executes the step, so that no member is stopped if the namespace would reject them.
  */
 import type { PersistentVolumeClaim, Pod } from 'kubernetes-types/core/v1.js';
 import { incarnationName } from '../../api/names.ts';
@@ -17,17 +17,17 @@ import type { Installation } from './store/installation.ts';
 
 export type Successors = {
   readonly namespace: string;
-  /** Name of the EtcdMember that gets them. */
+  /** Name of the EtcdMember that they belong to. */
   readonly member: string;
   readonly pods: readonly Pod[];
   readonly volumes: readonly PersistentVolumeClaim[];
-  /** Names of the objects that are gone by then, and no longer count against a ResourceQuota. */
+  /** Names of the objects that will be gone by then and no longer count against a ResourceQuota. */
   readonly replaced: { readonly pods: readonly string[]; readonly volumes: readonly string[] };
 };
 
 export type Refusal = { readonly reason: Extract<Reason, 'PodRefused' | 'Unschedulable'>; readonly message: string };
 
-/** Stands in for the token that the operation draws when it begins. */
+/** Placeholder for the token that the operation generates when it begins. */
 const FUTURE_TOKEN = '00000';
 
 const names = (objects: readonly { readonly name: string }[]): readonly string[] => objects.map(({ name }) => name);
@@ -40,7 +40,7 @@ const incarnation = ({ observed, quorum }: ClusterState, { member }: Slot, token
   clusterUID: quorum?.controllerUID,
 });
 
-/** The member's Pod for this token, with its volume if the token is new. */
+/** Builds the member's Pod for this token, and its volume if the token is new. */
 const startOf = (s: ClusterState, slot: Slot, token: string, replaced: Successors['replaced']): Successors => {
   const of = incarnation(s, slot, token);
   const { templateHash, restartHash } = slot.member;
@@ -69,7 +69,7 @@ const inPlaceOfAll = (
   return slot === undefined || token === undefined ? undefined : startOf(s, slot, token, replaced);
 };
 
-/** The Pod is submitted under another name, since the API server answers `AlreadyExists` for its own. */
+/** The Pod is submitted under another name, because its own would be rejected with `AlreadyExists`. */
 const restart = (s: ClusterState, old: ObjectName | undefined): Successors | undefined => {
   const slot = s.occupied.find(({ pod }) => pod?.uid === old?.uid);
   if (old === undefined || slot?.incarnation === undefined) return undefined;
@@ -79,8 +79,8 @@ const restart = (s: ClusterState, old: ObjectName | undefined): Successors | und
 };
 
 /**
- * A repair is not checked: its member is of no use, and removing it from etcd helps the quorum even without a successor. Neither is a
- * member of a cluster that is shrinking, which gets no successor.
+ * Repairs are not checked, because removing a broken member from etcd helps the quorum even without a successor.
+ * Neither are members of a cluster that is scaling down, which get no successor.
  */
 const replacement = (s: ClusterState, { kind, target, cause }: StepOf<'BeginOperation'>): Successors | undefined => {
   const slot = slotNamed(s, target);
@@ -106,7 +106,7 @@ const fromSurvivor = (s: ClusterState, step: StepOf<'BeginRecovery'>, installati
   return { ...start, pods: [seed, ...start.pods] };
 };
 
-/** Undefined if the step stops no healthy member. */
+/** Returns undefined if the step stops no healthy member. */
 export const successorsOf = (s: ClusterState, step: Step, installation: Installation): Successors | undefined => {
   const operation = s.quorum?.status.operation;
   switch (step.do) {
@@ -129,23 +129,23 @@ export const successorsOf = (s: ClusterState, step: Step, installation: Installa
   }
 };
 
-/** What a rollout or replacement reports while it is held. */
+/** The message of a rollout or replacement that is held. */
 export const heldMessage = (member: string, { reason, message }: Refusal): string =>
   `${member} keeps running, because its replacement could not start: ${message}${
     reason === 'Unschedulable' ? `. Undo the change, or delete EtcdMember ${member} to replace it on another node` : ''
   }`;
 
-/** The step to take in place of one whose successors were refused. */
+/** The step to execute instead of one whose successors were rejected. */
 export const stepAfterRefusal = (s: ClusterState, step: Step, { member }: Successors, refusal: Refusal): Step => {
   switch (step.do) {
     case 'EndOperation': {
-      // The next reconcile plans the refused operation on its own, and reports the refusal.
+      // The next reconcile plans the rejected operation separately and reports the rejection.
       const { next: _, ...end } = step;
       return end;
     }
     case 'BeginRecovery':
     case 'AdvanceRecovery': {
-      const message = `the recovery has stopped no member, and continues once its Pods can start: ${refusal.message}`;
+      const message = `the recovery has not stopped any member and continues once its Pods can start: ${refusal.message}`;
       return { do: 'AskHuman', reason: 'RecoveryRefused', message };
     }
     case 'BeginCutOver':

@@ -1,6 +1,7 @@
 /**
- * Pods and volumes that have this cluster's label, but no EtcdMember. Another operator of the same API may have made them, and
- * they may hold the cluster's data. If the runtime formed a new cluster beside them, the same Services would lead to both.
+ * Handles Pods and volumes that have this cluster's label but no EtcdMember. Another operator for the same API may have
+ * created them, and they may hold the cluster's data. If a new cluster were bootstrapped next to them, the same
+ * Services would route to both.
  */
 import { LABELS } from '../../../api/names.ts';
 import type { Reason } from '../../../api/reasons.ts';
@@ -13,7 +14,7 @@ import { allPods, allVolumes, isDataless } from '../pods/member-predicates.ts';
 
 const REASON = 'ForeignMembers' satisfies Reason;
 const SHOWN = 3;
-/** The maximum of `spec.replicas` in the claim. */
+/** The maximum of the EtcdCluster's `spec.replicas`. */
 const MAX_MEMBERS = 9;
 
 const listed = (word: string, things: readonly ObservedForeign[]): readonly string[] => {
@@ -36,10 +37,10 @@ const namesOf = (things: readonly ObservedForeign[]): string =>
     ),
   ].join(' and ');
 
-/** Whether this operator made it, and its EtcdMember is gone. */
+/** Whether this operator created it and its EtcdMember is gone. */
 const isLeft = ({ slot }: ObservedForeign): boolean => slot !== undefined;
 
-/** Describes these Pods and volumes. Undefined if there are none. */
+/** Describes these Pods and volumes for a message, or returns undefined if there are none. */
 export const foreignSaid = ({ observed }: ClusterState): string | undefined => {
   const foreign = observed.foreign.filter((one) => !isLeft(one));
   const left = observed.foreign.filter(isLeft);
@@ -47,39 +48,39 @@ export const foreignSaid = ({ observed }: ClusterState): string | undefined => {
     ...(foreign.length === 0
       ? []
       : [
-          `${namesOf(foreign)} may hold data of this cluster: they have its label, and this operator did not make them for it`,
+          `${namesOf(foreign)} may hold data of this cluster: they have its label, but this operator did not create them for it`,
         ]),
     ...(left.length === 0
       ? []
-      : [`${namesOf(left)} may hold data of this cluster, and there is no EtcdMember for them`]),
+      : [`${namesOf(left)} may hold data of this cluster, but there is no EtcdMember for them`]),
   ];
   return said.length === 0 ? undefined : said.join('; ');
 };
 
-/** Whether the client Service sends clients to one of these Pods. */
+/** Whether the client Service routes to one of these Pods. */
 export const isServedByOthers = ({ observed }: ClusterState): boolean =>
   observed.foreign.some(({ serving }) => serving);
 
-/** The warning if members of this cluster serve clients as well. Undefined if clients cannot reach another database. */
+/** The warning that the client Service also routes to another database, or undefined if it does not. */
 export const anotherDatabase = (s: ClusterState): string | undefined => {
   const foreign = s.observed.foreign.filter((one) => one.serving && !isLeft(one));
   return foreign.length === 0 || hasOldMembers(s)
     ? undefined
-    : `clients may reach another database: the client Service also selects ${namesOf(foreign)}, which this operator did not make`;
+    : `clients may reach another database: the client Service also selects ${namesOf(foreign)}, which this operator did not create`;
 };
 
 const ordinal = ({ slot = '' }: ObservedForeign): number => Number(/\d+$/.exec(slot)?.[0] ?? 0);
 
-/** Waits for missing EtcdMembers. Crossplane makes them again, but only as many as the claim's `replicas`. */
+/** Waits for missing EtcdMembers. Crossplane recreates them, but only up to `spec.replicas`. */
 const awaitingSlots = (things: readonly ObservedForeign[]): Step => {
   const size = Math.max(...things.map(ordinal)) + 1;
   const way =
     size <= MAX_MEMBERS
-      ? `raise replicas to ${size}, then Crossplane makes the EtcdMembers again`
-      : 'delete them, if their data is not needed';
+      ? `raise replicas to ${size} so that Crossplane recreates the EtcdMembers`
+      : 'delete them unless their data is needed';
   return wait(
     'EtcdMemberMissing',
-    `${namesOf(things)} may hold data of this cluster, and there is no EtcdMember for them; if this stays, ${way}`,
+    `${namesOf(things)} may hold data of this cluster, but there is no EtcdMember for them; if this persists, ${way}`,
     RETRY_MS,
   );
 };
@@ -88,9 +89,9 @@ export const foreignMembers: Rule = {
   answer: (s) => {
     const { quorum, clusterID, occupied, observed } = s;
     const said = foreignSaid(s);
-    // The members of the cluster that is being taken over may have our label.
+    // The old members of a takeover may have this cluster's label.
     if (hasOldMembers(s)) return undefined;
-    // The rules of an operation in flight end it themselves. They give up what was begun while such Pods or volumes exist.
+    // An operation in progress is left to its own rules, which abandon it while such Pods or volumes exist.
     if (said === undefined || quorum === undefined || quorum.status.operation !== undefined) return undefined;
     const hasOwnData =
       clusterID === undefined
@@ -101,7 +102,7 @@ export const foreignMembers: Rule = {
     return {
       do: 'AskHuman',
       reason: REASON,
-      message: `${said}. This operator does not touch them, and starts no members while they exist. To take them over, see docs/guides/migration.md. Only if none of them has data of this cluster, let it start without them: remove their label ${LABELS.cluster}`,
+      message: `${said}. This operator leaves them untouched and starts no members while they exist. To take them over, see docs/guides/migration.md. Only if none of them has data of this cluster, remove their label ${LABELS.cluster} to start without them`,
     };
   },
 };

@@ -1,4 +1,4 @@
-/** Forms a new cluster: from the recorded attempt to the first leader. */
+/** Bootstraps a new cluster, from recording the attempt to the election of the first leader. */
 
 import type { EtcdQuorumBootstrap } from '../../../api/generated/etcdquorum.gen.ts';
 import { incarnationName } from '../../../api/names.ts';
@@ -15,7 +15,7 @@ import { foreignSaid } from './foreign-members.ts';
 
 const FORMING_RECHECK_MS = 100;
 
-/** If all members run for so long without a leader, the attempt has failed. */
+/** An attempt fails if all members have been running for this long without a leader. */
 const NO_LEADER_MS = 120_000;
 
 export const clearing = (
@@ -31,55 +31,60 @@ export const clearing = (
   };
   return step.pods.length + step.volumes.length > 0
     ? { do: 'ClearAttempt', ...step }
-    : wait('BootstrapRestarted', `${why}; waiting until the Pods and volumes of the attempt are gone`, RETRY_MS);
+    : wait('BootstrapRestarted', `${why}; waiting for the Pods and volumes of the attempt to be deleted`, RETRY_MS);
 };
 
 /**
- * Begins an attempt in the existing slots with the lowest ordinals. Crossplane decides which ordinals exist. They may have gaps
- * after a change of size, or after a person deleted an EtcdMember.
+ * Starts an attempt in the existing slots with the lowest ordinals. Crossplane decides which ordinals exist, and there
+ * may be gaps after scaling or after an EtcdMember was deleted.
  */
 const newAttempt = (s: ClusterState, replicas: number, attempt: number): Step => {
   const slots = s.slots.filter(({ member }) => !member.deleting).slice(0, replicas);
   if (slots.length < replicas) {
     return wait(
       'Creating',
-      `waiting for Crossplane to make ${replicas} EtcdMembers; there are ${slots.length}`,
+      `waiting for Crossplane to create ${replicas} EtcdMembers; found ${slots.length}`,
       RETRY_MS,
     );
   }
   if (slots.some(({ member }) => member.spec.storage.medium !== s.quorum?.spec.medium)) {
-    return wait('Creating', 'waiting for Crossplane to bring the new spec.storage.medium to the EtcdMembers', RETRY_MS);
+    return wait(
+      'Creating',
+      'waiting for Crossplane to propagate the new spec.storage.medium to the EtcdMembers',
+      RETRY_MS,
+    );
   }
   return refusedSpec(slots) ?? { do: 'RecordAttempt', attempt, members: slots.map(({ member }) => member.name) };
 };
 
-/** Whether the volume was made with another class or size than the claim has now. */
+/** Whether the volume was created with a different class or size than the spec now has. */
 export const isOtherVolume = ({ member, volume }: Slot): boolean =>
   volume?.madeWith !== undefined && volume.madeWith !== volumeRecord(member.spec);
 
 /**
- * Whether the claim has changed between volumes and memory since the Pod was made. If such a cluster were recorded, the next Pod of
- * the member would not find its data.
+ * Whether the spec has switched between persistent and in-memory storage since the Pod was created. If such a cluster
+ * were recorded, the member's next Pod would not find its data.
  */
 const keepsDataElsewhere = (s: ClusterState, { member, pod, volume, memory }: Slot): boolean =>
   member.spec.storage.medium !== s.quorum?.spec.medium ||
   (pod !== undefined &&
     (memory ? volume !== undefined : volume === undefined && pod.restartHash !== member.restartHash));
 
-/** Why the attempt must be given up: a member has lost its volume or Pod, or the claim has changed. */
+/** Why the attempt must be abandoned: a member has lost its volume or Pod, or the spec has changed. */
 const failureOf = (s: ClusterState, slot: Slot, incarnation: string): string | undefined => {
   const { member, pod, volume, memory } = slot;
   const begun = wasBegun(slot, incarnation);
   if (member.deleting) return `EtcdMember ${member.name} was deleted`;
   if (begun && !memory && (volume === undefined || volume.deleting)) return `the volume of ${member.name} was lost`;
-  if (begun && memory && (pod === undefined || pod.deleting)) return `the Pod of memory member ${member.name} was lost`;
-  if (pod !== undefined && memory && isTerminal(pod)) return `the Pod of memory member ${member.name} ended`;
+  if (begun && memory && (pod === undefined || pod.deleting))
+    return `the Pod of in-memory member ${member.name} was lost`;
+  if (pod !== undefined && memory && isTerminal(pod)) return `the Pod of in-memory member ${member.name} terminated`;
   if (pod !== undefined && pod.templateHash !== member.templateHash && pod.restartHash !== member.restartHash)
-    return `the claim changed what ${member.name} runs`;
+    return `the spec of ${member.name} changed`;
   if (pod !== undefined && pod.config !== bootstrapConfig(s, slot, incarnation)?.text) {
-    return `the claim changed the options of ${member.name}`;
+    return `the options of ${member.name} changed`;
   }
-  if (isOtherVolume(slot) || keepsDataElsewhere(s, slot)) return `the claim changed the storage of ${member.name}`;
+  if (isOtherVolume(slot) || keepsDataElsewhere(s, slot)) return `the storage settings of ${member.name} changed`;
   return undefined;
 };
 
@@ -87,9 +92,9 @@ const isOfAttempt = ({ members }: EtcdQuorumBootstrap, name: string): boolean =>
   members.some((one) => incarnationName(one.name, one.incarnation) === name);
 
 /**
- * Records the cluster ID as soon as a member reports a leader, because the cluster exists from then on. It does not record the ID
- * of an abandoned attempt, or of one without a majority of running Pods. That cluster could never serve, and no client has
- * written to it.
+ * Records the cluster ID as soon as a member reports a leader, because the cluster exists from then on. The ID of an
+ * abandoned attempt, or of one without a majority of running Pods, is not recorded: that cluster could never serve, and
+ * no client has written to it.
  */
 export const bootstrapped = (s: ClusterState, attempt: EtcdQuorumBootstrap | undefined): Step | undefined => {
   const pods = allPods(s);
@@ -98,10 +103,10 @@ export const bootstrapped = (s: ClusterState, attempt: EtcdQuorumBootstrap | und
   const [served] = pods.filter(({ verifiedContainer }) => verifiedContainer !== undefined).flatMap(reports);
   if (served !== undefined) return { do: 'RecordClusterID', clusterID: served };
   if (attempt?.abandoned !== undefined || s.observed.foreign.length > 0) return undefined;
-  // Without the record of an attempt, these Pods may be those of a cluster with data.
+  // Without a recorded attempt, these Pods may belong to a cluster that has data.
   if (attempt !== undefined && s.slots.some((slot) => keepsDataElsewhere(s, slot))) return undefined;
 
-  // Pods of another attempt do not count. The runtime deletes them together with this attempt, or later as leftovers.
+  // Pods of another attempt do not count. They are deleted together with this attempt, or later as leftovers.
   const own = attempt === undefined ? pods : pods.filter(({ name }) => isOfAttempt(attempt, name));
   const [first, second] = [...new Set(own.flatMap(reports))].toSorted();
   if (first === undefined) return undefined;
@@ -121,19 +126,23 @@ export const bootstrapped = (s: ClusterState, attempt: EtcdQuorumBootstrap | und
   return staying >= majority(size) ? { do: 'RecordClusterID', clusterID: first } : undefined;
 };
 
-/** Says that no leader was elected only if every member has reported that, at its client port or in its metrics. */
+/**
+ * Blames a failed election only if every member has reported having no leader, on its client port or in its metrics.
+ */
 const whyNotBootstrapped = (pods: readonly ObservedPod[]): string => {
-  const ran = `all members have run for ${NO_LEADER_MS / 1_000} s`;
+  const ran = `all members have been running for ${NO_LEADER_MS / 1_000} s`;
   const [unheard] = pods.flatMap(({ name, etcd, metrics }) =>
     etcd.known || (metrics?.known === true && metrics.value.hasLeader === false) ? [] : [`${name}: ${etcd.why}`],
   );
-  return unheard === undefined ? `${ran} without electing a leader` : `${ran}, but the runtime cannot reach ${unheard}`;
+  return unheard === undefined
+    ? `${ran} without electing a leader`
+    : `${ran}, but the operator cannot reach ${unheard}`;
 };
 
 /**
- * Makes one recorded attempt at a time. The record fixes its size and names before any Pod exists, and the claim is not asked for
- * them again. If the attempt loses a Pod or volume, the runtime gives it up. New names, or a second first start on an empty
- * volume, could form a second cluster.
+ * Runs one recorded bootstrap attempt at a time. The record fixes the size and member names before any Pod exists, and
+ * they are not read from the spec again. An attempt that loses a Pod or volume is abandoned, because new names or a
+ * second initial start on an empty volume could bootstrap a second cluster.
  */
 export const formCluster: Rule<Unbootstrapped> = {
   answer: (s) => {
@@ -144,9 +153,9 @@ export const formCluster: Rule<Unbootstrapped> = {
     if (exists !== undefined) return exists;
 
     if (attempt === undefined || attempt.abandoned !== undefined) {
-      const why = attempt?.abandoned ?? 'the EtcdQuorum has no record of this attempt to form the cluster';
-      // The claim may have the only record that a cluster existed. Nothing may begin while the claim or namespace is being
-      // deleted.
+      const why = attempt?.abandoned ?? 'the EtcdQuorum has no record of this bootstrap attempt';
+      // The EtcdCluster may hold the only record that a cluster existed, and nothing may start while it or the
+      // namespace is being deleted.
       if (!observed.etcdCluster.known)
         return wait('Bootstrapping', `the EtcdCluster cannot be read: ${observed.etcdCluster.why}`, RETRY_MS);
       if (!observed.namespaceTerminating.known) {
@@ -154,19 +163,19 @@ export const formCluster: Rule<Unbootstrapped> = {
       }
       const served = allPods(s).find(({ verifiedContainer }) => verifiedContainer !== undefined);
       if (served !== undefined) {
-        return wait('ClusterUnreachable', `${served.name} has served this cluster and does not answer`, RETRY_MS);
+        return wait('ClusterUnreachable', `${served.name} has served this cluster and is not responding`, RETRY_MS);
       }
       const clear = clearing(s, why);
       if (clear !== undefined) return clear;
-      if (replicas === 0) return wait('Paused', 'no cluster is formed until replicas is raised');
+      if (replicas === 0) return wait('Paused', 'the cluster is not bootstrapped until replicas is raised');
       if (!observed.etcdCluster.value.exists) return wait('Creating', 'the EtcdCluster does not exist');
       return newAttempt(s, replicas, (attempt?.attempt ?? 0) + 1);
     }
 
     const foreign = foreignSaid(s);
     if (foreign !== undefined) return { do: 'AbandonAttempt', reason: 'ForeignMembers', why: foreign };
-    // An attempt begins only after all Pods and volumes of the one before are gone, so this happens only after a fault. Two
-    // attempts at the same time would form two clusters.
+    // An attempt starts only after all Pods and volumes of the previous one are gone, so this indicates that something
+    // went wrong. Two concurrent attempts would bootstrap two clusters.
     const [other] = [...allPods(s), ...allVolumes(s)].filter(({ name }) => !isOfAttempt(attempt, name));
     if (other !== undefined) {
       return { do: 'AbandonAttempt', reason: 'BootstrapRestarted', why: `${other.name} belongs to another attempt` };
@@ -195,12 +204,12 @@ export const formCluster: Rule<Unbootstrapped> = {
       s.slots.filter(({ member }) => attempt.members.some(({ name }) => name === member.name)),
     );
     if (refused !== undefined) return refused;
-    if (places.length > 0) return { do: 'BringUp', why: `attempt ${attempt.attempt} at forming the cluster`, places };
+    if (places.length > 0) return { do: 'BringUp', why: `bootstrap attempt ${attempt.attempt}`, places };
     if (ended.length > 0) {
       return {
         do: 'DeletePods',
         reason: 'Restarting',
-        why: 'the Pod ended and is made again on its volume',
+        why: 'the Pod terminated and is being recreated on its volume',
         pods: ended,
       };
     }
@@ -214,7 +223,7 @@ export const formCluster: Rule<Unbootstrapped> = {
     }
     return wait(
       'Bootstrapping',
-      `${running} of ${attempt.members.length} members run`,
+      `${running} of ${attempt.members.length} members are running`,
       running > 0 ? FORMING_RECHECK_MS : RETRY_MS,
     );
   },

@@ -26,7 +26,7 @@ const clusterState = (lines: string, ...more: readonly [string, string, string])
   );
 
 describe('alarms', () => {
-  it('are read from the status of members, with or without extra spaces, and their IDs become hexadecimal', () => {
+  it('are parsed from the member status regardless of spacing, with hexadecimal member IDs', () => {
     const s = clusterState('', '', '', '');
     const errors = [
       'memberID:10501334649042878790 alarm:NOSPACE ',
@@ -47,7 +47,7 @@ describe('alarms', () => {
     ]);
   });
 
-  it('of another cluster do not count: a volume of another cluster may bring its own alarms', () => {
+  it('are ignored if they come from the data of another cluster', () => {
     const s = clusterState('alarm CORRUPT a1', '', '', '');
     assert.deepEqual(alarmsIn({ ...s, clusterID: 'another' }), []);
   });
@@ -67,7 +67,7 @@ describe('space', () => {
     [90n, 10n, true, true, true],
     [91n, 76n, false, false, true],
   ] as const) {
-    it(`of ${size} with ${inUse} in use out of 100 ${room ? 'has' : 'has no'} room`, () => {
+    it(`of ${size} with ${inUse} in use and a quota of 100 ${room ? 'has' : 'has no'} headroom`, () => {
       const space = { size, inUse, quota: 100n };
       assert.deepEqual([hasRoom(space), isFragmented(space), isNearQuota(space)], [room, fragmented, near]);
     });
@@ -80,13 +80,13 @@ describe('agreement', () => {
     assert.equal(agreementOf(clusterState('', ' | hash 7/9/1', ' | hash 7/9/1', ''))?.majority.length, 2);
   });
 
-  it('counts a voter as silent, not as differing, if it has compacted another part of the history', () => {
+  it('counts a voter with another compact revision as incomparable, not as differing', () => {
     const found = agreementOf(clusterState('', ' | hash 7/9/1', ' | hash 7/9/1', ' | hash 8/9/3'));
     assert.deepEqual([found?.differing, found?.silent], [[], ['demo-2']]);
   });
 });
 
-describe('the veto', () => {
+describe('the invariants', () => {
   const disarm = (alarm: 'NOSPACE' | 'CORRUPT'): Step => ({
     do: 'Disarm',
     alarms: [{ memberId: 'b1', alarm }],
@@ -95,7 +95,7 @@ describe('the veto', () => {
   });
   const agree = [' | hash 7/9/1', ' | hash 7/9/1', ' | hash 7/9/1'] as const;
 
-  it('allows writes again if all voters have equal data, and not if one differs or is silent', () => {
+  it('allow disarming CORRUPT only if every voter reports the same hash', () => {
     assert.equal(brokenInvariant(clusterState('', ...agree), disarm('CORRUPT')), undefined);
     assert.match(
       brokenInvariant(clusterState('', agree[0], agree[1], ' | hash 8/9/1'), disarm('CORRUPT')) ?? '',
@@ -104,12 +104,12 @@ describe('the veto', () => {
     assert.match(brokenInvariant(clusterState('', agree[0], agree[1], ''), disarm('CORRUPT')) ?? '', /not every voter/);
   });
 
-  it('does not allow writes again while a database is above its quota', () => {
+  it('block disarming NOSPACE while a database is at its quota', () => {
     const full = clusterState('', ' | space 3/3/16', ' | space 3/3/16', ' | space 16/3/16');
     assert.match(brokenInvariant(full, disarm('NOSPACE')) ?? '', /not every voter/);
   });
 
-  it('refuses to defragment the leader, and any member while another one is unhealthy', () => {
+  it('block defragmenting the leader, and any member while another is unhealthy', () => {
     const well = clusterState('', '', '', '');
     const of = (s: ClusterState, ordinal: number): Step => {
       const pod = s.slots[ordinal]?.pod;
@@ -124,7 +124,7 @@ describe('the veto', () => {
       };
     };
     assert.equal(brokenInvariant(well, of(well, 1)), undefined);
-    assert.match(brokenInvariant(well, of(well, 0)) ?? '', /demo-0 leads/);
+    assert.match(brokenInvariant(well, of(well, 0)) ?? '', /demo-0 is the leader/);
     const ill = classify({
       ...well.observed,
       members: well.observed.members.map((member) =>

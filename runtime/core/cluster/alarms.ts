@@ -1,4 +1,4 @@
-/** Reads etcd's alarms NOSPACE and CORRUPT, and what the members report about their space and the hash of their data. */
+/** Interprets etcd's NOSPACE and CORRUPT alarms, and the database sizes and hashes that members report. */
 import { ETCD_DEFAULT_QUOTA } from '../../../api/default-quota.ts';
 import { DATA_VOLUME } from '../../../api/names.ts';
 import { amountOf } from '../../../api/quantity.ts';
@@ -6,7 +6,7 @@ import type { EtcdAlarm, EtcdMemberStatus } from '../../ports/etcd.ts';
 import type { ObservedPod } from './observed.ts';
 import type { ClusterState, Slot } from './state.ts';
 
-/** etcd lists its alarms in each answer to Status, with the member ID in decimal. The spaces differ between its versions. */
+/** etcd lists its alarms in every Status response, with a decimal member ID and version-dependent spacing. */
 const ALARM = /^memberID:(\d+)\s+alarm:(NOSPACE|CORRUPT)\s*$/;
 
 const alarmsOf = ({ errors }: EtcdMemberStatus): EtcdAlarm[] =>
@@ -21,13 +21,13 @@ export const tellsOfCorruption = ({ etcd }: ObservedPod): boolean =>
   etcd.known && alarmsOf(etcd.value).some(({ alarm }) => alarm === 'CORRUPT');
 
 /**
- * Whether a voter may have more free pages than it reports, because etcd refuses writes. The reported size does not tell: etcd may
- * have counted some of the pages that a compaction has freed, and not the rest.
+ * Whether a voter may have more free pages than it reports because etcd is rejecting writes. The reported size is no
+ * indication, since etcd may have counted only some of the pages that a compaction freed.
  */
 export const mayHideFreePages = ({ etcd }: ObservedPod): boolean =>
   etcd.known && !etcd.value.isLearner && alarmsOf(etcd.value).some(({ alarm }) => alarm === 'NOSPACE');
 
-/** The alarms as the most up-to-date member reports them. Alarms reach a member through etcd's log, as keys do. */
+/** The alarms according to the most up-to-date member, since alarms are replicated through the Raft log. */
 export const alarmsIn = ({ occupied, clusterID }: ClusterState): readonly EtcdAlarm[] => {
   const answers = occupied.flatMap(({ pod }) =>
     pod?.etcd.known === true && pod.etcd.value.clusterId === clusterID ? [pod.etcd.value] : [],
@@ -44,66 +44,64 @@ export const alarmsIn = ({ occupied, clusterID }: ClusterState): readonly EtcdAl
   return latest === undefined ? [] : alarmsOf(latest);
 };
 
-// Space in the database
+// Database size
 
 const DEFAULT_QUOTA = BigInt(ETCD_DEFAULT_QUOTA);
 
 export type Space = {
-  /** Size of the database file with its free pages. etcd compares this with the quota. */
+  /** Size of the database file including free pages, which is what etcd compares with the quota. */
   readonly size: bigint;
   readonly inUse: bigint;
   readonly quota: bigint;
 };
 
-/** The member's space. Undefined while it does not answer. */
+/** The member's database size and quota, or undefined while it is unreachable. */
 export const spaceOf = ({ pod, member }: Slot): Space | undefined => {
   if (pod?.etcd.known !== true) return undefined;
   const { dbSize, dbSizeInUse, dbSizeQuota } = pod.etcd.value;
   const asked = BigInt(member.spec.options?.quotaBackendBytes ?? 0);
-  // etcd 3.5 does not report its quota, so the claim's value counts. During a rollout the member may still run with the former
-  // one.
+  // etcd 3.5 does not report its quota, so fall back to the spec. During a rollout, the member may still be running
+  // with the previous value.
   const quota = dbSizeQuota ?? (asked > 0n ? asked : DEFAULT_QUOTA);
   return { size: dbSize, inUse: dbSizeInUse, quota: quota > 0n ? quota : DEFAULT_QUOTA };
 };
 
-/** Whether a tenth of the quota is free. With less, the next few writes would raise the alarm again. */
+/** Whether at least 10% of the quota is free. With less, the next few writes would raise the alarm again. */
 export const hasRoom = ({ size, quota }: Space): boolean => size * 10n <= quota * 9n;
 
-/**
- * Whether a defragmentation would help: at most three quarters of the quota are in use, and the rest of the file can be freed.
- */
+/** Whether defragmentation would help, which is the case when at most 75% of the quota is in use. */
 export const isFragmented = ({ inUse, quota }: Space): boolean => inUse * 4n <= quota * 3n;
 
-/** Whether to warn a person: the file has reached four fifths of the quota, at which etcd refuses every write. */
+/** Whether to warn that the file has reached 80% of the quota, at which etcd would reject all writes. */
 export const isNearQuota = ({ size, quota }: Space): boolean => size * 5n >= quota * 4n;
 
-/** The size of the member's volume, or of its tmpfs. Undefined if it is not known. */
+/** The size of the member's volume or tmpfs, if known. */
 export const volumeBytes = ({ volume, member }: Slot): number | undefined => {
   const inMemory = member.spec.template.spec.volumes?.find(({ name }) => name === DATA_VOLUME)?.emptyDir?.sizeLimit;
   const size = volume?.capacity ?? volume?.requested ?? inMemory;
   return size === undefined ? undefined : amountOf(size);
 };
 
-// Equal data
+// Data consistency
 
-/** The hash that one voter reports, as text for a message. */
+/** The hash that one voter reports, formatted for a message. */
 export type Testimony = { readonly slot: Slot; readonly said: string };
 
 export type Agreement = {
-  /** How many voters etcd lists. */
+  /** The number of voters that etcd lists. */
   readonly voters: number;
-  /** The voters with equal data, if they are more than half of all voters. Otherwise empty. */
+  /** The voters with identical data if they form a majority, otherwise empty. */
   readonly majority: readonly Slot[];
   /** Voters whose data is known to differ from the majority's. */
   readonly differing: readonly Slot[];
-  /** Names of voters without a hash that can be compared. */
+  /** Names of the voters without a comparable hash. */
   readonly silent: readonly string[];
   readonly said: readonly Testimony[];
 };
 
 /**
- * Whether the voters have equal data. Two hashes can be compared only if revision and compacted revision are the same. Undefined
- * if the list of voters is not known, because then the size of a majority is not known either.
+ * Compares the hashes of the voters. Two hashes are comparable only if both the revision and the compact revision
+ * match. Returns undefined if the member list, and therefore the size of a majority, is unknown.
  */
 export const agreementOf = (s: ClusterState): Agreement | undefined => {
   if (!s.observed.membership.known) return undefined;

@@ -7,8 +7,8 @@ const said: ConditionValue = { status: 'False', reason: 'Starting', message: 'it
 const first = conditions(undefined, at('2026-01-01T00:00:00Z'), 1, { Ready: said });
 
 describe('a condition', () => {
-  it('keeps its transition time while its status stays, even if reason and message change', () => {
-    const next = { ...said, reason: 'Restarting', message: 'its Pod is ending' } as const;
+  it('keeps its transition time if only reason and message change', () => {
+    const next = { ...said, reason: 'Restarting', message: 'its Pod is terminating' } as const;
     assert.deepEqual(conditions(first, at('2026-01-01T01:00:00Z'), 2, { Ready: next }), [
       { type: 'Ready', ...next, lastTransitionTime: '2026-01-01T00:00:00.000Z', observedGeneration: 2 },
     ]);
@@ -24,13 +24,13 @@ describe('a condition', () => {
     assert.equal(other?.lastTransitionTime, '2026-01-01T01:00:00.000Z');
   });
 
-  it('shortens a long message of another program to the length that the API allows', () => {
+  it('truncates a long message to the length that the API allows', () => {
     const [long] = conditions(undefined, 0, 1, { Ready: { ...said, message: 'x'.repeat(5_000) } });
     assert.equal(long?.message?.length, 1_000);
     assert.match(long?.message ?? '', /…$/);
   });
 
-  it('has no half characters, which the API server would replace', () => {
+  it('contains no lone surrogates, which the API server would replace', () => {
     for (const message of ['😀'.repeat(600), '😀'.slice(0, 1)]) {
       const [short] = conditions(undefined, 0, 1, { Ready: { ...said, message: `.${message}` } });
       assert.ok(short?.message?.isWellFormed());

@@ -1,4 +1,4 @@
-/** Makes the conditions of a status from their new values and from the conditions that the status had before. */
+/** Builds status conditions from their new values and the previous conditions. */
 import type { ConditionDetails, ConditionType } from '../../../api/conditions.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import type { Instant } from './fact.ts';
@@ -28,15 +28,16 @@ const CONDITION_MESSAGE_MAX = 1_000;
 export const truth = (value: boolean): Truth => (value ? 'True' : 'False');
 
 /**
- * A message may quote what a member, a container or a store has said. The API server replaces half a character, such as a cut emoji.
- * If the runtime did not do the same, it would find another message in each pass, and write the status without an end.
+ * Truncates a message, which may quote output from a member, container or store. The API server replaces lone
+ * surrogates, such as half of a truncated emoji. Without doing the same here, every reconcile would see a different
+ * message and rewrite the status.
  */
 export const shortMessage = (text: string, longest = CONDITION_MESSAGE_MAX): string =>
   (text.length <= longest ? text : `${text.slice(0, longest - 1)}…`).toWellFormed();
 
 /**
- * Makes one condition for each type in `said`, in that order. Old conditions of other types are dropped. `lastTransitionTime`
- * changes only with `status`, not with reason or message.
+ * Builds one condition for each given type, in the given order, and drops previous conditions of other types.
+ * `lastTransitionTime` changes only with `status`, not with the reason or message.
  */
 export const conditions = (
   before: readonly Condition[] | undefined,

@@ -4,11 +4,11 @@ export type Fact<T> = { readonly known: true; readonly value: T } | { readonly k
 
 export const known = <T>(value: T): Fact<T> => ({ known: true, value });
 export const unknown = <T = never>(why: string): Fact<T> => ({ known: false, why });
-/** An unknown fact. The message of the error is its cause. */
+/** An unknown fact with the error's message as its cause. */
 export const unknownBy = <T = never>(error: unknown): Fact<T> =>
   unknown(error instanceof Error ? error.message : String(error));
 
-/** The value of a known fact, and `otherwise` if it is unknown or was not looked up. */
+/** The value of a known fact, or `otherwise` if it is unknown or was not looked up. */
 export const knownOr = <T>(fact: Fact<T> | undefined, otherwise: T): T =>
   fact?.known === true ? fact.value : otherwise;
 

@@ -2,9 +2,9 @@ import type { ObservedPod } from './observed.ts';
 import type { ClusterState } from './state.ts';
 
 export const handshakeMessage = ({ name, tlsFailure }: ObservedPod): string =>
-  `a new TLS connection to Pod ${name} fails: ${tlsFailure}`;
+  `new TLS connections to Pod ${name} fail: ${tlsFailure}`;
 
-/** The first member to which a new TLS connection fails, and why. */
+/** The TLS handshake failure of the first member that has one. */
 export const handshakeFailure = ({
   occupied,
 }: ClusterState): { readonly reason: 'TLSHandshakeFailed'; readonly message: string } | undefined => {

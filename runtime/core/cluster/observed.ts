@@ -1,7 +1,7 @@
 /**
- * What the runtime has observed of one cluster. Each pass gathers it once and gives it to the plan. A remote fact is known, or
- * unknown with a cause. The plan never reads unknown as zero, false or absent. The lists are sorted, so that equal states give
- * equal values.
+ * The observed state of one cluster, which each reconcile gathers once and passes to the planner. A remote fact is
+ * either known or unknown with a cause, and the planner never treats unknown as zero, false or absent. Lists are
+ * sorted, so that equal states produce equal values.
  */
 
 import type { EtcdDefragSpec, EtcdDefragStatus } from '../../../api/generated/etcddefrag.gen.ts';
@@ -19,7 +19,7 @@ import type { Fact, Instant } from './fact.ts';
 import type { ObservedCertificate, Trust } from './trust.ts';
 
 export type ObservedContainer = {
-  /** `containerd://…`. Kubernetes gives each start of the container a new ID. Undefined before the first start. */
+  /** `containerd://…`, which changes with every start of the container. Undefined before the first start. */
   readonly id: string | undefined;
   readonly state: 'waiting' | 'running' | 'terminated' | 'unknown';
   readonly ready: boolean;
@@ -29,16 +29,16 @@ export type ObservedContainer = {
   readonly waitingMessage: string | undefined;
   /** When the running container started. */
   readonly startedAt: Instant | undefined;
-  /** How the container last ended. It may run again by now. */
+  /** The container's last termination. It may have restarted since. */
   readonly lastExit:
     | { readonly code: number; readonly reason: string; readonly message: string; readonly signal: number | undefined }
     | undefined;
 };
 
 /**
- * The state of a node as the API server has it. A dead node, a dead kubelet and a broken network all show as `notReady`. Only
- * `gone` and `outOfService` prove that the machine is off: the Node object was deleted, or has the taint
- * `node.kubernetes.io/out-of-service`.
+ * The state of a node according to the API server. A dead node, a dead kubelet and a network partition all appear as
+ * `notReady`. Only `gone` (the Node was deleted) and `outOfService` (it has the `node.kubernetes.io/out-of-service`
+ * taint) confirm that the machine is off.
  */
 export type ObservedNode =
   /** A drain first cordons the node and then evicts its Pods. */
@@ -47,7 +47,7 @@ export type ObservedNode =
   | { readonly is: 'outOfService' }
   | { readonly is: 'gone' };
 
-/** A node that can mount a volume. If its PersistentVolume allows several nodes, this is the one in the best state. */
+/** A node that can mount a volume. If the PersistentVolume allows several, this is the healthiest one. */
 export type ObservedHome = {
   /** For messages: `node n2`. */
   readonly name: string;
@@ -60,9 +60,9 @@ export type ObservedSeed = {
   readonly state: 'running' | 'succeeded' | 'failed';
   /** The last output of the container that reports the result. */
   readonly report: string | undefined;
-  /** The first container that failed, keeps restarting or cannot start, and its last output. */
+  /** The first container that failed, is crash-looping or cannot start, with its last output. */
   readonly trouble: string | undefined;
-  /** What the Pod was made from. Only if it restores a snapshot. */
+  /** The source that the Pod was created from. Only set if it restores a snapshot. */
   readonly madeFrom?: string | undefined;
 };
 
@@ -80,34 +80,36 @@ export type ObservedPod = {
   readonly host?: ObservedNode | undefined;
   readonly ip: string | undefined;
   readonly ready: boolean;
-  /** The scheduler's message while it finds no node for the Pod. */
+  /** The scheduler's message while the Pod is unschedulable. */
   readonly unschedulable: string | undefined;
-  /** When the scheduler gave it a node. */
+  /** When the Pod was bound to a node. */
   readonly scheduledAt?: Instant | undefined;
   readonly createdAt: Instant;
   readonly controllerUID: string | undefined;
   readonly voterRole: boolean;
-  /** The annotation with etcd's configuration. etcd reads it at its next start. */
+  /** The annotation that holds the configuration for etcd's next start. */
   readonly config: string | undefined;
-  /** The CAs that its etcd trusts. They are fixed when the Pod is made. */
+  /** The CAs that its etcd trusts, which are fixed when the Pod is created. */
   readonly trust?: Trust | undefined;
-  /** The certificates that the runtime last asked the kubelet to fetch, see {@link ANNOTATIONS.certificates}. */
+  /**
+   * The certificates for which the controller last triggered a kubelet refresh. See {@link ANNOTATIONS.certificates}.
+   */
   readonly certificates?: string | undefined;
-  /** SHA-256 of the certificates that its etcd shows now. The runtime looks only while it wants to stop trusting a CA. */
+  /** SHA-256 of the certificates that its etcd currently presents. Only probed while a CA is being phased out. */
   readonly shows?: Readonly<Partial<Record<'server' | 'peer', Fact<string>>>> | undefined;
   readonly templateHash: string | undefined;
-  /** Hash of the part of its template that cannot change without a new Pod. Absent on Pods of an older runtime. */
+  /** Hash of the template fields that require a new Pod. Absent on Pods created by older operator versions. */
   readonly restartHash: string | undefined;
-  /** The labels and annotations that the runtime last copied from the template to the Pod. Absent on Pods of an older runtime. */
+  /** The labels and annotations last copied from the template. Absent on Pods created by older operator versions. */
   readonly metadata: string | undefined;
-  /** ID of the container start whose identity the runtime last proved. */
+  /** ID of the container start whose identity was last verified. */
   readonly verifiedContainer: string | undefined;
   readonly container: ObservedContainer;
-  /** The first container other than etcd that is not ready, also an init container. A policy or a webhook has added it. */
+  /** The first unready container other than etcd, including init containers. Policies and webhooks add these. */
   readonly unreadyOther?: (ObservedContainer & { readonly name: string }) | undefined;
-  /** Only for a Pod that fills a new member's volume. Its container is not etcd. */
+  /** Only set for a seed Pod, which fills a new member's volume and whose container is not etcd. */
   readonly seed?: ObservedSeed | undefined;
-  /** What etcd reports on its metrics port. The runtime asks only while etcd's client port does not answer. */
+  /** Values from etcd's metrics port. Only scraped while the client port is not responding. */
   readonly metrics?:
     | Fact<{
         readonly revision: bigint;
@@ -115,13 +117,17 @@ export type ObservedPod = {
         readonly hasLeader: boolean | undefined;
       }>
     | undefined;
-  /** The entries that this process wrote to etcd's log to make the member answer. Absent if it answered in the last pass. */
+  /**
+   * The Raft entries that this process committed to unblock the member. Absent if it responded in the last reconcile.
+   */
   readonly entries?: WrittenEntries | undefined;
-  /** What etcd answered at this Pod's address. Unknown also while no etcd runs there. */
+  /** etcd's response at this Pod's address. Also unknown while etcd is not running. */
   readonly etcd: Fact<EtcdAnswer>;
-  /** Why a new TLS connection to its client port fails. `etcd` may still be known, from a connection that was open before. */
+  /** Why new TLS connections to its client port fail. `etcd` may still be known through an existing connection. */
   readonly tlsFailure?: string | undefined;
-  /** The hash of its data. etcd reads all its data for that, so the runtime asks only if the data may be wrong. */
+  /**
+   * The hash of its data. Computing it reads the whole database, so it is only requested if corruption is suspected.
+   */
   readonly hash?: Fact<EtcdHashKv> | undefined;
 };
 
@@ -136,57 +142,61 @@ export type ObservedVolume = {
   readonly clusterID: string | undefined;
   readonly memberID: string | undefined;
   readonly revisionFloor: bigint | undefined;
-  /** The namespace noted on it. Undefined on a volume of an older runtime, until its member serves. */
+  /**
+   * From the namespace annotation. Volumes created by older operator versions lack it until their member is serving.
+   */
   readonly namespace: string | undefined;
   /** The size that the PersistentVolumeClaim requests, as written: `10Gi`. */
   readonly requested?: string | undefined;
-  /** The size that it really has. It follows `requested` only when an expansion has finished. */
+  /** The actual size, which matches `requested` only after an expansion has finished. */
   readonly capacity?: string | undefined;
   readonly resizeRequestedAt?: Instant | undefined;
-  /** The condition of the PersistentVolumeClaim that says most about an expansion, such as `ControllerResizeError`. */
+  /** The PersistentVolumeClaim's most relevant resize condition, such as `ControllerResizeError`. */
   readonly resize?: { readonly type: string; readonly message: string | undefined } | undefined;
-  /** The class and size that it was made with. Absent on volumes of an older runtime. */
+  /** The class and size that it was created with. Absent on volumes created by older operator versions. */
   readonly madeWith?: string | undefined;
-  /** It was an early volume, so its node was chosen before the member's Pod existed. */
+  /** Whether it was provisioned early, in which case its node was chosen before the member's Pod existed. */
   readonly madeEarly?: boolean;
   /** As {@link ObservedPod.metadata}. */
   readonly metadata: string | undefined;
-  /** Why the provisioner cannot make the volume, from the events of the PersistentVolumeClaim. Read only while it is pending. */
+  /** Why provisioning fails, from the PersistentVolumeClaim's Events. Only read while it is pending. */
   readonly trouble: string | undefined;
-  /** Where the volume can be mounted. Looked up only while its Pod finds no node, or its node is gone or out of service. */
+  /**
+   * Where the volume can be mounted. Only read while its Pod is unschedulable or its node is gone or out of service.
+   */
   readonly home?: Fact<ObservedHome> | undefined;
 };
 
-/** A Pod for which the scheduler chooses the node of an early volume. Both have the same incarnation. */
+/** A Pod that makes the scheduler choose a node for the early volume of the same incarnation. */
 export type ObservedPlaceholder = {
   readonly name: string;
   readonly uid: string;
   readonly incarnation: string;
 };
 
-/** An empty volume for the member that is added next. */
+/** An empty volume that is provisioned ahead of time for the next member. */
 export type ObservedEarlyVolume = ObservedPlaceholder & {
   readonly madeWith: string | undefined;
-  /** It is bound, or the scheduler has chosen its node. */
+  /** Whether it is bound or the scheduler has chosen its node. */
   readonly isPlaced: boolean;
 };
 
-/** A volume that stayed after an EtcdCluster of this name was deleted. */
+/** A volume that was retained when an EtcdCluster of this name was deleted. */
 export type ObservedRetained = {
   readonly name: string;
   readonly uid: string;
   /** Name of the EtcdMember that it belonged to. */
   readonly member: string;
   readonly deleting: boolean;
-  /** When it is deleted. Undefined if only a person deletes it. */
+  /** When it expires. Undefined if it is kept until the user deletes it. */
   readonly until: Instant | undefined;
-  /** The lowest revision at which its member may start. A cluster that took the place of another one has higher revisions. */
+  /** The lowest revision at which its member may start. A cluster that replaced another has higher revisions. */
   readonly revision?: bigint | undefined;
-  /** Absent if no member can continue on it, such as on a volume that was kept for inspection. */
+  /** Absent if no member can resume from it, for example because it was only kept for inspection. */
   readonly of?: RetainedMember | undefined;
 };
 
-/** One slot: the EtcdMember object with the Pods and volumes that carry its name, of any incarnation. */
+/** One slot: the EtcdMember with the Pods and volumes of all its incarnations. */
 export type ObservedMember = {
   readonly name: string;
   readonly ordinal: number;
@@ -194,24 +204,24 @@ export type ObservedMember = {
   readonly generation: number;
   readonly createdAt?: Instant | undefined;
   readonly deleting: boolean;
-  /** Whether Crossplane still lists the EtcdMember among the claim's resources. */
+  /** Whether Crossplane still lists the EtcdMember among the EtcdCluster's composed resources. */
   readonly composed: boolean;
   /** UID of the EtcdCluster that controls it. */
   readonly controllerUID: string | undefined;
   readonly finalized: boolean;
   /** UID of the first EtcdCluster that it belonged to. From its status, or from the annotation set with the finalizer. */
   readonly firstClusterUID: string | undefined;
-  /** A person has set the `retry` annotation: the runtime starts the member again although it refused its data. */
+  /** Whether the `retry` annotation is set, which restarts the member even though its data was rejected. */
   readonly retry: boolean;
-  /** A person has set the `lead` annotation. */
+  /** Whether the `lead` annotation is set. */
   readonly askedToLead?: boolean;
-  /** Name of its Pod from `spec.resourceRefs`. The runtime writes that name before it makes the Pod. */
+  /** Name of its Pod in `spec.resourceRefs`, which the controller writes before creating the Pod. */
   readonly claimedPod: string | undefined;
   readonly spec: EtcdMemberSpec;
   readonly status: EtcdMemberStatus;
   /** SHA-256 of the template in its spec. */
   readonly templateHash: string;
-  /** SHA-256 of the part of that template that cannot change without a new Pod. */
+  /** SHA-256 of the template fields that require a new Pod. */
   readonly restartHash: string;
   readonly pods: readonly ObservedPod[];
   readonly volumes: readonly ObservedVolume[];
@@ -219,7 +229,7 @@ export type ObservedMember = {
 
 export type ObservedQuorum = {
   readonly uid: string;
-  /** A write names this version. The API server refuses it if the object has changed since the runtime read it. */
+  /** Precondition for writes, so that the API server rejects them if the object has changed since it was read. */
   readonly resourceVersion?: string | undefined;
   readonly generation: number;
   readonly deleting: boolean;
@@ -239,26 +249,29 @@ export type ObservedBudget = {
   readonly controllerUID: string | undefined;
   readonly minAvailable: number | undefined;
   readonly alwaysEvictUnhealthy: boolean;
-  /** The labels and annotations that the runtime last copied from the claim to the disruption budget. */
+  /** The labels and annotations last copied from the EtcdCluster to the PodDisruptionBudget. */
   readonly metadata: string | undefined;
 };
 
-/** How long a node may be unavailable before the runtime replaces its members. Set by flags of the runtime. */
+/**
+ * Timeouts that are set by the controller's flags. `nodeMs` is how long a node may be unavailable before its members
+ * are replaced.
+ */
 export type Patience = {
   readonly nodeMs: number;
-  /** For members in memory. A machine that was off has lost their data, so a long wait would gain nothing. */
+  /** For in-memory members. Their data is lost if the machine was off, so a long wait gains nothing. */
   readonly memoryNodeMs: number;
-  /** How long clients may take to read a new list of CAs from the cluster's ConfigMap. */
+  /** How long clients are given to pick up a new CA bundle from the cluster's ConfigMap. */
   readonly clientsMs?: number | undefined;
 };
 
-/** How the runtime logs in to etcd. The passwords themselves are not part of it. */
+/** How the controller authenticates to etcd. It does not contain the passwords themselves. */
 export type ObservedAuth = {
-  /** Whether the Secret has root's password, and if not, why. */
+  /** Whether the Secret contains the root password, and if not, why. */
   readonly password:
     | {
         readonly known: true;
-        /** Why etcd would refuse to set it. It may still log in. */
+        /** Why etcd would reject setting it. It may still be valid for authentication. */
         readonly tooLong?: string | undefined;
       }
     | {
@@ -266,62 +279,65 @@ export type ObservedAuth = {
         readonly reason: 'SecretMissing' | 'SecretUnread' | 'SecretIncomplete' | 'SecretWrongType' | 'SecretTooLarge';
         readonly why: string;
       };
-  /** Whether the runtime's own Secret has the password of the claim's Secret: as its only one, among others, or not at all. */
+  /**
+   * Whether the controller's own Secret holds the password from the user's Secret: alone, among others, or not at all.
+   */
   readonly kept: Fact<'alone' | 'among' | 'missing'>;
   /**
-   * What etcd accepted: the password in the claim's Secret, an earlier one that the runtime keeps, its certificate, or nothing.
+   * The credential that etcd accepted: the password in the user's Secret, a stored earlier one, the controller's
+   * certificate, or none.
    */
   readonly accepted: 'password' | 'earlier' | 'certificate' | 'none' | undefined;
-  /** Whether etcd requires passwords. */
+  /** Whether authentication is enabled in etcd. */
   readonly enabled: Fact<boolean>;
 };
 
-/** A member that etcd lists under a name of this cluster, and that has no EtcdMember. Looked up without any cache. */
+/** A member that etcd lists under one of this cluster's names but that has no EtcdMember. Read without a cache. */
 export type ObservedUnknownMember = {
   readonly id: string;
-  /** Its objects that Kubernetes still has: `Pod demo-7-abcde`. */
+  /** Its remaining Kubernetes objects, such as `Pod demo-7-abcde`. */
   readonly traces: Fact<readonly string[]>;
-  /** Whether an etcd answers at its address. */
+  /** Whether an etcd responds at its address. */
   readonly answers: boolean;
 };
 
 /**
- * A Pod or volume that has this cluster's label and no EtcdMember. Another operator made it, or a person removed the finalizer of
- * its EtcdMember by hand.
+ * A Pod or volume that has this cluster's label but no EtcdMember. Either another operator created it, or the finalizer
+ * of its EtcdMember was removed by hand.
  */
 export type ObservedForeign = {
   readonly kind: 'Pod' | 'volume';
   readonly name: string;
-  /** The EtcdMember that its label names, if this operator made it. */
+  /** The EtcdMember in its label, if this operator created it. */
   readonly slot: string | undefined;
-  /** Whether the client Service sends clients to it. */
+  /** Whether the client Service routes to it. */
   readonly serving: boolean;
-  /** The runtime has taken it out of the client Service. */
+  /** Whether the controller has removed it from the client Service. */
   readonly leaving?: true | undefined;
 };
 
-/** A place where a member of the cluster to take over may run. */
+/** An endpoint at which an old member of a takeover may be running. */
 export type ObservedOldMember = {
-  /** Name of its Pod, or its address if it is no Pod. */
+  /** Name of its Pod, or its address if it is not a Pod. */
   readonly name: string;
   readonly ip: string;
-  /** The name that its certificate must have. Undefined if the claim asks for no TLS with clients. */
+  /** The name that its certificate must be valid for. Undefined without client TLS. */
   readonly tlsName?: string | undefined;
-  /** The program that manages its Service, by the label `app.kubernetes.io/managed-by`. */
+  /** The `app.kubernetes.io/managed-by` label of its Service. */
   readonly managedBy?: string | undefined;
   readonly etcd: Fact<EtcdAnswer>;
 };
 
-/** What a new member would meet at the URL by which an old member is known to its peers. */
+/** The result of probing an old member's peer URL as a new member would. */
 export type ObservedOldPeer = {
   readonly name: string;
   readonly url: string;
   readonly nameIsMissing: Fact<boolean>;
-  /** Undefined unless both the old member and the claim have TLS between members. */
+  /** Undefined unless both the old member and the spec use peer TLS. */
   readonly greeting?: Fact<PeerGreeting> | undefined;
 };
 
-/** Another etcd operator that has run in this Kubernetes cluster, and may still run. */
+/** Another etcd operator that has run in this Kubernetes cluster and may still be running. */
 export type ObservedOldOperator = {
   readonly namespace: string;
   /** Name of the Lease that it renews while it runs. */
@@ -329,7 +345,7 @@ export type ObservedOldOperator = {
   readonly renewedAt: Instant;
 };
 
-/** Where the snapshot for a restore is stored, or why the runtime does not know. */
+/** Where the snapshot for a restore is stored, or why that is unknown. */
 export type RestoreSource =
   | {
       readonly is: 'known';
@@ -342,7 +358,7 @@ export type RestoreSource =
       readonly is: 'unknown';
       readonly reason: Reason;
       readonly why: string;
-      /** The snapshot can never become known, so waiting for it is useless. */
+      /** Whether the snapshot can never be resolved, which makes waiting pointless. */
       readonly never: boolean;
     };
 
@@ -352,12 +368,12 @@ export type ObservedRestore = {
   readonly createdAt: Instant;
   readonly deleting: boolean;
   readonly phase: EtcdRestoreStatus['phase'];
-  /** ID of the etcd cluster whose data the person agreed to replace. */
+  /** ID of the etcd cluster whose data the user agreed to replace. */
   readonly clusterID: string;
   readonly source: RestoreSource;
 };
 
-/** An EtcdDefrag that has not ended. */
+/** An EtcdDefrag that has not finished. */
 export type ObservedDefrag = {
   readonly name: string;
   readonly uid: string;
@@ -368,7 +384,7 @@ export type ObservedDefrag = {
   readonly status: EtcdDefragStatus;
 };
 
-/** A Pod or volume of a member that has lost labels. The runtime found it by its name. */
+/** A member's Pod or volume that has lost labels and was found by name. */
 export type ObservedUnlabelled = {
   readonly kind: 'Pod' | 'volume';
   readonly name: string;
@@ -386,21 +402,23 @@ export type Observed = {
   readonly quorum: ObservedQuorum | undefined;
   /** Sorted by ordinal. */
   readonly members: readonly ObservedMember[];
-  /** What was made before its member, without objects that are being deleted. */
+  /** Objects that were created ahead of their member, excluding those that are being deleted. */
   readonly early?: {
     /** Sorted by name. */
     readonly volumes: readonly ObservedEarlyVolume[];
     readonly placeholders: readonly ObservedPlaceholder[];
-    /** Names of EtcdMembers whose early volume could not be made a moment ago. */
+    /** Names of the EtcdMembers whose early volume recently failed to be created. */
     readonly failed: readonly string[];
   };
   /** Sorted by kind and name. */
   readonly foreign: readonly ObservedForeign[];
-  /** Absent if there are none. Read without any cache if a cluster is about to form: it must not miss the data of a deleted one. */
+  /**
+   * Absent if there are none. Read without a cache before a bootstrap, which must not miss a deleted cluster's data.
+   */
   readonly retained?: Fact<readonly ObservedRetained[]> | undefined;
-  /** Absent if there are none. The runtime looks only if a recorded Pod or volume is missing. */
+  /** Absent if there are none. Only looked up if a recorded Pod or volume is missing. */
   readonly unlabelled?: Fact<readonly ObservedUnlabelled[]> | undefined;
-  /** What the Service of the takeover leads to. Absent if the claim takes no cluster over, or has done so. */
+  /** The endpoints of the takeover's Service. Absent if there is no takeover or it has finished. */
   readonly oldMembers?: Fact<readonly ObservedOldMember[]> | undefined;
   /** Absent unless a takeover is about to begin. */
   readonly oldOperators?: Fact<readonly ObservedOldOperator[]> | undefined;
@@ -408,29 +426,29 @@ export type Observed = {
   /** The status of the EtcdSnapshot that is taken before a takeover. Absent if there is none. */
   readonly firstSnapshot?: EtcdSnapshotStatus | undefined;
   readonly budget: ObservedBudget | undefined;
-  /** A PodDisruptionBudget with this cluster's name belongs to something else. The runtime does not touch it. */
+  /** A PodDisruptionBudget with this cluster's name belongs to something else, and the controller leaves it alone. */
   readonly budgetTaken?: true | undefined;
-  /** The TLS Secrets that the cluster names, in the order in which the runtime checks them. Absent without TLS. */
+  /** The TLS Secrets that the cluster references, in the order in which they are validated. Absent without TLS. */
   readonly certificates?: readonly ObservedCertificate[] | undefined;
-  /** Absent if neither the claim nor etcd asks for passwords. */
+  /** Absent if authentication is neither requested in the spec nor enabled in etcd. */
   readonly auth?: ObservedAuth | undefined;
   /** etcd's member list, confirmed by a majority of the voters. Unknown without a quorum. */
   readonly membership: Fact<EtcdMembership>;
-  /** The runtime looks only if etcd lists such a member and no change of another member is in flight. */
+  /** Only looked up if etcd lists such a member and no change to another member is in progress. */
   readonly unknownMembers?: readonly ObservedUnknownMember[] | undefined;
-  /** Stored snapshots, from complete EtcdSnapshots that name this cluster. Gathered only without a quorum. */
+  /** The snapshots of this cluster's complete EtcdSnapshots. Only gathered when there is no quorum. */
   readonly snapshots?: readonly KnownSnapshot[] | undefined;
-  /** The prefixes under which schedules of this cluster store snapshots. Gathered only without a quorum. */
+  /** The prefixes under which this cluster's schedules store snapshots. Only gathered when there is no quorum. */
   readonly backups?: readonly StoreLocation[] | undefined;
-  /** The highest revision that this process has seen at a proven member, and when it last saw one. */
+  /** The highest revision that this process has observed on a verified member, and when it last observed one. */
   readonly lastSeen?: { readonly clusterID: string; readonly revision: bigint; readonly at: Instant } | undefined;
   readonly patience?: Patience | undefined;
-  /** The EtcdRestores that name this cluster. */
+  /** The EtcdRestores that reference this cluster. */
   readonly restores?: readonly ObservedRestore[] | undefined;
-  /** Absent if no EtcdDefrag of this cluster is left to carry out. */
+  /** Absent if this cluster has no unfinished EtcdDefrag. */
   readonly defrags?: readonly ObservedDefrag[] | undefined;
-  /** The EtcdSnapshot that is being taken. The runtime looks only if there is an EtcdDefrag. */
+  /** The EtcdSnapshot that is in progress. Only looked up if there is an EtcdDefrag. */
   readonly snapshotting?: string | undefined;
-  /** The image of this runtime. Pods that fill volumes run the agent in it. Absent if the runtime does not know its image. */
+  /** The controller's own image, from which seed Pods run the agent. Absent if it is unknown. */
   readonly agentImage?: string | undefined;
 };

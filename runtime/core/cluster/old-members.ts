@@ -1,26 +1,26 @@
 /**
- * The members of an etcd cluster that this one takes over. They ran before it and have no EtcdMember. New members join them, and
- * then they leave. Until the last one has left, they count for the quorum.
+ * Queries about the old members of a takeover, which predate this cluster and have no EtcdMember. The new members join
+ * them, after which they are removed. Until then, they count towards quorum.
  */
 import type { EtcdMember, EtcdMemberStatus } from '../../ports/etcd.ts';
 import { knownOr } from './fact.ts';
 import type { ObservedOldMember, ObservedQuorum } from './observed.ts';
 import { type ClusterState, isHealthyVoter } from './state.ts';
 
-/** Whether the claim takes a cluster over, and old members may still be there. A cluster that has formed by itself takes none over. */
+/** Whether this is a takeover whose old members may still exist. A cluster that bootstrapped itself never is. */
 export const mayHaveOldMembers = ({ spec, status }: ObservedQuorum): boolean =>
   status.takingOver === undefined
     ? spec.takeover !== undefined && status.bootstrap === undefined
     : status.takingOver.oldMembers.length > 0;
 
-/** Whether the claim asks for a takeover that has not begun. */
+/** Whether the spec requests a takeover that has not begun. */
 export const isBeforeTakeover = (quorum: ObservedQuorum | undefined): boolean =>
   quorum !== undefined && mayHaveOldMembers(quorum) && quorum.status.takingOver === undefined;
 
-/** The Service that leads to the old members. The Go operator gives it the name of the cluster. */
+/** The Service that selects the old members. cozystack/etcd-operator names it after the cluster. */
 export const oldService = ({ spec }: ObservedQuorum, cluster: string): string => spec.takeover?.service ?? cluster;
 
-/** The old members that etcd still lists, as far as its list is known. */
+/** The old members that etcd still lists. Empty if the member list is unknown. */
 export const oldMembersIn = ({ quorum, observed }: ClusterState): readonly EtcdMember[] => {
   const recorded = quorum?.status.takingOver?.oldMembers ?? [];
   return observed.membership.known
@@ -28,7 +28,7 @@ export const oldMembersIn = ({ quorum, observed }: ClusterState): readonly EtcdM
     : [];
 };
 
-/** Where the old member with this ID runs. */
+/** The endpoint of the old member with this ID. */
 const placeOf = ({ clusterID, observed }: ClusterState, id: string): ObservedOldMember | undefined =>
   knownOr(observed.oldMembers, []).find(
     ({ etcd }) => etcd.known && etcd.value.memberId === id && etcd.value.clusterId === clusterID,
@@ -42,34 +42,35 @@ const answerOf = (s: ClusterState, id: string): EtcdMemberStatus | undefined =>
 
 type RecordedOldMember = { readonly id: string; readonly name: string; readonly answer: EtcdMemberStatus | undefined };
 
-/** What the recorded old members answer. It needs no member list. */
+/** The responses of the recorded old members. Works without a member list. */
 export const answersOfOld = (s: ClusterState): readonly RecordedOldMember[] =>
   (s.quorum?.status.takingOver?.oldMembers ?? []).map(({ id, name }) => ({ id, name, answer: answerOf(s, id) }));
 
 /**
- * Whether old members may run beside a recovered cluster, or come back later. The runtime cannot stop them, so only an empty Service
- * proves that they are gone. Another `spec.takeover` may name another Service, and without it the runtime asks none.
+ * Whether old members may be running alongside a recovered cluster, or return later. The controller cannot stop them,
+ * so only a Service without endpoints shows that they are gone. That requires `spec.takeover`, because the Service may
+ * have any name and none is queried without it.
  */
 export const mayOldMembersRun = ({ quorum, observed: { oldMembers } }: ClusterState): boolean =>
   quorum !== undefined &&
   mayHaveOldMembers(quorum) &&
   !(quorum.spec.takeover !== undefined && oldMembers?.known === true && oldMembers.value.length === 0);
 
-/** Whether old members may still have a vote. Without a member list, the record of the takeover decides. */
+/** Whether old members may still be voters. Without a member list, this falls back to the takeover record. */
 export const hasOldMembers = (s: ClusterState): boolean =>
   s.observed.membership.known ? oldMembersIn(s).length > 0 : (s.quorum?.status.takingOver?.oldMembers ?? []).length > 0;
 
-/** Where the old member with this ID runs, if it votes and knows its leader. */
+/** The endpoint of the old member with this ID, if it is a voter and has a leader. */
 export const healthyOldMember = (s: ClusterState, id: string): ObservedOldMember | undefined =>
   answerOf(s, id)?.leaderId !== undefined && oldMembersIn(s).some((old) => old.id === id && !old.isLearner)
     ? placeOf(s, id)
     : undefined;
 
-/** Whether the voter with this ID is healthy, be it a new member or an old one. */
+/** Whether the voter with this ID, new or old, is healthy. */
 export const isHealthy = (s: ClusterState, id: string): boolean =>
   s.occupied.some((slot) => slot.memberID === id && isHealthyVoter(slot)) || healthyOldMember(s, id) !== undefined;
 
-/** Whether an old member has left. From then on, the takeover can only be finished. */
+/** Whether an old member has left, after which the takeover can no longer be rolled back. */
 const hasLeft = (s: ClusterState): boolean => {
   const { takingOver } = s.quorum?.status ?? {};
   return (
@@ -81,10 +82,10 @@ const hasLeft = (s: ClusterState): boolean => {
 export const hasConsent = ({ quorum }: ClusterState): boolean =>
   quorum?.status.takingOver !== undefined && quorum.spec.takeover?.clusterID === quorum.status.takingOver.clusterID;
 
-/** Whether a person has taken the consent back in time. Then the new members leave, and the old ones go on as before. */
+/** Whether the user withdrew the confirmation in time. The new members then leave and the old ones carry on. */
 export const isGivenBack = (s: ClusterState): boolean => hasOldMembers(s) && !hasConsent(s) && !hasLeft(s);
 
-/** Whether the claim pauses the cluster. During a takeover it cannot pause, since the old members need the votes of the new ones. */
+/** Whether the cluster is paused. It cannot be during a takeover, because the old members need the new ones' votes. */
 export const isPaused = (s: ClusterState): boolean => s.quorum?.spec.replicas === 0 && !hasOldMembers(s);
 
 /** How many members this operator should run. */

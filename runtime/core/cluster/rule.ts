@@ -1,4 +1,4 @@
-/** The type of a rule of the plan, and helpers that all rules use. */
+/** The type of a planner rule, and helpers that all rules share. */
 import type { ConditionDetails } from '../../../api/conditions.ts';
 import { present } from '../../../api/present.ts';
 import type { Reason } from '../../../api/reasons.ts';
@@ -6,8 +6,8 @@ import type { ClusterState, Slot } from './state.ts';
 import type { ObjectName, Step } from './steps.ts';
 
 /**
- * What a rule's answer is about, if the status treats such answers in a way of their own. `MemberList` means that etcd's member
- * list is not known.
+ * The subject of a rule whose steps get special treatment in the status. `MemberList` means that etcd's member list is
+ * unknown.
  */
 export type Topic =
   | 'Certificates'
@@ -19,11 +19,13 @@ export type Topic =
   | 'StartingMembers'
   | 'BlockedReplacement';
 
-/** A rule of the plan. The phase that lists the rule has checked that the situation is an `S`. */
+/** A planner rule. The phase that contains it has already narrowed the state to `S`. */
 export type Rule<S extends ClusterState = ClusterState> = {
   readonly about?: Topic;
   readonly answer: (s: S) => Step | undefined;
-  /** Whether the rules below may go first after this rule's step has failed. Otherwise a refused clean-up would hold up repairs. */
+  /**
+   * Whether later rules may run first after this rule's step has failed, so that a failing cleanup blocks no repair.
+   */
   readonly canWait?: (s: S) => boolean;
 };
 
@@ -46,8 +48,8 @@ export type Replacement = {
   readonly reason: Reason;
   /** Whether the member can be replaced now. */
   readonly safe: boolean;
-  /** The trouble that this repairs. The repair budget counts it. */
+  /** The problem that this replacement repairs, which is counted against the repair budget. */
   readonly cause?: Reason;
-  /** The step to take instead, while the repair budget does not allow the replacement. */
+  /** The step to execute instead while the repair budget does not allow the replacement. */
   readonly instead?: Step | undefined;
 };

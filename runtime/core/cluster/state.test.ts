@@ -17,7 +17,7 @@ describe('majority', () => {
     it(`of ${voters} is ${needed}`, () => assert.equal(majority(voters), needed));
   }
 
-  it('is such that two of them always share a voter', () => {
+  it('always overlaps with any other majority', () => {
     for (let voters = 1; voters < 20; voters += 1) assert.ok(2 * majority(voters) > voters);
   });
 });
@@ -32,7 +32,7 @@ const listOf = (size: number): string =>
 const cluster = (size: number, more = ''): string =>
   ['formed c1', `want ${size}`, listOf(size), more, ...Array.from({ length: size }, (_, i) => voter(i))].join('\n');
 
-describe('the budget', () => {
+describe('the PodDisruptionBudget', () => {
   for (const [voters, minAvailable] of [
     [2, 2],
     [3, 2],
@@ -51,7 +51,7 @@ describe('the budget', () => {
     });
   }
 
-  it('is not made for one voter, because it would block every drain for ever, and is deleted when one voter is left', () => {
+  it('does not exist for a single voter, where it would block every drain', () => {
     assert.equal(plan(parseObserved(cluster(1))).step.do, 'Settled');
     assert.deepEqual(plan(parseObserved(cluster(1, 'budget 2'))).step, {
       do: 'SetBudget',
@@ -60,7 +60,7 @@ describe('the budget', () => {
     });
   });
 
-  it('does not let Kubernetes evict unhealthy members whose data is in memory', () => {
+  it('does not allow evicting unhealthy in-memory members', () => {
     const { step } = plan(parseObserved(`shape memory\n${cluster(3)}`));
     assert.deepEqual(step, { do: 'SetBudget', minAvailable: 2, alwaysEvictUnhealthy: false });
   });
@@ -73,7 +73,7 @@ describe('the budget', () => {
 });
 
 describe('classify', () => {
-  it('takes the cluster ID from the EtcdQuorum, before those of the claim, the members and the volumes', () => {
+  it('prefers the cluster ID of the EtcdQuorum, then of the EtcdCluster, the members and the volumes', () => {
     const clusterID = (notation: string): string | undefined =>
       classify(parseObserved(`want 1\n${notation}`)).clusterID;
     const slot = 'slot 0 cluster=c3 | volume aaaaa cluster=c4';
@@ -84,7 +84,7 @@ describe('classify', () => {
     assert.equal(clusterID('slot 0'), undefined);
   });
 
-  it('takes the most frequent of different cluster IDs, in whatever order they come', () => {
+  it('takes the most frequent of conflicting cluster IDs, regardless of their order', () => {
     const of = (...ids: string[]): string | undefined =>
       classify(parseObserved(`want 3\n${ids.map((id, i) => `slot ${i} cluster=${id}`).join('\n')}`)).clusterID;
     assert.equal(of('c9', 'c1', 'c9'), 'c9');
@@ -111,12 +111,12 @@ describe('classify', () => {
 
   const incarnations: readonly [string, string, string | undefined][] = [
     [
-      'the incarnation that the operation in flight makes',
+      'the incarnation that the operation in progress creates',
       'formed c1\noperation AddMember demo-0 inc=zzzzz\nslot 0 inc=aaaaa | volume aaaaa',
       'zzzzz',
     ],
     [
-      'before the cluster has formed, the one in the recorded attempt, not one of an earlier attempt',
+      'before bootstrap, the one in the recorded attempt, not one of an earlier attempt',
       'attempt 2 0-bbbbb\nslot 0 inc=aaaaa',
       'bbbbb',
     ],
@@ -135,7 +135,7 @@ describe('classify', () => {
     ],
     ['none, if etcd lists two', 'formed c1\nlist 0-bbbbb=b1 0-ccccc=c1\nslot 0', undefined],
     [
-      'without a quorum, the one that was begun last, if its volume exists',
+      'without a quorum, the most recently started one, if its volume exists',
       'formed c1\nslot 0 inc=aaaaa begun=bbbbb | volume bbbbb',
       'bbbbb',
     ],
@@ -148,7 +148,7 @@ describe('classify', () => {
     ['none, if two have volumes and none is recorded', 'formed c1\nslot 0 | volume bbbbb | volume ccccc', undefined],
   ];
   for (const [what, notation, expected] of incarnations) {
-    it(`finds in a slot ${what}`, () => {
+    it(`resolves a slot to ${what}`, () => {
       assert.equal(classify(parseObserved(`want 1\n${notation}`)).slots[0]?.incarnation, expected);
     });
   }

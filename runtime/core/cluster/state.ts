@@ -1,6 +1,6 @@
 /**
- * Turns what a pass observed into one classified slot for each EtcdMember, so that the rules need not read raw objects. Nothing
- * here decides what to do.
+ * Derives the state that rules work with from the raw observations, with one classified slot per EtcdMember. Nothing in
+ * this file decides what to do.
  */
 import type { EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
 import { hasPeerURL, incarnationName, seedOf } from '../../../api/names.ts';
@@ -10,11 +10,11 @@ import { known, knownOr, unknown } from './fact.ts';
 import type { Observed, ObservedMember, ObservedPod, ObservedQuorum, ObservedVolume } from './observed.ts';
 import { authoritiesOf, type CertificateRole, type Trust, trustBundle } from './trust.ts';
 
-/** Whether a running member serves the data that it should have. */
+/** Whether a running member has the data that it is expected to have. */
 export type Identity =
-  /** etcd does not run, does not answer, or has not caught up far enough to be compared. */
+  /** etcd is not running, is not responding, or has not caught up far enough to be checked. */
   | { readonly is: 'unknown'; readonly why: string }
-  /** Cluster ID and member ID are the expected ones, and the revision is not below the recorded one. */
+  /** The cluster ID and member ID are as expected, and the revision is not below the recorded one. */
   | { readonly is: 'proven' }
   | {
       readonly is: 'foreign';
@@ -24,34 +24,34 @@ export type Identity =
 
 export type Slot = {
   readonly member: ObservedMember;
-  /** Token of the present incarnation. Undefined while the slot is empty. */
+  /** Token of the current incarnation. Undefined while the slot is empty. */
   readonly incarnation: string | undefined;
   readonly pod: ObservedPod | undefined;
   readonly volume: ObservedVolume | undefined;
-  /** Whether the claim now asks for a member in memory. */
+  /** Whether the spec currently requests in-memory storage. */
   readonly memory: boolean;
-  /** Whether the data of the present Pod is lost when the Pod ends. The claim may ask for another medium by now. */
+  /** Whether the current Pod's data is lost when it terminates. The spec may have changed to another medium since. */
   readonly volatile: boolean;
-  /** Its line in etcd's member list. Unknown without a quorum. */
+  /** Its entry in etcd's member list. Unknown without a quorum. */
   readonly entry: Fact<EtcdMember | undefined>;
   /** The member ID that its etcd must have: the recorded one, or the one that etcd lists for its name. */
   readonly memberID: string | undefined;
   readonly identity: Identity;
-  /** Its Pod is ready, and labelled for clients since its identity was proven in this container start. */
+  /** Whether its Pod is ready and was labelled for clients after its identity was verified for this container start. */
   readonly serving: boolean;
-  /** Pods and volumes in the slot that do not belong to the present incarnation. */
+  /** Pods and volumes in the slot that do not belong to the current incarnation. */
   readonly strayPods: readonly ObservedPod[];
   readonly strayVolumes: readonly ObservedVolume[];
-  /** Volumes of a former cluster, which a recovery or a restore has replaced. They do not belong to the member any more. */
+  /** Volumes of a former cluster that a recovery or restore has replaced. They no longer belong to the member. */
   readonly lostVolumes: readonly ObservedVolume[];
-  /** The Pod and volume in which an EtcdRestore prepares data. The member in this slot runs on meanwhile. */
+  /** The Pod and volume in which an EtcdRestore prepares data while the member in this slot keeps running. */
   readonly prepared: { readonly pods: readonly ObservedPod[]; readonly volumes: readonly ObservedVolume[] };
 };
 
 export type ClusterState = {
   readonly observed: Observed;
   readonly quorum: ObservedQuorum | undefined;
-  /** etcd's cluster ID. Undefined if no record has one: then this cluster has never existed. */
+  /** etcd's cluster ID. Undefined if no record has one, which means that the cluster has never existed. */
   readonly clusterID: string | undefined;
   readonly slots: readonly Slot[];
   /** Slots that are not empty. */
@@ -61,19 +61,19 @@ export type ClusterState = {
   readonly trust: Trust;
 };
 
-/** The EtcdQuorum exists. It holds the runtime's records. */
+/** The EtcdQuorum, which holds the controller's records, exists. */
 export type Recorded = ClusterState & { readonly quorum: ObservedQuorum };
 
 /** No record has a cluster ID, so this cluster has never existed. */
 export type Unbootstrapped = Recorded & { readonly clusterID: undefined };
 
-/** etcd's cluster ID is recorded. From then on the runtime repairs the cluster and never forms it again. */
+/** etcd's cluster ID is recorded. From then on, the controller repairs the cluster and never bootstraps it again. */
 export type Bootstrapped = Recorded & { readonly clusterID: string };
 
 /** A majority has confirmed the member list. */
 export type Listed = Bootstrapped & { readonly observed: { readonly membership: { readonly known: true } } };
 
-/** No majority confirms the member list. */
+/** No majority has confirmed the member list. */
 export type Unlisted = Bootstrapped & { readonly observed: { readonly membership: { readonly known: false } } };
 
 export const isRecorded = (s: ClusterState): s is Recorded => s.quorum !== undefined;
@@ -82,9 +82,7 @@ export const isBootstrapped = (s: ClusterState): s is Bootstrapped => isRecorded
 export const isListed = (s: ClusterState): s is Listed => isBootstrapped(s) && s.observed.membership.known;
 export const isUnlisted = (s: ClusterState): s is Unlisted => isBootstrapped(s) && !s.observed.membership.known;
 
-/**
- * The value that most records have. Of equally frequent values it is the smallest, so the order of the records does not matter.
- */
+/** The most frequent value. Ties go to the smallest, so that the order of the records does not matter. */
 const mostFrequent = (records: readonly (string | undefined)[]): string | undefined => {
   const counts = new Map<string, number>();
   for (const id of records) if (id !== undefined && id !== '') counts.set(id, (counts.get(id) ?? 0) + 1);
@@ -92,9 +90,9 @@ const mostFrequent = (records: readonly (string | undefined)[]): string | undefi
 };
 
 /**
- * One record of the cluster ID is enough. Crossplane makes a deleted EtcdQuorum again with an empty status, and that must not
- * look like a new cluster. If records differ, the EtcdQuorum counts first and then the claim's copy. Members and volumes count
- * last: their records may be from before a recovery.
+ * Any one record of the cluster ID is enough, because Crossplane recreates a deleted EtcdQuorum with an empty status,
+ * which must not be mistaken for a new cluster. If records conflict, the EtcdQuorum takes precedence, followed by the
+ * copy in the EtcdCluster. Members and volumes come last because their records may predate a recovery.
  */
 const clusterIDOf = (observed: Observed): string | undefined =>
   mostFrequent([observed.quorum?.status.clusterID]) ??
@@ -105,8 +103,8 @@ const clusterIDOf = (observed: Observed): string | undefined =>
   mostFrequent(witnesses(observed).flatMap(({ volumes }) => volumes.map(({ clusterID }) => clusterID)));
 
 /**
- * The members whose records of the cluster ID count. Left out are members that are being deleted together with an earlier claim
- * of this name. Otherwise the new claim would take over a cluster ID whose data is just being deleted.
+ * The members whose recorded cluster ID counts. This excludes members that are being deleted with an earlier
+ * EtcdCluster of the same name, or the new one would inherit the ID of a cluster whose data is being deleted.
  */
 const witnesses = ({ members, quorum }: Observed): readonly ObservedMember[] =>
   members.filter(
@@ -121,7 +119,10 @@ const without = <T>(all: readonly T[], some: readonly T[]): readonly T[] => all.
 
 const only = <T>(values: readonly T[]): T | undefined => (new Set(values).size === 1 ? values[0] : undefined);
 
-/** The token, if this line of etcd's list is an incarnation of `member`. Before its first start a line has a URL and no name. */
+/**
+ * The token, if this member list entry is an incarnation of `member`. Until its first start, an entry has a peer URL
+ * but no name.
+ */
 const tokenOf = (observed: Observed, member: string, { name, peerURLs }: EtcdMember): string | undefined => {
   const prefix = `${member}-`;
   const token = [name, ...peerURLs.map((url) => /^https?:\/\/([^.:/]+)/.exec(url)?.[1] ?? '')]
@@ -135,22 +136,23 @@ const tokenOf = (observed: Observed, member: string, { name, peerURLs }: EtcdMem
 
 type Operation = NonNullable<EtcdQuorumStatus['operation']>;
 
-/** Whether a recovery has come so far that the slot belongs to the new member and no longer to the one of the lost cluster. */
+/** Whether a recovery has reached the point where the slot belongs to the new member instead of the lost cluster's. */
 const isReplaced = ({ step }: Operation): boolean => step !== 'fencing' && step !== 'filling';
 
-/** A recovery makes the new member in a slot of the lost cluster. This is the token of the incarnation that was there before. */
+/** The token of the incarnation that occupied the slot in which a recovery creates its new member. */
 export const replacedIncarnation = ({ target = '', recovery }: Operation): string | undefined => {
   const name = recovery?.location === undefined ? recovery?.source : recovery.replaces;
   return name?.slice(target.length + 1);
 };
 
 /**
- * The present incarnation of a slot. The first of these that exists counts:
- * 1. The incarnation that the operation in flight makes or replaces.
- * 2. Before the cluster has formed, the one in the recorded attempt. The member's own record may be from an abandoned attempt.
- * 3. With a quorum, the one in the member's record. If etcd lists only another incarnation of this slot, that one counts.
- * 4. Without a quorum, the newest incarnation, if its Pod or volume exists. The member's record is written later.
- * 5. Without a quorum, the incarnation in the member's record. Without such a record, the only one with a Pod or volume.
+ * Resolves the current incarnation of a slot, in order of precedence:
+ *
+ * - The incarnation that the operation in progress creates or replaces.
+ * - Before bootstrap, the one in the recorded attempt, since the member's own record may be from an abandoned attempt.
+ * - With a quorum, the one in the member's record, unless etcd lists only a different incarnation of this slot.
+ * - Without a quorum, the newest incarnation if its Pod or volume exists, since the member's record is written later.
+ * - Failing that, the one in the member's record, or else the only one that has a Pod or volume.
  */
 const incarnationOf = (
   observed: Observed,
@@ -171,7 +173,7 @@ const incarnationOf = (
     const attempted = bootstrap?.members.find(({ name }) => name === member.name)?.incarnation;
     if (attempted !== undefined) return attempted;
   }
-  // An emptied slot has no recorded incarnation, and keeps none while the next one begins in it.
+  // An emptied slot has no recorded incarnation, not even while the next one is starting.
   const { incarnation: recorded, memberID } = member.status;
   if (observed.membership.known) {
     const { members } = observed.membership.value;
@@ -197,12 +199,12 @@ const identityOf = (
   if (pod.container.state !== 'running') return { is: 'unknown', why: 'etcd is not running' };
   if (!pod.etcd.known) return { is: 'unknown', why: pod.etcd.why };
   const answer = pod.etcd.value;
-  if (slot.clusterID === undefined) return { is: 'unknown', why: 'the cluster has not formed yet' };
+  if (slot.clusterID === undefined) return { is: 'unknown', why: 'the cluster is not bootstrapped yet' };
   if (answer.clusterId !== slot.clusterID) {
     return {
       is: 'foreign',
       reason: 'ForeignData',
-      why: `${pod.name} serves data of cluster ${answer.clusterId}, this cluster is ${slot.clusterID}`,
+      why: `${pod.name} has the data of cluster ${answer.clusterId}, expected ${slot.clusterID}`,
     };
   }
   if (slot.memberID === undefined) return { is: 'unknown', why: 'its member ID is not known yet' };
@@ -210,29 +212,30 @@ const identityOf = (
     return {
       is: 'foreign',
       reason: 'ForeignIdentity',
-      why: `${pod.name} runs as member ${answer.memberId}, it should be ${slot.memberID}`,
+      why: `${pod.name} runs as member ${answer.memberId}, expected ${slot.memberID}`,
     };
   }
   const floor = volume?.revisionFloor;
   if (floor !== undefined && answer.revision < floor) {
-    // While a member replays its log, its revision is too low for a moment. A ready member has applied all that its leader had
-    // committed, so only then does a low revision mean lost data.
+    // A member's revision is temporarily too low while it replays its log. Only on a ready member, which has applied
+    // everything that its leader had committed, does a low revision indicate data loss.
     return pod.ready && answer.leaderId !== undefined
       ? {
           is: 'foreign',
           reason: 'RevisionTooLow',
-          why: `${pod.name} is at revision ${answer.revision}, it was at ${floor} before`,
+          why: `${pod.name} is at revision ${answer.revision}, but had already reached ${floor}`,
         }
-      : { is: 'unknown', why: `at revision ${answer.revision} of at least ${floor}` };
+      : { is: 'unknown', why: `at revision ${answer.revision}, expected at least ${floor}` };
   }
-  if (answer.leaderId === undefined) return { is: 'unknown', why: 'it knows of no leader' };
+  if (answer.leaderId === undefined) return { is: 'unknown', why: 'it has no leader' };
   return { is: 'proven' };
 };
 
 /**
- * Whether a volume belongs to a former cluster, which a recovery or a restore has replaced. It may hold the only copy of some
- * data. It disturbs no member, since every incarnation has its own volume. The cluster ID noted on the volume decides. If the
- * record of the recovery was lost as well, this holds only for volumes that are not the recorded one of their member.
+ * Whether a volume belongs to a former cluster that a recovery or restore has replaced, judging by its cluster ID
+ * annotation. Such a volume may hold the only copy of some data, and it interferes with no member because every
+ * incarnation has its own. If the record of the recovery was lost too, a member's recorded volume is never classified
+ * this way.
  */
 const isLost = (
   observed: Observed,
@@ -250,7 +253,9 @@ const isLost = (
   );
 };
 
-/** The Pod and volume of a restore in place. They do not belong to the slot until the restored data replaces the old. */
+/**
+ * The Pod and volume of a restore in place, which do not belong to the slot until the restored data replaces the old.
+ */
 const preparedIn = (observed: Observed, { name, pods, volumes }: ObservedMember): Slot['prepared'] => {
   const { restoring, operation } = observed.quorum?.status ?? {};
   const takenOver = operation?.kind === 'RestoreInPlace' && operation.step === 'starting';
@@ -320,7 +325,7 @@ const slotOf = (observed: Observed, whole: ObservedMember, clusterID: string | u
   };
 };
 
-/** The leader that most members report. Answers from members with another cluster's data do not count. */
+/** The leader that most members report, ignoring members with another cluster's data. */
 const leaderOf = (
   slots: readonly Slot[],
   { oldMembers }: Observed,
@@ -346,11 +351,11 @@ const inOrder = (observed: Observed, clusterID: string | undefined): Observed =>
         pods: member.pods.toSorted(byName),
         volumes: member.volumes.toSorted(byName),
       })),
-    // Members that run on another cluster's volumes answer with the list of that cluster, and confirm it if they are a majority.
+    // Members that run on another cluster's volumes return that cluster's list, and confirm it if they are a majority.
     membership: !membership.known
       ? membership
       : clusterID !== undefined && membership.value.clusterId !== clusterID
-        ? unknown(`the list is that of cluster ${membership.value.clusterId}, this cluster is ${clusterID}`)
+        ? unknown(`the member list belongs to cluster ${membership.value.clusterId}, expected ${clusterID}`)
         : known({
             ...membership.value,
             members: membership.value.members.toSorted((a, b) => (a.id < b.id ? -1 : 1)),
@@ -383,10 +388,9 @@ const trustOf = (observed: Observed): Trust => ({
   peer: trustedAs(observed, ['peer']),
 });
 
-/** Majority of `voters`. */
 export const majority = (voters: number): number => Math.floor(voters / 2) + 1;
 
-/** A voter that runs with a proven identity and knows its leader. */
+/** Whether the slot has a running voter whose identity is verified and that has a leader. */
 export const isHealthyVoter = ({ entry, identity, pod }: Slot): boolean =>
   entry.known &&
   entry.value !== undefined &&
@@ -397,12 +401,12 @@ export const isHealthyVoter = ({ entry, identity, pod }: Slot): boolean =>
 export const isLeader = (s: ClusterState, slot: Slot): boolean =>
   s.leaderID !== undefined && slot.memberID === s.leaderID;
 
-/** Its node runs and takes no new Pods: it is probably being drained. */
+/** Whether its node is ready but unschedulable, which usually means that it is being drained. */
 export const isCordoned = ({ pod }: Slot): boolean => pod?.host?.is === 'ready' && pod.host.cordoned === true;
 
 /**
- * The situation in one line for the log and `status.decision.seen`:
- * `formed want=3 [0:voter/serving* 1:voter/serving 2:learner/running]`. The star marks the leader.
+ * A one-line summary of the state for the log and `status.decision.seen`, such as `formed want=3 [0:voter/serving*
+ * 1:voter/serving 2:learner/running]`. The asterisk marks the leader.
  */
 export const sketch = (s: ClusterState): string => {
   const parts = s.slots.map((slot) => {

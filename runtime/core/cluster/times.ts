@@ -1,13 +1,13 @@
 import type { Instant } from './fact.ts';
 
-/** The times of the schedule before and after now. */
+/** The scheduled times around the current time. */
 export type Times =
   | {
-      /** The latest time that is not after now. */
+      /** The most recent scheduled time, which may be now. */
       readonly last: Instant | undefined;
       /** The scheduled time before `last`. */
       readonly before: Instant | undefined;
       readonly next: Instant | undefined;
     }
-  /** Why the calendar does not understand the schedule. */
+  /** Why the schedule cannot be parsed. */
   | { readonly invalid: string };

@@ -52,64 +52,80 @@ const trusting = (count: number): ObservedCertificate['inUse'] =>
 const problem = (observed: ObservedCertificate) => certificateProblem(observed, 'demo', 'ns', NOW);
 const withLeaf = (change: Partial<ObservedLeaf>): Partial<ObservedSecret> => ({ leaf: { ...leaf, ...change } });
 
-describe('problems of a TLS Secret', () => {
+describe('TLS Secret validation', () => {
   const table: readonly [what: string, seen: ObservedCertificate, reason: string | undefined, words?: RegExp][] = [
     ['nothing', certificate({}), undefined],
-    ['nothing, if the user made it without a type', certificate({ type: 'Opaque' }), undefined],
+    ['the Secret was created without a type', certificate({ type: 'Opaque' }), undefined],
     ['it cannot be read', certificate('unread'), 'SecretUnread', /forbidden/],
-    ['it is not there', certificate('absent'), 'SecretMissing', /Secret mine/],
-    ['it is of another type', certificate({ type: 'kubernetes.io/basic-auth' }), 'SecretWrongType', /basic-auth/],
+    ['it does not exist', certificate('absent'), 'SecretMissing', /Secret mine/],
+    ['it has the wrong type', certificate({ type: 'kubernetes.io/basic-auth' }), 'SecretWrongType', /basic-auth/],
     ['it lacks a key', certificate({ missing: ['ca.crt'], leaf: undefined }), 'SecretIncomplete', /no ca\.crt/],
     [
-      'it is rubbish',
+      'it cannot be parsed',
       certificate({ unreadable: 'tls.key: x', leaf: undefined }),
       'CertificateUnreadable',
       /tls\.key: x/,
     ],
     [
-      'it would take too long to read',
+      'it is too large to parse',
       certificate({ tooLarge: 'ca.crt: it has more than 200 certificates', leaf: undefined }),
       'SecretTooLarge',
       /more than 200/,
     ],
     [
-      'nothing, if it doubles the authorities that members trust',
+      'it doubles the CAs that members trust',
       { ...certificate({ authorities: authorities(200, 'new') }), inUse: trusting(200) },
       undefined,
     ],
     [
-      'members trust too many authorities already',
+      'members already trust too many CAs',
       { ...certificate({ authorities: authorities(1, 'new') }), inUse: trusting(400) },
       'SecretTooLarge',
-      /would trust 401 authorities.* at most 400 are allowed/,
+      /would trust 401 CAs.* at most 400 are allowed/,
     ],
-    ['the key is of another certificate', certificate(withLeaf({ keyMatches: false })), 'KeyMismatch'],
+    ['the key belongs to another certificate', certificate(withLeaf({ keyMatches: false })), 'KeyMismatch'],
     ['it has expired', certificate(withLeaf({ notAfter: NOW })), 'CertificateExpired', /2030-01-01T00:00:00Z/],
     ['it is not valid yet', certificate(withLeaf({ notBefore: NOW + 1 })), 'CertificateNotYetValid'],
-    ['another authority signed it', certificate(withLeaf({ trustedBy: undefined })), 'CaMismatch', /CN=root/],
+    ['another CA signed it', certificate(withLeaf({ trustedBy: undefined })), 'CaMismatch', /CN=root/],
     [
-      'it is not for the members',
+      'it does not cover the members',
       certificate(withLeaf({ names: ['demo-client.ns.svc', '*.demo.other.svc'] })),
       'SanMissing',
-      /does not carry \*\.demo\.ns\.svc;/,
+      /is not valid for \*\.demo\.ns\.svc;/,
     ],
     [
-      'it is not for the Service',
+      'it does not cover the client Service',
       certificate(withLeaf({ names: ['*.demo.ns.svc'] })),
       'SanMissing',
-      /does not carry demo-client\.ns\.svc;/,
+      /is not valid for demo-client\.ns\.svc;/,
     ],
-    ['peers could not tell who dials', certificate(withLeaf({ names: ['*.demo.ns.svc'] }), 'peer'), 'SanMissing'],
     [
-      'a peer is a client, too',
+      'a peer certificate lacks the name of the headless Service',
+      certificate(withLeaf({ names: ['*.demo.ns.svc'] }), 'peer'),
+      'SanMissing',
+    ],
+    [
+      'a peer certificate also needs clientAuth',
       certificate(withLeaf({ usages: ['serverAuth'] }), 'peer'),
       'UsageMissing',
       /clientAuth/,
     ],
-    ['a server is none', certificate(withLeaf({ usages: ['serverAuth'] })), undefined],
-    ['a client needs no name', certificate(withLeaf({ names: [], usages: ['clientAuth'] }), 'client'), undefined],
-    ['a client is no server', certificate(withLeaf({ usages: ['serverAuth'] }), 'client'), 'UsageMissing'],
-    ['an unrestricted one is for everything', certificate(withLeaf({ usages: undefined }), 'peer'), undefined],
+    ['a server certificate does not need clientAuth', certificate(withLeaf({ usages: ['serverAuth'] })), undefined],
+    [
+      'a client certificate needs no DNS name',
+      certificate(withLeaf({ names: [], usages: ['clientAuth'] }), 'client'),
+      undefined,
+    ],
+    [
+      'a client certificate has only serverAuth',
+      certificate(withLeaf({ usages: ['serverAuth'] }), 'client'),
+      'UsageMissing',
+    ],
+    [
+      'a certificate without extended key usages suits every role',
+      certificate(withLeaf({ usages: undefined }), 'peer'),
+      undefined,
+    ],
   ];
   for (const [what, observed, reason, words] of table) {
     test(`${reason ?? 'no problem'}: ${what}`, () => {
@@ -119,12 +135,12 @@ describe('problems of a TLS Secret', () => {
     });
   }
 
-  test('a message names only some of a thousand names', () => {
+  test('truncates a long list of names in the message', () => {
     const names = Array.from({ length: 1_000 }, (_, n) => `name-${n}`);
     assert.match(problem(certificate(withLeaf({ names })))?.message ?? '', /name-9 and 990 more$/);
   });
 
-  test('only the first problem is reported, in the order in which a person would check', () => {
+  test('reports only the first problem, in troubleshooting order', () => {
     const all = { keyMatches: false, notAfter: NOW - 1, trustedBy: undefined, names: [] };
     assert.equal(problem(certificate(withLeaf(all)))?.reason, 'KeyMismatch');
     assert.equal(problem(certificate(withLeaf({ ...all, keyMatches: true })))?.reason, 'CertificateExpired');
@@ -141,13 +157,13 @@ test('a wildcard covers one label and itself, as in TLS', () => {
   assert.ok(!covers('demo-0-x1y2z.demo.ns.svc', '*.demo.ns.svc'));
 });
 
-test('no certificate needs a name in the cluster domain, which the runtime does not know', () => {
+test('no certificate needs a name in the cluster domain, which is unknown to the controller', () => {
   for (const role of ['server', 'peer', 'client'] as const) {
     for (const name of namesNeeded(role, 'demo', 'ns')) assert.match(name, /\.svc$/);
   }
 });
 
-test('the runtime warns thirty days before a certificate expires, or with a sixth of a shorter life left, and never if cert-manager renews in time', () => {
+test('the expiry warning starts 30 days ahead or at the last sixth of a shorter lifetime, after cert-manager would renew', () => {
   const year = { notBefore: NOW, notAfter: NOW + 365 * DAY };
   assert.equal(expiringFrom(year), year.notAfter - 30 * DAY);
   const quarter = { notBefore: NOW, notAfter: NOW + 90 * DAY };
@@ -158,7 +174,7 @@ test('the runtime warns thirty days before a certificate expires, or with a sixt
   assert.equal(endingSoon([certificate({})], NOW), undefined);
 });
 
-test('equal sets of CAs give equal texts, because the runtime compares Pods by these texts', () => {
+test('equal sets of CAs give identical bundles, because Pods are compared by them', () => {
   const one = { fingerprint: '1', subject: '', notAfter: 0, pem: 'ONE\n' };
   const two = { fingerprint: '2', subject: '', notAfter: 0, pem: 'TWO\n' };
   assert.equal(trustBundle([two, one, two]), 'ONE\nTWO\n');

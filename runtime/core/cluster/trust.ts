@@ -1,19 +1,19 @@
 /**
- * Checks the TLS Secrets of a cluster before any Pod starts with them. An adapter reads what a Secret contains. This file decides
- * what it must contain.
+ * Validates a cluster's TLS Secrets before any Pod starts with them. An adapter parses each Secret, and this file
+ * defines what it must contain.
  */
 import { clientServiceName, peerServiceName } from '../../../api/names.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import type { Fact, Instant } from './fact.ts';
 import { someOf, tooManyTrusted } from './trust-limits.ts';
 
-/** The side that shows a certificate, and the side that checks it. */
+/** Who presents a certificate to whom. */
 export type CertificateRole =
   /** etcd to its clients. */
   | 'server'
   /** Members to each other, as server and as client. */
   | 'peer'
-  /** The runtime to etcd. */
+  /** The controller to etcd. */
   | 'client'
   /** Applications to etcd, if cert-manager issues a certificate for them. */
   | 'consumer';
@@ -23,9 +23,9 @@ export type ObservedCA = {
   readonly fingerprint: string;
   readonly subject: string;
   readonly notAfter: Instant;
-  /** The certificate without its key. It is public, so annotations and messages may contain it. */
+  /** The certificate without its key. It is public, so it may appear in annotations and messages. */
   readonly pem: string;
-  /** Why etcd cannot parse it. etcd does not start with such a certificate among its CAs. */
+  /** Why etcd cannot parse it. etcd does not start if such a certificate is among its CAs. */
   readonly rejected?: string | undefined;
 };
 
@@ -35,50 +35,53 @@ export type ObservedLeaf = {
   readonly subject: string;
   readonly issuer: string;
   readonly notBefore: Instant;
-  /** When the chain ends: the earliest end of the leaf and of the certificates that signed it. */
+  /** When the chain expires: the earliest expiry of the leaf and its issuers. */
   readonly notAfter: Instant;
-  /** DNS names as the certificate has them: `*.demo.team-a.svc`. */
+  /** The DNS subject alternative names, such as `*.demo.team-a.svc`. */
   readonly names: readonly string[];
   /** Extended key usages. Undefined if the certificate does not restrict its use. */
   readonly usages: readonly ('serverAuth' | 'clientAuth' | 'other')[] | undefined;
   readonly keyMatches: boolean;
   /** Fingerprint of the CA in `ca.crt` that signed the chain. Undefined if none of them did. */
   readonly trustedBy: string | undefined;
-  /** Fingerprints of the other certificates in `tls.crt`. They can be renewed without the leaf. */
+  /** Fingerprints of the other certificates in `tls.crt`, which can be renewed independently of the leaf. */
   readonly intermediates?: string | undefined;
-  /** Why etcd refuses the certificate or its chain, although OpenSSL reads it. */
+  /** Why etcd rejects the certificate or its chain even though OpenSSL parses it. */
   readonly rejected?: string | undefined;
 };
 
 /** What a TLS Secret contains, without the private key. */
 export type ObservedSecret = {
   readonly type: string;
-  /** Those of `tls.crt`, `tls.key` and `ca.crt` that the Secret does not have. */
+  /** Which of `tls.crt`, `tls.key` and `ca.crt` are missing. */
   readonly missing: readonly string[];
-  /** Why a certificate or key cannot be read: `tls.key: not a PEM private key`. */
+  /** Why a certificate or key cannot be parsed, such as `tls.key: not a PEM private key`. */
   readonly unreadable: string | undefined;
-  /** What is larger than the runtime reads, and what is allowed: `ca.crt: it has more than 200 certificates…`. */
+  /** Which key exceeds a size limit, and what the limit is. */
   readonly tooLarge?: string | undefined;
   readonly leaf: ObservedLeaf | undefined;
   readonly authorities: readonly ObservedCA[];
-  /** False if `tls.crt` or `tls.key` differs from the form that the runtime writes. etcd may be unable to read it then. */
+  /** False if `tls.crt` or `tls.key` differs from the normalized form, in which case etcd may be unable to parse it. */
   readonly isNormalized?: boolean | undefined;
 };
 
-/** The runtime's own copy of a TLS Secret: the certificate that members show, and in `ca.crt` the CAs that all must trust. */
+/**
+ * The controller's copy of a TLS Secret: the certificate that members present and, in `ca.crt`, the CAs that all must
+ * trust.
+ */
 export type ObservedInUse = {
   readonly name: string;
   readonly version: string;
-  /** False if a Secret of this name exists that the runtime did not make. */
+  /** False if a Secret of this name exists that the controller did not create. */
   readonly ours: boolean;
-  /** When the runtime last added a CA to it, or replaced its certificate by one of another CA. */
+  /** When the controller last added a CA to it or switched to a certificate from another CA. */
   readonly changedAt: Instant | undefined;
   readonly secret: ObservedSecret;
 };
 
 /**
- * One TLS Secret that the cluster names, and the runtime's copy of it. `undefined` inside a fact means that there is no such
- * Secret.
+ * One TLS Secret that the cluster references, and the controller's copy of it. A known fact with the value `undefined`
+ * means that the Secret does not exist.
  */
 export type ObservedCertificate = {
   readonly role: CertificateRole;
@@ -97,14 +100,16 @@ export type CertificateProblem = {
 
 const TYPES: readonly string[] = ['kubernetes.io/tls', 'Opaque'];
 
-/** The name of the headless Service. Every certificate that members show to each other has it. */
+/** The DNS name of the headless Service, which every peer certificate includes. */
 export const peersName = (cluster: string, namespace: string): string => `${peerServiceName(cluster)}.${namespace}.svc`;
 
 /**
- * The DNS names that a certificate must have. Members have random names, so only a wildcard covers them. A peer also checks the
- * address of a member that connects to it: a name in that member's certificate must resolve to this address. For a wildcard, etcd
- * can only ask reverse DNS. Its names end in the cluster domain, which the runtime does not know. The name of the headless
- * Service resolves to every member and needs no domain, so the certificate must have it as well.
+ * The DNS names that a certificate must include. Members have random names, so only a wildcard covers them.
+ *
+ * A peer also checks that a name in the certificate of a connecting member resolves to that member's address. For a
+ * wildcard, etcd can only use reverse DNS, whose names end in the cluster domain, which is unknown to the controller.
+ * Peer certificates therefore also need the name of the headless Service, which resolves to every member without the
+ * domain.
  */
 export const namesNeeded = (role: CertificateRole, cluster: string, namespace: string): readonly string[] => {
   const peers = peersName(cluster, namespace);
@@ -121,7 +126,7 @@ export const namesNeeded = (role: CertificateRole, cluster: string, namespace: s
   }
 };
 
-/** Whether a name in a certificate covers another, as TLS matches them: a wildcard covers exactly one label, and itself. */
+/** Whether a certificate name matches another as in TLS: a wildcard covers exactly one label, and itself. */
 export const covers = (pattern: string, name: string): boolean => {
   const [a, b] = [pattern.toLowerCase(), name.toLowerCase()];
   if (a === b) return true;
@@ -138,15 +143,15 @@ const USAGES = {
 } as const satisfies Record<CertificateRole, readonly string[]>;
 
 const WORDS = {
-  server: 'etcd shows to clients',
-  peer: 'members show to each other',
-  client: 'the runtime shows to etcd',
-  consumer: 'applications show to etcd',
+  server: 'etcd presents to clients',
+  peer: 'members present to each other',
+  client: 'the operator presents to etcd',
+  consumer: 'applications present to etcd',
 } as const satisfies Record<CertificateRole, string>;
 
 const day = (at: Instant): string => new Date(at).toISOString().replace('.000Z', 'Z');
 
-/** The first problem of a Secret, in the order in which a person would check it. Undefined if it has none. */
+/** The first problem of a Secret in troubleshooting order, or undefined if it is valid. */
 export const certificateProblem = (
   certificate: Pick<ObservedCertificate, 'role' | 'secretName' | 'secret' | 'inUse'>,
   cluster: string,
@@ -166,13 +171,14 @@ export const certificateProblem = (
   if (missing.length > 0) return problem('SecretIncomplete', `it has no ${missing.join(', ')}`);
   if (tooLarge !== undefined) return problem('SecretTooLarge', tooLarge);
   if (unreadable !== undefined || leaf === undefined) {
-    return problem('CertificateUnreadable', unreadable ?? 'tls.crt holds no certificate');
+    return problem('CertificateUnreadable', unreadable ?? 'tls.crt contains no certificate');
   }
-  if (!leaf.keyMatches) return problem('KeyMismatch', 'tls.key is not the key of tls.crt');
+  if (!leaf.keyMatches) return problem('KeyMismatch', 'tls.key does not match tls.crt');
   if (now >= leaf.notAfter) return problem('CertificateExpired', `tls.crt expired at ${day(leaf.notAfter)}`);
-  if (now < leaf.notBefore) return problem('CertificateNotYetValid', `tls.crt is valid from ${day(leaf.notBefore)}`);
+  if (now < leaf.notBefore)
+    return problem('CertificateNotYetValid', `tls.crt is not valid before ${day(leaf.notBefore)}`);
   if (leaf.trustedBy === undefined) {
-    return problem('CaMismatch', `no authority in its ca.crt has signed tls.crt, whose issuer is ${leaf.issuer}`);
+    return problem('CaMismatch', `tls.crt is not signed by any CA in ca.crt; its issuer is ${leaf.issuer}`);
   }
   const uncovered = namesNeeded(role, cluster, namespace).filter(
     (name) => !leaf.names.some((pattern) => covers(pattern, name)),
@@ -180,7 +186,7 @@ export const certificateProblem = (
   if (uncovered.length > 0) {
     return problem(
       'SanMissing',
-      `tls.crt does not carry ${uncovered.join(', ')}; it carries ${someOf(leaf.names) || 'no DNS name'}`,
+      `tls.crt is not valid for ${uncovered.join(', ')}; it includes ${someOf(leaf.names) || 'no DNS name'}`,
     );
   }
   const unusable = leaf.usages === undefined ? [] : USAGES[role].filter((usage) => !leaf.usages?.includes(usage));
@@ -190,12 +196,12 @@ export const certificateProblem = (
       `tls.crt, or a CA that signed it, lacks the extended key usage ${unusable.join(' and ')}`,
     );
   const trusted = inUseOf(certificate)?.authorities ?? [];
-  // A CA that members trust already does not stop a renewal: older releases of etcd parse more.
+  // A CA that members already trust does not block a renewal, because older etcd releases are more lenient.
   const added = authorities.find(
     ({ fingerprint, rejected }) => rejected !== undefined && !trusted.some((one) => one.fingerprint === fingerprint),
   );
-  if (leaf.rejected !== undefined) return problem('CertificateUnreadable', `etcd refuses tls.crt: ${leaf.rejected}`);
-  if (added !== undefined) return problem('CertificateUnreadable', `etcd refuses ca.crt: ${added.rejected}`);
+  if (leaf.rejected !== undefined) return problem('CertificateUnreadable', `etcd rejects tls.crt: ${leaf.rejected}`);
+  if (added !== undefined) return problem('CertificateUnreadable', `etcd rejects ca.crt: ${added.rejected}`);
   const excess = tooManyTrusted(trusted, authorities);
   return excess === undefined ? undefined : problem('SecretTooLarge', excess);
 };
@@ -217,13 +223,13 @@ export const firstProblem = (
 const MAX_NOTICE_MS = 30 * 24 * 3_600_000;
 
 /**
- * When the runtime begins to warn that a certificate expires: with a sixth of its life left, and at most thirty days before.
- * cert-manager renews a certificate with a third of its life left, so a warning means that the renewal failed.
+ * When the expiry warning starts: with a sixth of the lifetime left, but at most 30 days before expiry. cert-manager
+ * renews with a third of the lifetime left, so a warning means that the renewal failed.
  */
 export const expiringFrom = ({ notBefore, notAfter }: Pick<ObservedLeaf, 'notBefore' | 'notAfter'>): Instant =>
   notAfter - Math.min(MAX_NOTICE_MS, (notAfter - notBefore) / 6);
 
-/** The runtime's copy of the Secret. Undefined if there is none, or if the runtime did not make the Secret of that name. */
+/** The controller's copy of the Secret. Undefined if there is none or the controller did not create it. */
 export const inUseOf = ({ inUse }: ObservedCertificate): ObservedSecret | undefined =>
   inUse.known && inUse.value?.ours === true ? inUse.value.secret : undefined;
 
@@ -232,7 +238,8 @@ export const anchorOf = ({ leaf, authorities }: ObservedSecret): ObservedCA | un
   authorities.find(({ fingerprint }) => fingerprint === leaf?.trustedBy);
 
 /**
- * The CAs that both sides need to check this certificate. Until the runtime has its copy, they are those in the claim's Secret.
+ * The CAs that are needed to verify this certificate. Until the controller has its copy, they come from the user's
+ * Secret.
  */
 export const authoritiesOf = (certificate: ObservedCertificate): readonly ObservedCA[] =>
   (inUseOf(certificate) ?? (certificate.secret.known ? certificate.secret.value : undefined))?.authorities ?? [];
@@ -249,7 +256,7 @@ export const firstToEnd = (certificates: readonly ObservedCertificate[] | undefi
     })
     .toSorted((a, b) => a.notAfter - b.notAfter || (a.secretName < b.secretName ? -1 : 1))[0];
 
-/** The warning about the certificate that expires first. Undefined while there is time to renew it. */
+/** The warning for the certificate that expires first, or undefined while there is still time to renew it. */
 export const endingSoon = (
   certificates: readonly ObservedCertificate[] | undefined,
   now: Instant,
@@ -259,21 +266,21 @@ export const endingSoon = (
     ? undefined
     : {
         reason: 'CertificateExpiring',
-        message: `Secret ${first.secretName}: tls.crt expires at ${day(first.notAfter)} and was not renewed`,
+        message: `Secret ${first.secretName}: tls.crt expires at ${day(first.notAfter)} and has not been renewed`,
       };
 };
 
-/** The CAs that a member trusts, each list as PEM. */
+/** The CAs that a member trusts, as PEM bundles. */
 export type Trust = {
-  /** CAs of clients' certificates. Only if clients must show one. */
+  /** CAs for client certificates. Only set with mutual TLS. */
   readonly client?: string | undefined;
-  /** CAs of peers' certificates. */
+  /** CAs for peer certificates. */
   readonly peer?: string | undefined;
-  /** What the member does not check in the certificates of peers, so that it accepts the old members of a takeover. */
+  /** The peer certificate checks that the member skips in order to accept the old members of a takeover. */
   readonly unchecked?: 'name' | 'everything' | undefined;
 };
 
-/** The CAs of several Secrets as one PEM text. Each occurs once, in the order of fingerprints, so equal sets give equal texts. */
+/** Joins CAs into one PEM bundle, deduplicated and sorted by fingerprint so that equal sets give identical bundles. */
 export const trustBundle = (authorities: readonly ObservedCA[]): string =>
   [...new Map(authorities.map((authority) => [authority.fingerprint, authority])).values()]
     .toSorted((a, b) => (a.fingerprint < b.fingerprint ? -1 : 1))
@@ -281,9 +288,9 @@ export const trustBundle = (authorities: readonly ObservedCA[]): string =>
     .join('');
 
 /**
- * Divides CAs into lists in which no two have the same subject. OpenSSL finds a CA by its subject. If a list has two of one
- * subject without a key identifier, OpenSSL tries only the first. After a change to a new CA with the old name, the runtime would
- * then take members with a certificate of the second for strangers.
+ * Partitions CAs into lists with unique subjects. OpenSSL looks up a CA by subject and, without a key identifier, tries
+ * only the first match. After a rotation to a new CA with the same subject, the controller would otherwise reject
+ * members whose certificate was issued by the second one.
  */
 export const withoutNamesakes = (authorities: readonly ObservedCA[]): readonly (readonly ObservedCA[])[] => {
   const lists: ObservedCA[][] = [];
@@ -295,7 +302,7 @@ export const withoutNamesakes = (authorities: readonly ObservedCA[]): readonly (
   return lists;
 };
 
-/** The first certificate in use that has expired. Open connections outlive it, so members may still answer the runtime. */
+/** The first certificate in use that has expired. Open connections outlive it, so members may still be responding. */
 export const expiredInUse = (
   certificates: readonly ObservedCertificate[] | undefined,
   now: Instant,

@@ -20,13 +20,13 @@ describe('a listed member belongs to this cluster', () => {
 
 describe('a listed member does not belong to this cluster', () => {
   for (const [what, urls, name] of [
-    ['under the service of another cluster', ['http://demo-7-abcde.other.shop.svc:2380'], ''],
+    ['under the Service of another cluster', ['http://demo-7-abcde.other.shop.svc:2380'], ''],
     ['in another namespace', ['http://demo-7-abcde.demo.bank.svc:2380'], ''],
     ['at another port', ['http://demo-7-abcde.demo.shop.svc:9999'], ''],
-    ['behind a longer name', ['http://demo-7-abcde.demo.shop.svc.example.com:2380'], ''],
-    ['as a slot that no cluster has', ['http://demo-x-abcde.demo.shop.svc:2380'], ''],
-    ['with a token that is none', ['http://demo-7-abc.demo.shop.svc:2380'], ''],
-    ['with a second URL, which may lead elsewhere', [URL, 'http://10.0.0.1:2380'], ''],
+    ['with a longer host name', ['http://demo-7-abcde.demo.shop.svc.example.com:2380'], ''],
+    ['with an invalid slot name', ['http://demo-x-abcde.demo.shop.svc:2380'], ''],
+    ['with an invalid token', ['http://demo-7-abc.demo.shop.svc:2380'], ''],
+    ['with a second URL, which may point elsewhere', [URL, 'http://10.0.0.1:2380'], ''],
     ['that runs under another name', [URL], 'mine'],
     ['without any URL', [], 'demo-7-abcde'],
   ] as const) {

@@ -1,5 +1,6 @@
 /**
- * Members that etcd lists and that have no EtcdMember. An earlier incarnation left them, or a person added them to etcd by hand.
+ * Members that etcd lists but that have no EtcdMember. They were left by an earlier incarnation or added to etcd by
+ * hand.
  */
 import { hasPeerURL, ordinalOf } from '../../../api/names.ts';
 import type { EtcdMember } from '../../ports/etcd.ts';
@@ -25,9 +26,9 @@ export type ListedIncarnation = {
 };
 
 /**
- * The incarnation of this cluster that a line of etcd's member list belongs to. The peer URL decides: it leads only to Pods
- * behind this cluster's headless Service. etcd learns a member's name at its first start. If there is a name, it must match the
- * URL.
+ * The incarnation of this cluster that a member list entry belongs to. This is determined by the peer URL, which can
+ * only resolve to Pods behind this cluster's headless Service. An entry has no name until the member's first start, but
+ * if it has one, it must match the URL.
  */
 export const listedIncarnation = (
   { cluster, namespace }: Pick<Observed, 'cluster' | 'namespace'>,

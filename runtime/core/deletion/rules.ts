@@ -1,4 +1,4 @@
-/** Deletes clusters and members, and keeps the Pods and volumes that must survive them. */
+/** Deletes clusters and members, and keeps the Pods and volumes that must outlive them. */
 
 import { ageMs } from '../../../api/age.ts';
 import { LABELS } from '../../../api/names.ts';
@@ -11,8 +11,8 @@ import { allPods } from '../pods/member-predicates.ts';
 import { isAbandoned } from '../repair/lost-nodes.ts';
 
 /**
- * Pods and volumes of a member that are being deleted on an unavailable node. The finalizer does not wait for them. A volume
- * counts only if its Pod counts, because a Pod that still runs can write to it.
+ * A member's Pods and volumes that are terminating on an unavailable node, which the finalizer does not wait for. A
+ * volume is included only if its Pod is, because a running Pod can still write to it.
  */
 const abandoned = (s: ClusterState, { pods, volumes }: ObservedMember): readonly ObjectName[] => {
   const lost = pods.filter((pod) => isAbandoned(s, pod));
@@ -28,18 +28,17 @@ const released = (s: ClusterState, member: ObservedMember): ObjectName & { reado
   behind: abandoned(s, member).map(({ uid }) => uid),
 });
 
-/**
- * Includes the volumes of a former cluster. They stay until the present cluster is complete, which a deleted one never will be.
- */
+/** Includes the volumes of a former cluster, which are otherwise kept until the current one has all its members. */
 const volumesOf = ({ member, lostVolumes, prepared }: Slot) => [...member.volumes, ...lostVolumes, ...prepared.volumes];
 
 const podsOf = ({ member, prepared }: Slot) => [...member.pods, ...prepared.pods];
 
 /**
- * What a later EtcdCluster has to know to continue on the volume. The runtime notes both IDs there before clients can reach the
- * member, so without them there is no data to keep.
+ * What a later EtcdCluster needs in order to resume from the volume. The controller annotates a volume with both IDs
+ * before clients can reach the member, so a volume without them has no data worth keeping.
  *
- * During a recovery or a restore, the slot has a new volume without notes. The older one then has the only copy of the data.
+ * During a recovery or restore, the slot has a new volume without these annotations, and the older one has the only
+ * copy of the data.
  */
 const memberOn = (s: ClusterState, slot: Slot, volume: ObservedVolume): RetainedMember | undefined => {
   const { clusterID, memberID, uid } = volume;
@@ -57,9 +56,9 @@ const retentionOf = (s: ClusterState, slot: Slot, volume: ObservedVolume): Reten
   if (retention === 'Retain') return { until: undefined, of };
   const stayMs = ageMs(retainFor) ?? 0;
   const { namespaceTerminating } = s.observed;
-  // Kubernetes deletes the volumes of such a namespace in any case.
+  // Kubernetes deletes the volumes of a terminating namespace regardless.
   if (stayMs === 0 || (namespaceTerminating.known && namespaceTerminating.value)) return undefined;
-  // A volume of a former cluster may hold the only copy of some data. Other volumes without a member have none.
+  // A volume of a former cluster may hold the only copy of some data. Other volumes without a member hold none.
   return of !== undefined || slot.lostVolumes.includes(volume) ? { until: s.observed.now + stayMs, of } : undefined;
 };
 
@@ -80,7 +79,8 @@ const teardown = (s: ClusterState, slots: readonly Slot[], why: string): Step =>
           .map((volume) => ({ ...named(volume), retain: retentionOf(s, slot, volume) })),
       ),
     release: slots.filter((slot) => slot.member.finalized && isOver(s, slot)).map(({ member }) => released(s, member)),
-    // Pods of another operator have this cluster's label. Its budget has the same name as ours, and still protects those Pods.
+    // If another operator's Pods have this cluster's label, its PodDisruptionBudget has the same name as ours and still
+    // protects them.
     budget:
       budget !== undefined && !budget.deleting && s.observed.foreign.length === 0
         ? { name: s.observed.cluster, uid: budget.uid }
@@ -88,20 +88,20 @@ const teardown = (s: ClusterState, slots: readonly Slot[], why: string): Step =>
   };
   const idle = step.pods.length + step.volumes.length + step.release.length === 0 && step.budget === undefined;
   return idle
-    ? wait('Deleting', `${why}; waiting until its Pods and volumes are gone`, RETRY_MS)
+    ? wait('Deleting', `${why}; waiting for its Pods and volumes to be deleted`, RETRY_MS)
     : { do: 'Teardown', of: 'cluster', why, ...step };
 };
 
 /**
- * Whether a person deleted the claim with `--cascade=orphan`. Then Pods and volumes must stay.
+ * Whether the EtcdCluster was deleted with `--cascade=orphan`, in which case its Pods and volumes must be kept.
  *
- * Kubernetes may delete the EtcdMembers nevertheless. A reconcile of Crossplane that began before the deletion writes the old
- * owner reference back to the objects that it composes. The garbage collector then deletes them as children of a claim that is
- * gone.
+ * Kubernetes may delete the EtcdMembers regardless. A Crossplane reconcile that started before the deletion writes the
+ * old owner reference back to the composed objects, which the garbage collector then deletes as dependents of a missing
+ * owner.
  *
- * Crossplane does not compose Pods and the disruption budget, so they stay without a controller, and that proves the orphaning. A
- * paused cluster has only its disruption budget. In a background or foreground deletion, all of them keep their owner reference
- * and are deleted with it.
+ * Crossplane does not compose the Pods or the PodDisruptionBudget, so they remain without a controller, which is the
+ * evidence of orphaning. A paused cluster has only the PodDisruptionBudget. In a background or foreground deletion, all
+ * of them keep their owner reference and are deleted with the EtcdCluster.
  */
 const wasOrphaned = (s: ClusterState): boolean =>
   [...allPods(s), ...(s.observed.budget === undefined ? [] : [s.observed.budget])].some(
@@ -111,15 +111,15 @@ const wasOrphaned = (s: ClusterState): boolean =>
 const letGo = (slots: readonly Slot[]): Step => {
   const members = slots.filter(({ member }) => member.finalized).map(({ member }) => named(member));
   const why =
-    'the EtcdCluster was deleted with --cascade=orphan: Pods and volumes stay, and the same claim takes them over if it is applied again';
+    'the EtcdCluster was deleted with --cascade=orphan: Pods and volumes are kept, and are adopted if the same EtcdCluster is applied again';
   return members.length > 0 ? { do: 'LetGo', why, members } : wait('Deleting', why, RETRY_MS);
 };
 
 /**
- * Finds out why EtcdMembers are being deleted, from facts that were read without any cache. First comes the namespace: Kubernetes
- * deletes the Pods of a terminating namespace before it marks the EtcdMembers. Then comes the claim. If a person applies it again
- * while EtcdMembers terminate, the new claim becomes their owner. So the claim counts for which a member was made, not its
- * present owner.
+ * Determines from uncached reads why EtcdMembers are being deleted. The namespace is checked first, because Kubernetes
+ * deletes the Pods of a terminating namespace before the EtcdMembers. The EtcdCluster comes next. If it is reapplied
+ * while EtcdMembers are terminating, the new object becomes their owner, so what counts is the EtcdCluster that a
+ * member was created for, not its current owner.
  */
 export const deleteCluster: Rule = {
   answer: (s) => {
@@ -127,10 +127,10 @@ export const deleteCluster: Rule = {
     const marked = s.slots.filter(({ member }) => member.deleting);
     if (namespaceTerminating.known && namespaceTerminating.value) {
       const why = 'the namespace is being deleted';
-      return marked.length > 0 ? teardown(s, marked, why) : wait('Deleting', `${why}; nothing is repaired`, RETRY_MS);
+      return marked.length > 0 ? teardown(s, marked, why) : wait('Deleting', `${why}; repairs are suspended`, RETRY_MS);
     }
     if (etcdCluster.known && etcdCluster.value.exists && etcdCluster.value.deleting && marked.length === 0) {
-      return wait('Deleting', 'the EtcdCluster is being deleted; nothing is repaired', RETRY_MS);
+      return wait('Deleting', 'the EtcdCluster is being deleted; repairs are suspended', RETRY_MS);
     }
     if (
       etcdCluster.known &&
@@ -140,7 +140,7 @@ export const deleteCluster: Rule = {
     ) {
       return wait(
         'Deleting',
-        'the EtcdCluster is gone and Kubernetes deletes its objects; nothing is repaired',
+        'the EtcdCluster is gone and Kubernetes is deleting its objects; repairs are suspended',
         RETRY_MS,
       );
     }
@@ -150,11 +150,11 @@ export const deleteCluster: Rule = {
     }
     if (!etcdCluster.known) return wait('Deleting', `the EtcdCluster cannot be read: ${etcdCluster.why}`, RETRY_MS);
     const now = etcdCluster.value;
-    // If other members stay, the cluster lives on. They belong to the present claim, or to none after an orphaning. A member that
-    // is being deleted is then replaced by the rule replaceMember. Deleting its Pod here could cost the others their quorum.
+    // The cluster survives if other members remain, owned by the current EtcdCluster or, after orphaning, by none.
+    // replaceMember then replaces the deleted member, because deleting its Pod here could cost the others their quorum.
     const owner = now.exists ? now.uid : undefined;
-    // The garbage collector deletes these EtcdMembers for a claim that is gone. Their Pods have no controller, so the cluster was
-    // orphaned: only the EtcdMember objects may go.
+    // The garbage collector is deleting these EtcdMembers because their owner is gone. Their Pods have no controller,
+    // so the cluster was orphaned and only the EtcdMember objects may be deleted.
     const collected = marked.filter(
       ({ member, pod }) =>
         member.controllerUID !== undefined &&
@@ -173,14 +173,14 @@ export const deleteCluster: Rule = {
       ({ member }) => member.firstClusterUID !== undefined && member.firstClusterUID !== now.uid,
     );
     if (old.length > 0 && wasOrphaned(s)) return letGo(old);
-    return old.length > 0 ? teardown(s, old, 'they belong to an EtcdCluster of this name that was deleted') : undefined;
+    return old.length > 0 ? teardown(s, old, 'they belong to a deleted EtcdCluster of the same name') : undefined;
   },
 };
 
 /**
- * Gives the volumes of a former cluster to another member if theirs is being deleted. These volumes stay until the present
- * cluster has all its members. The finalizer of the deleted member would wait for them, and they would wait for a new member in
- * its slot.
+ * Reassigns the volumes of a former cluster to another member if theirs is being deleted. These volumes are kept until
+ * the current cluster has all its members, so this avoids a deadlock: the deleted member's finalizer would wait for the
+ * volumes, which would wait for a new member in its slot.
  */
 export const keepLostVolumes: Rule = {
   answer: (s) => {
@@ -200,7 +200,7 @@ export const keepLostVolumes: Rule = {
   },
 };
 
-/** Removes the finalizer of a deleted EtcdMember once etcd does not list it and its Pods and volumes are gone. */
+/** Removes the finalizer of a deleted EtcdMember once etcd no longer lists it and its Pods and volumes are gone. */
 export const dropFinalizer: Rule = {
   answer: (s) => {
     const gone = s.slots.filter(
@@ -209,7 +209,7 @@ export const dropFinalizer: Rule = {
         slot.member.finalized &&
         isOver(s, slot) &&
         (s.clusterID === undefined ||
-          // The member comes back on its volume, which waits for an EtcdMember that is not being deleted.
+          // The member resumes from its retained volume, which is waiting for an EtcdMember that is not terminating.
           s.quorum?.status.returning !== undefined ||
           (slot.entry.known && slot.entry.value === undefined)),
     );
@@ -218,7 +218,7 @@ export const dropFinalizer: Rule = {
       : {
           do: 'Teardown',
           of: 'member',
-          why: 'nothing is left of the member',
+          why: 'the member has been cleaned up',
           pods: [],
           volumes: [],
           release: gone.map(({ member }) => released(s, member)),

@@ -1,6 +1,7 @@
 /**
- * Brings a deleted cluster back. Its volumes stay for a while after the EtcdCluster was deleted. If a person or Git applies an
- * EtcdCluster of that name meanwhile, its members start on these volumes. Afterwards the volumes are deleted.
+ * Resumes a deleted cluster from its retained volumes. If an EtcdCluster of the same name is applied during the
+ * retention period, its members start on these volumes. Otherwise they are deleted when the period expires. See
+ * docs/design/deletion.md#retained-volumes.
  */
 
 import { LABELS } from '../../../api/names.ts';
@@ -13,7 +14,7 @@ import type { ClusterState, Recorded } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
 import { allPods, allVolumes } from '../pods/member-predicates.ts';
 
-/** The longest wait between two looks at volumes that wait for their end. A person may have changed that time. */
+/** Maximum requeue delay while waiting for volumes to expire, since the user may change the expiry time. */
 const MAX_REST_MS = 3_600_000;
 
 type MemberVolume = ObservedRetained & { readonly of: RetainedMember };
@@ -21,8 +22,9 @@ type MemberVolume = ObservedRetained & { readonly of: RetainedMember };
 const isOfMember = (volume: ObservedRetained): volume is MemberVolume => volume.of !== undefined && !volume.deleting;
 
 /**
- * The volumes of the last cluster. Others may be from before a recovery or a restore, which had given that cluster up. The new one
- * went on with higher revisions. The time of the deletion does not tell them apart, since all volumes were kept at about that time.
+ * The volumes of the most recent cluster, which is the one with the highest revision. Others may belong to a cluster
+ * that a recovery or restore replaced. The deletion time does not distinguish them, because all volumes were retained
+ * at about the same time.
  */
 const lastDeleted = (volumes: readonly ObservedRetained[]): readonly MemberVolume[] => {
   const members = volumes.filter(isOfMember);
@@ -34,8 +36,8 @@ const lastDeleted = (volumes: readonly ObservedRetained[]): readonly MemberVolum
 };
 
 /**
- * Volumes of the present cluster whose members have none. A person deleted the EtcdQuorum during the return, and the record of the
- * return with it. Without these volumes, the runtime would report that all data is lost.
+ * Retained volumes of the current cluster whose members have none. This happens if the EtcdQuorum, and with it
+ * `status.returning`, is deleted while the cluster resumes. Ignoring these volumes would report a total data loss.
  */
 const forgotten = ({ clusterID, slots, observed }: ClusterState): readonly MemberVolume[] =>
   clusterID === undefined || observed.membership.known || observed.retained?.known !== true
@@ -48,20 +50,20 @@ const forgotten = ({ clusterID, slots, observed }: ClusterState): readonly Membe
             !slots.some(({ member }) => member.name === name && member.pods.length + member.volumes.length > 0),
         );
 
-/** The command that ends the wait for a return, as part of a message. */
+/** The command that discards the retained volumes, for use in a message. */
 const discardCommand = (cluster: string): string => `kubectl delete pvc -l ${LABELS.retained}=${cluster}`;
 
-/** What of the claim the members could not start with. */
+/** Why the members could not start on the volume with the current spec. */
 const obstacle = (s: Recorded, { of }: MemberVolume): string | undefined => {
   const { version, tls } = s.quorum.spec;
   if (upgradeRefusal(of.version, version) !== undefined || needsDowngrade(of.version, version)) {
-    return `etcd ${version} cannot open data of etcd ${of.version}: set spec.version to ${of.version}`;
+    return `etcd ${version} cannot open the data of etcd ${of.version}: set spec.version to ${of.version}`;
   }
   const peerTls = tls?.peer !== undefined;
   if (peerTls === of.peerTls) return undefined;
   return of.peerTls
-    ? 'its members reach each other only with TLS: put spec.tls.peer back'
-    : 'its members reach each other only without TLS: remove spec.tls.peer';
+    ? 'its members use peer TLS: set spec.tls.peer again'
+    : 'its members do not use peer TLS: remove spec.tls.peer';
 };
 
 const beginReturn = (s: Recorded, volumes: readonly MemberVolume[]): Step | undefined => {
@@ -69,12 +71,12 @@ const beginReturn = (s: Recorded, volumes: readonly MemberVolume[]): Step | unde
   const { etcdCluster, cluster } = s.observed;
   if (first === undefined) return undefined;
   if (!etcdCluster.known) return wait('Returning', `the EtcdCluster cannot be read: ${etcdCluster.why}`, RETRY_MS);
-  // The rules below handle a claim that is being deleted.
+  // Later rules handle an EtcdCluster that is being deleted.
   if (!etcdCluster.value.exists || etcdCluster.value.deleting) return undefined;
   if (s.clusterID === undefined && allPods(s).length + allVolumes(s).length > 0) {
-    // The rule formCluster clears what an attempt has left that was given up.
+    // formCluster cleans up after an abandoned attempt.
     if (s.quorum.status.bootstrap?.abandoned !== undefined) return undefined;
-    return wait('Returning', 'waiting until the Pods of the deleted cluster have ended', RETRY_MS);
+    return wait('Returning', 'waiting for the Pods of the deleted cluster to terminate', RETRY_MS);
   }
   const why = volumes.map((volume) => obstacle(s, volume)).find((one) => one !== undefined);
   if (why !== undefined) {
@@ -82,8 +84,8 @@ const beginReturn = (s: Recorded, volumes: readonly MemberVolume[]): Step | unde
       do: 'AskHuman',
       reason: 'ReturnRefused',
       message:
-        `an EtcdCluster ${cluster} was deleted, and its volumes are still there. This one cannot continue on them: ${why}. You can ` +
-        `change that field again once the cluster serves. Or delete the old data, and a new cluster forms: ${discardCommand(cluster)}`,
+        `the volumes of a deleted EtcdCluster ${cluster} were retained, but this one cannot resume from them: ${why}. You can ` +
+        `change that field again once the cluster is serving. Or delete the old data to bootstrap a new cluster: ${discardCommand(cluster)}`,
     };
   }
   return {
@@ -96,23 +98,24 @@ const beginReturn = (s: Recorded, volumes: readonly MemberVolume[]): Step | unde
 };
 
 /**
- * Gives the volumes back to the cluster, all in one step and only once each has its EtcdMember. A member that started alone could
- * take the others for lost.
+ * Reassigns all volumes to the cluster in one step, and only once each has its EtcdMember. If one member started alone,
+ * the others could be mistaken for lost.
  */
 const takeBack = (s: Recorded, retained: readonly ObservedRetained[]): Step => {
   const volumes = retained.filter(isOfMember).filter(({ of }) => of.clusterID === s.clusterID);
   if (volumes.length === 0 && s.slots.every(({ member }) => member.volumes.length === 0)) {
-    return { do: 'ForgetRecord', why: 'a person has deleted the volumes on which the cluster was to continue' };
+    return { do: 'ForgetRecord', why: 'the retained volumes that the cluster was resuming from were deleted' };
   }
   const missing = volumes
     .map(({ member }) => member)
     .filter((name) => !s.slots.some(({ member }) => member.name === name && !member.deleting));
   if (missing.length > 0) {
-    return wait('Returning', `waiting for Crossplane to make ${missing.toSorted().join(', ')} again`, RETRY_MS);
+    return wait('Returning', `waiting for Crossplane to recreate ${missing.toSorted().join(', ')}`, RETRY_MS);
   }
-  // The function took this for a new cluster until it saw the return. The data may exceed the quota that it derived.
+  // The composition function treated this as a new cluster until it saw `status.returning`, and the data may exceed the
+  // quota that it derived.
   return s.slots.some(({ member }) => member.spec.derivedQuota === true)
-    ? wait('Returning', 'waiting for Crossplane to lift the default quota of a new cluster', RETRY_MS)
+    ? wait('Returning', 'waiting for Crossplane to remove the default quota of a new cluster', RETRY_MS)
     : { do: 'TakeBack', volumes: volumes.map(named) };
 };
 
@@ -123,7 +126,7 @@ export const bringBack: Rule<Recorded> = {
     if (returning === undefined) {
       const volumes = forgotten(s);
       if (volumes.length > 0) return beginReturn(s, volumes);
-      // A cluster with data in memory cannot use a volume. It forms anew, and the volumes stay until their time is over.
+      // An in-memory cluster cannot use the volumes, so it is bootstrapped and they are kept until they expire.
       if (s.clusterID !== undefined || s.quorum.spec.medium === 'Memory') return undefined;
       if (bootstrap !== undefined && bootstrap.abandoned === undefined) return undefined;
     }
@@ -138,7 +141,7 @@ export const bringBack: Rule<Recorded> = {
   },
 };
 
-/** Whether an EtcdCluster may continue on the volumes, or whether that is not known. */
+/** Whether an EtcdCluster may resume from the volumes. Also true if that is unknown. */
 const mayReturn = (s: ClusterState): boolean => {
   const { clusterID, quorum, observed } = s;
   if (quorum === undefined) return !observed.etcdCluster.known || observed.etcdCluster.value.exists;
@@ -160,7 +163,7 @@ export const deleteExpired: Rule = {
     const next = Math.min(...retained.value.map(({ until }) => until ?? Number.POSITIVE_INFINITY));
     return wait(
       'VolumesRetained',
-      'the EtcdCluster was deleted, and its volumes stay for a while',
+      'the EtcdCluster was deleted and its volumes are retained',
       Math.max(RETRY_MS, Math.min(MAX_REST_MS, next - now)),
     );
   },

@@ -1,4 +1,4 @@
-/** What must hold before members use another certificate, or before etcd gets or requires a password. */
+/** Invariants for changing certificates, and for setting or requiring a password. */
 import type { ObservedPod } from '../cluster/observed.ts';
 import { type ClusterState, isHealthyVoter } from '../cluster/state.ts';
 import { allPods, forSteps, type Invariant } from './invariant.ts';
@@ -6,13 +6,13 @@ import { allPods, forSteps, type Invariant } from './invariant.ts';
 const passwordLost = (s: ClusterState): string | undefined => {
   const { password, kept, accepted } = s.observed.auth ?? {};
   if (password?.known !== true) return 'the Secret has no password';
-  if (password.tooLong !== undefined) return 'etcd refuses to set so long a password';
-  if (kept?.known !== true || kept.value === 'missing') return 'the password is written down nowhere';
-  return accepted === 'none' ? 'etcd accepts neither a password nor the certificate of the runtime' : undefined;
+  if (password.tooLong !== undefined) return 'the password is too long for etcd';
+  if (kept?.known !== true || kept.value === 'missing') return "the password is not stored in the operator's Secret";
+  return accepted === 'none' ? "etcd accepts neither a password nor the operator's certificate" : undefined;
 };
 
 export const passwordsKept: Invariant = {
-  name: 'etcd gets a password only after the runtime has stored it, and requires one only if every member is healthy and uses TLS',
+  name: 'a password is set only after the operator has stored it, and required only if every member is healthy and uses TLS',
   broken: forSteps({
     RecordAuth: (s, step) => {
       const { enabled } = s.observed.auth ?? {};
@@ -22,25 +22,25 @@ export const passwordsKept: Invariant = {
       const { accepted } = s.observed.auth ?? {};
       return step.as === 'next' || accepted === 'password'
         ? undefined
-        : `the runtime has not logged in with the password in the Secret (login: ${accepted})`;
+        : `the operator has not authenticated with the password in the Secret (login: ${accepted})`;
     },
     ChangePassword: passwordLost,
     EnableAuth: (s) => {
       const lost = passwordLost(s);
       if (lost !== undefined) return lost;
-      if (s.quorum?.spec.tls?.client === undefined) return 'clients would send passwords without encryption';
+      if (s.quorum?.spec.tls?.client === undefined) return 'clients would send passwords in plaintext';
       const unhealthy = s.occupied.find((slot) => !isHealthyVoter(slot));
-      return unhealthy === undefined ? undefined : `${unhealthy.member.name} is no healthy voter`;
+      return unhealthy === undefined ? undefined : `${unhealthy.member.name} is not a healthy voter`;
     },
   }),
 };
 
-/** Pods whose etcd may connect to others. The CAs that they trust were fixed when they were made. */
+/** Pods whose etcd may connect to others. Their trusted CAs were fixed when they were created. */
 const connectingPods = (s: ClusterState): readonly ObservedPod[] =>
   allPods(s).filter(({ phase, seed }) => seed === undefined && (phase === 'Running' || phase === 'Pending'));
 
 export const shownToFriends: Invariant = {
-  name: 'no member is shown a certificate that it does not trust, and a CA stays trusted while a member still shows a certificate of it',
+  name: 'no member is presented with a certificate that it does not trust, and a CA stays trusted while a member presents a certificate from it',
   broken: forSteps({
     BringUp: (s, { places }) => {
       const needed = (s.observed.certificates ?? []).flatMap(({ role, inUse }) =>
@@ -51,13 +51,13 @@ export const shownToFriends: Invariant = {
       );
       return place === undefined
         ? undefined
-        : `${place.member.name} would not trust every certificate that its peers may show`;
+        : `${place.member.name} would not trust every certificate that its peers may present`;
     },
     UseCertificate: (s, { role, what, from, fingerprint, authorities }) => {
       const observed = s.observed.certificates?.find((one) => one.role === role);
       const offered = observed?.secret.known === true ? observed.secret.value : undefined;
       const inUse = observed?.inUse.known === true ? observed.inUse.value?.secret : undefined;
-      // The step takes the certificate from the copy itself, so members show what they showed before.
+      // The step takes the certificate from the copy itself, so members keep presenting the same one.
       const isKept =
         inUse?.leaf?.fingerprint === fingerprint &&
         (what === 'widen' || (observed?.inUse.known === true && observed.inUse.value?.name === from));
@@ -72,7 +72,7 @@ export const shownToFriends: Invariant = {
       }
       const dropped = (inUse?.authorities ?? []).find(({ pem }) => !authorities.includes(pem));
       if (dropped === undefined || role === 'client' || role === 'consumer') return undefined;
-      // etcd does not start with a CA that it cannot parse, so such a member shows nothing until that CA is dropped.
+      // etcd does not start with a CA that it cannot parse, so such a member presents nothing until that CA is dropped.
       const stopsMembers = inUse?.authorities.some(
         ({ pem, rejected }) => rejected !== undefined && !authorities.includes(pem),
       );
@@ -84,7 +84,7 @@ export const shownToFriends: Invariant = {
       );
       return unconfirmed === undefined
         ? undefined
-        : `${unconfirmed.name} was not seen with the new certificate, and may still show one of ${dropped.subject}`;
+        : `${unconfirmed.name} has not been observed with the new certificate and may still present one from ${dropped.subject}`;
     },
   }),
 };

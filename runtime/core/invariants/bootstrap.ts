@@ -1,4 +1,4 @@
-/** What must hold before a cluster gets its first members, or before its record is given up. */
+/** Invariants for bootstrapping a cluster and for clearing its record. */
 import { incarnationName } from '../../../api/names.ts';
 import type { ObservedPod, ObservedVolume } from '../cluster/observed.ts';
 import type { ClusterState } from '../cluster/state.ts';
@@ -21,13 +21,12 @@ const podsAndVolumes = (s: ClusterState): readonly (ObservedPod | ObservedVolume
   s.slots.flatMap(({ member }) => [...member.pods, ...member.volumes]);
 
 export const bornOnce: Invariant = {
-  name: 'a cluster that has existed is never formed again',
+  name: 'a cluster that has existed is never bootstrapped again',
   broken: forSteps({
     RecordAttempt: (s) => existedBefore(s) ?? stillExist(podsAndVolumes(s)),
     ClearAttempt: (s) => {
       if (s.clusterID !== undefined) return `the cluster exists with cluster ID ${s.clusterID}`;
-      if (!s.observed.etcdCluster.known)
-        return 'the EtcdCluster cannot be read, and may have a record that the cluster exists';
+      if (!s.observed.etcdCluster.known) return 'the EtcdCluster cannot be read and may record that the cluster exists';
       return servedBefore(s);
     },
     BringUp: (s, { places }) => {
@@ -66,7 +65,7 @@ const foreignIn = ({ observed: { foreign } }: ClusterState): string | undefined 
   foreign[0] === undefined ? undefined : `${foreign[0].kind} ${foreign[0].name} exists`;
 
 export const alone: Invariant = {
-  name: 'no cluster is formed or given up while Pods or volumes without an EtcdMember have its label and may hold its data',
+  name: 'no cluster is bootstrapped or abandoned while Pods or volumes without an EtcdMember have its label and may hold its data',
   broken: forSteps({
     RecordClusterID: (s) => (s.clusterID === undefined && servedBefore(s) === undefined ? foreignIn(s) : undefined),
     RecordAttempt: foreignIn,
@@ -77,7 +76,10 @@ export const alone: Invariant = {
   }),
 };
 
-/** Pods and volumes that could disturb a restore. A Pod that clients could reach is never ignored, even on a lost node. */
+/**
+ * Pods and volumes that could interfere with a restore. A Pod that has served clients always counts, even on a lost
+ * node.
+ */
 const inTheWay = (s: ClusterState): readonly (ObservedPod | ObservedVolume)[] => {
   const waits = waitsForNode(allPods(s).filter(({ verifiedContainer }) => verifiedContainer === undefined));
   return [...allPods(s), ...s.slots.flatMap(({ member }) => member.volumes)].filter((thing) => !waits(thing));
@@ -89,20 +91,21 @@ const notRestoring = (s: ClusterState): string | undefined =>
 const notOnlyRestored = (s: ClusterState): string | undefined => {
   const isOwn = isOf(recordedName(s.quorum?.status.operation));
   const other = inTheWay(s).find((thing) => !thing.deleting && !isOwn(thing));
-  return notRestoring(s) ?? (other === undefined ? undefined : `${other.name} exists as well`);
+  return notRestoring(s) ?? (other === undefined ? undefined : `${other.name} also exists`);
 };
 
 export const restoredOnce: Invariant = {
-  name: 'a new cluster gets the data of a snapshot only if it has never existed and has no other Pods and volumes',
+  name: 'a new cluster is restored from a snapshot only if it has never existed and has no other Pods or volumes',
   broken: forSteps({
     BeginRestore: (s) => {
       const running = s.quorum?.status.operation;
-      return existedBefore(s) ?? (running === undefined ? stillExist(inTheWay(s)) : `${running.kind} is in flight`);
+      return existedBefore(s) ?? (running === undefined ? stillExist(inTheWay(s)) : `${running.kind} is in progress`);
     },
     SeedFromSnapshot: notOnlyRestored,
     AdvanceRestore: notOnlyRestored,
     CompleteRestore: (s) =>
-      notOnlyRestored(s) ?? (s.quorum?.status.operation?.step === 'starting' ? undefined : 'nothing was restored yet'),
+      notOnlyRestored(s) ??
+      (s.quorum?.status.operation?.step === 'starting' ? undefined : 'nothing has been restored yet'),
     AbandonRestore: (s) => notRestoring(s) ?? servedBefore(s),
   }),
 };

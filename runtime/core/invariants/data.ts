@@ -1,4 +1,4 @@
-/** What must hold before clients reach the data of a member, or before etcd opens it with another version. */
+/** Invariants for exposing a member's data to clients, and for opening it with another etcd version. */
 import { incarnationName } from '../../../api/names.ts';
 import { type ClusterState, isHealthyVoter, type Slot } from '../cluster/state.ts';
 import type { StepOf } from '../cluster/steps.ts';
@@ -6,11 +6,11 @@ import { isLocked } from '../pods/member-config.ts';
 import { forSteps, type Invariant, UNLISTED } from './invariant.ts';
 
 export const provenBeforeServing: Invariant = {
-  name: 'a member votes and serves only after its configuration is locked and its identity is proven in this container start',
+  name: 'a member votes and serves only after its configuration is locked and its identity is verified for this container start',
   broken: forSteps({
     Promote: (s, { target, memberID }) => {
       const slot = s.occupied.find(({ member }) => member.name === target);
-      if (slot?.identity.is !== 'proven' || slot.memberID !== memberID) return `${target} is not proven`;
+      if (slot?.identity.is !== 'proven' || slot.memberID !== memberID) return `${target} is not verified`;
       return slot.pod?.config !== undefined && isLocked(slot.pod.config) ? undefined : `${target} is not locked`;
     },
     BringUp: (s, { places }) => {
@@ -23,14 +23,14 @@ export const provenBeforeServing: Invariant = {
     StopWrongData: (s, step) => {
       const pod = s.occupied.find((slot) => slot.pod?.uid === step.pod.uid)?.pod;
       return pod?.container.id !== undefined && pod.container.id === pod.verifiedContainer
-        ? `${step.pod.name} was proven in this container start`
+        ? `${step.pod.name} was verified for this container start`
         : undefined;
     },
     OpenToClients: (s, { pods }) => {
       for (const { uid, name, container } of pods) {
         const slot = s.occupied.find(({ pod }) => pod?.uid === uid);
-        if (slot?.identity.is !== 'proven') return `${name} is not proven`;
-        if (slot.pod?.container.id !== container) return `${name} has restarted since`;
+        if (slot?.identity.is !== 'proven') return `${name} is not verified`;
+        if (slot.pod?.container.id !== container) return `${name} has restarted since it was verified`;
         if (slot.pod.config === undefined || !isLocked(slot.pod.config)) return `${name} is not locked`;
       }
       return undefined;
@@ -38,7 +38,7 @@ export const provenBeforeServing: Invariant = {
   }),
 };
 
-/** The slot of each voter that etcd lists. Undefined in place of a voter that has none. */
+/** The slot of each voter that etcd lists, or undefined for a voter that has none. */
 const voterSlots = (s: ClusterState): readonly (Slot | undefined)[] =>
   s.observed.membership.known
     ? s.observed.membership.value.members
@@ -47,8 +47,8 @@ const voterSlots = (s: ClusterState): readonly (Slot | undefined)[] =>
     : [];
 
 /**
- * What this voter has shown, and what must be equal for all voters before the alarm ends. For NOSPACE it is the word "room", for
- * CORRUPT the hash of the data. Undefined if the voter has not shown it.
+ * The value that must be equal on all voters before the alarm is disarmed: a constant for NOSPACE if the database is
+ * below its quota, and the hash of the data for CORRUPT. Undefined if the voter has not demonstrated it.
  */
 const readiness = (alarm: string, slot: Slot | undefined): string | undefined => {
   const { etcd, hash } = slot?.pod ?? {};
@@ -62,7 +62,9 @@ const readiness = (alarm: string, slot: Slot | undefined): string | undefined =>
     : undefined;
 };
 
-/** A member does not answer while it is defragmented, so the cluster needs all others, and another leader. */
+/**
+ * A member does not respond during defragmentation, so all others must be healthy and one of them must be the leader.
+ */
 const othersNeeded = (
   s: ClusterState,
   { target, pod }: StepOf<'Defragment' | 'DefragmentAsked'>,
@@ -70,14 +72,14 @@ const othersNeeded = (
   if (!s.observed.membership.known) return UNLISTED;
   const slots = voterSlots(s);
   const slot = slots.find((one) => one?.pod?.uid === pod.uid);
-  if (slot === undefined) return `${target} is no voter`;
+  if (slot === undefined) return `${target} is not a voter`;
   const unhealthy = slots.filter((one) => one === undefined || !isHealthyVoter(one)).length;
   if (unhealthy > 0) return `${unhealthy} of ${slots.length} voters are not healthy`;
-  return slots.length > 1 && slot.memberID === s.leaderID ? `${target} leads` : undefined;
+  return slots.length > 1 && slot.memberID === s.leaderID ? `${target} is the leader` : undefined;
 };
 
 export const dataBeforeWrites: Invariant = {
-  name: 'writes are allowed again only once every voter has room and the same data; one member is defragmented at a time',
+  name: 'writes are re-enabled only once every voter is below its quota and has the same data; one member is defragmented at a time',
   broken: forSteps({
     Defragment: othersNeeded,
     DefragmentAsked: othersNeeded,
@@ -85,8 +87,8 @@ export const dataBeforeWrites: Invariant = {
       if (!s.observed.membership.known) return UNLISTED;
       for (const { alarm } of alarms) {
         const answers = voterSlots(s).map((slot) => readiness(alarm, slot));
-        if (answers.includes(undefined)) return `not every voter has shown that it can take writes (${alarm})`;
-        if (new Set(answers).size > 1) return 'the data of the voters differs';
+        if (answers.includes(undefined)) return `not every voter is confirmed to be able to accept writes (${alarm})`;
+        if (new Set(answers).size > 1) return "the voters' data differs";
       }
       return undefined;
     },
@@ -99,14 +101,14 @@ const minorNumber = (version: string | undefined): number | undefined => {
 };
 
 export const dataReadable: Invariant = {
-  name: 'a running member is stopped only if its next version of etcd can read its data as it is',
+  name: 'a running member is stopped only if its next etcd version can read its current data',
   broken: forSteps({
     DeletePods: (s, { pods }) => {
       for (const { member, pod } of s.occupied) {
         if (pod?.etcd.known !== true || !pods.some(({ uid }) => uid === pod.uid)) continue;
         const { version, storageVersion } = pod.etcd.value;
         const next = minorNumber(member.spec.version);
-        // etcd 3.5 does not report the format of its data. It is 3.5, because older versions are not supported.
+        // etcd 3.5 does not report its storage version. It must be 3.5, because older versions are not supported.
         const written = minorNumber(storageVersion ?? version);
         if (next !== undefined && written !== undefined && next < written) {
           return `${member.name} would start as ${member.spec.version} on data of 3.${written}`;

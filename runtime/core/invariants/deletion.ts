@@ -1,4 +1,4 @@
-/** What must hold before a volume is deleted, or the finalizer of an EtcdMember removed. */
+/** Invariants for deleting a volume and for removing the finalizer of an EtcdMember. */
 import { hasPeerURL } from '../../../api/names.ts';
 import type { ClusterState } from '../cluster/state.ts';
 import type { ObjectName } from '../cluster/steps.ts';
@@ -36,12 +36,12 @@ const stillListed = (s: ClusterState, { pods, volumes }: Deleted): string | unde
   return undefined;
 };
 
-/** etcd learns the name of a member when it first starts. */
+/** etcd lists a member's name only after its first start. */
 const hasJoined = ({ observed: { membership } }: ClusterState, name: string): boolean =>
   membership.known && membership.value.members.some((member) => member.name === name);
 
 export const volumesKept: Invariant = {
-  name: 'a volume is deleted only when no member has used it, when etcd no longer lists its member, when the attempt that made it has failed, or when its EtcdCluster is deleted',
+  name: 'a volume is deleted only if no member has used it, etcd no longer lists its member, the attempt that created it has failed, or its EtcdCluster is deleted',
   broken: forSteps({
     Retire: stillListed,
     DeleteEarly: (s, { volumes }) => {
@@ -61,7 +61,7 @@ export const volumesKept: Invariant = {
           (member.firstClusterUID === present || member.firstClusterUID === undefined || !member.deleting) &&
           [...member.pods, ...member.volumes].some(({ uid }) => deleted.has(uid)),
       );
-      return current === undefined ? undefined : `${current.member.name} may belong to the present EtcdCluster`;
+      return current === undefined ? undefined : `${current.member.name} may belong to the current EtcdCluster`;
     },
   }),
 };

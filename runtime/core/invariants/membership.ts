@@ -1,4 +1,4 @@
-/** What must hold before etcd's member list changes, or before a member stops. */
+/** Invariants for changing etcd's member list and for stopping a member. */
 import type { EtcdMember } from '../../ports/etcd.ts';
 import { isHealthy, isPaused } from '../cluster/old-members.ts';
 import { type ClusterState, isHealthyVoter, majority } from '../cluster/state.ts';
@@ -41,7 +41,7 @@ export const quorumKept: Invariant = {
       if (isPaused(s)) return undefined;
       const healthy = stopped.filter((slot) => slot.pod?.phase === 'Running' && isHealthyVoter(slot)).length;
       const voters = voterIDs(s);
-      // Otherwise no member of a cluster of one or two could ever restart.
+      // Otherwise no member of a one- or two-member cluster could ever restart.
       if (healthy === 0 || voters.length <= 2) return undefined;
       const staying = healthyAmong(s, voters) - healthy;
       return staying < majority(voters.length) ? `${staying} of ${voters.length} voters would stay healthy` : undefined;
@@ -55,11 +55,11 @@ const notRecorded = (s: ClusterState, { target }: { readonly target: string }): 
 };
 
 export const oneChange: Invariant = {
-  name: 'the runtime makes one membership change at a time, records it first, and needs a confirmed member list for it',
+  name: 'membership changes happen one at a time, are recorded first, and require a confirmed member list',
   broken: forSteps({
     BeginOperation: (s) => {
       const running = s.quorum?.status.operation;
-      return running === undefined ? undefined : `${running.kind} of ${running.target} is in flight`;
+      return running === undefined ? undefined : `${running.kind} of ${running.target} is in progress`;
     },
     EndOperation: (s, step) => {
       if (step.outcome === 'abandoned') return undefined;
@@ -72,7 +72,7 @@ export const oneChange: Invariant = {
     },
     AddLearner: (s, step) => {
       const learner = listedIn(s).find(({ isLearner }) => isLearner);
-      return notRecorded(s, step) ?? (learner === undefined ? undefined : `${learner.id} is a learner already`);
+      return notRecorded(s, step) ?? (learner === undefined ? undefined : `${learner.id} is already a learner`);
     },
     Promote: notRecorded,
     RemoveMember: notRecorded,
@@ -80,15 +80,15 @@ export const oneChange: Invariant = {
 };
 
 export const orphansOnly: Invariant = {
-  name: 'a member without an EtcdMember is removed only if it does not answer and Kubernetes has no object of it',
+  name: 'a member without an EtcdMember is removed only if it does not respond and has no Kubernetes objects',
   broken: forSteps({
     RemoveMember: (s, { target, memberID: id }) => {
       if (s.quorum?.status.operation?.kind !== 'RemoveOrphan') return undefined;
       const owner = s.slots.find(({ entry, memberID }) => memberID === id || (entry.known && entry.value?.id === id));
       if (owner !== undefined) return `${id} is ${owner.member.name}`;
       const found = s.observed.unknownMembers?.find((unknownMember) => unknownMember.id === id);
-      if (found?.traces.known !== true) return `it is not known whether Kubernetes has objects of ${target}`;
-      if (found.answers) return `${target} answers`;
+      if (found?.traces.known !== true) return `it is not known whether ${target} has Kubernetes objects`;
+      if (found.answers) return `${target} still responds`;
       return found.traces.value.length === 0 ? undefined : `${found.traces.value.join(', ')} exists`;
     },
   }),

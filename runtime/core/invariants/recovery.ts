@@ -1,4 +1,4 @@
-/** What must hold before a lost cluster is given up, and while a new one is made from its data or from a snapshot. */
+/** Invariants for abandoning a lost cluster, and for building a new one from its data or from a snapshot. */
 import type { EtcdQuorumRecovery } from '../../../api/generated/etcdquorum.gen.ts';
 import { incarnationName } from '../../../api/names.ts';
 import type { ObservedVolume } from '../cluster/observed.ts';
@@ -27,11 +27,11 @@ const consentedSnapshot = (consent: EtcdQuorumRecovery | undefined, { name, uri 
 const noConsent = (s: ClusterState, step: Extract<Step, { do: 'BeginRecovery' }>): string | undefined => {
   const consent = s.quorum?.spec.recovery;
   const { stored, target, source } = step;
-  if (s.observed.membership.known) return 'there is a quorum';
+  if (s.observed.membership.known) return 'the cluster has quorum';
   const isChosen = stored === undefined ? consent?.survivor === target : consentedSnapshot(consent, stored);
   return consent?.acceptDataLoss === true && isChosen && consent.clusterID === s.clusterID
     ? undefined
-    : `spec.recovery has no consent to give up ${s.clusterID} for ${stored === undefined ? target : source}`;
+    : `spec.recovery does not confirm abandoning ${s.clusterID} for ${stored === undefined ? target : source}`;
 };
 
 /** The volumes that the step deletes or releases. */
@@ -44,10 +44,10 @@ const takenVolumes = (s: ClusterState, step: Step): readonly ObservedVolume[] =>
 };
 
 const stillNeeded = (s: ClusterState, step: Step): string | undefined => {
-  if (!s.observed.membership.known || s.occupied.some(({ serving }) => !serving)) return 'not every member serves';
+  if (!s.observed.membership.known || s.occupied.some(({ serving }) => !serving)) return 'not every member is serving';
   if (s.occupied.length < (s.quorum?.spec.replicas ?? 0)) return 'the cluster does not have all its members yet';
   const own = takenVolumes(s, step).find(({ clusterID }) => clusterID === s.clusterID);
-  return own === undefined ? undefined : `${own.name} belongs to the present cluster`;
+  return own === undefined ? undefined : `${own.name} belongs to the current cluster`;
 };
 
 const forcesNewCluster = (step: Step): boolean => {
@@ -60,11 +60,11 @@ const duringRecovery: Broken = (s, step) => {
   const own = recordedName(operation);
   const isOwn = isOf(own);
   const fromStore = operation?.recovery?.location !== undefined;
-  // The runtime fetches and verifies a stored snapshot before it ends any Pod of the lost cluster.
+  // A stored snapshot is fetched and verified before any Pod of the lost cluster is stopped.
   const isUnverified = fromStore && operation.step === 'filling';
   const waits = waitsForNode(allPods(s));
   const old = allPods(s).find((pod) => !isOwn(pod) && !(fromStore && isSeedPod(pod) && waits(pod)));
-  const oldLeft = old === undefined ? undefined : `${old.name} of the lost cluster is still there`;
+  const oldLeft = old === undefined ? undefined : `${old.name} of the lost cluster still exists`;
   switch (step.do) {
     case 'Fence':
       return isUnverified ? 'the snapshot that should replace its data has not been verified' : undefined;
@@ -81,16 +81,16 @@ const duringRecovery: Broken = (s, step) => {
       const other = step.pods.find((pod) => !isOwn(pod));
       return other === undefined
         ? undefined
-        : `${other.name} belongs to the lost cluster, and only the step Fence may end it`;
+        : `${other.name} belongs to the lost cluster, and only the Fence step may stop it`;
     }
     case 'BringUp': {
       const other = step.places.find((place) => incarnationName(place.member.name, place.incarnation) !== own);
-      if (other !== undefined) return `${other.member.name} is not the recovered member, and would start as well`;
+      if (other !== undefined) return `${other.member.name} would also start, but is not the recovered member`;
       return operation?.step === 'starting' && old === undefined ? undefined : 'the recovered data is not ready yet';
     }
     case 'AbandonRecovery': {
       const kept = takenVolumes(s, step).find(({ name }) => name !== own);
-      return kept === undefined ? undefined : `${kept.name} was not made by this recovery`;
+      return kept === undefined ? undefined : `${kept.name} was not created by this recovery`;
     }
     default:
       return undefined;
@@ -98,9 +98,10 @@ const duringRecovery: Broken = (s, step) => {
 };
 
 export const recoveredWithConsent: Invariant = {
-  name: 'a lost cluster is given up only with consent and after its Pods have ended, and its volumes stay until the new one is complete',
+  name: 'a lost cluster is abandoned only with confirmation and after its Pods have terminated, and its volumes are kept until the new one is complete',
   broken: (s, step) => {
-    if (forcesNewCluster(step)) return 'with force-new-cluster, a member that may serve would remove all others';
+    if (forcesNewCluster(step))
+      return 'with force-new-cluster, a member that may serve clients would remove all others';
     if (step.do === 'BeginRecovery') return noConsent(s, step);
     if (step.do === 'RetireLost') return stillNeeded(s, step);
     const lost = takenVolumes(s, step).find(

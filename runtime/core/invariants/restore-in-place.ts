@@ -1,4 +1,4 @@
-/** What must hold before a restore replaces the data of a running cluster, and while it does. */
+/** Invariants for replacing the data of a running cluster with a snapshot. */
 import { incarnationName } from '../../../api/names.ts';
 import type { ObservedPod, ObservedVolume } from '../cluster/observed.ts';
 import type { ClusterState } from '../cluster/state.ts';
@@ -8,7 +8,7 @@ import { type Broken, type Invariant, isOf, recordedName, WHILE_EXCHANGING, wait
 
 const OF_REPLACING: readonly Step['do'][] = ['StopReplaced', 'NoteReached', 'StartRestored', 'CompleteRestoreInPlace'];
 
-// The slots of a situation leave out what a restore prepares, so these read the members as they were observed.
+// Slots omit the objects that a restore prepares, so these helpers read the observed members instead.
 const podsIn = ({ observed }: ClusterState): readonly ObservedPod[] => observed.members.flatMap(({ pods }) => pods);
 const volumesIn = ({ observed }: ClusterState): readonly ObservedVolume[] =>
   observed.members.flatMap(({ volumes }) => volumes);
@@ -19,15 +19,15 @@ const isRestored = (s: ClusterState): ReturnType<typeof isOf> => isOf(recordedNa
 
 const hasConsent = (s: ClusterState, restore: string | undefined): boolean =>
   s.observed.restores?.some((one) => one.uid === restore && !one.deleting && one.clusterID === s.clusterID) === true;
-const noConsent = (s: ClusterState): string => `no EtcdRestore has consent to replace the data of ${s.clusterID}`;
+const noConsent = (s: ClusterState): string => `no EtcdRestore confirms replacing the data of ${s.clusterID}`;
 
 const notReadyToCutOver = (s: ClusterState): string | undefined => {
   const { restoring, operation } = s.quorum?.status ?? {};
   const unreachable = podsIn(s).find(
     ({ name, deleting, host }) => host !== undefined && host.is !== 'ready' && !(deleting && isSeedPod({ name })),
   );
-  if (unreachable !== undefined) return `${unreachable.name} could not be proven to have ended`;
-  if (operation !== undefined) return `${operation.kind} is in flight`;
+  if (unreachable !== undefined) return `the termination of ${unreachable.name} could not be confirmed`;
+  if (operation !== undefined) return `${operation.kind} is in progress`;
   if (restoring?.verified === undefined || restoring.failed !== undefined) return 'nothing was verified';
   if (restoring.clusterID !== s.clusterID || !hasConsent(s, restoring.restoreUID)) return noConsent(s);
   const isThere = volumesIn(s).some((volume) => isRestored(s)(volume) && !volume.deleting);
@@ -37,19 +37,19 @@ const notReadyToCutOver = (s: ClusterState): string | undefined => {
 const notGivenUp = (s: ClusterState, step: Extract<Step, { do: 'GiveUpRestore' }>): string | undefined => {
   const isOwn = isRestored(s);
   const kept = found(s, step.volumes).find((volume) => !isOwn(volume));
-  if (kept !== undefined) return `${kept.name} was not made by this restore`;
+  if (kept !== undefined) return `${kept.name} was not created by this restore`;
   const waits = waitsForNode(podsIn(s));
   const left = [...podsIn(s), ...volumesIn(s)].find((thing) => isOwn(thing) && !waits(thing));
-  return step.done && left !== undefined ? `${left.name} is still there` : undefined;
+  return step.done && left !== undefined ? `${left.name} still exists` : undefined;
 };
 
 const notComplete = (
   s: ClusterState,
   { clusterID, revision }: Extract<Step, { do: 'CompleteRestoreInPlace' }>,
 ): string | undefined => {
-  if (clusterID === s.clusterID) return `it would go on as ${s.clusterID}`;
+  if (clusterID === s.clusterID) return `it would keep the cluster ID ${s.clusterID}`;
   const answers = podsIn(s).some(({ etcd }) => etcd.known && etcd.value.clusterId === clusterID);
-  if (!answers) return `no member answers as cluster ${clusterID}`;
+  if (!answers) return `no member responds as cluster ${clusterID}`;
   const higher = volumesIn(s).find((one) => one.clusterID === s.clusterID && (one.revisionFloor ?? 0n) >= revision);
   return higher === undefined ? undefined : `${higher.name} has reached revision ${higher.revisionFloor}`;
 };
@@ -71,26 +71,26 @@ const duringReplacement: Broken = (s, step) => {
     case 'BringUp': {
       const own = recordedName(s.quorum?.status.restoring);
       const other = step.places.find((place) => incarnationName(place.member.name, place.incarnation) !== own);
-      if (other !== undefined) return `${other.member.name} is not the restored member, and would start as well`;
-      return isStarting ? undefined : 'the replaced members are not gone';
+      if (other !== undefined) return `${other.member.name} would also start, but is not the restored member`;
+      return isStarting ? undefined : 'the replaced members still exist';
     }
     case 'StartRestored':
-      return old === undefined ? undefined : `${old.name} is still there`;
+      return old === undefined ? undefined : `${old.name} still exists`;
     case 'CompleteRestoreInPlace':
-      return isStarting ? notComplete(s, step) : 'the replaced members are not gone';
+      return isStarting ? notComplete(s, step) : 'the replaced members still exist';
     default:
       return undefined;
   }
 };
 
 export const replacedWithConsent: Invariant = {
-  name: 'a restore replaces served data only with consent and by verified data, and keeps the old volumes so that it can be undone',
+  name: 'a restore replaces live data only with confirmation and with verified data, and keeps the old volumes so that it can be undone',
   broken: (s, step) => {
     const { restoring, operation } = s.quorum?.status ?? {};
     const isReplacing = operation?.kind === 'RestoreInPlace';
     switch (step.do) {
       case 'BeginRestoreInPlace':
-        if (restoring !== undefined) return `EtcdRestore ${restoring.restore} is being carried out`;
+        if (restoring !== undefined) return `EtcdRestore ${restoring.restore} is in progress`;
         return hasConsent(s, step.restore.uid) ? undefined : noConsent(s);
       case 'PrepareElsewhere':
         if (restoring === undefined || restoring.failed !== undefined) return 'no restore is being prepared';
@@ -102,7 +102,9 @@ export const replacedWithConsent: Invariant = {
       case 'RetireLost': {
         const replaced = found(s, step.volumes).map(({ clusterID }) => clusterID);
         const wanted = s.observed.restores?.find((one) => one.phase !== 'Failed' && replaced.includes(one.clusterID));
-        return wanted === undefined ? undefined : `EtcdRestore ${wanted.name} still refers to what it replaced`;
+        return wanted === undefined
+          ? undefined
+          : `EtcdRestore ${wanted.name} still refers to the data that it replaced`;
       }
       case 'Retire':
       case 'AbandonRecovery': {

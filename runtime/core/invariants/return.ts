@@ -1,4 +1,4 @@
-/** What must hold before a deleted cluster comes back, or before its volumes are deleted. */
+/** Invariants for resuming a deleted cluster from its retained volumes, and for deleting them. */
 import type { ObservedRetained } from '../cluster/observed.ts';
 import type { ClusterState } from '../cluster/state.ts';
 import type { ObjectName } from '../cluster/steps.ts';
@@ -9,10 +9,10 @@ const retained = ({ observed }: ClusterState): readonly ObservedRetained[] =>
 
 const notRetained = (s: ClusterState, volumes: readonly ObjectName[]): string | undefined => {
   const other = volumes.find(({ uid }) => !retained(s).some((one) => one.uid === uid));
-  return other === undefined ? undefined : `${other.name} is no volume of a deleted cluster`;
+  return other === undefined ? undefined : `${other.name} is not a retained volume`;
 };
 
-/** A new cluster on volumes would keep the deleted one from coming back. */
+/** Bootstrapping a new persistent cluster would prevent the deleted one from resuming. */
 const couldReturn = (s: ClusterState): string | undefined => {
   if (s.quorum?.spec.medium === 'Memory') return undefined;
   if (s.observed.retained?.known === false) return 'the volumes of a deleted cluster cannot be read';
@@ -20,7 +20,7 @@ const couldReturn = (s: ClusterState): string | undefined => {
   return one === undefined ? undefined : `${one.name} has data of a deleted cluster`;
 };
 
-/** The present cluster has lost its quorum, and a volume of one of its members is among those that wait. */
+/** Whether the current cluster has no quorum and the volume of one of its members is still among the retained ones. */
 const isWithoutData = (s: ClusterState): boolean =>
   s.quorum !== undefined &&
   !s.observed.membership.known &&
@@ -31,7 +31,7 @@ const isWithoutData = (s: ClusterState): boolean =>
   );
 
 export const returnedWhole: Invariant = {
-  name: 'the volumes of a deleted cluster are given back to its own members, and deleted only if no EtcdCluster can continue on them',
+  name: 'retained volumes are reassigned only to their own members, and deleted only if no EtcdCluster can resume from them',
   broken: forSteps({
     RecordAttempt: couldReturn,
     BeginRestore: couldReturn,
@@ -39,7 +39,7 @@ export const returnedWhole: Invariant = {
       if (s.clusterID !== undefined && (s.clusterID !== clusterID || s.observed.membership.known)) {
         return `a cluster exists with cluster ID ${s.clusterID}`;
       }
-      // Some volumes may be back already, if the record of their return was lost.
+      // Some volumes may already be reassigned if `status.returning` was lost.
       if (s.clusterID !== undefined) return undefined;
       return stillExist([...allPods(s), ...s.slots.flatMap(({ member }) => member.volumes)]);
     },
@@ -47,17 +47,17 @@ export const returnedWhole: Invariant = {
       const other = retained(s).find(
         ({ uid, of }) => volumes.some((volume) => volume.uid === uid) && of?.clusterID !== s.quorum?.status.clusterID,
       );
-      return notRetained(s, volumes) ?? (other === undefined ? undefined : `${other.name} is of another cluster`);
+      return notRetained(s, volumes) ?? (other === undefined ? undefined : `${other.name} belongs to another cluster`);
     },
     DeleteExpired: (s, { volumes }) => {
       const { etcdCluster, now } = s.observed;
       const early = retained(s).find(
         ({ uid, until }) => volumes.some((volume) => volume.uid === uid) && (until === undefined || until > now),
       );
-      if (early !== undefined) return `${early.name} has to stay`;
+      if (early !== undefined) return `${early.name} has not expired`;
       const isOther = s.clusterID !== undefined && s.quorum?.status.returning === undefined && !isWithoutData(s);
       const isGone = etcdCluster.known && !etcdCluster.value.exists;
-      return notRetained(s, volumes) ?? (isOther || isGone ? undefined : 'an EtcdCluster may continue on them');
+      return notRetained(s, volumes) ?? (isOther || isGone ? undefined : 'an EtcdCluster may resume from them');
     },
   }),
 };

@@ -1,4 +1,4 @@
-/** What must hold before a cluster that ran before is changed. */
+/** Invariants for taking over an existing cluster. */
 import { mayOldMembersRun } from '../cluster/old-members.ts';
 import type { ClusterState } from '../cluster/state.ts';
 import { allPods, forSteps, type Invariant, stillExist } from './invariant.ts';
@@ -6,24 +6,27 @@ import { allPods, forSteps, type Invariant, stillExist } from './invariant.ts';
 const consentTo = ({ quorum }: ClusterState): string | undefined => quorum?.spec.takeover?.clusterID;
 
 export const takenOverWithConsent: Invariant = {
-  name: 'the runtime joins the cluster that a person has named, and its old members leave only while the new ones serve',
+  name: 'new members join only the cluster that the user confirmed, and old members are removed only while the new ones are serving',
   broken: forSteps({
     BeginTakeover: (s, { clusterID }) => {
-      if (consentTo(s) !== clusterID) return `the claim does not consent to take over ${clusterID}`;
+      if (consentTo(s) !== clusterID) return `the spec does not confirm the takeover of ${clusterID}`;
       if (s.clusterID !== undefined && s.clusterID !== clusterID)
         return `a cluster exists with cluster ID ${s.clusterID}`;
-      // The record was lost, and new members are in that cluster already.
+      // The record was lost, and new members have already joined that cluster.
       if (s.clusterID === clusterID || s.occupied.some(({ entry }) => entry.known && entry.value !== undefined))
         return undefined;
       return stillExist([...allPods(s), ...s.slots.flatMap(({ member }) => member.volumes)]);
     },
-    BeginRecovery: (s) => (mayOldMembersRun(s) ? 'old members may run on beside the recovered cluster' : undefined),
+    BeginRecovery: (s) =>
+      mayOldMembersRun(s) ? 'old members may keep running alongside the recovered cluster' : undefined,
     RemoveMember: (s, { target }) => {
       if (s.quorum?.status.operation?.kind !== 'RemoveOldMember') return undefined;
-      if (consentTo(s) !== s.clusterID) return `the claim does not consent to take over ${s.clusterID}`;
+      if (consentTo(s) !== s.clusterID) return `the spec does not confirm the takeover of ${s.clusterID}`;
       const wanted = s.quorum.spec.replicas;
       const serving = s.occupied.filter((slot) => slot.serving).length;
-      return serving < wanted ? `${target} leaves, but only ${serving} of ${wanted} new members serve` : undefined;
+      return serving < wanted
+        ? `${target} would be removed while only ${serving} of ${wanted} new members are serving`
+        : undefined;
     },
   }),
 };

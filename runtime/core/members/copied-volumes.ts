@@ -1,11 +1,15 @@
 /**
- * Recognises volumes that a backup tool has restored into another namespace. Their data still lists the peers of the original
- * cluster, so a member started on one would connect to those peers under the ID of a member that is running there.
+ * Detects volumes that a backup tool has restored into another namespace. Their data still lists the peers of the
+ * original cluster, so a member started on one would connect to those peers with the ID of a member that is running
+ * there.
  */
 import type { ClusterState, Slot } from '../cluster/state.ts';
 import { isProvenStart } from '../pods/member-predicates.ts';
 
-/** The namespace of the original. Undefined if the volume is no copy; a changed annotation does not stop a member that serves. */
+/**
+ * The namespace of the original, or undefined if the volume is not a copy. Editing the annotation never stops a serving
+ * member.
+ */
 export const copiedFrom = ({ observed }: ClusterState, { volume, pod }: Slot): string | undefined =>
   volume?.namespace === observed.namespace || (pod !== undefined && isProvenStart(pod)) ? undefined : volume?.namespace;
 

@@ -1,6 +1,7 @@
 /**
- * Makes the volume of the next member while the learner before it starts. Such an early volume is empty and belongs to no slot
- * until its member is added. Without it, the member gets a volume in the usual way. See docs/design/architecture.md.
+ * Provisions the next member's volume while the preceding learner starts. Such an early volume is empty and belongs to
+ * no slot until its member is added. It is only an optimization: without it, the member gets a volume in the usual way.
+ * See docs/design/bootstrap.md#provisioning-the-next-volume-early.
  */
 import { incarnationName } from '../../../api/names.ts';
 import type { ObservedEarlyVolume } from '../cluster/observed.ts';
@@ -11,12 +12,12 @@ import type { Step } from '../cluster/steps.ts';
 import { volumeRecord } from '../pods/member-pod.ts';
 import { freeSlot } from '../pods/member-predicates.ts';
 
-/** The scheduler also reports a Pod as unschedulable for a moment after its volume was bound. */
+/** The scheduler briefly reports a Pod as unschedulable even after its volume was bound. */
 const UNSCHEDULABLE_MS = 30_000;
 
 /**
- * A recovery or a restore may need the volume's place in a quota. And after the last finalizer of a deleted cluster is gone,
- * the runtime might never look at that cluster again.
+ * Not during a recovery or restore, which may need the volume's share of a ResourceQuota. Nor during a deletion,
+ * because the cluster may never be reconciled again once its last finalizer is gone.
  */
 const mayHaveEarlyVolume = ({ quorum, slots }: ClusterState): boolean =>
   quorum !== undefined &&
@@ -37,7 +38,7 @@ export const nextVolume = (s: ClusterState): ObservedEarlyVolume | undefined => 
   );
 };
 
-/** Waits until the learner has a node. Otherwise the scheduler might choose the same node for both members. */
+/** Waits until the learner has a node, because the scheduler might otherwise choose the same node for both members. */
 export const makeVolumeEarly = (s: ClusterState, learner: Slot | undefined): Step | undefined => {
   const next = nextSlot(s);
   if (learner?.pod?.node === undefined || next === undefined || next.memory) return undefined;
@@ -46,7 +47,7 @@ export const makeVolumeEarly = (s: ClusterState, learner: Slot | undefined): Ste
   return wasTried ? undefined : { do: 'MakeVolumeEarly', member };
 };
 
-/** Deletes early volumes that no member will use, and placeholders that no volume waits for. */
+/** Deletes early volumes that no member will use, and placeholder Pods that are no longer needed. */
 export const deleteUnusedEarly: Rule = {
   answer: (s) => {
     const { early } = s.observed;
@@ -55,17 +56,17 @@ export const deleteUnusedEarly: Rule = {
     const isBeingAdded = (volume: ObservedEarlyVolume): boolean =>
       mayHaveEarlyVolume(s) && s.occupied.some(({ incarnation }) => incarnation === volume.incarnation);
     const volumes = early.volumes.filter((volume) => volume !== next && !isBeingAdded(volume));
-    // A placeholder must be gone before its member starts, or it could take that member's room on the node.
+    // A placeholder must be gone before its member starts, or it could take that member's resources on the node.
     const pods = early.placeholders.filter(({ incarnation }) => incarnation !== next?.incarnation || next.isPlaced);
     return pods.length + volumes.length === 0
       ? undefined
       : { do: 'DeleteEarly', pods: pods.map(named), volumes: volumes.map(named) };
   },
-  // After a deleted cluster has lost its last finalizer, the runtime would not try again.
+  // Once a deleted cluster has lost its last finalizer, the cleanup would not be retried.
   canWait: ({ slots }) => slots.some(({ member }) => !member.deleting),
 };
 
-/** Whether a learner cannot get to its early volume. Other Pods may have filled that node since the scheduler chose it. */
+/** Whether a learner cannot be scheduled onto the node of its early volume, which other Pods may have filled since. */
 export const cannotReachEarlyVolume = (s: ClusterState, { pod, volume }: Slot): boolean =>
   volume?.madeEarly === true &&
   volume.phase === 'Bound' &&

@@ -1,6 +1,6 @@
 /**
- * The state after the end of a membership change. The plan needs it to find the next step before the end is written. The report
- * in that write and the write itself need the same state.
+ * Computes the state after a membership change ends. The planner uses it to find the next step before the end is
+ * written, and the write itself and the status in it must be based on the same state.
  */
 
 import type { EtcdMemberStatus } from '../../../api/generated/etcdmember.gen.ts';
@@ -20,10 +20,12 @@ export const endOf = (kind: EndOperation['kind'], target: string, outcome: EndOp
   volumes: [],
 });
 
-/** Whether the slot of the target is empty afterwards. */
+/** Whether the target's slot is empty afterwards. */
 export const isEmptied = ({ outcome }: EndOperation): boolean => outcome === 'removed' || outcome === 'emptied';
 
-/** The status of an empty slot. It has no incarnation, so that the next member does not take over the record of the old one. */
+/**
+ * The status of an empty slot. It has no incarnation, so that the next member does not inherit the old one's record.
+ */
 export const emptiedStatus = (
   { status, generation }: Pick<ObservedMember, 'status' | 'generation'>,
   outcome: EndOperation['outcome'],
@@ -41,7 +43,9 @@ export const emptiedStatus = (
         type: 'Ready',
         status: 'False',
         reason: removed ? 'Removed' : 'Replacing',
-        message: removed ? 'it has left the cluster and its volume is gone' : 'a new member takes its place',
+        message: removed
+          ? 'it was removed from the cluster and its volume is gone'
+          : 'it is being replaced by a new member',
         lastTransitionTime,
         observedGeneration: generation,
       },
@@ -49,7 +53,7 @@ export const emptiedStatus = (
         type: 'Synced',
         status: 'True',
         reason: 'Settled',
-        message: 'the runtime manages this member',
+        message: 'the operator manages this member',
         lastTransitionTime,
         observedGeneration: generation,
       },
@@ -57,7 +61,7 @@ export const emptiedStatus = (
   };
 };
 
-/** What the next pass will observe once this step is done. */
+/** What the next reconcile will observe once this step has been executed. */
 export const afterEnd = (observed: Observed, step: EndOperation): Observed => {
   const { quorum } = observed;
   if (quorum === undefined) return observed;

@@ -1,4 +1,4 @@
-/** Stores a snapshot of a cluster that is taken over, before the first new member joins it. */
+/** Takes a snapshot of the old cluster of a takeover before the first new member joins. */
 import { addressURL, MAX_SNAPSHOT_NAME_LENGTH, nameEnding, PORTS } from '../../../api/names.ts';
 import type { ObservedQuorum } from '../cluster/observed.ts';
 import { hasOldMembers, healthyOldMember, oldMembersIn } from '../cluster/old-members.ts';
@@ -6,7 +6,7 @@ import { RETRY_MS, wait } from '../cluster/rule.ts';
 import type { Recorded } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
 
-/** With the UID, the snapshot of an earlier EtcdCluster of this name does not count. */
+/** The name includes the UID, so that the snapshot of an earlier EtcdCluster with the same name is not reused. */
 export const firstSnapshotName = (cluster: string, { uid }: ObservedQuorum): string =>
   nameEnding(cluster, `-takeover-${uid.slice(0, 8)}`, MAX_SNAPSHOT_NAME_LENGTH);
 
@@ -26,10 +26,10 @@ export const untilSnapshotIsStored = (s: Recorded): Step | undefined => {
   const { phase, conditions = [] } = firstSnapshot;
   if (phase === 'Complete') return undefined;
   if (phase !== 'Failed') return wait('TakingOver', `new members join once EtcdSnapshot ${name} is stored`, RETRY_MS);
-  const why = conditions.find(({ type }) => type === 'Ready')?.message ?? 'its status has no cause';
+  const why = conditions.find(({ type }) => type === 'Ready')?.message ?? 'its status reports no cause';
   return {
     do: 'AskHuman',
     reason: 'TakeoverBlocked',
-    message: `the snapshot before the takeover has failed: ${why}. To try again, delete EtcdSnapshot ${name}. To go on without one, remove spec.backup`,
+    message: `the snapshot before the takeover failed: ${why}. To retry, delete EtcdSnapshot ${name}. To continue without one, remove spec.backup`,
   };
 };

@@ -1,6 +1,6 @@
 /**
- * Opens a member to clients only after its configuration is locked and its identity is proven. Stops members that run on wrong
- * data.
+ * Opens a member to clients only after its configuration is locked and its identity is verified, and stops members that
+ * run on the wrong data. See docs/design/bootstrap.md#identity-verification-after-a-restart.
  */
 
 import { incarnationName } from '../../../api/names.ts';
@@ -13,14 +13,14 @@ import { allPods, allVolumes, isProvenStart, isStanding } from '../pods/member-p
 import { isOutdated } from '../pods/outdated.ts';
 import { copiedFrom, copyWarning } from './copied-volumes.ts';
 
-/** Takes a Pod out of the client Service when its etcd restarts, until its identity is proven again. */
+/** Removes a Pod from the client Service when its etcd restarts, until its identity is verified again. */
 export const closeToClients: Rule = {
   answer: (s) => {
     const pods = s.slots.flatMap(({ member }) =>
       member.pods.filter(
         ({ voterRole, container, verifiedContainer, deleting }) =>
           voterRole &&
-          // A stopped container of a Pod that is being deleted never starts again, and Kubernetes takes that Pod out of the
+          // A stopped container of a terminating Pod never restarts, and Kubernetes itself removes that Pod from the
           // Service.
           (container.state === 'running' ? container.id !== verifiedContainer : !deleting),
       ),
@@ -29,15 +29,15 @@ export const closeToClients: Rule = {
       ? undefined
       : {
           do: 'CloseToClients',
-          why: 'its etcd restarted and its identity has to be proven again',
+          why: 'its etcd restarted, so its identity must be verified again',
           pods: pods.map(named),
         };
   },
 };
 
 /**
- * Stops a Pod that a backup tool has restored together with its volume. It waits until etcd has started there, because the tool may
- * fill the volume from an init container of that Pod.
+ * Stops a Pod that a backup tool has restored together with its volume. This waits until etcd has started, because the
+ * tool may fill the volume from an init container of that Pod.
  */
 const stopCopy = (s: ClusterState): Step | undefined => {
   for (const slot of s.occupied) {
@@ -68,15 +68,15 @@ export const stopWrongData: Rule<Bootstrapped> = {
         why: identity.why,
       };
     }
-    // The identity was proven after this container start, and a running etcd keeps its data. So a record has changed, not the
-    // data. The rule replaceMember handles members that etcd does not list.
+    // The identity was verified for this container start and a running etcd cannot switch data, so it is a record that
+    // has changed. replaceMember handles members that etcd does not list.
     const [contradicted] = foreign.filter(({ entry }) => !entry.known || entry.value !== undefined);
     return contradicted === undefined
       ? undefined
       : {
           do: 'AskHuman',
           reason: contradicted.identity.reason,
-          message: `${contradicted.identity.why}, although the member had the right identity when it started: the records of this cluster contradict each other`,
+          message: `${contradicted.identity.why}, although its identity was correct at startup: the records of this cluster are inconsistent`,
         };
   },
 };
@@ -84,7 +84,8 @@ export const stopWrongData: Rule<Bootstrapped> = {
 export const adoptRecords: Rule = {
   answer: (s) => {
     const { quorum, observed } = s;
-    if (quorum === undefined) return wait('Creating', 'the EtcdQuorum is missing; Crossplane makes it again');
+    if (quorum === undefined)
+      return wait('Creating', 'the EtcdQuorum is missing; waiting for Crossplane to recreate it');
     const etcdCluster =
       observed.etcdCluster.known && observed.etcdCluster.value.exists ? observed.etcdCluster.value : undefined;
     const isOfAnotherClaim =
@@ -96,8 +97,8 @@ export const adoptRecords: Rule = {
       allVolumes(s).length === 0 &&
       observed.members.every(({ status }) => status.clusterID === undefined);
     if (isOfAnotherClaim && nothingLeft) {
-      // This may be the only record of the cluster to which other Pods with this label belong, so keep it. Do not adopt it for
-      // the present claim either: the runtime would then never clear it.
+      // Keep the record, which may be the only one of the cluster that other Pods with this label belong to. Do not
+      // adopt it for the current EtcdCluster either, or it would never be cleared.
       if (observed.foreign.length > 0) return undefined;
       return {
         do: 'ForgetRecord',
@@ -115,7 +116,7 @@ export const adoptRecords: Rule = {
         (observed.budget !== undefined &&
           !observed.budget.deleting &&
           observed.budget.controllerUID !== etcdCluster.uid) ||
-        // Crossplane has made an EtcdMember again whose Pod or volume had stayed. It needs its finalizer.
+        // Crossplane has recreated an EtcdMember whose Pod or volume still exists, so it needs its finalizer back.
         (s.clusterID !== undefined &&
           s.occupied.some((slot) => !slot.member.deleting && !slot.member.finalized && isStanding(slot)));
       if (stale) return { do: 'Adopt', clusterUID: etcdCluster.uid };
@@ -126,16 +127,16 @@ export const adoptRecords: Rule = {
   },
 };
 
-/** The Pod with the configuration that its next start should read. Undefined if the Pod has it already. */
+/** The Pod with the configuration for its next start, or undefined if it already has it. */
 export const locked = (s: ClusterState, slot: Slot): (ObjectName & { readonly config: string }) | undefined => {
   const { pod, incarnation, member, entry } = slot;
   if (pod === undefined || pod.deleting || incarnation === undefined) return undefined;
-  // After a blackout, a Pod gets a special configuration for one start. Do not replace it before etcd has read it.
+  // After a full outage, a Pod gets a one-off configuration, which must not be replaced before etcd has read it.
   if (!entry.known && pod.container.state !== 'running' && pod.config === blackoutConfig(s, slot, incarnation)?.text)
     return undefined;
   const upToDate = !isOutdated(slot) && optionProblems(member.spec.options ?? {}).length === 0;
   const next = upToDate ? nextConfig(s, slot, incarnation)?.text : undefined;
-  // Not the name of the Pod: a ReplicaSet may have made it while the cluster was without the operator.
+  // Not the Pod's name, because a ReplicaSet may have created the Pod while the operator was not managing the cluster.
   const name = incarnationName(member.name, incarnation);
   const text =
     next ?? (pod.config === undefined || pod.container.id === undefined ? undefined : relocked(s, pod.config, name));
@@ -143,8 +144,8 @@ export const locked = (s: ClusterState, slot: Slot): (ObjectName & { readonly co
 };
 
 /**
- * Replaces the configuration of the first start. A member that has started gets a locked one. A member that has not started yet
- * gets the present member list.
+ * Replaces the configuration of the first start. A member that has started gets a locked one, and one that has not gets
+ * the current member list.
  */
 export const lockConfig: Rule<Bootstrapped> = {
   answer: (s) => {
@@ -158,7 +159,7 @@ export const lockConfig: Rule<Bootstrapped> = {
     });
     return pods.length === 0
       ? undefined
-      : { do: 'Configure', why: 'the next start must find its own data and nothing else', pods };
+      : { do: 'Configure', why: 'the member may only restart on its own data', pods };
   },
 };
 

@@ -9,7 +9,7 @@ import { removingOldMember } from './old-members.ts';
 
 const OLD = { id: 'f1', name: 'prod-bq7zk' };
 
-/** What the runtime does with an old member that does not answer, `ms` after it began to remove it. */
+/** The step for an unresponsive old member, `ms` after its removal began. */
 const next = (pod: Partial<ObservedForeign>, isAsked: boolean, ms: number): Step => {
   const observed = parseObserved(
     'formed c1\nwant 1\nlist 0-aaaaa=a1\nslot 0 inc=aaaaa id=a1 phase=Voter begun=aaaaa | pod aaaaa running ready voter proven | answers c1/a1@9 leader=a1 | volume aaaaa id=a1',
@@ -34,12 +34,12 @@ const next = (pod: Partial<ObservedForeign>, isAsked: boolean, ms: number): Step
   return removingOldMember(s, { target: OLD.id, since: new Date(observed.now - ms).toISOString() });
 };
 
-describe('the Pod of an old member that leaves', () => {
-  it('gets its clients back if the member stays, also while it does not answer', () => {
+describe('the Pod of an old member that is being removed', () => {
+  it('is added back to the Service if the member stays, even while it is unresponsive', () => {
     assert.deepEqual(next({ leaving: true }, false, 0), { do: 'LabelOldMember', pod: OLD.name, leaves: false });
   });
 
-  it('is taken out of the Service first, but the member does not wait for that for ever', () => {
+  it('is removed from the Service first, subject to a timeout', () => {
     assert.deepEqual(next({ serving: true }, true, 1_000), { do: 'LabelOldMember', pod: OLD.name, leaves: true });
     assert.equal(next({ serving: true }, true, 120_000).do, 'RemoveMember');
   });

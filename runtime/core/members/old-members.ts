@@ -1,4 +1,4 @@
-/** Lets the members of a cluster that was taken over leave, once the new members serve. */
+/** Removes the old members of a takeover once the new members are serving. */
 
 import type { EtcdMember } from '../../ports/etcd.ts';
 import type { ObservedForeign } from '../cluster/observed.ts';
@@ -20,14 +20,14 @@ import { endOf } from './ending.ts';
 const isAsked = (s: ClusterState): boolean =>
   hasConsent(s) && s.quorum?.spec.takeover?.keepOldMembers !== true && s.quorum?.spec.replicas !== 0;
 
-/** Clients need the new members once the old ones leave. */
+/** Clients depend on the new members once the old ones leave. */
 const allServe = (s: ClusterState): boolean =>
   s.occupied.length === wantedSize(s) && s.occupied.every(({ serving }) => serving);
 
 const leavingRank = (s: ClusterState, id: string): number =>
   id === s.leaderID ? 2 : healthyOldMember(s, id) === undefined ? 0 : 1;
 
-/** Removes one old member after the other: first those that do not answer, and the leader last. */
+/** Removes the old members one at a time, unresponsive ones first and the leader last. */
 export const removeOldMembers: Rule<Listed> = {
   answer: (s) => {
     if (s.quorum.spec.replicas === 0 && hasOldMembers(s) && !isGivenBack(s)) {
@@ -35,7 +35,7 @@ export const removeOldMembers: Rule<Listed> = {
         do: 'AskHuman',
         reason: 'OptionsRefused',
         message:
-          'replicas is 0, but the new members vote together with the old ones, so they cannot pause. Raise replicas, and the takeover goes on',
+          'replicas is 0, but the new members cannot be paused while they share a quorum with the old ones. Raise replicas to continue the takeover',
       };
     }
     const [next] = oldMembersIn(s).toSorted((a, b) => leavingRank(s, a.id) - leavingRank(s, b.id));
@@ -43,32 +43,33 @@ export const removeOldMembers: Rule<Listed> = {
     if (!safeWithout(s, next.id)) {
       return wait(
         'TakingOver',
-        `old member ${next.name} cannot leave yet, because the others could not hold quorum`,
+        `old member ${next.name} cannot be removed yet, because the others would lose quorum`,
         RETRY_MS,
       );
     }
     return {
       do: 'BeginOperation',
       kind: 'RemoveOldMember',
-      // Not its name: an EtcdMember may have the same one.
+      // Not its name, which an EtcdMember may have too.
       target: next.id,
-      why: `old member ${next.name} leaves, because all new members serve`,
+      why: `removing old member ${next.name}, because all new members are serving`,
       memberID: next.id,
     };
   },
 };
 
 /**
- * For so long the runtime tries to take the Pod out of the Service. An admission policy may refuse that, or another operator may put it
- * back each time. The takeover must not wait for ever because of it: clients connect again.
+ * How long the controller tries to remove the Pod from the Service. An admission policy may reject that or another
+ * operator may keep reverting it, which must not block the takeover, since clients can reconnect.
  */
 const LABEL_WITHIN_MS = 60_000;
-/** How long clients may take to learn that a Service no longer leads to a Pod. */
+/** How long clients are given to notice that the Service no longer routes to a Pod. */
 const CLIENTS_LEAVE_MS = 3_000;
 
 /**
- * The Pod of an old member, if the client Service of this cluster can lead to it. Those of the Go operator have its labels, and the
- * names of their members. Without that name, a member that does not answer now would stay without clients if it does not leave.
+ * The Pod of an old member, if this cluster's client Service can select it. Pods of cozystack/etcd-operator have this
+ * cluster's labels and are named after their members. Without the fallback to that name, an unresponsive member would
+ * never be added back to the Service if its removal is abandoned.
  */
 const podBehindService = (s: ClusterState, entry: EtcdMember): ObservedForeign | undefined => {
   const name = oldMemberPod(s, entry.id) ?? entry.name;
@@ -90,10 +91,10 @@ export const removingOldMember = (s: ClusterState, { target, since }: { target: 
   }
   const clientsHave = begun + CLIENTS_LEAVE_MS - s.observed.now;
   if (pod?.leaving === true && clientsHave > 0) {
-    return wait('TakingOver', `clients are leaving old member ${entry.name}`, clientsHave);
+    return wait('TakingOver', `waiting for clients to move off old member ${entry.name}`, clientsHave);
   }
   const successor = s.occupied.find(isHealthyVoter)?.memberID;
   return entry.id === s.leaderID && successor !== undefined
-    ? { do: 'MoveLeader', from: entry.id, to: successor, why: `old member ${entry.name} leaves` }
+    ? { do: 'MoveLeader', from: entry.id, to: successor, why: `old member ${entry.name} is being removed` }
     : { do: 'RemoveMember', target, memberID: entry.id };
 };

@@ -1,4 +1,4 @@
-/** Continues the membership change that is recorded in the EtcdQuorum, until it is done or given up. */
+/** Drives the membership change that is recorded in the EtcdQuorum until it completes or is abandoned. */
 
 import { hasPeerURL, incarnationName, peerURL } from '../../../api/names.ts';
 import { healthyOldMember, oldMembersIn, wantedSize } from '../cluster/old-members.ts';
@@ -35,20 +35,23 @@ import { removingOldMember } from './old-members.ts';
 import { removingOrphan } from './orphans.ts';
 import { recreatePods } from './restart.ts';
 
-/** Most learners answer within this time after their start. No watch reports that, so the runtime asks often until then. */
+/**
+ * Most learners respond within this time after starting. No watch reports that, so the controller polls quickly until
+ * then.
+ */
 const YOUNG_MS = 4_000;
 const YOUNG_RECHECK_MS = 100;
 
 /**
- * Whether a voter must be replaced before another member is added. It cannot return, and etcd adds no member while a voter does
- * not answer.
+ * Whether a voter must be replaced before another member is added, because it cannot return and etcd rejects additions
+ * while a voter is unreachable.
  */
 const mustGoFirst = (s: ClusterState, slot: Slot): boolean => {
   const { entry } = slot;
   if (!entry.known) return false;
   if ([...lostWithNodes(s), ...damagedData(s), ...differing(s)].some((one) => one.slot === slot && one.safe))
     return true;
-  // A person has deleted the member or its volume, and the member is unhealthy.
+  // The user has deleted the member or its volume, and the member is unhealthy.
   const givenUp = (slot.member.deleting || livesOnlyIn(slot)) && !isHealthyVoter(slot) && slot.pod?.ready !== true;
   const cannotReturn = entry.value === undefined || (!entry.value.isLearner && (isDataless(slot) || givenUp));
   return cannotReturn && safeWithout(s, entry.value?.id);
@@ -71,25 +74,25 @@ const adding = (
   const urgent = others.some((other) => mustGoFirst(s, other));
 
   if (entry === undefined) {
-    // The runtime makes a Pod only after etcd has listed its member. So this member was listed once and then removed, and its
-    // token must not be used again. The rules below delete its Pod and volume, and a new operation draws a new token. If no Pod
-    // was ever made, the token can still be used.
+    // A Pod is only created after etcd lists its member, so a member that was started and is not listed has been
+    // removed, and its token must not be reused. Later rules delete its Pod and volume, and a new operation generates a
+    // new token. If no Pod was ever created, the token is still usable.
     const spent = slot !== undefined && wasBegun(slot, incarnation ?? '');
     if (unwanted || urgent || spent || own === undefined || members.some(({ isLearner }) => isLearner)) {
       return endOf('AddMember', target, 'abandoned');
     }
-    // etcd refuses to add a member while a voter is not connected.
+    // etcd rejects adding a member while a voter is disconnected.
     const unhealthy = others.filter((other) => !isHealthyVoter(other));
-    if (unhealthy.length > 0) return untilTheyVote(`${target} is added`, unhealthy);
+    if (unhealthy.length > 0) return untilTheyVote(`${target} will be added`, unhealthy);
     const away = untilOldMembersAnswer(s);
     if (away !== undefined) return away;
     return { do: 'AddLearner', target, peerURL: peerURL(cluster, namespace, own, peerScheme(slot)) };
   }
-  // Once the member votes, the change is done. Later faults are handled by the rules for a running cluster. They wait until no
-  // operation is recorded.
+  // The change is complete once the member is a voter. Later failures are handled by the rules for a running cluster,
+  // which wait until no operation is recorded.
   if (!entry.isLearner) {
-    // The kubelet reports the Pod ready a second later. If more members are to be added, the next one need not wait for that.
-    // After the last one, the operation ends when the member serves, or when only a rollout can make it serve.
+    // The kubelet reports the Pod as ready about a second later, which the next addition need not wait for. After the
+    // last addition, the operation ends when the member is serving, or when only a rollout can make it serve.
     const more = s.occupied.length < wantedSize(s);
     const admitted = slot?.pod?.voterRole === true && isProvenStart(slot.pod) && isHealthyVoter(slot);
     const ruined = (of: Slot): boolean =>
@@ -102,20 +105,21 @@ const adding = (
   const drop: Step = { do: 'RemoveMember', target, memberID: entry.id };
   if (unwanted) return drop;
   const { pod, volume, memory } = slot;
-  // A learner that lost its data before it could vote is not repaired: the runtime removes it and adds a new one.
+  // A learner that lost its data before promotion is not repaired, but removed and added again as a new member.
   const begun = wasBegun(slot, incarnation);
   if (begun && (memory ? isPodless(slot) : volume === undefined || volume.deleting)) return drop;
-  // The runtime has refused this learner's data and asks a person about it. If a voter must be replaced first, it removes the
-  // learner without an answer and keeps the volume.
+  // This learner's data was rejected, which requires manual action. If a voter must be replaced first, the learner is
+  // removed without waiting for the user, and its volume is kept.
   if (isRefused(slot)) return urgent ? drop : undefined;
   if (begun && (isLostWithNode(s, slot) || isRuinedLearner(slot) || cannotReachEarlyVolume(s, slot))) return drop;
   if (urgent && pod?.container.state !== 'running') return drop;
-  // The rules recreatePods and remakeOutdatedPods make a Pod again if it has ended, or if it cannot start with outdated settings.
+  // recreatePods and remakeOutdatedPods recreate a Pod that has terminated or cannot start with outdated settings.
   const stuck = isOutdated(slot) && pod?.container.state !== 'running';
   if (stuck && memory) return drop;
   if (pod !== undefined && (isTerminal(pod) || stuck)) return undefined;
-  // etcd learns a member's name when the member joins. A member without a name may have the wrong member list in its
-  // configuration: an old one, or after a blackout only itself. With that list it would never join, so it gets the present one.
+  // etcd lists a member's name once it has joined. A member without a name may have the wrong member list in its
+  // configuration (a stale one, or only itself after a full outage) and would never join with it, so it gets the
+  // current one.
   const neverJoined = pod?.container.id === undefined || (pod.container.state !== 'running' && entry.name === '');
   if (pod === undefined || (neverJoined && !pod.deleting)) {
     const refused = refusedSpec([slot]) ?? refusedBesideOld(s, slot);
@@ -126,31 +130,30 @@ const adding = (
     if (pod === undefined) {
       return {
         do: 'BringUp',
-        why: `${target} joins as a learner`,
+        why: `${target} is joining as a learner`,
         places: [placement(slot, incarnation, config, !memory && !begun)],
       };
     }
     if (pod.config !== config.text) {
       return {
         do: 'Configure',
-        why: 'it has not joined yet and needs the present member list',
+        why: 'it has not joined yet and needs the current member list',
         pods: [{ ...named(pod), config: config.text }],
       };
     }
     return wait('Adding', `${target} has not started yet`, RETRY_MS);
   }
-  // A Pod that is ending cannot get its locked configuration any more. If the member were promoted now, it would be a voter that
-  // is down.
-  if (pod.deleting) return wait('Adding', `the Pod of ${target} is ending`, RETRY_MS);
+  // A terminating Pod can no longer receive its locked configuration, and promoting it would add a voter that is down.
+  if (pod.deleting) return wait('Adding', `the Pod of ${target} is terminating`, RETRY_MS);
   if (pod.container.state === 'running' && slot.identity.is === 'proven') {
-    // Once the member votes, it must never start on an empty volume. The locked configuration prevents that.
+    // A voter must never start on an empty volume, which the locked configuration prevents.
     const locking = locked(s, slot);
     if (locking !== undefined)
-      return { do: 'Configure', why: 'once it votes, it must not start without its data', pods: [locking] };
+      return { do: 'Configure', why: 'as a voter, it must not start without its data', pods: [locking] };
     return { do: 'Promote', target, memberID: entry.id };
   }
   const why = awaitsEntry(pod)
-    ? " (it has its data, and answers clients some seconds after the next entry of etcd's log)"
+    ? ' (it has its data and will respond to clients a few seconds after the next Raft entry)'
     : slot.identity.is === 'unknown'
       ? ` (${slot.identity.why})`
       : '';
@@ -158,7 +161,10 @@ const adding = (
   return wait('Adding', `${target} is starting as a learner${why}`, isYoung ? YOUNG_RECHECK_MS : STARTING_RECHECK_MS);
 };
 
-/** A Pod stays ready for some seconds after the alarm CORRUPT, until its probe has failed often enough. That proves nothing. */
+/**
+ * Readiness means nothing during a CORRUPT alarm, because a Pod stays ready until its probe reaches the failure
+ * threshold.
+ */
 const hasHealed = (s: ClusterState, slot: Slot | undefined, cause: string): boolean =>
   slot?.serving === true && !(cause === 'DataDiffers' && hasCorruptAlarm(s));
 
@@ -173,7 +179,7 @@ const removing = (
   const { members } = membership.value;
   const entry = members.find(({ id }) => id === operation.memberID);
   if (entry !== undefined) {
-    // The member is still listed. So the runtime can give up the removal if it is no longer needed or no longer safe.
+    // The member is still listed, so the removal can be abandoned if it is no longer needed or no longer safe.
     const isUnneeded =
       kind === 'RemoveMember'
         ? s.occupied.length <= wantedSize(s)
@@ -189,13 +195,12 @@ const removing = (
     }
     return { do: 'RemoveMember', target, memberID: entry.id };
   }
-  // Do not wait until Pods and volumes are gone. The next incarnation has another name, and a Pod on a dead node may never be
-  // gone.
+  // Do not wait for the Pods and volumes to disappear. The next incarnation has another name, and a Pod on a dead node
+  // may never finish terminating.
   const pods = slot === undefined ? [] : leftovers(s, slot.member, slot.member.pods);
   const volumes = slot === undefined ? [] : leftovers(s, slot.member, slot.member.volumes);
   const mayBeLookedAt = isWorthKeeping(operation.cause) && slot?.member.spec.storage.retention === 'Retain';
-  // The runtime refused this data, which may belong to another cluster. It keeps the volume unless a person deletes the
-  // EtcdMember.
+  // Rejected data may belong to another cluster, so the volume is kept unless the user deletes the EtcdMember.
   const keep = mayBeLookedAt || (slot !== undefined && !slot.member.deleting && refusalOf(slot) !== undefined);
   if (keep && pods.length + volumes.length > 0) {
     return { do: 'Retire', target, pods: pods.map(named), volumes: volumes.map(named), keep };
@@ -211,9 +216,9 @@ const removing = (
 };
 
 /**
- * What the runtime does for the other members while a learner waits, for example hours for a node. It makes their missing Pods
- * again, and opens restarted members to clients. If etcd requires passwords, the learner needs that, too. The runtime can query
- * it only with a token, and only a voter that serves issues one.
+ * Keeps the other members running while a learner waits, possibly for hours if it is unschedulable: recreates their
+ * missing Pods and reopens restarted members to clients. With authentication enabled, the learner depends on this too,
+ * because querying it requires an auth token, which only a serving voter issues.
  */
 const meanwhile = (s: Bootstrapped, target: string): Step | undefined => {
   const revived = recreatePods.answer(s);
@@ -240,7 +245,7 @@ export const continueChange: Rule<Bootstrapped> = {
     return {
       do: 'AskHuman',
       reason: 'OperationUnknown',
-      message: `${kind} of ${target ?? 'nothing'} is in flight, and this version of the runtime does not know that operation: run the version that began it`,
+      message: `${kind} of ${target ?? 'nothing'} is in progress, but this operator version does not support that operation: run the version that started it`,
     };
   },
 };

@@ -26,26 +26,26 @@ const input = (look: Partial<ObservedUnknownMember> | undefined, flags = ''): Cl
 
 const removal = { do: 'RemoveMember', target: 'demo-5-qwert', memberID: 'f1' } as const;
 
-describe('the veto does not let an orphan be removed', () => {
+describe('an invariant blocks the removal of an orphan', () => {
   for (const [what, look, why] of [
-    ['if the runtime has not looked for its objects', undefined, /not known/],
-    ['if the runtime could not look for its objects', { traces: unknown('a timeout') }, /not known/],
-    ['where something is left', { traces: known(['Pod demo-5-qwert']) }, /Pod demo-5-qwert exists/],
-    ['where it answers', { answers: true }, /answers/],
+    ['if its objects were not looked up', undefined, /not known/],
+    ['if its objects could not be looked up', { traces: unknown('a timeout') }, /not known/],
+    ['if one of its objects still exists', { traces: known(['Pod demo-5-qwert']) }, /Pod demo-5-qwert exists/],
+    ['if it responds', { answers: true }, /still responds/],
   ] as [string, Partial<ObservedUnknownMember> | undefined, RegExp][]) {
     test(what, () => {
-      assert.match(brokenInvariant(input(look, '/learner'), removal) ?? 'nothing is broken', why);
+      assert.match(brokenInvariant(input(look, '/learner'), removal) ?? 'no violation', why);
       assert.notEqual(plan(input(look, '/learner').observed).step.do, 'RemoveMember');
     });
   }
 
   test('if it is the member of a slot', () => {
     const step = { ...removal, memberID: 'a1' };
-    assert.match(brokenInvariant(input({}, '/learner'), step) ?? 'nothing is broken', /demo-0|remaining voters/);
+    assert.match(brokenInvariant(input({}, '/learner'), step) ?? 'no violation', /demo-0|remaining voters/);
   });
 });
 
-test('the veto lets an orphan be removed that is a learner without any objects', () => {
+test('an orphaned learner without any objects may be removed', () => {
   const s = input({}, '/learner');
   assert.equal(brokenInvariant(s, removal), undefined);
   assert.deepEqual(plan(s.observed).step, removal);

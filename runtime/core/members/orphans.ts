@@ -1,4 +1,4 @@
-/** Removes members that etcd lists and that have no EtcdMember, if they are this cluster's own and nothing of them is left. */
+/** Removes orphans: members that etcd lists, that this operator added, and that have no Kubernetes objects left. */
 import type { EtcdMember } from '../../ports/etcd.ts';
 import { isGivenBack } from '../cluster/old-members.ts';
 import { RETRY_MS, type Rule, wait } from '../cluster/rule.ts';
@@ -11,12 +11,15 @@ import { endOf } from './ending.ts';
 type Verdict =
   | { readonly is: 'orphan'; readonly name: string }
   | { readonly is: 'unclear' }
-  /** It may belong to a person, or still be alive. `why` is absent if its name or URL shows that this operator did not add it. */
+  /**
+   * It may be user-managed or still alive. `why` is absent if its name or URL shows that this operator did not add it.
+   */
   | { readonly is: 'kept'; readonly why?: string };
 
 /**
- * Decides whether a member may be removed. Its URL in etcd's confirmed list must show that it is this cluster's own. Kubernetes
- * must have no Pod, volume or record of it. A member with another URL may have been added by a person who is about to start it.
+ * Decides whether a member may be removed. Its peer URL in the confirmed member list must belong to this cluster, and
+ * it must have no Pod, volume or record in Kubernetes. A member with any other URL may have been added by a user who is
+ * about to start it.
  */
 const judge = (s: ClusterState, unknownMember: EtcdMember): Verdict => {
   const own = listedIncarnation(s.observed, unknownMember);
@@ -25,8 +28,8 @@ const judge = (s: ClusterState, unknownMember: EtcdMember): Verdict => {
   if (found?.traces.known !== true) return { is: 'unclear' };
   const [trace] = found.traces.value;
   if (trace !== undefined) return { is: 'kept', why: `${trace} exists` };
-  if (found.answers) return { is: 'kept', why: 'it answers' };
-  if (!safeWithout(s, unknownMember.id)) return { is: 'kept', why: 'the others could not hold quorum' };
+  if (found.answers) return { is: 'kept', why: 'it still responds' };
+  if (!safeWithout(s, unknownMember.id)) return { is: 'kept', why: 'the others would lose quorum' };
   return { is: 'orphan', name: own.name };
 };
 
@@ -34,21 +37,21 @@ const judge = (s: ClusterState, unknownMember: EtcdMember): Verdict => {
 const mayBeOldMember = ({ quorum: { spec, status } }: Listed): boolean =>
   spec.takeover !== undefined && status.takingOver === undefined;
 
-/** How to finish or cancel such a takeover, as part of a message. */
+/** The message suffix that explains how to finish or cancel such a takeover. */
 const toTakeover = (s: Listed): string =>
   mayBeOldMember(s)
-    ? `. If it belongs to the cluster that is taken over, set spec.takeover.clusterID to "${s.clusterID}" instead`
+    ? `. If it belongs to the cluster that is being taken over, set spec.takeover.clusterID to "${s.clusterID}" instead`
     : '';
 
 /**
- * Stops other membership changes while etcd lists a member without an EtcdMember. That member counts for the quorum if it is a
- * voter.
+ * Blocks other membership changes while etcd lists a member without an EtcdMember, which counts towards quorum if it is
+ * a voter.
  */
 export const unknownMembers: Rule<Listed> = {
   answer: (s) => {
-    // While a takeover is given back, members only leave. One that another EtcdCluster has added must not stop that.
+    // Rolling back a takeover only removes members, and must not be blocked by one that another EtcdCluster added.
     if (isGivenBack(s)) return undefined;
-    if (s.slots.length === 0) return wait('Creating', 'waiting for Crossplane to make the EtcdMembers', RETRY_MS);
+    if (s.slots.length === 0) return wait('Creating', 'waiting for Crossplane to create the EtcdMembers', RETRY_MS);
     const found = unknownMembersIn(s).map((unknownMember) => ({
       stranger: unknownMember,
       verdict: judge(s, unknownMember),
@@ -59,7 +62,7 @@ export const unknownMembers: Rule<Listed> = {
         do: 'BeginOperation',
         kind: 'RemoveOrphan',
         target: verdict.name,
-        why: `etcd lists it as ${unknownMember.id}, and it has no EtcdMember, Pod or volume`,
+        why: `etcd lists it as ${unknownMember.id}, but it has no EtcdMember, Pod or volume`,
         memberID: unknownMember.id,
       };
     }
@@ -69,24 +72,22 @@ export const unknownMembers: Rule<Listed> = {
     if (verdict.is === 'unclear') {
       return wait(
         'MemberListOrphan',
-        `the runtime cannot read whether member ${listedMember.id} still has a Pod or volume`,
+        `cannot determine whether member ${listedMember.id} still has a Pod or volume`,
         RETRY_MS,
       );
     }
     const label = listedMember.name || listedMember.peerURLs.join(', ');
-    const why = verdict.is === 'kept' && verdict.why !== undefined ? `. It is not removed, because ${verdict.why}` : '';
+    const why = verdict.is === 'kept' && verdict.why !== undefined ? `. It is not removed because ${verdict.why}` : '';
     return {
       do: 'AskHuman',
       reason: 'MemberListUnknownMember',
-      message: `etcd lists member ${listedMember.id} (${label}), for which there is no EtcdMember${why}. No other member is added or replaced meanwhile. If this member is not needed, run "etcdctl member remove ${listedMember.id}" once the other members are healthy${toTakeover(s)}`,
+      message: `etcd lists member ${listedMember.id} (${label}), which has no EtcdMember${why}. No other member is added or replaced meanwhile. If this member is not needed, run "etcdctl member remove ${listedMember.id}" once the other members are healthy${toTakeover(s)}`,
       ...(mayBeOldMember(s) ? {} : { details: { unknownMemberID: listedMember.id } }),
     };
   },
 };
 
-/**
- * Continues the removal. The runtime checks everything again before the call to etcd, because the member may have started since.
- */
+/** Continues the removal, repeating all checks before the call to etcd because the member may have started since. */
 export const removingOrphan = (
   s: ClusterState,
   { target, memberID }: { readonly target: string; readonly memberID?: string },
@@ -98,7 +99,7 @@ export const removingOrphan = (
   if (unknownMember === undefined) return endOf('RemoveOrphan', target, 'abandoned');
   const verdict = judge(s, unknownMember);
   if (verdict.is === 'unclear') {
-    return wait('MemberListOrphan', `the runtime cannot read whether ${target} still has a Pod or volume`, RETRY_MS);
+    return wait('MemberListOrphan', `cannot determine whether ${target} still has a Pod or volume`, RETRY_MS);
   }
   return verdict.is === 'orphan'
     ? { do: 'RemoveMember', target, memberID: entry.id }

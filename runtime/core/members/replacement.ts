@@ -1,4 +1,4 @@
-/** Decides which membership change begins next. */
+/** Chooses the next membership change. */
 
 import { present } from '../../../api/present.ts';
 import { wantedSize } from '../cluster/old-members.ts';
@@ -24,7 +24,7 @@ import { lostWithNodes } from '../repair/lost-nodes.ts';
 import { nextVolume } from './early-volume.ts';
 import { untilSnapshotIsStored } from './first-snapshot.ts';
 
-/** Deletes Pods and volumes of abandoned operations. Neither the EtcdMember's record nor etcd's list has them. */
+/** Deletes the Pods and volumes of abandoned operations, which neither the EtcdMember's record nor etcd lists. */
 export const deleteLeftovers: Rule<Listed> = {
   answer: (s) => {
     for (const { member, strayPods, strayVolumes } of s.slots) {
@@ -37,7 +37,7 @@ export const deleteLeftovers: Rule<Listed> = {
   },
 };
 
-/** The members to replace: first those that cannot come back, then those that a person deleted. */
+/** The members to replace: first those that cannot recover, then those that the user deleted. */
 const replacements = (s: ClusterState): readonly Replacement[] => {
   const lost: Replacement[] = [];
   const deleted: Replacement[] = [];
@@ -46,17 +46,18 @@ const replacements = (s: ClusterState): readonly Replacement[] => {
     const { entry, member, memory } = slot;
     if (!entry.known) continue;
     const safe = safeWithout(s, entry.value?.id);
-    // A person may have deleted several members. While one is missing, do not replace a healthy one: each time fewer copies of
-    // the data would be left. A member that does not answer counts as unhealthy only if its Pod is unready, too.
+    // The user may have deleted several members. Do not replace a healthy one while another is missing, because each
+    // replacement would leave fewer copies of the data. An unresponsive member counts as unhealthy only if its Pod is
+    // also unready.
     const inTurn = complete || (!isHealthyVoter(slot) && slot.pod?.ready !== true);
     if (entry.value === undefined) {
-      lost.push({ slot, why: 'etcd does not list it any more', reason: 'ReplacementHeld', safe });
+      lost.push({ slot, why: 'etcd no longer lists it', reason: 'ReplacementHeld', safe });
     } else if (entry.value.isLearner) {
-      lost.push({ slot, why: 'it is a learner without an operation that adds it', reason: 'ReplacementHeld', safe });
+      lost.push({ slot, why: 'it is a learner, but no operation is adding it', reason: 'ReplacementHeld', safe });
     } else if (isDataless(slot)) {
       lost.push(
         memory
-          ? { slot, why: 'its Pod is gone, and its data was in memory', reason: 'MemoryLost', safe }
+          ? { slot, why: 'its Pod is gone and its data was in memory', reason: 'MemoryLost', safe }
           : { slot, why: 'its volume is gone', reason: 'VolumeLost', safe },
       );
     } else if (member.deleting) {
@@ -72,8 +73,8 @@ export const replaceMember: Rule<Listed> = {
   answer: (s) => {
     const next = replacements(s).find(({ safe }) => safe);
     if (next === undefined) return undefined;
-    // When a namespace or claim is deleted, Pods may end before the EtcdMembers are marked as deleted. So if a Pod or volume is
-    // missing, first make sure that this is not the reason.
+    // When a namespace or EtcdCluster is deleted, Pods may terminate before the EtcdMembers get a deletion timestamp,
+    // so rule that out before acting on a missing Pod or volume.
     const { namespaceTerminating, etcdCluster } = s.observed;
     const missing = isDataless(next.slot) || next.slot.pod?.deleting === true || next.slot.volume?.deleting === true;
     if (missing && !namespaceTerminating.known) {
@@ -93,7 +94,9 @@ export const replaceMember: Rule<Listed> = {
   },
 };
 
-/** Explains why a member is not replaced. Comes after `scale`, because an only member can be replaced once there is a second. */
+/**
+ * Reports why a member is not replaced. Follows `scale`, because a sole member can be replaced once there is a second.
+ */
 export const replacementBlocked: Rule<Listed> = {
   about: 'BlockedReplacement',
   answer: (s) => {
@@ -105,18 +108,18 @@ export const replacementBlocked: Rule<Listed> = {
     return wait(
       reason,
       s.occupied.length === 1
-        ? `${slot.member.name} is the only member: raise replicas, then it is replaced`
-        : `${slot.member.name} has to be replaced (${why}), but the others could not hold quorum without it yet`,
+        ? `${slot.member.name} is the only member: raise replicas so that it can be replaced`
+        : `${slot.member.name} must be replaced (${why}), but the others cannot keep quorum without it yet`,
       RETRY_MS,
     );
   },
 };
 
-/** Who leaves when the cluster shrinks: the lower the number, the sooner. */
+/** The removal order when scaling down, lowest first. */
 const leavingRank = (s: ClusterState, slot: Slot): number => {
   if (isLeader(s, slot)) return 4;
   if (!isHealthyVoter(slot)) return slot.entry.known && slot.entry.value?.isLearner === true ? 1 : 0;
-  // A drain is about to end this member anyway, so one interruption serves both.
+  // A drain is about to evict this member anyway, so removing it avoids a second disruption.
   return isCordoned(slot) ? 2 : 3;
 };
 
@@ -132,7 +135,7 @@ export const scale: Rule<Listed> = {
       if (!safeWithout(s, leaving.memberID)) {
         return wait(
           'Removing',
-          `${leaving.member.name} cannot be removed yet, because the others could not hold quorum`,
+          `${leaving.member.name} cannot be removed yet, because the others would lose quorum`,
           RETRY_MS,
         );
       }
@@ -140,15 +143,15 @@ export const scale: Rule<Listed> = {
         do: 'BeginOperation',
         kind: 'RemoveMember',
         target: leaving.member.name,
-        why: `${want} of ${occupied.length} members are wanted`,
+        why: `scaling down from ${occupied.length} to ${want} members`,
         ...present({ memberID: leaving.memberID }),
       };
     }
     if (occupied.length < want) {
       const unhealthy = occupied.filter((slot) => !isHealthyVoter(slot));
-      if (unhealthy.length > 0) return untilTheyVote('a member is added', unhealthy);
+      if (unhealthy.length > 0) return untilTheyVote('a member will be added', unhealthy);
       const free = freeSlot(s);
-      if (free === undefined) return wait('Creating', 'waiting for Crossplane to make the next EtcdMember', RETRY_MS);
+      if (free === undefined) return wait('Creating', 'waiting for Crossplane to create the next EtcdMember', RETRY_MS);
       return (
         refusedSpec([free]) ??
         refusedBesideOld(s, free) ??
@@ -157,7 +160,7 @@ export const scale: Rule<Listed> = {
           do: 'BeginOperation',
           kind: 'AddMember',
           target: free.member.name,
-          why: `${want} members are wanted, ${occupied.length} are there`,
+          why: `the cluster has ${occupied.length} of ${want} desired members`,
           ...present({ incarnation: nextVolume(s)?.incarnation }),
         }
       );
@@ -166,13 +169,16 @@ export const scale: Rule<Listed> = {
   },
 };
 
-/** Waits some seconds until an empty slot counts as unneeded. It may belong to a new size that is not yet in the EtcdQuorum. */
+/**
+ * Waits a few seconds before an empty slot counts as spare, since it may be for a new size that has not reached the
+ * EtcdQuorum yet.
+ */
 export const returnUnusedSlot: Rule<Listed> = {
   answer: (s) => {
     const soon = s.slots.filter((slot) => slot.incarnation === undefined && isUnwanted(s, slot));
     const [first] = soon.map((slot) => spareInMs(s, slot)).toSorted((a, b) => b - a);
     return first === undefined || first === 0
       ? undefined
-      : wait('Settled', 'an EtcdMember is not needed and will be removed in a few seconds', first);
+      : wait('Settled', 'an unneeded EtcdMember will be removed in a few seconds', first);
   },
 };

@@ -1,4 +1,4 @@
-/** Stops and starts members whose data stays. */
+/** Stops and starts members without discarding their data. */
 
 import type { ObservedMember, ObservedPod } from '../cluster/observed.ts';
 import { isPaused } from '../cluster/old-members.ts';
@@ -10,8 +10,8 @@ import { allPods, isPodless, isRefused, isTerminal, placement, refusedSpec } fro
 import { copiedFrom } from './copied-volumes.ts';
 
 /**
- * Whether a Pod keeps its deleted volume in existence. Kubernetes removes such a volume only after the Pod, even if that has
- * ended.
+ * Whether a Pod is all that keeps its deleted volume in existence. Kubernetes removes such a volume only after the Pod
+ * object, even if its containers have terminated.
  */
 const holdsVolume = ({ volumes }: ObservedMember, { incarnation }: ObservedPod): boolean =>
   volumes.some((volume) => volume.incarnation === incarnation && volume.deleting);
@@ -22,7 +22,7 @@ export const pause: Rule<Bootstrapped> = {
     const [lastCopy] = s.slots.flatMap(({ member, memory }) =>
       member.pods
         .filter((pod) => !pod.deleting && (!isTerminal(pod) || holdsVolume(member, pod)))
-        // After a change to memory, the next Pod would not find the data on the volume.
+        // After a switch to in-memory storage, the next Pod would not mount the volume.
         .filter(
           ({ incarnation }) =>
             memory || !member.volumes.some((kept) => kept.incarnation === incarnation && !kept.deleting),
@@ -34,12 +34,12 @@ export const pause: Rule<Bootstrapped> = {
         ? {
             do: 'AskHuman',
             reason: 'OptionsRefused',
-            message: 'a cluster in memory cannot pause, because it would lose its data: raise replicas',
+            message: 'an in-memory cluster cannot be paused because it would lose its data: raise replicas',
           }
         : {
             do: 'AskHuman',
             reason: 'VolumeLost',
-            message: `the volume of ${lastCopy.name} was deleted, and its data is lost when the Pod ends. Raise replicas, wait until the member is replaced, then set replicas to 0 again`,
+            message: `the volume of ${lastCopy.name} was deleted, and its data will be lost when the Pod terminates. Raise replicas, wait until the member is replaced, then set replicas to 0 again`,
           };
     }
     const pods = allPods(s).filter(({ deleting }) => !deleting);
@@ -50,13 +50,13 @@ export const pause: Rule<Bootstrapped> = {
 };
 
 /**
- * Makes missing Pods again on intact volumes. It needs no quorum: after a blackout, the cluster gets its quorum back only by
- * this.
+ * Recreates missing Pods on intact volumes. This must work without a quorum, because it is the only way to regain one
+ * after a full outage.
  */
 export const recreatePods: Rule<Bootstrapped> = {
   answer: (s) => {
     const { namespaceTerminating, etcdCluster } = s.observed;
-    // A member whose EtcdMember a person deleted is not started again, unless the cluster has no quorum.
+    // A member whose EtcdMember was deleted is only restarted if the cluster has no quorum.
     const lost = s.occupied.filter(
       (slot) =>
         isPodless(slot) &&
@@ -71,7 +71,7 @@ export const recreatePods: Rule<Bootstrapped> = {
       return {
         do: 'DeletePods',
         reason: 'Restarting',
-        why: 'the Pod ended and is made again on its volume',
+        why: 'the Pod terminated and is being recreated on its volume',
         pods: ended,
       };
     }
@@ -84,11 +84,12 @@ export const recreatePods: Rule<Bootstrapped> = {
       return config === undefined ? [] : [placement(slot, incarnation, config, false)];
     });
     if (places.length === 0) return undefined;
-    // A Pod may be missing because the whole cluster is being deleted, and the EtcdMembers are not marked yet.
+    // A Pod may be missing because the whole cluster is being deleted and the EtcdMembers have no deletion timestamp
+    // yet.
     if (!namespaceTerminating.known) {
       return wait('Restarting', `the namespace cannot be read: ${namespaceTerminating.why}`, RETRY_MS);
     }
     if (!etcdCluster.known) return wait('Restarting', `the EtcdCluster cannot be read: ${etcdCluster.why}`, RETRY_MS);
-    return { do: 'BringUp', why: 'its Pod is gone, its volume is intact', places };
+    return { do: 'BringUp', why: 'its Pod is gone, but its volume is intact', places };
   },
 };

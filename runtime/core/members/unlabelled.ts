@@ -1,4 +1,4 @@
-/** Restores labels of members' Pods and volumes. The runtime and the Services find them only by these labels. */
+/** Restores the labels of member Pods and volumes, by which the controller and the Services select them. */
 import type { ObservedUnlabelled } from '../cluster/observed.ts';
 import { RETRY_MS, type Rule, wait } from '../cluster/rule.ts';
 
@@ -10,7 +10,7 @@ export const labelAgain: Rule = {
     if (!unlabelled.known) {
       return wait(
         'VolumeLost',
-        `the runtime cannot read whether a missing volume still exists without its labels: ${unlabelled.why}`,
+        `cannot determine whether a missing volume still exists without its labels: ${unlabelled.why}`,
         RETRY_MS,
       );
     }

@@ -1,12 +1,12 @@
-/** Whether a container fails again and again. The kubelet's back-off shows it. */
+/** Detects a crash-looping container from the kubelet's back-off. */
 import type { ObservedContainer, ObservedPod } from '../cluster/observed.ts';
 
 /**
- * The kubelet begins with a back-off of ten seconds and doubles it each time the container ends soon. After ten minutes without a
- * failure it begins again. So 40 s mean at least three failed starts in a row. The number of restarts also counts old ones.
+ * The kubelet's back-off starts at 10 s, doubles with each failure and resets after ten minutes without one, so 40 s
+ * means at least three consecutive failed starts. The restart count is less reliable because it includes old restarts.
  */
 const CERTAIN_BACK_OFF_S = 40;
-/** Used if the kubelet's message does not have the expected form. */
+/** Fallback if the kubelet's message does not have the expected format. */
 const CERTAIN_RESTARTS = 5;
 
 const backOffSeconds = (message: string): number | undefined => {
@@ -23,7 +23,7 @@ export const isFailing = ({ state, waitingReason, waitingMessage, restarts, last
 };
 
 /**
- * Whether several starts in a row failed and the container does not run now. One failed start may only mean that a disk came
- * late.
+ * Whether several consecutive starts failed and the container is not running. A single failure may only mean that a
+ * disk was attached late.
  */
 export const isCrashLooping = (pod: ObservedPod): boolean => !pod.deleting && isFailing(pod.container);

@@ -1,7 +1,7 @@
-/** For Pods that are being deleted and must be gone before a recovery or a restore replaces their data. */
+/** Helpers for terminating Pods that must be gone before a recovery or restore replaces their data. */
 import type { ObservedPod } from '../cluster/observed.ts';
 
-/** A Pod has thirty seconds to end. If it takes longer than this, its node does not answer. */
+/** The grace period is 30 seconds, so a Pod that takes longer than this is on an unresponsive node. */
 export const STUCK_AFTER_MS = 60_000;
 
 export const placesOf = (pods: readonly ObservedPod[]): string =>

@@ -34,20 +34,20 @@ const read = (more: Partial<EtcdConfig> = {}): Record<string, unknown> =>
   parse(etcdConfigFile(config(more))) as Record<string, unknown>;
 
 describe('the configuration file', () => {
-  test('is YAML with one key a line, so that a person can read it in the Pod annotation', () => {
+  test('is YAML with one key per line, so that it is readable in the Pod annotation', () => {
     const text = etcdConfigFile(config());
     assert.equal(text.split('\n').length - 1, Object.keys(read()).length);
     assert.match(text, /^name: "blue-0-a"\n/);
   });
 
-  test('is the same text if only the order of members differs, so that no member restarts for it', () => {
+  test('does not depend on the order of members, so that reordering restarts none', () => {
     assert.equal(
       etcdConfigFile(config({ initialCluster: three })),
       etcdConfigFile(config({ initialCluster: three.toReversed() })),
     );
   });
 
-  test('names every member of the first cluster', () => {
+  test('lists every member of the initial cluster', () => {
     assert.equal(
       read()['initial-cluster'],
       'blue-0-a=http://blue-0-a.blue.shop.svc:2380,blue-1-b=http://blue-1-b.blue.shop.svc:2380,blue-2-c=http://blue-2-c.blue.shop.svc:2380',
@@ -55,7 +55,7 @@ describe('the configuration file', () => {
     assert.equal(read()['initial-cluster-state'], 'new');
   });
 
-  test('does not contain options that the claim does not set', () => {
+  test('omits options that the spec does not set', () => {
     const { logLevel, ...others } = ETCD_OPTIONS;
     for (const { key } of Object.values(others)) assert.equal(key in read(), false, key);
     assert.equal(read()[logLevel.key], logLevel.sameAsAbsent);
@@ -78,7 +78,7 @@ describe('the configuration file', () => {
     assert.match(text, /^strict-reconfig-check: true$/m);
   });
 
-  test('has the mode periodic if a retention has no mode', () => {
+  test('defaults the compaction mode to periodic if a retention is set', () => {
     const file = (options: EtcdConfig['options']) => etcdConfigFile(config({ minor: '3.5', options }));
     assert.equal(
       file({ autoCompactionRetention: '5m' }),
@@ -92,18 +92,18 @@ describe('the configuration file', () => {
     ['3.7', 'feature-gates', 'InitialCorruptCheck=true'],
   ];
   for (const [minor, key, value] of corruptCheck) {
-    test(`asks ${minor} for the initial corruption check by the name that ${minor} knows`, () => {
+    test(`enables the initial corruption check with the key that ${minor} supports`, () => {
       assert.equal(read({ minor })[key], value);
     });
   }
 
-  test('leaves out the initial corruption check only if the caller asks for that', () => {
+  test('omits the initial corruption check only on request', () => {
     assert.equal('feature-gates' in read({ initialCorruptCheck: false }), false);
     assert.equal('experimental-initial-corrupt-check' in read({ minor: '3.5', initialCorruptCheck: false }), false);
     assert.equal('feature-gates' in read({ initialCorruptCheck: true }), true);
   });
 
-  test('forces a new cluster only if the caller asks for that', () => {
+  test('forces a new cluster only on request', () => {
     assert.equal('force-new-cluster' in read(), false);
     assert.equal('force-new-cluster' in read({ forceNewCluster: false }), false);
     assert.equal(read({ forceNewCluster: true })['force-new-cluster'], true);
@@ -131,7 +131,7 @@ describe('the configuration file', () => {
 });
 
 describe('the locked configuration', () => {
-  test('names only the member itself, so that etcd cannot join a cluster with an emptied volume, and changes nothing else', () => {
+  test('lists only the member itself, so that etcd cannot join a cluster with an empty volume, and changes nothing else', () => {
     const open = read();
     const locked = parse(etcdConfigFile(lockedConfig(config()))) as Record<string, unknown>;
     assert.equal(locked['initial-cluster'], 'blue-0-a=http://blue-0-a.blue.shop.svc:2380');
@@ -142,7 +142,7 @@ describe('the locked configuration', () => {
     );
   });
 
-  test('is already locked if the input was locked', () => {
+  test('is unchanged by locking it again', () => {
     assert.equal(etcdConfigFile(lockedConfig(lockedConfig(config()))), etcdConfigFile(lockedConfig(config())));
   });
 });
@@ -165,20 +165,20 @@ describe('option problems', () => {
   }
 
   const bad = [
-    [{ quotaBackendBytes: -1 }, /quotaBackendBytes is -1: give a whole number of bytes/],
+    [{ quotaBackendBytes: -1 }, /quotaBackendBytes is -1: expected a whole number of bytes/],
     [{ quotaBackendBytes: 1.5 }, /quotaBackendBytes is 1\.5/],
     [{ quotaBackendBytes: 1e300 }, /quotaBackendBytes is 1e\+300/],
     [{ snapshotCount: 0 }, /snapshotCount is 0: .* at least 1/],
-    [{ autoCompactionRetention: 'soon' }, /autoCompactionRetention is "soon": give a duration such as 30m/],
+    [{ autoCompactionRetention: 'soon' }, /autoCompactionRetention is "soon": expected a duration such as 30m/],
     [{ autoCompactionRetention: '-1h' }, /autoCompactionRetention is "-1h"/],
     [{ autoCompactionRetention: '' }, /autoCompactionRetention is ""/],
-    [{ autoCompactionMode: 'revision', autoCompactionRetention: '5m' }, /give a whole number of revisions/],
-    [{ autoCompactionRetention: '3000000' }, /more hours than etcd can count/],
+    [{ autoCompactionMode: 'revision', autoCompactionRetention: '5m' }, /expected a whole number of revisions/],
+    [{ autoCompactionRetention: '3000000' }, /more hours than etcd supports/],
     [{ autoCompactionMode: 'revision', autoCompactionRetention: '99999999999999999999' }, /more revisions than/],
-    [{ autoCompactionMode: 'weekly' as 'periodic' }, /autoCompactionMode is "weekly": give periodic or revision/],
+    [{ autoCompactionMode: 'weekly' as 'periodic' }, /autoCompactionMode is "weekly": expected periodic or revision/],
   ] as const;
   for (const [options, sentence] of bad) {
-    test(`says what is wrong with ${JSON.stringify(options)} and what to give instead`, () => {
+    test(`rejects ${JSON.stringify(options)} and names the expected value`, () => {
       const problems = optionProblems(options);
       assert.equal(problems.length, 1);
       assert.match(problems[0] ?? '', sentence);
@@ -186,7 +186,7 @@ describe('option problems', () => {
   }
 });
 
-describe('the minor of a version', () => {
+describe('the minor version of', () => {
   const known: [string, EtcdMinor | undefined][] = [
     ['3.5.35', '3.5'],
     ['v3.6.16', '3.6'],
@@ -198,7 +198,7 @@ describe('the minor of a version', () => {
     ['latest', undefined],
   ];
   for (const [version, minor] of known) {
-    test(`of ${version} is ${minor ?? 'not one we can write a file for'}`, () => {
+    test(`${version} is ${minor ?? 'unsupported'}`, () => {
       assert.equal(etcdMinor(version), minor);
     });
   }

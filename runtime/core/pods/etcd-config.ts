@@ -1,12 +1,12 @@
 /**
- * Writes etcd's configuration file from typed values. etcd silently ignores an unknown key, and refuses to start with a value of
- * the wrong type. So this file chooses each key by minor version, and writes each value by its type.
+ * Renders etcd's configuration file from typed values. etcd silently ignores unknown keys and fails to start on a value
+ * of the wrong type, so keys are chosen by minor version and values are serialized by type.
  */
 import { accepts, configEntry, givenOptions } from '../../../api/etcd-options.ts';
 import type { EtcdMemberOptions } from '../../../api/generated/etcdmember.gen.ts';
 import { present } from '../../../api/present.ts';
 
-/** The minor versions for which this file can write a configuration. */
+/** The minor versions for which a configuration can be rendered. */
 const ETCD_MINORS = ['3.5', '3.6', '3.7'] as const;
 export type EtcdMinor = (typeof ETCD_MINORS)[number];
 
@@ -21,9 +21,9 @@ export type EtcdTlsFiles = {
   readonly certFile: string;
   readonly keyFile: string;
   readonly trustedCAFile?: string | undefined;
-  /** Whether the other side must show a certificate of `trustedCAFile`. */
+  /** Whether the other side must present a certificate that is signed by a CA in `trustedCAFile`. */
   readonly clientCertAuth: boolean;
-  /** If set, the certificate of the other side must be valid for this name, too. See api/allowed-names.ts. */
+  /** If set, the other side's certificate must also be valid for this name. See api/allowed-names.ts. */
   readonly allowedName?: string | undefined;
 };
 
@@ -34,39 +34,39 @@ export type EtcdConfig = {
   /** The incarnation's name. */
   readonly name: string;
   readonly dataDir: string;
-  /** The URL that this member announces to the other members. */
+  /** The URL that this member advertises to its peers. */
   readonly peerURL: string;
   readonly clientURL: string;
   readonly listen: { readonly peer: string; readonly client: string; readonly metrics: string };
   readonly initialCluster: readonly EtcdPeer[];
   readonly initialClusterState: 'new' | 'existing';
   readonly initialClusterToken: string;
-  /** The options that the claim sets. etcd uses its defaults for all others. */
+  /** The options from the spec. etcd uses its defaults for all others. */
   readonly options?: EtcdMemberOptions | undefined;
   readonly clientTls?: EtcdTlsFiles | undefined;
   readonly peerTls?: EtcdTlsFiles | undefined;
-  /** Whether the member connects to peers whatever certificate they show. */
+  /** Whether the member skips certificate verification when it connects to peers. */
   readonly trustsAnyPeer?: boolean | undefined;
   /**
-   * Whether etcd compares its data with the other members' before it serves. Only false turns this off. From 3.6 on, members that
-   * start together wait seven seconds for the hash of each other member, and none serves it yet. Three members wait 14 s and five
-   * wait 28 s, for nothing.
+   * Whether etcd compares its data with its peers' before serving. Defaults to true. Since 3.6, members that start
+   * together wait seven seconds for each peer's hash, which none of them serves yet, so three members lose 14 s and
+   * five lose 28 s.
    */
   readonly initialCorruptCheck?: boolean | undefined;
-  /** Removes every other member from the list. Only for a recovery Pod that runs once and that no client can reach. */
+  /** Removes all other members from the member list. Only for a one-off recovery Pod that no client can reach. */
   readonly forceNewCluster?: boolean | undefined;
 };
 
 /**
- * A URL on which etcd listens on all addresses, IPv6 included. `0.0.0.0` looks like IPv4 only, but etcd uses Go's network "tcp",
- * which opens one socket for both families. On a kernel without IPv6 it still works, but `[::]` would fail.
+ * A listen URL for all addresses, including IPv6. `0.0.0.0` looks IPv4-only, but etcd uses Go's "tcp" network, which
+ * opens a dual-stack socket. Unlike `[::]`, it also works on a kernel without IPv6.
  */
 export const everyAddress = (port: number, scheme: 'http' | 'https' = 'http'): string => `${scheme}://0.0.0.0:${port}`;
 
 /**
- * The configuration of a member that has joined. It names no other member from which etcd could learn the cluster. So etcd
- * restarts on its own data, and does not start on an emptied volume. With the full list and `existing`, an emptied voter would
- * start and vote without the writes that it had acknowledged, and these could get lost.
+ * Locks the configuration of a member that has joined, by listing no peer from which etcd could learn the cluster. etcd
+ * then restarts on its own data but fails to start on an empty volume. With the full list and `existing`, a wiped voter
+ * would start and vote without the writes that it had acknowledged, which could lose them.
  */
 export const lockedConfig = (config: EtcdConfig): EtcdConfig => ({
   ...config,
@@ -74,29 +74,29 @@ export const lockedConfig = (config: EtcdConfig): EtcdConfig => ({
   initialClusterState: 'existing',
 });
 
-/** The most hours that a Go duration can hold (292 years). With more, the value overflows and etcd compacts at once. */
+/** The maximum hours in a Go duration (292 years). A larger value overflows, and etcd compacts immediately. */
 const MAX_HOURS = 2_562_047;
 
-/** Problems of the retention together with its mode, if each value alone is valid. */
+/** Validates the combination of retention and mode, given that each is valid on its own. */
 const retentionProblems = ({ autoCompactionRetention, autoCompactionMode }: EtcdMemberOptions): readonly string[] => {
   if (autoCompactionRetention === undefined) return [];
   const given = `options.autoCompactionRetention is "${autoCompactionRetention}"`;
   const [unit, most] =
     autoCompactionMode === 'revision' ? ['revisions', Number.MAX_SAFE_INTEGER] : ['hours', MAX_HOURS];
   if (/^\d+$/.test(autoCompactionRetention)) {
-    return Number(autoCompactionRetention) > most ? [`${given}: more ${unit} than etcd can count`] : [];
+    return Number(autoCompactionRetention) > most ? [`${given}: more ${unit} than etcd supports`] : [];
   }
-  // etcd accepts this and reads "5m" as 300 thousand million revisions. It would never compact, without any error.
+  // etcd would accept this, read "5m" as 300 billion revisions and silently never compact.
   return autoCompactionMode === 'revision'
-    ? [`${given} with autoCompactionMode revision: give a whole number of revisions`]
+    ? [`${given} with autoCompactionMode revision: expected a whole number of revisions`]
     : [];
 };
 
-/** One sentence for each option that etcd would refuse or misread. Empty if all are right. */
+/** One message for each option that etcd would reject or misinterpret. */
 export const optionProblems = (options: EtcdMemberOptions): readonly string[] => {
   const wrong = givenOptions(options)
     .filter(({ option, value }) => !accepts(option, value))
-    .map(({ name, option, value }) => `options.${name} is ${JSON.stringify(value)}: give ${option.expected}`);
+    .map(({ name, option, value }) => `options.${name} is ${JSON.stringify(value)}: expected ${option.expected}`);
   return wrong.length > 0 ? wrong : retentionProblems(options);
 };
 
@@ -111,8 +111,8 @@ const transportSecurity = (files: EtcdTlsFiles): Value => ({
 });
 
 /**
- * Makes etcd compare its data with the other members' before it serves. etcd 3.6 has a feature gate for this, and 3.7 does not
- * know the old setting any more.
+ * Makes etcd compare its data with its peers' before serving. etcd 3.6 has a feature gate for this, and 3.7 no longer
+ * supports the old setting.
  */
 const initialCorruptCheck = (minor: EtcdMinor): Record<string, Value> =>
   minor === '3.5' ? { 'experimental-initial-corrupt-check': true } : { 'feature-gates': 'InitialCorruptCheck=true' };
@@ -141,25 +141,27 @@ const entries = (config: EtcdConfig): Record<string, Value> => {
       .join(','),
     'initial-cluster-state': config.initialClusterState,
     'initial-cluster-token': config.initialClusterToken,
-    // Makes etcd refuse membership changes that would cost the quorum, also those that a person makes by hand.
+    // Makes etcd reject membership changes that would lose quorum, including manual ones.
     'strict-reconfig-check': true,
     ...(config.initialCorruptCheck === false ? {} : initialCorruptCheck(config.minor)),
     logger: 'zap',
     'log-level': 'info',
-    // Write to stderr and not to the journal: Kubernetes takes the Pod's termination message from the last lines on stderr.
+    // Log to stderr, not the journal, because Kubernetes takes the termination message from the container's last
+    // output.
     'log-outputs': ['stderr'],
     ...Object.fromEntries(options),
     ...(config.clientTls === undefined ? {} : { 'client-transport-security': transportSecurity(config.clientTls) }),
     ...(config.peerTls === undefined ? {} : { 'peer-transport-security': transportSecurity(config.peerTls) }),
-    // etcd documents no key for this, but reads each field of its configuration by its name in Go. See decision 58.
+    // This key is undocumented, but etcd unmarshals every configuration field by its Go name. See
+    // docs/design/migration.md#peer-tls-during-a-takeover.
     ...(config.trustsAnyPeer === true ? { PeerTLSInfo: { InsecureSkipVerify: true } } : {}),
     ...(config.forceNewCluster === true ? { 'force-new-cluster': true } : {}),
   };
 };
 
 /**
- * The text of the file: one key per line, in a fixed order, so that equal configurations give equal texts. Values are JSON, which
- * is valid YAML, so all are quoted correctly. The caller must check {@link optionProblems} first.
+ * Renders the file with one key per line in a fixed order, so that equal configurations give identical text. Values are
+ * written as JSON, which is valid YAML and always quoted correctly. The caller must check {@link optionProblems} first.
  */
 export const etcdConfigFile = (config: EtcdConfig): string =>
   Object.entries(entries(config))

@@ -11,15 +11,15 @@ const fatal = (error: string): string =>
 const flags = (error: string): string =>
   `{"level":"info","ts":"2026-11-30T11:39:26.9Z","caller":"etcdmain/etcd.go:64","msg":"Running: ","args":["etcd","--config-file","/etc/etcd/etcd.yaml"]}\n{"level":"warn","ts":"2026-11-30T11:39:26.9Z","caller":"etcdmain/etcd.go:66","msg":"failed to verify flags","error":${JSON.stringify(error)}}\n`;
 
-/** Errors as etcd 3.5.35 and 3.6.16 wrote them, with what Kubernetes adds. `test/contract` causes them again with real etcd. */
+/** Errors from etcd 3.5.35 and 3.6.16 as Kubernetes reports them. `test/contract` reproduces them with real etcd. */
 const cases: readonly (readonly [name: string, exit: Exit, cause: ExitCause, says: RegExp])[] = [
   [
-    'a kill for memory, whatever else is in the log',
+    'an OOM kill, whatever else is in the log',
     { exitCode: 137, reason: 'OOMKilled', message: fatal('walpb: crc mismatch') },
     'OutOfMemory',
     /raise spec\.resources\.limits\.memory/,
   ],
-  ['a kill from outside', { exitCode: 137, reason: 'Error', message: closed }, 'Killed', /events of the Pod/],
+  ['an external kill', { exitCode: 137, reason: 'Error', message: closed }, 'Killed', /events of the Pod/],
   [
     'a kill after a warning that the name of a peer does not resolve',
     {
@@ -30,10 +30,10 @@ const cases: readonly (readonly [name: string, exit: Exit, cause: ExitCause, say
     'Killed',
     /events of the Pod/,
   ],
-  ['a stop', { exitCode: 0, reason: 'Completed' }, 'Stopped', /asked to stop, or its member was removed/],
-  ['a stop by signal', { exitCode: 143, reason: 'Error', signal: 15 }, 'Stopped', /asked to stop/],
+  ['a clean shutdown', { exitCode: 0, reason: 'Completed' }, 'Stopped', /was stopped, or its member was removed/],
+  ['a shutdown by signal', { exitCode: 143, reason: 'Error', signal: 15 }, 'Stopped', /was stopped/],
   [
-    'an emptied volume under a locked configuration',
+    'an empty volume with a locked configuration',
     {
       exitCode: 1,
       message: fatal(
@@ -44,7 +44,7 @@ const cases: readonly (readonly [name: string, exit: Exit, cause: ExitCause, say
     /no write-ahead log .* keep the volume/,
   ],
   [
-    'the same words with their beginning cut off, as 2048 bytes leave them',
+    'the same error truncated to the last 2048 bytes',
     {
       exitCode: 1,
       message: `${closed}not fetch cluster info from peer urls: could not retrieve cluster information from the given URLs",${stack}\n{"level":"warn","msg":"failed to start etcd","error":"cannot fetch cluster info from peer urls: could not retrieve cluster information from the given URLs"}\n`,
@@ -53,10 +53,10 @@ const cases: readonly (readonly [name: string, exit: Exit, cause: ExitCause, say
     /keep the volume/,
   ],
   [
-    'a new member that reaches no other one',
+    'a new member that reaches no peer',
     { exitCode: 1, joining: true, message: fatal('cannot fetch cluster info from peer urls: could not retrieve') },
     'PeersNotReached',
-    /NetworkPolicy/,
+    /NetworkPolicies/,
   ],
   [
     'a damaged log (3.6)',
@@ -89,14 +89,14 @@ const cases: readonly (readonly [name: string, exit: Exit, cause: ExitCause, say
     /does not reach back/,
   ],
   [
-    'a database that is gone',
+    'a missing database',
     {
       exitCode: 2,
       message:
         'ain/main.go:40\\nmain.main"}\npanic: failed to recover v3 backend from snapshot\n\ngoroutine 1 [running]:\ngo.uber.org/zap/zapcore.CheckWriteAction.OnWrite(0x1?, 0x12f28e3?)\n\tgo.uber.org/zap@v1.27.0/zapcore/entry.go:196 +0x54\n',
     },
     'BackendMissing',
-    /database file is gone/,
+    /database file is missing/,
   ],
   [
     'a database with a broken header',
@@ -108,7 +108,7 @@ const cases: readonly (readonly [name: string, exit: Exit, cause: ExitCause, say
     /database file is damaged \("invalid database"\)/,
   ],
   [
-    'a database cut short, of which only stack frames are left',
+    'a truncated database, with only stack frames left in the log',
     {
       exitCode: 2,
       message:
@@ -117,9 +117,9 @@ const cases: readonly (readonly [name: string, exit: Exit, cause: ExitCause, say
     'SigBus',
     /beyond the end of its database/,
   ],
-  ['a bus error that the kernel reports', { exitCode: 135, message: '' }, 'SigBus', /cut short/],
+  ['a bus error that the kernel reports', { exitCode: 135, message: '' }, 'SigBus', /truncated/],
   [
-    'a member that confirmed more than its volume holds',
+    'a member that acknowledged more than its volume holds',
     {
       exitCode: 2,
       message:
@@ -138,7 +138,7 @@ const cases: readonly (readonly [name: string, exit: Exit, cause: ExitCause, say
     'a full volume',
     { exitCode: 2, message: 'panic: failed to create WAL\n\ngoroutine 1 [running]:\n' },
     'DiskFull',
-    /enlarge spec\.storage\.size/,
+    /increase spec\.storage\.size/,
   ],
   [
     'a volume mounted read-only',
@@ -161,19 +161,19 @@ const cases: readonly (readonly [name: string, exit: Exit, cause: ExitCause, say
     /quota-backend-bytes of type int64.*correct spec\.options/,
   ],
   [
-    'an option of an unknown value',
+    'an option with an unknown value',
     { exitCode: 1, message: flags('unknown auto-compaction-mode "weekly"') },
     'WrongConfig',
     /unknown auto-compaction-mode "weekly"/,
   ],
   [
-    'an option that is refused late',
+    'an option that is rejected late in startup',
     { exitCode: 1, message: fatal('error parsing CompactionRetention: time: invalid duration "soon"') },
     'WrongConfig',
     /invalid duration "soon"/,
   ],
   [
-    'a refusal printed without a logger',
+    'a configuration error printed without a logger',
     {
       exitCode: 1,
       message:
@@ -183,7 +183,7 @@ const cases: readonly (readonly [name: string, exit: Exit, cause: ExitCause, say
     /URL scheme must be http/,
   ],
   [
-    'a refusal by panic',
+    'a configuration error reported as a panic',
     { exitCode: 2, message: 'panic: unrecognized level: "loud"\n\ngoroutine 1 [running]:\ngo.etcd.io/etcd/client\n' },
     'WrongConfig',
     /unrecognized level: "loud"/,
@@ -219,7 +219,7 @@ const cases: readonly (readonly [name: string, exit: Exit, cause: ExitCause, say
     'a stale list with too few names',
     { exitCode: 1, message: fatal('error validating peerURLs {ClusterID:c1}: member count is unequal') },
     'MemberCountUnequal',
-    /starts again with the present list/,
+    /restarts with the current list/,
   ],
   [
     'a stale list with a wrong URL',
@@ -230,7 +230,7 @@ const cases: readonly (readonly [name: string, exit: Exit, cause: ExitCause, say
       ),
     },
     'PeerURLsDiffer',
-    /starts again with the present list/,
+    /restarts with the current list/,
   ],
   [
     'an old version in a newer cluster',
@@ -264,8 +264,8 @@ const cases: readonly (readonly [name: string, exit: Exit, cause: ExitCause, say
     'PanicUnknown',
     /index out of range \[3\].*kubectl logs --previous/,
   ],
-  ['a crash without words', { exitCode: 2, message: '' }, 'PanicUnknown', /etcd crashed;/],
-  ['an end without words', { exitCode: 1 }, 'Unknown', /kubectl logs --previous/],
+  ['a crash without output', { exitCode: 2, message: '' }, 'PanicUnknown', /etcd crashed;/],
+  ['an exit without output', { exitCode: 1 }, 'Unknown', /kubectl logs --previous/],
 ];
 
 describe('the cause of an exit', () => {
@@ -277,7 +277,7 @@ describe('the cause of an exit', () => {
     });
   }
 
-  test('is described in one line, even if the error of etcd is long or has several lines', () => {
+  test("is described in one line, even if etcd's error is long or spans several", () => {
     for (const [, exit] of cases) assert.equal(/[\r\n]/.test(classifyExit(exit).message), false);
     const endless = classifyExit({ exitCode: 2, message: `panic: ${'very '.repeat(1000)}long` });
     assert.ok(endless.message.length < 500);
@@ -289,7 +289,7 @@ describe('the cause of an exit', () => {
     assert.equal(classifyExit({ exitCode: 1, message: earlier + fatal('walpb: crc mismatch') }).reason, 'WalCorrupt');
   });
 
-  test('that may have damaged data warns against deleting the volume', () => {
+  test('warns against deleting the volume if the data may be damaged', () => {
     for (const [, exit, cause] of cases) {
       if (cause === 'WipedOrWalGone' || cause === 'DataDiffers') {
         assert.match(classifyExit(exit).message, /keep the volume|before anything is deleted/);

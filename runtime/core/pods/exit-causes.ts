@@ -1,9 +1,9 @@
 /**
- * Finds out why an etcd container ended, from what Kubernetes records: exit code, signal, reason, and the last lines of the log.
+ * Classifies why an etcd container exited, from its exit code, signal, reason and last log lines.
  *
- * The last lines are not always clear. A lost write-ahead log gives the same error as an empty disk. A truncated database ends
- * with SIGBUS and a hundred unrelated stack frames. A removed member writes no error at all. So the runtime never deletes
- * anything because of a cause alone: etcd's member list must confirm it.
+ * The log can be ambiguous. A lost write-ahead log gives the same error as an empty disk, a truncated database causes
+ * SIGBUS with a hundred unrelated stack frames, and a removed member logs no error at all. The controller therefore
+ * never deletes anything based on a cause alone, without confirmation from etcd's member list.
  */
 
 import { plainText } from '../../../api/plain-text.ts';
@@ -40,19 +40,17 @@ export type Exit = {
   /** The reason that Kubernetes reports: `OOMKilled`, `Error`, `Completed`. */
   readonly reason?: string | undefined;
   readonly signal?: number | undefined;
-  /**
-   * The termination message. With FallbackToLogsOnError, a failed container has its last 2048 bytes or 80 lines of output here.
-   */
+  /** The termination message. With FallbackToLogsOnError, this is the last 2048 bytes or 80 lines of output. */
   readonly message?: string | undefined;
-  /** Whether the member was started to join others, so that its configuration named other members. */
+  /** Whether the member was started to join a cluster, so that its configuration listed other members. */
   readonly joining?: boolean | undefined;
 };
 
 export type ClassifiedExit = {
   readonly reason: ExitCause;
-  /** One line for a person: what happened, etcd's error if it helps, and what to do. */
+  /** One line for the user: what happened, etcd's error if it is useful, and what to do. */
   readonly message: string;
-  /** The same without the promise of a replacement, which needs a quorum. */
+  /** The same without promising a replacement, which requires a quorum. */
   readonly withoutReplacement: string;
 };
 
@@ -61,15 +59,15 @@ type Explanation = { readonly what: string; readonly todo: string; readonly todo
 const explanations: Record<ExitCause, Explanation> = {
   OutOfMemory: {
     what: 'the kernel killed etcd because the container reached its memory limit',
-    todo: 'raise spec.resources.limits.memory (the data of a member in memory counts towards it)',
+    todo: "raise spec.resources.limits.memory (an in-memory member's data counts towards it)",
   },
   Stopped: {
-    what: 'etcd ended normally: it was asked to stop, or its member was removed from the cluster',
-    todo: 'nothing, unless it happens again',
+    what: 'etcd exited normally: it was stopped, or its member was removed from the cluster',
+    todo: 'no action is needed unless this recurs',
   },
   Killed: {
-    what: 'etcd was killed from outside',
-    todo: 'look at the events of the Pod and its node (eviction, failed liveness probe, node shutdown)',
+    what: 'etcd was killed with SIGKILL',
+    todo: 'check the events of the Pod and its node (eviction, failed liveness probe, node shutdown)',
   },
   WipedOrWalGone: {
     what: 'the volume has no write-ahead log to restart from, and the member must not start without its data',
@@ -78,12 +76,12 @@ const explanations: Record<ExitCause, Explanation> = {
       'if the others have no quorum, keep the volume: if only its log is lost, its database can still be saved',
   },
   PeersNotReached: {
-    what: 'the member could not reach any other member to join them',
-    todo: 'see whether the other members run, and whether a NetworkPolicy lets Pods of the cluster connect on port 2380',
+    what: 'the member could not reach any peer to join the cluster',
+    todo: 'check that the other members are running and that NetworkPolicies allow traffic between them on port 2380',
   },
   DnsNotResolving: {
-    what: 'a name of a member does not resolve',
-    todo: 'see whether the headless Service exists and the cluster DNS answers',
+    what: "a member's DNS name does not resolve",
+    todo: 'check that the headless Service exists and the cluster DNS works',
   },
   WalCorrupt: {
     what: 'the write-ahead log is damaged',
@@ -91,12 +89,12 @@ const explanations: Record<ExitCause, Explanation> = {
     todoWithoutReplacement: 'check the disk',
   },
   SnapshotMissing: {
-    what: 'the write-ahead log does not reach back to a snapshot that is on the volume',
+    what: 'the write-ahead log does not reach back to any snapshot on the volume',
     todo: 'files were lost from the volume; this member is replaced if the other voters are healthy',
     todoWithoutReplacement: 'files were lost from the volume',
   },
   BackendMissing: {
-    what: 'the database file is gone or older than the log beside it',
+    what: 'the database file is missing or older than the write-ahead log',
     todo: 'files were lost from the volume; this member is replaced if the other voters are healthy',
     todoWithoutReplacement: 'files were lost from the volume',
   },
@@ -106,81 +104,81 @@ const explanations: Record<ExitCause, Explanation> = {
     todoWithoutReplacement: 'check the disk',
   },
   RaftLogLost: {
-    what: 'the volume lacks writes that this member had confirmed to the others',
-    todo: 'an old copy was put back or writes were lost; this member is replaced if the other voters are healthy',
-    todoWithoutReplacement: 'an old copy was put back or writes were lost',
+    what: 'the volume lacks writes that this member had acknowledged',
+    todo: 'an old copy was restored or writes were lost; this member is replaced if the other voters are healthy',
+    todoWithoutReplacement: 'an old copy was restored or writes were lost',
   },
   DataDiffers: {
     what: "the member's data differs from the other members' at the same revision",
-    todo: 'this member is replaced if a majority of the voters has equal data; otherwise find out which data is right before anything is deleted',
-    todoWithoutReplacement: 'find out which data is right before anything is deleted',
+    todo: 'this member is replaced if a majority of the voters has identical data; otherwise determine which data is correct before anything is deleted',
+    todoWithoutReplacement: 'determine which data is correct before anything is deleted',
   },
   SigBus: {
-    what: 'etcd read beyond the end of its database file: the file was cut short, or the volume vanished under it',
-    todo: 'look at the volume and the node; this member is replaced if the other voters are healthy',
-    todoWithoutReplacement: 'look at the volume and the node',
+    what: 'etcd read beyond the end of its database file: the file was truncated, or the volume disappeared',
+    todo: 'check the volume and the node; this member is replaced if the other voters are healthy',
+    todoWithoutReplacement: 'check the volume and the node',
   },
   DiskFull: {
     what: 'the volume is full',
-    todo: 'enlarge spec.storage.size',
+    todo: 'increase spec.storage.size',
   },
   DataDirUnusable: {
     what: 'etcd cannot use its data directory',
-    todo: 'see whether the volume is mounted writable and belongs to the group with which the Pod runs',
+    todo: "check that the volume is mounted writable and owned by the Pod's group",
   },
-  WrongConfig: { what: 'etcd refused its configuration', todo: 'correct spec.options' },
+  WrongConfig: { what: 'etcd rejected its configuration', todo: 'correct spec.options' },
   TlsFilesMissing: {
     what: 'a certificate or key file that etcd needs is missing',
-    todo: 'see whether the Secrets named in spec.tls exist and hold tls.crt, tls.key and ca.crt',
+    todo: 'check that the Secrets named in spec.tls exist and contain tls.crt, tls.key and ca.crt',
   },
   AddressInUse: {
-    what: 'another process uses one of the ports of etcd',
-    todo: 'look for a second container of this Pod on that port, or a Pod on the host network',
+    what: "another process is using one of etcd's ports",
+    todo: 'check for another container of this Pod on that port, or a Pod on the host network',
   },
   RemovedMember: {
     what: 'the member was removed from the cluster while it was down',
-    todo: 'nothing: its slot gets a new member',
+    todo: 'no action is needed: its slot gets a new member',
   },
   AlreadyBootstrapped: {
-    what: 'the member was started to form a new cluster, but its cluster exists already',
-    todo: 'nothing: its volume was lost after the cluster had formed, and the member is replaced',
+    what: 'the member was started to bootstrap a cluster that already exists',
+    todo: 'no action is needed: its volume was lost after bootstrap, and the member is replaced',
   },
   MemberCountUnequal: {
     what: 'the member list changed after the configuration of this member was written',
-    todo: 'nothing: it starts again with the present list',
+    todo: 'no action is needed: it restarts with the current list',
   },
   PeerURLsDiffer: {
-    what: 'its configuration names other peer URLs than the cluster knows',
-    todo: 'nothing: it starts again with the present list',
+    what: "the peer URLs in its configuration do not match the cluster's",
+    todo: 'no action is needed: it restarts with the current list',
   },
   VersionTooOld: {
     what: 'this version of etcd is older than the data or the cluster',
-    todo: 'set spec.version to the minor version that runs; to go back, lower it by one minor version while all members are healthy',
+    todo: 'set spec.version to the running minor version; to downgrade, lower it by one minor version while all members are healthy',
   },
   PanicUnknown: { what: 'etcd crashed', todo: 'keep the log (kubectl logs --previous) and report it' },
-  Unknown: { what: 'etcd ended', todo: 'see its log: kubectl logs --previous' },
+  Unknown: { what: 'etcd exited', todo: 'see its log: kubectl logs --previous' },
 };
 
 const SIGKILL = 9;
 const SIGTERM = 15;
 const SIGBUS = 7;
-/** A container that a signal has ended has this exit code plus the number of the signal. */
+/** A container that was terminated by a signal exits with this code plus the signal number. */
 const BY_SIGNAL = 128;
-/** Go's own exit code for a panic or a fatal signal. */
+/** Go's exit code for a panic or a fatal signal. */
 const GO_CRASH = 2;
 
 /**
- * The first pattern that matches decides. {@link causeOf} tries them on etcd's last error, and then on all lines but
- * informational ones.
+ * The first matching pattern wins. {@link causeOf} tries them on etcd's last error, and then on all lines above the
+ * info level.
  */
 const words: readonly (readonly [RegExp, ExitCause])[] = [
   [/no space left on device/, 'DiskFull'],
-  // At its first start, etcd allocates a write-ahead log of 64 MB. This error means that the volume has no room for it.
+  // At its first start, etcd preallocates a 64 MB write-ahead log, for which the volume has no space.
   [/failed to create WAL/, 'DiskFull'],
   [/failed to verify flags|unexpected error setting up|error parsing CompactionRetention/, 'WrongConfig'],
   [/unrecognized level|unrecognized feature gate|unknown auto-compaction-mode|error unmarshaling JSON/, 'WrongConfig'],
   [/couldn't find local name|must be provided for (?:client|peer) url/, 'WrongConfig'],
-  // A running etcd warns with "dial tcp: lookup" of each peer whose Pod is away. That does not end it.
+  // A running etcd logs a harmless "dial tcp: lookup" warning for each peer whose Pod is missing.
   [/failed to resolve|couldn't resolve|^(?!.*dial tcp: lookup).*no such host/m, 'DnsNotResolving'],
   [/member count is unequal/, 'MemberCountUnequal'],
   [
@@ -235,7 +233,7 @@ const quiet: ReadonlySet<ExitCause> = new Set([
 
 const causeOf = (exit: Exit, text: string, detail: string | undefined): ExitCause => {
   if (exit.reason === 'OOMKilled') return 'OutOfMemory';
-  // etcd ends with 0 on SIGTERM, because it is process 1 of its container. A removed member ends with 0 as well.
+  // etcd exits with 0 on SIGTERM because it is PID 1 of its container. A removed member also exits with 0.
   if (exit.exitCode === 0) return 'Stopped';
 
   const found =
@@ -251,14 +249,14 @@ const causeOf = (exit: Exit, text: string, detail: string | undefined): ExitCaus
   if (signal === SIGTERM) return 'Stopped';
   if (signal === SIGKILL) return 'Killed';
   if (exit.exitCode === GO_CRASH) {
-    // The message can be too short for the first line of the panic. A stack frame of the database library then shows that it was
-    // "unexpected fault address".
+    // The message may be truncated before the first line of the panic. A bbolt stack frame then indicates "unexpected
+    // fault address".
     return /go\.etcd\.io\/bbolt/.test(text) ? 'SigBus' : 'PanicUnknown';
   }
   return 'Unknown';
 };
 
-/** The text without informational lines. etcd prints its configuration there, which may contain words that look like a cause. */
+/** Drops debug and info lines, in which etcd prints its configuration, which could match a pattern by accident. */
 const lastWordsOf = (text: string): string =>
   text
     .split('\n')
@@ -271,7 +269,7 @@ const lastSentence = (text: string): string | undefined => {
   const lines = text.split('\n').filter((line) => line.trim() !== '');
   const severe = lines.findLast((line) => /"level":"(?:warn|error|fatal|panic)"/.test(line) && /"error":"/.test(line));
   const last = lines.at(-1);
-  // Kubernetes cuts off the beginning of a long last line. The rest of it may still contain the error.
+  // Kubernetes truncates the beginning of a long last line, but the rest may still contain the error.
   const cutOff = last !== undefined && !last.startsWith('{') ? last : undefined;
   const fatal = lines.findLast((line) => /"level":"(?:fatal|panic)"/.test(line));
 

@@ -1,7 +1,4 @@
-/**
- * Maps the causes of an exit to the reasons that users see. A reason tells a person what to do, so several causes share one
- * reason.
- */
+/** Maps exit causes to the reasons that users see. Causes that call for the same action share a reason. */
 import type { Reason } from '../../../api/reasons.ts';
 import type { ObservedPod } from '../cluster/observed.ts';
 import { type ClassifiedExit, classifyExit, type ExitCause } from './exit-causes.ts';
@@ -23,8 +20,8 @@ export const exitReasons: Partial<Record<ExitCause, Reason>> = {
 };
 
 /**
- * How the Pod's container last ended. Undefined if it never has. A member with a locked configuration knows no other member. If
- * it reports that it reached none, its log is gone.
+ * Classifies the last exit of the Pod's container, if there was one. A locked configuration lists no peers, so an error
+ * about reaching none means that the write-ahead log is gone.
  */
 export const lastExitOf = ({ container, config }: ObservedPod, joining?: boolean): ClassifiedExit | undefined => {
   const { lastExit } = container;

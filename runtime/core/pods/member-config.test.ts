@@ -43,11 +43,11 @@ slot 0 inc=aaaaa id=a1 phase=Voter begun=aaaaa | pod aaaaa running ready voter p
 slot 1 inc=bbbbb begun=bbbbb | pod bbbbb crashed | volume bbbbb
 slot 2 inc=ccccc begun=ccccc | volume ccccc`;
 
-describe('the configuration of a first start in an attempt', () => {
+describe('the bootstrap configuration', () => {
   const { s, slot, token } = setup(attempt);
   const config = bootstrapConfig(s, slot, token);
 
-  it('names all members of the attempt, and its token, in a state that is allowed only there', () => {
+  it('lists all members and the token of the attempt, with the state "new"', () => {
     assert.equal(config?.initialState, 'new');
     assert.equal(setting(config, 'initial-cluster-state'), 'new');
     assert.equal(
@@ -58,7 +58,7 @@ describe('the configuration of a first start in an attempt', () => {
     assert.ok(config !== undefined && !isLocked(config.text));
   });
 
-  it('keeps data in a directory of the incarnation, so that no other member finds it', () => {
+  it('keeps data in a directory named after the incarnation, so that no other member finds it', () => {
     assert.equal(setting(config, 'name'), 'demo-0-aaaaa');
     assert.equal(setting(config, 'data-dir'), '/var/lib/etcd/demo-0-aaaaa');
   });
@@ -70,7 +70,7 @@ describe('the configuration of a first start in an attempt', () => {
 });
 
 describe('the configuration of a later start', () => {
-  it('names only the member itself, so that etcd cannot join a cluster with an emptied volume', () => {
+  it('lists only the member itself, so that etcd cannot join a cluster with an empty volume', () => {
     const { s, slot, token } = setup(running);
     const config = settledConfig(s, slot, token);
     assert.equal(config?.initialState, 'existing');
@@ -84,7 +84,7 @@ describe('the configuration of a later start', () => {
     assert.equal(settledConfig(without.s, without.slot, without.token)?.text, settledConfig(s, slot, token)?.text);
   });
 
-  it('leaves out the corruption check when there is no quorum to compare with', () => {
+  it('omits the corruption check when there is no quorum to compare with', () => {
     const { s, slot, token } = setup(running);
     assert.equal(setting(settledConfig(s, slot, token), 'feature-gates'), 'InitialCorruptCheck=true');
     assert.equal(setting(blackoutConfig(s, slot, token), 'feature-gates'), undefined);
@@ -92,14 +92,14 @@ describe('the configuration of a later start', () => {
   });
 });
 
-describe('what a member with TLS between members asks of the others', () => {
+describe('peer TLS', () => {
   const peers = (version: string): unknown => {
     const { s, slot, token } = setup(running);
     const spec = { ...slot.member.spec, version, tls: { peer: { secretName: 'demo-peer-tls' } } };
     return setting(settledConfig(s, { ...slot, member: { ...slot.member, spec } }, token), 'peer-transport-security');
   };
 
-  it('is a certificate with the name of its cluster, because the same CA may sign for other clusters', () => {
+  it('requires the name of the cluster in certificates, because the same CA may sign for other clusters', () => {
     assert.deepEqual(peers('3.6.16'), {
       'cert-file': '/etc/etcd/tls/peer/tls.crt',
       'key-file': '/etc/etcd/tls/peer/tls.key',
@@ -109,13 +109,13 @@ describe('what a member with TLS between members asks of the others', () => {
     });
   });
 
-  it('is only a certificate of the CA in versions that do not start with a list of names', () => {
+  it('requires only the CA in etcd versions that do not support a list of names', () => {
     assert.ok(!('allowed-hostname' in (peers('3.5.14') as object)));
   });
 });
 
 describe('the configuration of a new member', () => {
-  it('names the members that etcd lists now', () => {
+  it('lists the current members', () => {
     const { s, slot, token } = setup(running.replace('2-ccccc=c1/unstarted', '2-ccccc=c1'), 2);
     assert.equal(
       setting(joiningConfig(s, slot, token), 'initial-cluster'),
@@ -123,17 +123,17 @@ describe('the configuration of a new member', () => {
     );
   });
 
-  it('knows its own name although etcd lists it without one until its first start', () => {
+  it('includes its own name, although etcd lists it without one until its first start', () => {
     const { s, slot, token } = setup(running, 2);
     assert.match(String(setting(joiningConfig(s, slot, token), 'initial-cluster')), /demo-2-ccccc=/);
   });
 
-  it('waits while another member in the list has not started, because etcd would refuse the number of members', () => {
+  it('is unavailable while another listed member has not started, because etcd would reject the member count', () => {
     const { s, slot, token } = setup(running.replace('1-bbbbb=b1', '1-bbbbb=b1/unstarted'), 2);
     assert.equal(joiningConfig(s, slot, token), undefined);
   });
 
-  it('waits without a list that a quorum confirms', () => {
+  it('is unavailable without a confirmed member list', () => {
     const { s, slot, token } = setup(running.replace(/list .*/, 'list unknown'), 2);
     assert.equal(joiningConfig(s, slot, token), undefined);
   });
@@ -141,11 +141,11 @@ describe('the configuration of a new member', () => {
 
 describe('the next configuration of a member', () => {
   const kinds: readonly [string, string, number, 'locked' | 'joining'][] = [
-    ['that runs', running, 0, 'locked'],
+    ['that is running', running, 0, 'locked'],
     ['that etcd has seen start, though its identity was never recorded', running, 1, 'locked'],
     ['that never started', running, 2, 'joining'],
     [
-      'that never started as far as etcd knows, but whose volume says it joined',
+      'that etcd lists as unstarted, but whose volume has a member ID',
       running.replace('volume ccccc', 'volume ccccc id=c1'),
       2,
       'locked',
@@ -183,12 +183,12 @@ describe('isLocked', () => {
   const file = (name: string, list: string, state: string): string =>
     `name: "${name}"\ninitial-cluster: "${list}"\ninitial-cluster-state: "${state}"\n`;
   for (const [text, locked, why] of [
-    [file('a', 'a=http://a:2380', 'existing'), true, 'it names itself alone'],
-    [file('a', 'a=http://a:2380', 'new'), false, 'it would form a cluster of its own'],
+    [file('a', 'a=http://a:2380', 'existing'), true, 'it lists only itself'],
+    [file('a', 'a=http://a:2380', 'new'), false, 'it would bootstrap its own cluster'],
     [file('a', 'a=http://a:2380,b=http://b:2380', 'existing'), false, 'an empty disk could join b'],
-    [file('a', 'b=http://b:2380', 'existing'), false, 'it names another member'],
-    [file('a', '', 'existing'), false, 'it names no member'],
-    ['', false, 'there is nothing'],
+    [file('a', 'b=http://b:2380', 'existing'), false, 'it lists another member'],
+    [file('a', '', 'existing'), false, 'it lists no member'],
+    ['', false, 'it is empty'],
   ] as const) {
     it(`is ${locked} because ${why}`, () => assert.equal(isLocked(text), locked));
   }

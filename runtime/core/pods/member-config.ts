@@ -1,4 +1,4 @@
-/** Writes etcd's configuration for each kind of start: to form a cluster, to join one, and to restart. */
+/** Builds etcd's configuration for each kind of start: bootstrapping a cluster, joining one, and restarting. */
 
 import { checksNames } from '../../../api/allowed-names.ts';
 import {
@@ -32,11 +32,10 @@ import { uncheckedInPeers } from './old-peers.ts';
 export type MemberConfig = {
   readonly text: string;
   readonly initialState: 'new' | 'existing';
-  /** The authorities whose files the text names. */
+  /** The CAs whose files the text references. */
   readonly trust: Trust | undefined;
 };
 
-/** Whether the member uses TLS with clients, and with peers. */
 const clientScheme = ({ member }: Slot): Scheme => (member.spec.tls?.client === undefined ? 'http' : 'https');
 export const peerScheme = ({ member }: Slot): Scheme => (member.spec.tls?.peer === undefined ? 'http' : 'https');
 
@@ -58,8 +57,8 @@ const transport = (mount: string, authorities: string | undefined): NonNullable<
 });
 
 /**
- * The CA of a ClusterIssuer signs certificates for the members of other clusters as well. So a member accepts only certificates
- * with the name of its own cluster. Each certificate of peers has this name, or the runtime would not give it to the members.
+ * The CA of a ClusterIssuer also signs certificates for other clusters, so a member accepts only those that include its
+ * own cluster's name. The controller never hands out a peer certificate without that name.
  */
 const peerTransport = (s: ClusterState, { member }: Slot): Pick<EtcdConfig, 'peerTls' | 'trustsAnyPeer'> => {
   const unchecked = uncheckedInPeers(s);
@@ -76,7 +75,7 @@ const base = (s: ClusterState, slot: Slot, incarnation: string, minor: EtcdMinor
   return {
     minor,
     name,
-    // The directory has the name of the incarnation. So etcd never starts on data of another member's volume.
+    // Naming the directory after the incarnation ensures that etcd never starts on another member's data.
     dataDir: `${DATA_MOUNT}/${name}`,
     peerURL: peerURL(cluster, namespace, name, peerScheme(slot)),
     clientURL: clientURL(cluster, namespace, name, clientScheme(slot)),
@@ -87,8 +86,8 @@ const base = (s: ClusterState, slot: Slot, incarnation: string, minor: EtcdMinor
     },
     initialCluster: [],
     initialClusterState: 'existing',
-    // etcd reads the token only when it forms a cluster. Later it must only stay the same, so the cluster ID is used: unlike the
-    // record of the attempt, it is never lost.
+    // etcd only reads the token during bootstrap. Afterwards it merely has to be stable, so use the cluster ID, which
+    // unlike the attempt record is never lost.
     initialClusterToken: s.clusterID ?? s.quorum?.status.bootstrap?.token ?? '',
     ...(tls?.client === undefined
       ? {}
@@ -98,7 +97,7 @@ const base = (s: ClusterState, slot: Slot, incarnation: string, minor: EtcdMinor
   };
 };
 
-/** The configuration with its trusted CAs. Undefined if the version of etcd is not supported. */
+/** The configuration with its trusted CAs, or undefined if the etcd version is not supported. */
 const forMinor = (s: ClusterState, slot: Slot, make: (minor: EtcdMinor) => EtcdConfig): MemberConfig | undefined => {
   const minor = etcdMinor(slot.member.spec.version);
   if (minor === undefined) return undefined;
@@ -118,20 +117,20 @@ export const bootstrapConfig = (s: ClusterState, slot: Slot, incarnation: string
     }),
   }));
 
-/** The configuration for each start after the first. */
+/** The configuration for every start after the first. */
 export const settledConfig = (s: ClusterState, slot: Slot, incarnation: string): MemberConfig | undefined =>
   forMinor(s, slot, (minor) => lockedConfig(base(s, slot, incarnation, minor)));
 
 /**
- * The configuration for a start after a blackout: locked, and without the initial corruption check. No other member serves then,
- * so members that start together would only wait for each other. Later starts get the check again.
+ * The configuration for a start after a full outage: locked, and without the initial corruption check, because no peer
+ * is serving and members that start together would only wait for each other. Later starts get the check again.
  */
 export const blackoutConfig = (s: ClusterState, slot: Slot, incarnation: string): MemberConfig | undefined =>
   forMinor(s, slot, (minor) => ({ ...lockedConfig(base(s, slot, incarnation, minor)), initialCorruptCheck: false }));
 
 /**
- * The configuration for a member that joins a cluster: `existing`, with etcd's present member list. Undefined without a confirmed
- * list, and while another member in it has no name yet, because etcd would not start with such a list.
+ * The configuration for a member that joins a cluster: `existing`, with the current member list. Undefined without a
+ * confirmed list, and while another member in it has no name yet, because etcd would not start with such a list.
  */
 export const joiningConfig = (s: ClusterState, slot: Slot, incarnation: string): MemberConfig | undefined => {
   const { membership, cluster, namespace } = s.observed;
@@ -149,9 +148,9 @@ export const joiningConfig = (s: ClusterState, slot: Slot, incarnation: string):
 };
 
 /**
- * The configuration for the next start of a member. If it has never started, it gets the present member list, because with a
- * locked configuration it could not learn the cluster from any member. A member has started if etcd lists its client URLs, or if
- * its identity was recorded.
+ * The configuration for a member's next start. One that has never started gets the current member list, because it
+ * could not discover the cluster with a locked configuration. A member has started if etcd lists its client URLs or its
+ * identity was recorded.
  */
 export const nextConfig = (s: ClusterState, slot: Slot, incarnation: string): MemberConfig | undefined => {
   const { volume, pod, entry, member } = slot;
@@ -167,13 +166,13 @@ export const nextConfig = (s: ClusterState, slot: Slot, incarnation: string): Me
 
 const line = (key: string): RegExp => new RegExp(`^${key}: .*$`, 'm');
 
-/** The peer URL that a member with this configuration announces to the others. */
+/** The peer URL that a member with this configuration advertises. */
 export const advertisedPeerURL = (text: string): string | undefined =>
   /^initial-advertise-peer-urls: "(.*)"$/m.exec(text)?.[1];
 
 /**
- * Locks an existing configuration and changes nothing else in it. For a Pod whose claim has changed: its etcd may have another
- * minor version than the claim asks for. And new options that etcd refuses must not keep the member unlocked.
+ * Locks an existing configuration without changing anything else. This is for a Pod whose spec has changed: its etcd
+ * may run another minor version than the spec, and invalid new options must not leave the member unlocked.
  */
 export const relocked = (s: ClusterState, text: string, name: string): string => {
   const list = `${name}=${advertisedPeerURL(text) ?? peerURL(s.observed.cluster, s.observed.namespace, name)}`;
@@ -182,7 +181,7 @@ export const relocked = (s: ClusterState, text: string, name: string): string =>
     .replace(line('initial-cluster-state'), () => 'initial-cluster-state: "existing"');
 };
 
-/** Whether etcd can only continue with its own data if it starts with this configuration. */
+/** Whether this configuration allows etcd to start only on its own existing data. */
 export const isLocked = (text: string): boolean => {
   const value = (key: string): string | undefined => new RegExp(`^${key}: "(.*)"$`, 'm').exec(text)?.[1];
   const list = value('initial-cluster');

@@ -29,7 +29,7 @@ const inMemory: Incarnation = { ...of, spec: memberSpec({ ...SHAPE, medium: 'Mem
 describe('the Pod of an incarnation', () => {
   const pod = memberPod(of);
 
-  it('carries the name of the incarnation as its own and as its host name', () => {
+  it('uses the name of the incarnation as its name and host name', () => {
     assert.equal(pod.metadata?.name, 'demo-1-k3x9p');
     assert.equal(pod.spec?.hostname, 'demo-1-k3x9p');
   });
@@ -52,7 +52,7 @@ describe('the Pod of an incarnation', () => {
     assert.equal(pod.metadata?.annotations?.[ANNOTATIONS.verifiedContainer], undefined);
   });
 
-  it('is controlled by the claim and does not block its deletion', () => {
+  it('is controlled by the EtcdCluster and does not block its deletion', () => {
     assert.deepEqual(pod.metadata?.ownerReferences, [controlledBy('demo', 'claim-1')]);
     assert.deepEqual(controlledBy('demo', 'claim-1'), {
       apiVersion: 'etcd-operator.cozystack.io/v1alpha2',
@@ -68,7 +68,7 @@ describe('the Pod of an incarnation', () => {
     assert.equal(memberPod({ ...of, clusterUID: undefined }).metadata?.ownerReferences, undefined);
   });
 
-  it('mounts the volume of its own name, beside what the template mounts', () => {
+  it("mounts the volume of the same name in addition to the template's volumes", () => {
     assert.deepEqual(pod.spec?.volumes, [
       { name: 'config' },
       { name: 'data', persistentVolumeClaim: { claimName: 'demo-1-k3x9p' } },
@@ -86,11 +86,11 @@ describe('the volume of an incarnation', () => {
     assert.deepEqual(volume?.spec, of.spec.volumeClaimTemplate?.spec);
   });
 
-  it('is not made for a member in memory', () => assert.equal(memberVolume(inMemory), undefined));
+  it('is not created for an in-memory member', () => assert.equal(memberVolume(inMemory), undefined));
 });
 
 describe('the references of an incarnation', () => {
-  it('name the Pod and, where there is one, the volume', () => {
+  it('name the Pod and, if there is one, the volume', () => {
     assert.deepEqual(incarnationRefs(of), [
       { apiVersion: 'v1', kind: 'Pod', name: 'demo-1-k3x9p' },
       { apiVersion: 'v1', kind: 'PersistentVolumeClaim', name: 'demo-1-k3x9p' },

@@ -1,4 +1,4 @@
-/** Makes the Pod and the volume of one incarnation from the template in its EtcdMember. */
+/** Builds the Pod and volume of one incarnation from the template in its EtcdMember. */
 import type { Container, PersistentVolumeClaim, Pod, Volume } from 'kubernetes-types/core/v1.js';
 import type { OwnerReference } from 'kubernetes-types/meta/v1.js';
 import type { EtcdMemberResourceRef, EtcdMemberSpec } from '../../../api/generated/etcdmember.gen.ts';
@@ -31,14 +31,15 @@ export type Incarnation = {
   readonly trust?: Trust | undefined;
   /** UID of the EtcdCluster. Undefined while the cluster is orphaned. */
   readonly clusterUID: string | undefined;
-  /** Containers that fill the data directory of a member in memory before etcd first starts, with the volumes that they need. */
+  /** Init containers that seed an in-memory member's data directory before etcd first starts, and their volumes. */
   readonly fill?: { readonly steps: readonly Container[]; readonly volumes: readonly Volume[] } | undefined;
 };
 
 /**
- * Makes the EtcdCluster the controller of a Pod, not the EtcdMember. A foreground deletion would delete what an EtcdMember owns
- * before its finalizer is removed. Also, `/scale`, VPA and budgets look for the controller of the Pods. The Pod does not block
- * the deletion of the claim. The EtcdMembers do that with their finalizers.
+ * Makes the EtcdCluster, not the EtcdMember, the controller of a Pod. A foreground deletion would delete an
+ * EtcdMember's dependents before its finalizer is removed, and `/scale`, the VPA and PodDisruptionBudgets look up the
+ * Pods' controller. The Pod does not block the deletion of the EtcdCluster, because the EtcdMembers' finalizers already
+ * do.
  */
 export const controlledBy = (cluster: string, uid: string): OwnerReference => ({
   apiVersion: API_VERSION,
@@ -53,7 +54,7 @@ export const memberPod = (of: Incarnation): Pod => {
   const { spec, member, token, namespace } = of;
   const name = incarnationName(member, token);
   const { metadata, spec: pod } = spec.template;
-  // A template must not open a Pod to clients. The runtime sets these two after it has proven the identity.
+  // A template must not open a Pod to clients. The controller sets these two keys after verifying the identity.
   const { [LABELS.role]: _role, ...labels } = metadata.labels ?? {};
   const { [ANNOTATIONS.verifiedContainer]: _verified, ...annotations } = metadata.annotations ?? {};
   const claimed =
@@ -91,8 +92,8 @@ export const memberPod = (of: Incarnation): Pod => {
 };
 
 /**
- * Mounts the trusted CAs as files beside the configuration. The runtime decides which CAs a member trusts, so no template
- * contains them.
+ * Mounts the trusted CAs as files next to the configuration. The controller decides which CAs a member trusts, so they
+ * are not part of the template.
  */
 const mountingTrust =
   (trust: Trust | undefined) =>
@@ -113,8 +114,9 @@ const mountingTrust =
   };
 
 /**
- * Mounts the runtime's copy of a certificate, not the Secret that the claim names. That may have a new certificate that other
- * members do not trust yet. The template does not contain this change, because a changed template would restart all members.
+ * Mounts the controller's copy of a certificate instead of the Secret in the spec, which may hold a new certificate
+ * that other members do not trust yet. This is not done in the template, because changing the template would restart
+ * all members.
  */
 const mountingInUse =
   (cluster: string) =>
@@ -126,8 +128,8 @@ const mountingInUse =
   };
 
 /**
- * The class and size that a volume is made with. The PersistentVolumeClaim alone does not show them: Kubernetes writes the default
- * class into it.
+ * Records the class and size that a volume is created with. They cannot be read back from the PersistentVolumeClaim,
+ * because Kubernetes fills in the default class.
  */
 export const volumeRecord = ({ volumeClaimTemplate }: EtcdMemberSpec): string | undefined => {
   if (volumeClaimTemplate === undefined) return undefined;
@@ -138,8 +140,8 @@ export const volumeRecord = ({ volumeClaimTemplate }: EtcdMemberSpec): string | 
 export type VolumeOf = Pick<Incarnation, 'namespace' | 'member' | 'spec' | 'token' | 'clusterUID'>;
 
 /**
- * The volume. Undefined for members in memory. It has no owner, so that only the runtime deletes it and never the garbage
- * collector.
+ * Builds the volume, or returns undefined for an in-memory member. It has no owner, so that only the controller deletes
+ * it, never the garbage collector.
  */
 export const memberVolume = (of: VolumeOf): PersistentVolumeClaim | undefined => {
   const template = of.spec.volumeClaimTemplate;
@@ -164,7 +166,7 @@ export const memberVolume = (of: VolumeOf): PersistentVolumeClaim | undefined =>
   };
 };
 
-/** The references in the EtcdMember. `crossplane resource trace` shows these objects under it. */
+/** The EtcdMember's resource references, which `crossplane resource trace` displays as its children. */
 export const incarnationRefs = (of: Pick<Incarnation, 'member' | 'token' | 'spec'>): EtcdMemberResourceRef[] => {
   const name = incarnationName(of.member, of.token);
   return [

@@ -4,7 +4,9 @@ import { known } from '../cluster/fact.ts';
 import type { ClusterState, Slot } from '../cluster/state.ts';
 import { refusedBesideOld } from './member-predicates.ts';
 
-/** What stops a new 3.6.16 member from joining a takeover, given the versions of the old member and of those that joined. */
+/**
+ * The step that blocks a new 3.6.16 member from joining a takeover, given the versions of the old and joined members.
+ */
 const refusal = (old: string, ...joined: readonly string[]) => {
   const s = {
     clusterID: 'c1',
@@ -23,6 +25,6 @@ describe('a takeover by members of the next minor version', () => {
 
   test('continues once such a member has joined', () => assert.equal(refusal('3.5.24', '3.6.16'), undefined));
 
-  test('never continues beside old members that it would stop', () =>
+  test('never continues alongside old members that it would crash', () =>
     assert.equal(refusal('3.4.30', '3.6.16'), 'AskHuman'));
 });

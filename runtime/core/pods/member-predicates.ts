@@ -1,6 +1,6 @@
 /**
- * Answers the questions that several rules ask about a slot: whether it has data, was refused, is unneeded, or is needed for
- * quorum.
+ * Predicates and steps that several rules share, such as whether a slot has data, was rejected, is spare, or is needed
+ * for quorum.
  */
 
 import { ANNOTATIONS, hasPeerURL, incarnationName } from '../../../api/names.ts';
@@ -17,7 +17,7 @@ import type { MemberConfig } from './member-config.ts';
 
 export const isTerminal = (pod: ObservedPod): boolean => pod.phase === 'Failed' || pod.phase === 'Succeeded';
 
-/** Whether the slot has a Pod or volume. Without the finalizer, they would stay when the EtcdMember is deleted. */
+/** Whether the slot has a Pod or volume, which would be leaked if the EtcdMember were deleted without a finalizer. */
 export const isStanding = ({ pod, volume }: Slot): boolean => pod !== undefined || volume !== undefined;
 
 export const allPods = (s: ClusterState): readonly ObservedPod[] => s.slots.flatMap(({ member }) => member.pods);
@@ -27,16 +27,16 @@ export const allVolumes = (s: ClusterState) => s.slots.flatMap(({ member }) => m
 const podName = (slot: Slot, incarnation: string): string => incarnationName(slot.member.name, incarnation);
 
 /**
- * Whether the runtime has begun this incarnation. It first writes the Pod's name into the EtcdMember, so Pod and volume may
- * exist, or have existed.
+ * Whether the controller has begun creating this incarnation. It first writes the Pod's name to the EtcdMember, so the
+ * Pod and volume may exist or have existed.
  */
 export const wasBegun = (slot: Slot, incarnation: string): boolean =>
   slot.member.claimedPod === podName(slot, incarnation);
 
-/** The reasons for which the runtime refuses data until a person has acted. */
+/** The reasons for which data is rejected until the user intervenes. */
 export const REFUSALS: readonly Reason[] = ['ForeignData', 'ForeignIdentity', 'RevisionTooLow'];
 
-/** Why the runtime refused the data of this slot, if it did. Its Pod stays down until a person has acted. */
+/** Why the data of this slot was rejected, if it was. Its Pod stays down until the user intervenes. */
 export const refusalOf = ({ member }: Slot): Reason | undefined =>
   member.status.phase === 'Failed'
     ? REFUSALS.find((refusal) =>
@@ -46,18 +46,18 @@ export const refusalOf = ({ member }: Slot): Reason | undefined =>
 
 export const isRefused = (slot: Slot): boolean => refusalOf(slot) !== undefined && !slot.member.retry;
 
-/** The next step for a person whose member runs on refused data, as part of a message. */
+/** The advice for a member whose data was rejected, for use in a message. */
 export const refusalRemedy = (member: string, isOnlyMember = false): string => {
-  const putBack = `put the right volume back and annotate EtcdMember ${member} with ${ANNOTATIONS.retry}=`;
-  // An only member cannot be replaced: no other one has the data.
+  const putBack = `put the correct volume back and annotate EtcdMember ${member} with ${ANNOTATIONS.retry}=`;
+  // A sole member cannot be replaced, because no other member has the data.
   return isOnlyMember
     ? putBack
-    : `${putBack}, or delete that EtcdMember: then the member is replaced and the refused volume deleted`;
+    : `${putBack}, or delete that EtcdMember: the member is then replaced and the rejected volume deleted`;
 };
 
 /**
- * Waits, because etcd adds no member while a voter does not answer. A voter whose data was refused does not run until a person
- * acts, so the message then asks for that.
+ * Waits because etcd rejects additions while a voter is unreachable. A voter whose data was rejected stays down until
+ * the user intervenes, so the message then includes the advice.
  */
 export const untilTheyVote = (what: string, unhealthy: readonly Slot[]): Step => {
   const message = `${what} once ${unhealthy.map(({ member }) => member.name).join(', ')} can vote`;
@@ -67,7 +67,7 @@ export const untilTheyVote = (what: string, unhealthy: readonly Slot[]): Step =>
     ? wait('Adding', message, RETRY_MS)
     : wait(
         reason,
-        `${message}; the data of ${refused.member.name} was refused: ${refusalRemedy(refused.member.name)}`,
+        `${message}; the data of ${refused.member.name} was rejected: ${refusalRemedy(refused.member.name)}`,
         RETRY_MS,
       );
 };
@@ -76,30 +76,30 @@ export const isPodless = ({ pod }: Slot): boolean => pod === undefined || isTerm
 
 const isVolumeless = ({ volume }: Slot): boolean => volume === undefined || volume.deleting;
 
-/** Whether the slot has lost its data. The data is on its volume, or for a member in memory in its Pod. */
+/** Whether the slot has lost its data, which is on its volume or, for an in-memory member, in its Pod. */
 export const isDataless = (slot: Slot): boolean =>
   slot.volatile
     ? isPodless(slot) || isStranded(slot)
     : (slot.pod === undefined || isStranded(slot)) && isVolumeless(slot);
 
-/** Whether a Pod has no node and no volume. It has never run, and never will. */
+/** Whether a Pod has neither a node nor a volume, so that it has never run and never will. */
 const isStranded = (slot: Slot): boolean =>
   !slot.memory && slot.pod !== undefined && slot.pod.node === undefined && isVolumeless(slot);
 
 /**
- * Whether the volume was deleted and exists only as long as its Pod. A Pod that has ended keeps it as well, but no new Pod can
+ * Whether the volume was deleted and exists only as long as its Pod. A terminated Pod also keeps it, but no new Pod can
  * start on such a volume.
  */
 export const livesOnlyIn = ({ pod, volume }: Slot): boolean =>
   pod !== undefined && !pod.deleting && volume?.deleting === true;
 
-/** Whether the identity was proven in the present container start. */
+/** Whether the identity was verified for the current container start. */
 export const isProvenStart = ({ container, verifiedContainer }: ObservedPod): boolean =>
   container.state === 'running' && container.id !== undefined && container.id === verifiedContainer;
 
 /**
- * Whether etcd may list this incarnation. Its name, its URL, the member ID on its volume or the member ID of its etcd can match.
- * One match is enough, because a record can be wrong. Without a member list the answer is yes.
+ * Whether etcd may list this incarnation. A match on its name, peer URL, or the member ID of its volume or etcd is
+ * enough, because any one record can be wrong. True if the member list is unknown.
  */
 const etcdLists = ({ observed }: ClusterState, { pods, volumes }: ObservedMember, incarnation: string): boolean => {
   const { membership, cluster, namespace } = observed;
@@ -120,11 +120,13 @@ const etcdLists = ({ observed }: ClusterState, { pods, volumes }: ObservedMember
     );
 };
 
-/** Whether a volume is marked with another cluster's ID. This cluster's member list does not show whether it is in use. */
+/**
+ * Whether a volume is annotated with another cluster's ID, so that this member list cannot show whether it is in use.
+ */
 const isOfAnother = ({ clusterID }: ClusterState, thing: ObservedPod | ObservedVolume): boolean =>
   'clusterID' in thing && thing.clusterID !== undefined && clusterID !== undefined && thing.clusterID !== clusterID;
 
-/** Those Pods or volumes of a slot that etcd does not list any more and that are not being deleted yet. */
+/** The Pods or volumes of a slot that etcd no longer lists and that are not being deleted yet. */
 export const leftovers = <T extends ObservedPod | ObservedVolume>(
   s: ClusterState,
   member: ObservedMember,
@@ -141,7 +143,7 @@ export const safeWithout = (s: ClusterState, leaving: string | undefined): boole
   return staying.length > 0 && healthy.length >= majority(staying.length);
 };
 
-/** The first slot in which a new member can begin. */
+/** The first slot that can take a new member. */
 export const freeSlot = (s: ClusterState): Slot | undefined =>
   s.slots.find(
     ({ member, incarnation }) =>
@@ -150,18 +152,18 @@ export const freeSlot = (s: ClusterState): Slot | undefined =>
       [...member.pods, ...member.volumes].every(({ deleting }) => deleting),
   );
 
-/** Crossplane makes the EtcdMembers of a larger size before it writes that size into the EtcdQuorum. */
+/** When scaling up, Crossplane creates the EtcdMembers before it writes the new size to the EtcdQuorum. */
 const SPARE_AFTER_MS = 5_000;
 
-/** Milliseconds until an empty slot without a use counts as spare. */
+/** Milliseconds until an unused empty slot counts as spare. */
 export const spareInMs = (s: ClusterState, { member, incarnation }: Slot): number =>
   incarnation !== undefined || member.status.phase !== undefined || member.createdAt === undefined
     ? 0
     : Math.max(0, member.createdAt + SPARE_AFTER_MS - s.observed.now);
 
 /**
- * Whether the EtcdMember is empty and can be removed. It was made for a size that the claim took back, or for a member that was
- * given up.
+ * Whether the EtcdMember is empty and can be removed, because the scale-up or the member that it was created for was
+ * abandoned.
  */
 export const isSpare = (s: ClusterState, slot: Slot): boolean => isUnwanted(s, slot) && spareInMs(s, slot) === 0;
 
@@ -180,7 +182,7 @@ export const refusedSpec = (slots: readonly Slot[]): Step | undefined => {
       return {
         do: 'AskHuman',
         reason: 'VersionUnsupported',
-        message: `etcd ${member.spec.version} is not supported: there is no configuration for its minor version`,
+        message: `etcd ${member.spec.version} is not supported: the operator cannot configure this minor version`,
       };
     }
     const [problem] = optionProblems(member.spec.options ?? {});
@@ -189,22 +191,24 @@ export const refusedSpec = (slots: readonly Slot[]): Step | undefined => {
   return undefined;
 };
 
-/** Answers if an old member of a takeover is away. etcd would refuse to add a member, and not say which one it misses. */
+/**
+ * Waits while an old member of a takeover is unavailable. etcd would reject the addition without naming that member.
+ */
 export const untilOldMembersAnswer = (s: ClusterState): Step | undefined => {
   const away = oldMembersIn(s).find(({ id }) => !isHealthy(s, id));
   return away === undefined
     ? undefined
     : wait(
         'TakingOver',
-        `a new member joins once old member ${away.name} answers. Start it, and make the Service of spec.takeover lead to it. If it is lost for good, run "etcdctl member remove ${away.id}"`,
+        `a new member joins once old member ${away.name} responds. Start it and make sure that the Service of spec.takeover routes to it. If it is permanently lost, run "etcdctl member remove ${away.id}"`,
         RETRY_MS,
       );
 };
 
-/** Answers if this member would end the old members of a takeover, because its version is too high for them. */
+/** Blocks a member whose version is so high that it would crash the old members of a takeover. */
 export const refusedBesideOld = (s: ClusterState, { member }: Slot): Step | undefined => {
   const { version } = member.spec;
-  // Once a member of the wanted minor version has joined, the upgrade is under way and has to be finished.
+  // Once a member of the desired minor version has joined, the upgrade is under way and must be finished.
   const hasJoined = s.occupied.some(
     ({ pod }) => pod?.etcd.known === true && minorOf(pod.etcd.value.version) === minorOf(version),
   );

@@ -26,7 +26,7 @@ describe('a member of etcd 3.5 without a compaction mode', () => {
     assert.match(step.pods[0]?.config ?? '', MODE);
   });
 
-  test('gets the mode without a restart if it runs', () => {
+  test('gets the mode without a restart if it is running', () => {
     const step = nextStep(
       '1',
       `list 0-aaaaa=a1\n${slot} | pod aaaaa running ready voter proven | answers c1/a1@9 leader=a1`,

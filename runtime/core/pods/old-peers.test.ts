@@ -9,7 +9,7 @@ import { uncheckedInPeers } from './old-peers.ts';
 type StepContext = {
   readonly old: number | 'unrecorded';
   readonly peerAutoTLS?: boolean;
-  /** What the claim said when the takeover began. */
+  /** The value in the spec when the takeover began. */
   readonly checked?: boolean;
   readonly inPod?: Trust['unchecked'];
 };
@@ -35,7 +35,7 @@ const clusterState = ({ old, peerAutoTLS = false, checked = peerAutoTLS, inPod }
   return classify({
     ...observed,
     quorum: { ...observed.quorum, spec: { ...spec, takeover: { peerAutoTLS } }, status: { ...status, ...record } },
-    oldMembers: known([{ name: 'mydb-0', ip: '10.0.0.9', etcd: unknown('no answer') }]),
+    oldMembers: known([{ name: 'mydb-0', ip: '10.0.0.9', etcd: unknown('no response') }]),
     members: observed.members.map((member) => ({
       ...member,
       pods: member.pods.map((pod) => ({ ...pod, trust: { peer: 'ca', unchecked: inPod } })),
@@ -43,15 +43,15 @@ const clusterState = ({ old, peerAutoTLS = false, checked = peerAutoTLS, inPod }
   });
 };
 
-describe('what a new member does not check in its peers', () => {
+describe('the peer checks that a new member skips', () => {
   const table: readonly (readonly [string, StepContext, Trust['unchecked']])[] = [
-    ['is the name beside old members', { old: 1 }, 'name'],
-    ['is everything beside auto-TLS', { old: 1, peerAutoTLS: true }, 'everything'],
-    ['is not more after a later edit', { old: 1, peerAutoTLS: true, checked: false }, 'name'],
-    ['stays when the claim no longer says it', { old: 1, inPod: 'everything' }, 'everything'],
-    ['stays when the record is lost', { old: 'unrecorded', peerAutoTLS: true, inPod: 'everything' }, 'everything'],
-    ['is nothing when the record is lost after the end', { old: 'unrecorded', peerAutoTLS: true }, undefined],
-    ['is nothing once the old members have left', { old: 0, peerAutoTLS: true, inPod: 'everything' }, undefined],
+    ['are the name check while there are old members', { old: 1 }, 'name'],
+    ['are all checks with auto-TLS', { old: 1, peerAutoTLS: true }, 'everything'],
+    ['are not extended by a later edit', { old: 1, peerAutoTLS: true, checked: false }, 'name'],
+    ['remain when the setting is removed from the spec', { old: 1, inPod: 'everything' }, 'everything'],
+    ['remain when the record is lost', { old: 'unrecorded', peerAutoTLS: true, inPod: 'everything' }, 'everything'],
+    ['are none when the record is lost after the takeover', { old: 'unrecorded', peerAutoTLS: true }, undefined],
+    ['are none once the old members have left', { old: 0, peerAutoTLS: true, inPod: 'everything' }, undefined],
   ];
   for (const [name, setup, expected] of table)
     it(name, () => assert.equal(uncheckedInPeers(clusterState(setup)), expected));

@@ -1,27 +1,30 @@
-/** Decides what new members must not check in the certificates of their peers, while the old members of a takeover are among them. */
+/** Decides which peer certificate checks new members must skip while the old members of a takeover are present. */
 import { knownOr } from '../cluster/fact.ts';
 import { hasOldMembers } from '../cluster/old-members.ts';
 import type { ClusterState } from '../cluster/state.ts';
 import type { Trust } from '../cluster/trust.ts';
 import { unknownMembersIn } from '../cluster/unknown-members.ts';
 
-/** A member checks its peers fully only after the old members have left. Their Pods may stay behind their Service for much longer. */
+/**
+ * A member enables all checks only after the old members have left, whereas their Pods may stay in their Service much
+ * longer.
+ */
 const hasEnded = (s: ClusterState): boolean =>
   s.occupied.some(({ pod }) => pod?.trust?.peer !== undefined && pod.trust.unchecked === undefined);
 
-/** The record of the takeover is lost if a person deletes the EtcdQuorum. The quorum may need the old members all the same. */
+/** The takeover record is lost if the EtcdQuorum is deleted, but the quorum may still depend on the old members. */
 const mayHaveUnrecorded = (s: ClusterState): boolean =>
   s.quorum?.status.takingOver === undefined &&
   !hasEnded(s) &&
   knownOr(s.observed.oldMembers, []).length > 0 &&
   (!s.observed.membership.known || unknownMembersIn(s).length > 0);
 
-/** The certificates of old members lack the name of this cluster. With `--peer-auto-tls`, no CA has signed them either. */
+/** The certificates of old members lack this cluster's name and, with `--peer-auto-tls`, are self-signed. */
 export const uncheckedInPeers = (s: ClusterState): Trust['unchecked'] => {
   if (!hasOldMembers(s) && !mayHaveUnrecorded(s)) return undefined;
-  // A person who goes back may remove all of spec.takeover. The new members need the old ones until they have left.
+  // A user who rolls back may remove all of spec.takeover, but the new members need the old ones until they have left.
   const isInUse = s.occupied.some(({ pod }) => pod?.trust?.unchecked === 'everything');
-  // The runtime checks the claim's value only before the takeover begins, so a later edit must not count.
+  // The value in the spec is only validated before the takeover begins, so later edits must be ignored.
   const { peerAutoTLS } = s.quorum?.status.takingOver ?? s.quorum?.spec.takeover ?? {};
   return isInUse || peerAutoTLS === true ? 'everything' : 'name';
 };

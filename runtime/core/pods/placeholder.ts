@@ -1,10 +1,10 @@
-/** The objects with which the runtime makes a volume before its member: the PersistentVolumeClaim and a placeholder Pod. */
+/** The objects for provisioning a volume ahead of its member: the PersistentVolumeClaim and a placeholder Pod. */
 import type { PersistentVolumeClaim, Pod } from 'kubernetes-types/core/v1.js';
 import { ANNOTATIONS, DATA_VOLUME, incarnationName, LABELS, nameEnding, PLACEHOLDER_ROLE } from '../../../api/names.ts';
 import { present } from '../../../api/present.ts';
 import { memberVolume, type VolumeOf } from './member-pod.ts';
 
-/** The values of the annotation `made-early`, before and after a member has got the volume. */
+/** The values of the `made-early` annotation before and after the volume is assigned to a member. */
 export const UNUSED = 'unused';
 export const USED = 'used';
 
@@ -16,12 +16,13 @@ export const earlyVolume = (of: VolumeOf): PersistentVolumeClaim | undefined => 
 };
 
 /**
- * Most StorageClasses make a volume only when the scheduler has chosen a node for a Pod that uses it. This Pod has the labels,
- * constraints and requests of the member, so that node suits the member. If it starts at all, it prints etcd's version and ends.
+ * Most StorageClasses provision a volume only after a Pod that uses it has been scheduled. This Pod has the member's
+ * labels, constraints and requests, so the chosen node suits the member. If it starts at all, it prints etcd's version
+ * and exits.
  */
 export const placeholderPod = (of: VolumeOf): Pod => {
   const { metadata, spec } = of.spec.template;
-  // With the member's priority, the scheduler would evict other Pods for a member that may never come.
+  // With the member's priority, the scheduler would preempt other Pods for a member that may never be added.
   const { priorityClassName: _priority, initContainers: _steps, containers, ...constraints } = spec;
   const claimName = incarnationName(of.member, of.token);
   return {

@@ -1,6 +1,6 @@
 /**
- * Commands for an etcd on a copy of data, which saves or checks that data. It listens only inside its Pod, so nothing else
- * reaches it.
+ * Commands for running etcd on a copy of the data in order to save or verify it. It listens only on the loopback
+ * interface, so nothing outside its Pod can reach it.
  */
 
 export const PRIVATE_CLIENT = 'http://127.0.0.1:2379';
@@ -12,7 +12,7 @@ type Copy = {
   readonly dataDirectory: string;
 };
 
-/** The command that makes a data directory from a snapshot. */
+/** The command that restores a snapshot into a data directory. */
 export const restoreCommand = (
   { name, dataDirectory, snapshot, peer = PRIVATE_PEER }: Copy & { readonly snapshot: string; readonly peer?: string },
   ...options: readonly string[]

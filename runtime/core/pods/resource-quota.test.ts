@@ -40,6 +40,6 @@ it('subtracts a replaced volume, also from the quota of its StorageClass', () =>
   assert.ok(!fitsAfterRelease(full, { pods: [], volumes: [] }));
 });
 
-it('lets every other refusal stand', () => {
+it('does not override any other rejection', () => {
   assert.ok(!fitsAfterRelease('failed quota: team: must specify limits.cpu', pods({})));
 });

@@ -1,6 +1,7 @@
 /**
- * Interprets a ResourceQuota's refusal of a dry run. The API server counts the new object in addition to those that it will replace,
- * so a quota that fits the cluster exactly refuses the dry run although it would admit the real request.
+ * Interprets a ResourceQuota's rejection of a dry run. The API server counts the new object in addition to those that
+ * it will replace, so a quota that fits the cluster exactly rejects the dry run although it would admit the real
+ * request.
  */
 import type { Container, PersistentVolumeClaim, Pod } from 'kubernetes-types/core/v1.js';
 import { compare, sum } from '../../../api/quantity.ts';
@@ -37,7 +38,7 @@ const volumeUsage = ({ spec }: PersistentVolumeClaim, resource: string): string 
 
 export type Released = { readonly pods: readonly Pod[]; readonly volumes: readonly PersistentVolumeClaim[] };
 
-/** Whether the quota that refused with this message admits the request once the `released` objects are gone. */
+/** Whether the quota that produced this rejection admits the request once the `released` objects are gone. */
 export const fitsAfterRelease = (message: string, { pods, volumes }: Released): boolean => {
   const [requested, used, limited] = (EXCEEDED.exec(message) ?? []).slice(1).map(parseAmounts);
   if (requested === undefined) return false;

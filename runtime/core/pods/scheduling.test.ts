@@ -62,7 +62,7 @@ describe('a Pod with a zonal volume', () => {
 
   it('conflicts with another zone', () => assert.match(conflict(requiring(term(ZONE, 'In', 'b'))) ?? '', /in a zone/));
 
-  it('may ask for a node that an autoscaler has yet to add', () => {
+  it('may require a node that an autoscaler has yet to add', () => {
     assert.equal(conflict({ nodeSelector: { pool: 'new' } }), undefined);
     assert.equal(conflict(requiring(term(ZONE, 'In', 'b')), []), undefined);
   });

@@ -41,8 +41,8 @@ const excludingField = (pod: PodSpec, { metadata }: Node, counts: (key: string) 
 };
 
 /**
- * Why the Pod can never run where its volume is. Undefined if it can, or might: where the volume is not local to one node, an
- * autoscaler may add a node with other labels and taints, so only the zone and region count there.
+ * Why the Pod can never run where its volume is, or undefined if it might. Unless the volume is local to one node, an
+ * autoscaler may add a node with other labels and taints, so only the zone and region are considered.
  */
 export const placementConflict = (pod: PodSpec, { nodes, isArea }: VolumeNodes): string | undefined => {
   const [first, second] = nodes;
@@ -61,9 +61,9 @@ export const placementConflict = (pod: PodSpec, { nodes, isArea }: VolumeNodes):
 };
 
 /**
- * The affinity for a Pod that fills a member's volume. With `WaitForFirstConsumer` that Pod decides where the volume is created, so
- * it must obey the member's constraints. Terms about the cluster's own members are left out: those still run while the volume is
- * filled, and are gone when its member starts.
+ * The affinity for a seed Pod. With `WaitForFirstConsumer`, that Pod determines where the volume is provisioned, so it
+ * must satisfy the member's constraints. Terms that select the cluster's own members are omitted, because those are
+ * still running during seeding but are gone when the new member starts.
  */
 export const seedAffinity = ({ metadata, spec }: EtcdMemberTemplate): Affinity | undefined => {
   const { nodeAffinity, podAffinity, podAntiAffinity } = spec.affinity ?? {};

@@ -17,13 +17,13 @@ describe('metadata that changes in place', () => {
     assert.equal(annotations[ANNOTATIONS.metadata], metadataRecord({ labels: { kept: 'y' } }));
   });
 
-  test('keeps labels that a person has set, and all labels if there is no record', () => {
+  test('keeps labels that the user has set, and all labels if there is no record', () => {
     for (const record of [undefined, 'not json']) {
       assert.deepEqual(metadataPatch(record, { labels: { a: 'b' } }).labels, { a: 'b' });
     }
   });
 
-  test('never opens a Pod to clients and never removes a label that the runtime needs', () => {
+  test('never opens a Pod to clients and never removes a label that the controller needs', () => {
     const open = metadataPatch(undefined, { labels: { [LABELS.role]: 'voter' } });
     assert.deepEqual(open.labels, {});
     const closed = metadataPatch(metadataRecord({ labels: { [LABELS.member]: 'demo-0' } }), {});
@@ -35,7 +35,7 @@ describe('metadata that changes in place', () => {
   });
 });
 
-describe('what needs another Pod', () => {
+describe('the restart hash', () => {
   const spec = (more: { memory?: string; options?: EtcdMemberSpec['options']; labels?: Record<string, string> }) =>
     restartPart({
       clusterName: 'demo',
@@ -48,19 +48,19 @@ describe('what needs another Pod', () => {
       },
     });
 
-  test('is not the same amount in another spelling', () => {
+  test('ignores the notation of a quantity', () => {
     assert.deepEqual(spec({ memory: '1024Mi' }), spec({ memory: '1Gi' }));
     assert.notDeepEqual(spec({ memory: '1025Mi' }), spec({ memory: '1Gi' }));
   });
 
-  test('is not an option that is set to its default', () => {
+  test('ignores an option that is set to its default', () => {
     const explicit = Object.fromEntries(
       Object.entries<EtcdOption>(ETCD_OPTIONS).map(([name, { sameAsAbsent }]) => [name, sameAsAbsent]),
     );
     assert.deepEqual(spec({ options: explicit }), spec({}));
   });
 
-  test('is every option with another value than its default', () => {
+  test('covers every option that differs from its default', () => {
     const options: readonly NonNullable<EtcdMemberSpec['options']>[] = [
       { quotaBackendBytes: 1 },
       { snapshotCount: 5 },
@@ -71,5 +71,5 @@ describe('what needs another Pod', () => {
     assert.equal(new Set(parts).size, parts.length);
   });
 
-  test('is not metadata', () => assert.deepEqual(spec({ labels: { a: 'b' } }), spec({})));
+  test('ignores metadata', () => assert.deepEqual(spec({ labels: { a: 'b' } }), spec({})));
 });

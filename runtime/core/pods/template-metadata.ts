@@ -1,4 +1,4 @@
-/** Labels and annotations from the claim, on Pods, volumes and the disruption budget. The runtime changes them without a restart. */
+/** Propagates labels and annotations from the spec to Pods, volumes and the PodDisruptionBudget, without a restart. */
 
 import { ANNOTATIONS, GROUP, LABELS } from '../../../api/names.ts';
 
@@ -9,16 +9,15 @@ const sorted = (map: Text | undefined): Text =>
   Object.fromEntries(Object.entries(map ?? {}).toSorted(([a], [b]) => (a < b ? -1 : 1)));
 
 /**
- * Whether only the runtime may set this key. It opens a Pod to clients once the identity is proven, and no template may do that.
+ * Whether only the controller may set this key. These keys open a verified Pod to clients, which no template may do.
  */
 const isOwn = (key: string): boolean => key === LABELS.role || key === ANNOTATIONS.verifiedContainer;
 const without = (map: Text | undefined): Text =>
   Object.fromEntries(Object.entries(sorted(map)).filter(([key]) => !isOwn(key)));
 
 /**
- * The record of the claim's metadata, which the runtime stores on the object. It shows which labels came from the claim. Without
- * it, the runtime could not remove a label that the claim no longer has, because a person may have set it. Equal metadata gives
- * equal records.
+ * A canonical record of the metadata from the spec, which is stored on the object. Without it, a label that was removed
+ * from the spec could not be distinguished from one that the user set directly.
  */
 export const metadataRecord = ({ labels, annotations }: Metadata): string =>
   JSON.stringify({ labels: without(labels), annotations: without(annotations) });
@@ -30,7 +29,7 @@ const keysOf = (
     const { labels, annotations } = JSON.parse(record ?? '{}') as { labels?: object; annotations?: object };
     return { labels: Object.keys(labels ?? {}), annotations: Object.keys(annotations ?? {}) };
   } catch {
-    // A person has changed the record. The runtime then does not know which labels came from the claim, so it removes none.
+    // The record was edited, so it is unknown which keys came from the spec, and none are removed.
     return { labels: [], annotations: [] };
   }
 };
@@ -38,8 +37,8 @@ const keysOf = (
 type Patch = Readonly<Record<string, string | null>>;
 
 /**
- * Removes keys that came from an earlier template and are not in this one. Keys of this operator stay, even if the record has
- * them.
+ * Removes the keys that came from an earlier template and are not in this one. The operator's own keys are never
+ * removed.
  */
 const difference = (before: readonly string[], now: Text): Patch => ({
   ...Object.fromEntries(
@@ -48,7 +47,7 @@ const difference = (before: readonly string[], now: Text): Patch => ({
   ...now,
 });
 
-/** The merge patch that changes an object with the metadata in `record` to the wanted metadata. */
+/** The merge patch from the metadata in `record` to the desired metadata. */
 export const metadataPatch = (
   record: string | undefined,
   wanted: Metadata,

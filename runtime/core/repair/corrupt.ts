@@ -1,7 +1,7 @@
 /**
- * Finds members whose data differs at the same revision. etcd's alarm CORRUPT makes every member unready and may name the wrong
- * one. So the runtime compares the hashes of all voters itself. It replaces a member only if a majority of them has equal data,
- * and the member has other data.
+ * Finds members whose data differs at the same revision. etcd's CORRUPT alarm makes every member unready and may name
+ * the wrong one, so the controller compares the hashes of all voters itself. A member is replaced only if a majority
+ * has identical data and its own differs.
  */
 import { agreementOf, alarmsIn } from '../cluster/alarms.ts';
 import type { Replacement, Rule } from '../cluster/rule.ts';
@@ -11,13 +11,13 @@ import { lastExitOf } from '../pods/exit-reasons.ts';
 import { safeWithout } from '../pods/member-predicates.ts';
 import { repairHeld } from './repair-budget.ts';
 
-/** Whether etcd refuses to start, because its own check has found that its data differs from the other members'. */
+/** Whether etcd fails to start because its initial corruption check found that its data differs from its peers'. */
 const refusesToStart = ({ pod }: Slot): boolean =>
   pod !== undefined && isCrashLooping(pod) && lastExitOf(pod)?.reason === 'DataDiffers';
 
 export const hasCorruptAlarm = (s: ClusterState): boolean => alarmsIn(s).some(({ alarm }) => alarm === 'CORRUPT');
 
-/** Voters whose data differs from the majority's: their hash differs, or their etcd refuses to start for that reason. */
+/** Voters whose data differs from the majority's, according to their hash or their initial corruption check. */
 export const differing = (s: ClusterState): readonly Replacement[] => {
   const alarmed = hasCorruptAlarm(s);
   const refusing = s.occupied.filter(refusesToStart);
@@ -48,8 +48,8 @@ export const clearCorruptAlarm: Rule<Listed> = {
     const alarms = alarmsIn(s).filter(({ alarm }) => alarm === 'CORRUPT');
     if (alarms.length === 0) return undefined;
     const agreement = agreementOf(s);
-    // The rule replaceMember first replaces voters whose data differs. A voter without a hash may differ as well, or decide who
-    // has the majority. So the alarm stays until every voter has sent a hash.
+    // replaceMember first replaces the voters whose data differs. A voter without a hash may also differ, or decide the
+    // majority, so the alarm stays until every voter has reported one.
     if (agreement === undefined || agreement.differing.length > 0 || agreement.silent.length > 0) return undefined;
     const said = agreement.said.map((one) => one.said).join('; ');
     const [first] = agreement.majority;
@@ -57,7 +57,7 @@ export const clearCorruptAlarm: Rule<Listed> = {
       return {
         do: 'AskHuman',
         reason: 'CorruptAlarm',
-        message: `the members' data differs and no majority of the ${agreement.voters} voters agrees: ${said}. Restore a snapshot. Only if you know whose data is wrong, delete those EtcdMembers instead, one after the other`,
+        message: `the members' data differs and no majority of the ${agreement.voters} voters agrees: ${said}. Restore a snapshot. Only if you know whose data is wrong, delete those EtcdMembers one at a time instead`,
         details: { noMajority: true },
       };
     }

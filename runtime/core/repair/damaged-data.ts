@@ -1,8 +1,10 @@
 /**
- * Finds members whose etcd cannot start on its volume, from the errors with which it ends again and again. The runtime replaces
- * such a member only while the others hold quorum without it. Then no acknowledged write exists on its volume alone: a majority
- * acknowledges each write, and any two majorities share a voter. An empty volume is no exception. If a volume has lost its log
- * and still has a good database, etcd reports the same error. Without a quorum of the others, that database may be the last copy.
+ * Finds members whose etcd cannot start on its volume, based on the error with which it crash-loops. Such a member is
+ * replaced only while the others have quorum without it. No acknowledged write can then exist on its volume alone,
+ * because a majority acknowledges each write and any two majorities overlap.
+ *
+ * This also applies to a volume that appears empty. etcd reports the same error if only the write-ahead log is lost,
+ * and without a quorum of the others, the intact database may be the last copy.
  */
 import type { Reason } from '../../../api/reasons.ts';
 import type { Replacement } from '../cluster/rule.ts';
@@ -14,22 +16,22 @@ import { isDataless, livesOnlyIn, safeWithout } from '../pods/member-predicates.
 import { repairHeld } from './repair-budget.ts';
 
 /**
- * The causes that a new volume repairs. Other causes are missing on purpose. Lack of memory, a full volume, a wrong option, an
- * old version or a missing certificate would stop the next incarnation as well.
+ * The causes that a new volume fixes. The others are omitted on purpose: lack of memory, a full volume, an invalid
+ * option, an old version or a missing certificate would stop the next incarnation too.
  */
 const DAMAGE = new Map<ExitCause, string>([
-  ['WipedOrWalGone', 'its volume was emptied or has lost its log'],
+  ['WipedOrWalGone', 'its volume is empty or has lost its write-ahead log'],
   ['WalCorrupt', 'its write-ahead log is damaged'],
-  ['SnapshotMissing', 'files of its log or snapshots are missing'],
+  ['SnapshotMissing', 'some of its write-ahead log or snapshot files are missing'],
   ['BackendMissing', 'its database is missing'],
   ['BackendCorrupt', 'its database is damaged'],
-  ['RaftLogLost', 'its volume lacks writes that it had confirmed'],
-  ['SigBus', 'its database was cut short'],
+  ['RaftLogLost', 'its volume lacks writes that it had acknowledged'],
+  ['SigBus', 'its database is truncated'],
 ]);
 
 export type Damage = { readonly reason: Reason; readonly what: string };
 
-/** The damage that several starts in a row have reported. One failed start is not enough. */
+/** The damage that several consecutive starts have reported. One failed start is not enough. */
 const damageSeen = ({ pod }: Slot): Damage | undefined => {
   if (pod === undefined || !isCrashLooping(pod)) return undefined;
   const cause = lastExitOf(pod)?.reason;
@@ -38,7 +40,7 @@ const damageSeen = ({ pod }: Slot): Damage | undefined => {
   return what === undefined || reason === undefined ? undefined : { reason, what };
 };
 
-/** The damage for which a voter has to be replaced. Undefined also if the member has to be replaced for another reason. */
+/** The damage that requires replacing a voter. Undefined if the member is being replaced for another reason. */
 export const damageOf = (slot: Slot): Damage | undefined => {
   const { entry, member } = slot;
   if (member.deleting || !entry.known || entry.value === undefined || entry.value.isLearner) return undefined;
@@ -46,8 +48,9 @@ export const damageOf = (slot: Slot): Damage | undefined => {
 };
 
 /**
- * A learner that has joined and cannot start again. No quorum depends on its data, so the runtime removes it and adds a new one.
- * A learner that has never joined does not count: while it cannot reach its peers, it ends with the same error.
+ * Whether a learner has joined and can no longer start. No quorum depends on its data, so it is removed and a new one
+ * is added. A learner that never joined does not count, because it exits with the same error while it cannot reach its
+ * peers.
  */
 export const isRuinedLearner = (slot: Slot): boolean =>
   slot.entry.known &&
@@ -55,7 +58,7 @@ export const isRuinedLearner = (slot: Slot): boolean =>
   slot.entry.value.name !== '' &&
   damageSeen(slot) !== undefined;
 
-/** Whether a person may want to examine the volume, or save data from it. */
+/** Whether the user may want to inspect the volume or salvage data from it. */
 export const isWorthKeeping = (cause: string | undefined): boolean =>
   cause === 'VolumeEmpty' || cause === 'DataCorrupt' || cause === 'DataDiffers';
 

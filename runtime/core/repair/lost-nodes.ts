@@ -1,7 +1,8 @@
 /**
- * Members on an unavailable node. The machine may be off, or only cut off from the control plane while its etcd still runs. The
- * runtime cannot see the difference, so it never force-deletes anything there. It first gives the node time to return. Then the
- * other members remove the member from etcd, and the runtime makes a new one under another name. That is safe in both cases.
+ * Handles members on an unavailable node. The controller cannot distinguish a machine that is off from one that is
+ * partitioned from the control plane while etcd keeps running, so it never force-deletes anything there. Instead, it
+ * gives the node time to return, then removes the member from etcd through the others and creates a new one under
+ * another name, which is safe in both cases.
  */
 
 import type { Instant } from '../cluster/fact.ts';
@@ -11,19 +12,20 @@ import type { ClusterState, Slot } from '../cluster/state.ts';
 import { isDataless, safeWithout } from '../pods/member-predicates.ts';
 import { repairHeld } from './repair-budget.ts';
 
-/** A reboot takes minutes. Waiting for it costs less than copying the database to a new member. */
+/** A reboot takes minutes, and waiting for it is cheaper than copying the database to a new member. */
 const PATIENCE: Patience = { nodeMs: 600_000, memoryNodeMs: 60_000 };
 
 export type NodeLoss = {
   /**
-   * The state of the node and what the runtime will do. The text contains no running time: each change of it would cost a write.
+   * The state of the node and what the controller will do. It contains no elapsed time, because every change would cost
+   * a status write.
    */
   readonly says: string;
-  /** The state of the node only, for the record of the repair. */
+  /** Only the state of the node, for the repair record. */
   readonly why: string;
-  /** When the member begins to count as lost. Undefined if it will not. */
+  /** When the member starts to count as lost. Undefined if it never will. */
   readonly at: Instant | undefined;
-  /** The Node object is gone or tainted, which proves that the machine is off. A node that is only silent may return. */
+  /** Whether the Node is deleted or tainted, which confirms that the machine is off. An unreachable node may return. */
   readonly proven: boolean;
   /** Name of the node. Undefined if the volume can be mounted on several nodes. */
   readonly node: string | undefined;
@@ -35,7 +37,7 @@ const clockTime = (at: Instant): string => `${new Date(at).toISOString().slice(0
 
 const stateOf = (node: Exclude<ObservedNode, { is: 'ready' }>): string =>
   node.is === 'gone'
-    ? 'does not exist any more'
+    ? 'no longer exists'
     : node.is === 'outOfService'
       ? 'is out of service'
       : `has not been ready since ${clockTime(node.since)}`;
@@ -53,8 +55,8 @@ const loss = (
   const at = node.is === 'notReady' ? node.since + patienceMs : 0;
   const then =
     node.is === 'notReady'
-      ? `the member continues when the node returns. If the others hold quorum, it is replaced from ${clockTime(at)} on, or at once if you delete the Node. Do that only if its machine is off`
-      : 'the member is replaced as soon as the others hold quorum';
+      ? `the member continues when the node returns. If the others have quorum, it is replaced after ${clockTime(at)}, or immediately if you delete the Node. Do that only if its machine is off`
+      : 'the member is replaced as soon as the others have quorum';
   return {
     at,
     node: name,
@@ -72,11 +74,12 @@ export const nodeLoss = (s: ClusterState, slot: Slot): NodeLoss | undefined => {
   const home = volume?.home;
   if (pod.node === undefined) {
     if (home?.known !== true || !isAway(home.value.node)) return undefined;
-    return loss(home.value.node, nodeMs, `${home.value.name}, on which its volume is,`, home.value.nodeName);
+    return loss(home.value.node, nodeMs, `${home.value.name}, which holds its volume,`, home.value.nodeName);
   }
   const { host, node } = pod;
   if (!isAway(host)) return undefined;
-  // Kubernetes does not reach the node, but etcd does. The member still votes and has its data, so nothing is lost.
+  // The node is unreachable for Kubernetes but not for etcd. The member still votes and has its data, so nothing is
+  // lost.
   if (slot.identity.is === 'proven' && !pod.deleting) {
     const why = `node ${node} ${stateOf(host)}`;
     return { at: undefined, proven: false, node, etcdReachable: true, why, says: `${why}, but its etcd still votes` };
@@ -91,7 +94,7 @@ export const nodeLoss = (s: ClusterState, slot: Slot): NodeLoss | undefined => {
     proven: false,
     node,
     why,
-    says: `${why}: the Pod is made again on its volume once Kubernetes has removed it`,
+    says: `${why}: the Pod is recreated on its volume once Kubernetes has removed it`,
   };
 };
 
@@ -101,9 +104,8 @@ export const isLostWithNode = (s: ClusterState, slot: Slot): boolean => {
 };
 
 /**
- * Like {@link nodeLoss}, but for a volume that is still being filled. Its data was fetched or copied, and no client has written
- * to it. To fill another volume loses nothing and costs less than a long wait. So this waits only as long as for members in
- * memory.
+ * Like {@link nodeLoss}, but for a volume that is still being seeded. No client has written to it, so seeding another
+ * volume loses nothing and is cheaper than a long wait. It therefore uses the shorter timeout of in-memory members.
  */
 export const fillingLoss = (
   s: ClusterState,
@@ -116,13 +118,13 @@ export const fillingLoss = (
   const lost = (node: Exclude<ObservedNode, { is: 'ready' }>, what: string, name: string | undefined): NodeLoss => {
     const at = node.is === 'notReady' ? node.since + memoryNodeMs : 0;
     const why = `${what} ${stateOf(node)}`;
-    const then = node.is === 'notReady' ? `from ${clockTime(at)} on, unless the node returns` : 'now';
+    const then = node.is === 'notReady' ? `after ${clockTime(at)} unless the node returns` : 'now';
     return {
       at,
       node: name,
       proven: node.is !== 'notReady',
       why,
-      says: `${why}: the runtime begins again on another node ${then}`,
+      says: `${why}: the operator starts over on another node ${then}`,
     };
   };
   if (pod?.node !== undefined) {
@@ -131,7 +133,7 @@ export const fillingLoss = (
     if (host.is === 'notReady' || volume === undefined) return lost(host, `node ${node}`, node);
   }
   if (pinned !== undefined && isAway(pinned.node))
-    return lost(pinned.node, `${pinned.name}, on which the new volume is,`, pinned.nodeName);
+    return lost(pinned.node, `${pinned.name}, which holds the new volume,`, pinned.nodeName);
   if (pod?.node === undefined) return undefined;
   // Kubernetes itself removes the Pods of such a node, and another node can mount this volume.
   const why = `node ${pod.node} is deleted or out of service`;
@@ -140,19 +142,19 @@ export const fillingLoss = (
     proven: false,
     node: pod.node,
     why,
-    says: `${why}: the runtime continues once Kubernetes has removed Pod ${pod.name}`,
+    says: `${why}: the operator continues once Kubernetes has removed Pod ${pod.name}`,
   };
 };
 
 /**
- * Whether a Pod is being deleted on an unavailable node. It ends when the node returns or Kubernetes removes it. If no client
- * could reach its data yet, the runtime does not wait for it, because its name is never used again.
+ * Whether a Pod is terminating on an unavailable node, which lasts until the node returns or Kubernetes removes the
+ * Pod. If its data was never exposed to clients, the controller does not wait for it, because its name is never reused.
  */
 export const isLeftBehind = ({ deleting, host }: ObservedPod): boolean => deleting && isAway(host);
 
 /**
- * Voters to replace because of {@link nodeLoss}. The rule continueChange removes a learner on a lost node, and scale adds a new
- * one.
+ * The voters to replace because of {@link nodeLoss}. A learner on a lost node is removed by continueChange instead,
+ * after which scale adds a new one.
  */
 export const lostWithNodes = (s: ClusterState): readonly Replacement[] =>
   s.occupied.flatMap((slot) => {
@@ -162,16 +164,17 @@ export const lostWithNodes = (s: ClusterState): readonly Replacement[] =>
     if (found === undefined || !isLostWithNode(s, slot) || isDataless(slot)) return [];
     const safe = safeWithout(s, entry.value.id);
     const { why, proven } = found;
-    // A proven loss needs no limit. Without proof the repair budget applies, or an unstable network would cause replacements for
-    // ever.
+    // A confirmed loss needs no limit. Otherwise the repair budget applies, or an unstable network would cause endless
+    // replacements.
     if (proven) return [{ slot, why, reason: 'NodeLost', safe }];
     const instead = repairHeld(s, slot, 'NodeLost', why);
     return [{ slot, why, reason: 'NodeLost', cause: 'NodeLost', safe: safe && instead === undefined, instead }];
   });
 
 /**
- * Whether a Pod is being deleted on a lost node: deleted, out of service, or not ready for too long. Kubernetes may never confirm
- * that the Pod has ended. So a finalizer need not wait for it, but the runtime must never start another Pod on its volume.
+ * Whether a Pod is terminating on a node that is deleted, out of service, or has been unready for too long. Kubernetes
+ * may never confirm its termination, so a finalizer need not wait for it, but no other Pod may ever start on its
+ * volume.
  */
 export const isAbandoned = (s: ClusterState, { deleting, host }: ObservedPod): boolean =>
   deleting &&

@@ -5,7 +5,7 @@ import { type ClusterState, classify, type Slot } from '../cluster/state.ts';
 import { quorumStatus } from '../report/report.ts';
 import { MAX_REPAIRS, mayRepair, repairHeld, withRepair } from './repair-budget.ts';
 
-/** Slot 0 of a cluster that broke `since` seconds ago, or is healthy. */
+/** A cluster whose slot 0 failed `since` seconds ago, or is healthy. */
 const clusterState = (records: string, slot = 'reason=DataCorrupt since=10'): ClusterState =>
   classify(
     parseObserved(
@@ -23,7 +23,7 @@ const may = (records: string, slot?: string): unknown => {
 };
 
 describe('the repair budget', () => {
-  it('lets the first repair begin at once', () => {
+  it('allows the first repair immediately', () => {
     assert.deepEqual(may(''), { may: 'begin' });
     assert.equal(repairHeld(clusterState(''), first(clusterState('')), 'DataCorrupt', 'why'), undefined);
   });
@@ -48,7 +48,7 @@ describe('the repair budget', () => {
     });
   }
 
-  it(`asks a person after ${MAX_REPAIRS} repairs that did not help, and begins no other one however long that takes`, () => {
+  it(`requires manual action after ${MAX_REPAIRS} failed repairs, however much time passes`, () => {
     const exhausted = { may: 'not', count: MAX_REPAIRS };
     assert.deepEqual(may(`repaired demo-0 DataCorrupt count=${MAX_REPAIRS} ago=30`), exhausted);
     assert.deepEqual(
@@ -68,7 +68,7 @@ describe('the repair budget', () => {
     });
   });
 
-  it('allows a new repair when a person has set the retry annotation', () => {
+  it('allows another repair if the retry annotation is set', () => {
     const records = `repaired demo-0 DataCorrupt count=${MAX_REPAIRS} ago=30`;
     assert.deepEqual(may(records, 'retry reason=DataCorrupt since=10'), { may: 'begin' });
     assert.deepEqual(withRepair(clusterState(records, 'retry'), 'demo-0', 'DataCorrupt'), [
@@ -76,7 +76,7 @@ describe('the repair budget', () => {
     ]);
   });
 
-  it('names the time of the next repair, in a text that does not change until then', () => {
+  it('reports the time of the next repair in a message that is stable until then', () => {
     const s = clusterState('repaired demo-0 DataCorrupt ago=20');
     const step = repairHeld(s, first(s), 'DataCorrupt', 'its database is damaged');
     assert.deepEqual(step, {
@@ -90,8 +90,8 @@ describe('the repair budget', () => {
   });
 });
 
-describe('the record of repairs', () => {
-  it('adds one to the count, keeps other repairs that still count, and drops those that do not', () => {
+describe('the repair records', () => {
+  it('increment the count, keep other current records and drop expired ones', () => {
     const s = clusterState(
       'repaired demo-0 DataCorrupt ago=100\nrepaired demo-0 VolumeEmpty ago=90\nrepaired demo-0 PodRefused ago=9000\nrepaired demo-7 DataCorrupt',
       'reason=DataCorrupt since=10',
@@ -102,7 +102,7 @@ describe('the record of repairs', () => {
     );
   });
 
-  it('is part of each status that the runtime writes', () => {
+  it('are part of every status that the controller writes', () => {
     const s = clusterState('repaired demo-0 DataCorrupt ago=100');
     const due = quorumStatus({ rule: 'replacementBlocked', step: { do: 'Settled' }, sketch: '', clusterState: s });
     assert.deepEqual(due?.status.repairs, s.quorum?.status.repairs);

@@ -1,7 +1,7 @@
 /**
- * Limits how often the runtime repairs a member for one cause. Otherwise it would repeat a repair that does not help for ever,
- * and each one removes a member and makes a volume. The EtcdQuorum's status has the counts, so a restart of the runtime does not
- * reset them.
+ * Limits how often a member is repaired for the same cause. Otherwise an ineffective repair, which removes a member and
+ * creates a volume each time, would be repeated forever. The counts are stored in the EtcdQuorum's status, so they
+ * survive a restart of the controller.
  */
 import type { EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
 import { ANNOTATIONS } from '../../../api/names.ts';
@@ -13,16 +13,16 @@ import type { Step } from '../cluster/steps.ts';
 
 export type RepairRecord = NonNullable<EtcdQuorumStatus['repairs']>[number];
 
-/** If a member stays healthy this long after a repair, the repair has helped. The next one is then counted as the first. */
+/** A repair counts as successful if the member stays healthy for this long, which resets the count. */
 const HELPED_MS = 3_600_000;
-/** After so many repairs of one member for one cause that did not help, the runtime asks a person. */
+/** After this many unsuccessful repairs of one member for one cause, manual action is required. */
 export const MAX_REPAIRS = 3;
 const BACK_OFF_MS = 60_000;
 const BACK_OFF_FACTOR = 4;
-/** The maximum in the schema of the status. Nine members have fewer causes. */
+/** The limit in the status schema. Nine members cannot accumulate that many causes. */
 const MAX_RECORDS = 64;
 
-/** When the member became unready. The present time if it is ready or has no record of that. */
+/** When the member became unready, or the current time if it is ready or has no such condition. */
 const unreadySince = ({ observed }: ClusterState, slot: Slot): Instant => {
   const ready = slot.member.status.conditions?.find(({ type }) => type === 'Ready');
   const since = ready?.status === 'False' ? Date.parse(ready.lastTransitionTime) : Number.NaN;
@@ -30,8 +30,8 @@ const unreadySince = ({ observed }: ClusterState, slot: Slot): Instant => {
 };
 
 /**
- * Whether a repair no longer counts, because the member was healthy long enough after it. The age of the repair does not decide.
- * Otherwise, an hour of waiting for a person would allow the next three repairs.
+ * Whether a repair no longer counts because the member was healthy for long enough afterwards. Its age alone is not
+ * enough, or an hour of waiting for the user would allow three more repairs.
  */
 const isOver = (s: ClusterState, { member, lastTime }: RepairRecord): boolean => {
   const slot = s.slots.find((one) => one.member.name === member);
@@ -46,7 +46,7 @@ const recordOf = (s: ClusterState, member: string, cause: Reason): RepairRecord 
 export type RepairAnswer =
   | { readonly may: 'begin' }
   | { readonly may: 'later'; readonly at: Instant; readonly count: number }
-  /** Not before a person has set the `retry` annotation on the EtcdMember. */
+  /** Not until the user sets the `retry` annotation on the EtcdMember. */
   | { readonly may: 'not'; readonly count: number };
 
 /** Whether a repair of this slot for this cause may begin now. */
@@ -59,7 +59,7 @@ export const mayRepair = (s: ClusterState, slot: Slot, cause: Reason): RepairAns
   return s.observed.now >= at ? { may: 'begin' } : { may: 'later', at, count };
 };
 
-/** The step to take instead of a repair that may not begin now. Undefined if it may begin. */
+/** The step to execute instead of a repair that may not begin now, or undefined if it may. */
 export const repairHeld = (s: ClusterState, slot: Slot, cause: Reason, why: string): Step | undefined => {
   const answer = mayRepair(s, slot, cause);
   const { name } = slot.member;
@@ -77,7 +77,7 @@ export const repairHeld = (s: ClusterState, slot: Slot, cause: Reason, why: stri
       return {
         do: 'AskHuman',
         reason: 'RepairExhausted',
-        message: `${name} was repaired ${answer.count} times for ${cause} and is still not healthy (${why}). Remove the cause, then annotate EtcdMember ${name} with ${ANNOTATIONS.retry}=`,
+        message: `${name} was repaired ${answer.count} times for ${cause} and is still not healthy (${why}). Fix the cause, then annotate EtcdMember ${name} with ${ANNOTATIONS.retry}=`,
         details: { members: [name] },
       };
     default:
@@ -86,8 +86,7 @@ export const repairHeld = (s: ClusterState, slot: Slot, cause: Reason, why: stri
 };
 
 /**
- * The repair records with one more repair, and without those that no longer count. The runtime writes them before the repair
- * begins.
+ * Adds one repair to the records and drops those that no longer count. The result is written before the repair begins.
  */
 export const withRepair = (s: ClusterState, member: string, cause: Reason): RepairRecord[] => {
   const retried = s.slots.some((slot) => slot.member.name === member && slot.member.retry);

@@ -1,7 +1,8 @@
 /**
- * Clears the alarm of a database that has reached its quota. Until the alarm is disarmed, etcd refuses every write, even if there
- * is room again. The runtime never compacts, because it does not know which history is needed. The user makes room, or etcd's own
- * compaction if the claim asks for it. The runtime then defragments the databases and disarms the alarm.
+ * Clears the NOSPACE alarm of a database that has reached its quota. etcd rejects all writes until the alarm is
+ * disarmed, even after space has been freed. The controller never compacts, because it cannot know which history
+ * clients need. Once the user or etcd's auto-compaction has freed space, it defragments the databases and disarms the
+ * alarm.
  */
 
 import { bytes } from '../../../api/bytes.ts';
@@ -15,16 +16,18 @@ import { mayRepair, repairHeld } from './repair-budget.ts';
 export type Measured = { readonly slot: Slot; readonly space: Space };
 
 /**
- * Takes the smallest size in use of all voters for each of them, because they have the same keys. etcd counts free pages one
- * commit late, and commits nothing while it refuses writes. So a member may report a size that is too large, and would seem full
- * for ever.
+ * Applies the smallest in-use size of any voter to all of them, since they hold the same keys. etcd counts free pages
+ * one commit late and commits nothing while it rejects writes, so a member could otherwise overstate its size and
+ * appear full forever.
  */
 const counted = (all: readonly Measured[]): readonly Measured[] => {
   const [least] = all.map(({ space }) => space.inUse).toSorted((a, b) => (a < b ? -1 : a > b ? 1 : 0));
   return least === undefined ? all : all.map(({ slot, space }) => ({ slot, space: { ...space, inUse: least } }));
 };
 
-/** All members with their space, the leader last. Undefined unless each one is a healthy voter and reports its space. */
+/**
+ * All members with their database sizes, the leader last. Undefined unless each is a healthy voter that reports them.
+ */
 export const measured = (s: Listed): readonly Measured[] | undefined => {
   const all: Measured[] = [];
   for (const { id, isLearner } of s.observed.membership.value.members) {
@@ -40,8 +43,8 @@ export const measured = (s: Listed): readonly Measured[] | undefined => {
 };
 
 /**
- * Defragments one member at a time, because it does not answer meanwhile. Disarms the alarm once all have room: before that, etcd
- * would raise it again at once.
+ * Defragments one member at a time, because it is unresponsive meanwhile. The alarm is disarmed only once all have
+ * headroom, or etcd would immediately raise it again.
  */
 const makeRoom = (s: ClusterState, all: readonly Measured[]): Step | undefined => {
   const full = all.filter(({ space }) => !hasRoom(space));
@@ -58,7 +61,7 @@ const makeRoom = (s: ClusterState, all: readonly Measured[]): Step | undefined =
     target: slot.member.name,
     pod: named(slot.pod),
     inUse: space.inUse,
-    why: `its database file has grown to ${bytes(space.size)}, with a quota of ${bytes(space.quota)}, but only ${bytes(space.inUse)} are in use`,
+    why: `its database file has grown to ${bytes(space.size)} with a quota of ${bytes(space.quota)}, but only ${bytes(space.inUse)} are in use`,
     repair: { member: slot.member.name, cause: 'SpaceFragmented' },
   };
 };
@@ -66,8 +69,8 @@ const makeRoom = (s: ClusterState, all: readonly Measured[]): Step | undefined =
 const alarmsOfSpace = (s: ClusterState): readonly EtcdAlarm[] => alarmsIn(s).filter(({ alarm }) => alarm === 'NOSPACE');
 
 /**
- * The member for which the repair budget counts the disarming. An alarm that returns again and again needs a person. Undefined if
- * the members that raised it have left.
+ * The member whose repair budget is charged for disarming, since a recurring alarm needs manual action. Undefined if
+ * the members that raised it have been removed.
  */
 const alarmedMember = (s: ClusterState, all: readonly Measured[]): Slot | undefined =>
   alarmsOfSpace(s).flatMap(({ memberId }) => all.find(({ slot }) => slot.memberID === memberId)?.slot ?? [])[0];
@@ -80,7 +83,7 @@ const disarm = (s: ClusterState, all: readonly Measured[]): Step | undefined => 
     do: 'Disarm',
     alarms,
     reason: 'SpaceExhausted',
-    why: 'every database has room below its quota again',
+    why: 'every database is below its quota again',
     ...(one === undefined ? {} : { repair: { member: one.member.name, cause: 'SpaceExhausted' } }),
   };
 };
@@ -94,7 +97,7 @@ export const clearSpaceAlarm: Rule<Listed> = {
   },
 };
 
-/** The step to take instead of a repair that the repair budget does not allow now, or not without a person. */
+/** The step to execute instead of a repair that the repair budget delays or forbids. */
 const repairRefused = (s: ClusterState, all: readonly Measured[]): Step | undefined => {
   const full = all.filter(({ space: of }) => !hasRoom(of));
   const one = full.length === 0 ? alarmedMember(s, all) : undefined;
@@ -103,7 +106,7 @@ const repairRefused = (s: ClusterState, all: readonly Measured[]): Step | undefi
       s,
       one,
       'SpaceExhausted',
-      'every database had room, writes were allowed, and they filled it again: find what writes so much, or raise options.quotaBackendBytes',
+      'the database filled up again after writes were re-enabled: find the source of the writes, or raise options.quotaBackendBytes',
     );
   }
   return full
@@ -119,7 +122,9 @@ const repairRefused = (s: ClusterState, all: readonly Measured[]): Step | undefi
     .find((step) => step !== undefined);
 };
 
-/** Asks a person. Comes after all rules that could help: a rollout that raises the quota must not wait for a person. */
+/**
+ * Requests manual action. Follows all rules that could help, so that it never blocks a rollout that raises the quota.
+ */
 export const spaceExhausted: Rule<Listed> = {
   answer: (s) => {
     if (alarmsOfSpace(s).length === 0) return undefined;
@@ -131,13 +136,13 @@ export const spaceExhausted: Rule<Listed> = {
       return of === undefined
         ? []
         : [
-            `${slot.member.name} uses ${bytes(of.inUse)} of its file of ${bytes(of.size)}, with a quota of ${bytes(of.quota)}`,
+            `${slot.member.name} uses ${bytes(of.inUse)} of its ${bytes(of.size)} file, with a quota of ${bytes(of.quota)}`,
           ];
     });
     return {
       do: 'AskHuman',
       reason: 'SpaceExhausted',
-      message: `etcd refuses writes because a database has reached its quota: ${sizes.join('; ')}. Delete keys and compact until at most three quarters of the quota are in use, or raise options.quotaBackendBytes`,
+      message: `etcd rejects writes because a database has reached its quota: ${sizes.join('; ')}. Delete keys and compact until at most three quarters of the quota are in use, or raise options.quotaBackendBytes`,
     };
   },
 };

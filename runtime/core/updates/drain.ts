@@ -1,10 +1,10 @@
-/** Moves leadership off a node that is being drained, before the leader's Pod is evicted. */
+/** Transfers leadership away from a node that is being drained, before the leader's Pod is evicted. */
 
 import type { Rule } from '../cluster/rule.ts';
 import { type ClusterState, isCordoned, isHealthyVoter, isLeader, type Listed, type Slot } from '../cluster/state.ts';
 import { isOutdated } from '../pods/outdated.ts';
 
-/** Whether the member serves, and nothing is about to end it. */
+/** Whether the member is serving and not about to be stopped. */
 export const canLead = (slot: Slot): boolean =>
   slot.serving &&
   isHealthyVoter(slot) &&
@@ -13,15 +13,17 @@ export const canLead = (slot: Slot): boolean =>
   !slot.member.deleting &&
   slot.volume?.deleting !== true;
 
-/** The member that can lead longest: its node is not being drained, and a rollout will not restart it soon. */
+/**
+ * The member that is likely to stay up longest: its node is not being drained and no rollout is about to restart it.
+ */
 const successor = (s: ClusterState): Slot | undefined => {
   const able = s.occupied.filter((slot) => !isLeader(s, slot) && canLead(slot));
   return able.find((slot) => !isOutdated(slot)) ?? able[0];
 };
 
 /**
- * Does nothing if the leader's Pod is terminating already: its etcd accepts no more calls, and transfers leadership itself once
- * its client streams are closed. If no other member can lead, the leader stays.
+ * Does nothing if the leader's Pod is already terminating, because its etcd accepts no more calls and transfers
+ * leadership itself once its client streams are closed. If no other member is eligible, the leader stays.
  */
 export const moveLeaderOffNode: Rule<Listed> = {
   answer: (s) => {
@@ -35,7 +37,7 @@ export const moveLeaderOffNode: Rule<Listed> = {
           do: 'MoveLeader',
           from: leader.memberID,
           to: next.memberID,
-          why: `node ${leader.pod.node} is cordoned, so ${next.member.name} leads instead of ${leader.member.name}`,
+          why: `node ${leader.pod.node} is cordoned, so leadership moves from ${leader.member.name} to ${next.member.name}`,
         };
   },
 };

@@ -4,7 +4,7 @@ import { parseObserved } from '../../../test/scenarios/notation.ts';
 import type { Observed } from '../cluster/observed.ts';
 import { plan } from '../plan.ts';
 
-/** Three members on volumes of 1Gi, and a claim that asks for `size`. The last member ended with the output `said`. */
+/** Three members on 1Gi volumes, with `size` in the spec. The last member exited with the given output. */
 const input = (said: string, size: string): Observed => {
   const observed = parseObserved(`
     formed c1
@@ -28,8 +28,8 @@ const input = (said: string, size: string): Observed => {
 };
 const FULL = 'write /var/lib/etcd/wal: no space left on device';
 
-describe('a member that ends because its volume is full', () => {
-  it('gets the larger volume that the claim asks for, although it does not serve', () => {
+describe('a member that exits because its volume is full', () => {
+  it('gets the larger volume from the spec although it is not serving', () => {
     const { rule, step } = plan(input(FULL, '2Gi'));
     assert.equal(rule, 'growFullVolume');
     assert.ok(step.do === 'GrowVolumes');
@@ -43,11 +43,11 @@ describe('a member that ends because its volume is full', () => {
     );
   });
 
-  it('stays until the claim asks for a larger volume, since a new member would fill the next volume as well', () => {
+  it('is not replaced, because a new member would fill its volume too', () => {
     assert.equal(plan(input(FULL, '1Gi')).rule, 'waitForMembers');
   });
 
-  it('is the only member whose volume grows before all members serve', () => {
+  it('is the only case in which volumes are expanded before all members are serving', () => {
     assert.equal(plan(input('etcd ended', '2Gi')).rule, 'waitForMembers');
   });
 });

@@ -1,4 +1,4 @@
-/** Enlarges the volume of a member that cannot run because its volume is full. */
+/** Expands the volume of a member that cannot run because it is full. */
 
 import type { Rule } from '../cluster/rule.ts';
 import type { Listed } from '../cluster/state.ts';
@@ -6,9 +6,9 @@ import { lastExitOf } from '../pods/exit-reasons.ts';
 import { volumesToGrow } from './volume-expansion.ts';
 
 /**
- * The rule `growVolumes` waits until every member serves, and this member cannot serve before its volume has grown. So this
- * rule comes just before `waitForMembers`. It comes after all others, since a StorageClass that refuses must not keep them from
- * their work.
+ * `growVolumes` only runs once every member is serving, which this member cannot do until its volume has been expanded.
+ * This rule therefore precedes `waitForMembers`, but follows all repairs so that a StorageClass that rejects the
+ * expansion does not block them.
  */
 export const growFullVolume: Rule<Listed> = {
   answer: (s) =>

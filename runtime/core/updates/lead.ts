@@ -1,10 +1,10 @@
-/** Moves leadership to the member that a person has chosen with `kubectl etcd lead`. */
+/** Transfers leadership to the member that the user chose with `kubectl etcd lead`. */
 
 import type { Rule } from '../cluster/rule.ts';
 import { isHealthyVoter, isLeader, type Listed } from '../cluster/state.ts';
 import { canLead } from './drain.ts';
 
-/** A change of the leader is an election. So the request waits until every member can vote. */
+/** A leadership transfer is an election, so the request waits until every member can vote. */
 export const moveLeaderOnRequest: Rule<Listed> = {
   answer: (s) => {
     const chosen = s.occupied.find((slot) => slot.member.askedToLead === true && canLead(slot));
@@ -12,6 +12,6 @@ export const moveLeaderOnRequest: Rule<Listed> = {
       return undefined;
     const { name, uid } = chosen.member;
     const step = { do: 'MoveLeader', from: s.leaderID, to: chosen.memberID, askedBy: { name, uid } } as const;
-    return isLeader(s, chosen) ? step : { ...step, why: `a person has asked that ${name} leads` };
+    return isLeader(s, chosen) ? step : { ...step, why: `a leadership transfer to ${name} was requested` };
   },
 };

@@ -7,7 +7,7 @@ import { nextToRoll } from './rollout.ts';
 const OLD = 'quay.io/coreos/etcd:v3.6.16';
 const NEW = 'quay.io/coreos/etcd:v3.6.17';
 
-/** `runs` is the template of the Pod, `asked` the present template of its EtcdMember. */
+/** Takes the template that the Pod runs and the current template of its EtcdMember. */
 const slot = (ordinal: number, runs: string, asked: string, deleting = false): Slot =>
   ({
     memberID: `${ordinal}`,
@@ -36,35 +36,35 @@ describe('the next member of a rollout', () => {
     assert.equal(next(clusterState(2, slot(0, NEW, NEW), slot(1, NEW, NEW), slot(2, OLD, NEW))), 'demo-2');
   });
 
-  test('is none while Crossplane has changed only some EtcdMembers, so that the order does not depend on it', () => {
+  test('is none until Crossplane has updated all EtcdMembers, so that the order is deterministic', () => {
     for (const leader of [0, 1]) {
       assert.equal(next(clusterState(leader, slot(0, OLD, NEW), slot(1, OLD, OLD), slot(2, OLD, OLD))), undefined);
     }
   });
 
-  test('is none whose Pod is ending already, and none if all are up to date', () => {
+  test('is never one whose Pod is already terminating, and none if all are up to date', () => {
     assert.equal(next(clusterState(0, slot(0, NEW, NEW), slot(1, OLD, NEW, true), slot(2, NEW, NEW))), undefined);
     assert.equal(next(clusterState(0, slot(0, NEW, NEW), slot(1, NEW, NEW), slot(2, NEW, NEW))), undefined);
   });
 });
 
-describe('a Pod is outdated', () => {
+describe('a Pod', () => {
   const hashes = (pod: object, member: object): Slot => ({ pod, member }) as unknown as Slot;
   const member = { templateHash: 'new', restartHash: 'new' };
 
-  test('if a part differs that needs another Pod', () => {
+  test('is outdated if a field differs that requires a new Pod', () => {
     assert.equal(isOutdated(hashes({ templateHash: 'old', restartHash: 'old', deleting: false }, member)), true);
   });
 
-  test('not if only labels and annotations differ', () => {
+  test('is not outdated if only labels and annotations differ', () => {
     assert.equal(isOutdated(hashes({ templateHash: 'old', restartHash: 'new', deleting: false }, member)), false);
   });
 
-  test('not if a newer runtime computes the second hash in another way, since the frozen hash stays the same', () => {
+  test('is not outdated if a newer operator computes the restart hash differently, since the template hash is unchanged', () => {
     assert.equal(isOutdated(hashes({ templateHash: 'new', restartHash: 'other', deleting: false }, member)), false);
   });
 
-  test('if an older runtime made it without the second hash', () => {
+  test('without a restart hash, from an older operator, is outdated if its template hash differs', () => {
     assert.equal(isOutdated(hashes({ templateHash: 'old', restartHash: undefined, deleting: false }, member)), true);
     assert.equal(isOutdated(hashes({ templateHash: 'new', restartHash: undefined, deleting: false }, member)), false);
   });

@@ -1,4 +1,4 @@
-/** Brings a change of the claim to running members, one at a time. It stops while a member is unhealthy. */
+/** Rolls out spec changes to running members one at a time, and stops while a member is unhealthy. */
 
 import { equalJson } from '../../../api/equal-json.ts';
 import { ANNOTATIONS } from '../../../api/names.ts';
@@ -12,15 +12,15 @@ import { awaitsCorrection, isOutdated } from '../pods/outdated.ts';
 import { type Metadata, metadataPatch, metadataRecord } from '../pods/template-metadata.ts';
 
 /**
- * Whether a member trusts other authorities than the ones in its Secrets. etcd reads them only when it starts, so the member
- * has to restart. A change of CA therefore has one rollout to trust both CAs, and another one to trust only the new CA. New
+ * Whether a member trusts different CAs than it should. etcd only reads them at startup, so the member has to restart.
+ * A CA rotation therefore takes one rollout to trust both CAs and another to trust only the new one. Renewed
  * certificates need no restart.
  */
 export const trustsOthers = (s: ClusterState, slot: Slot): boolean => {
   const { pod } = slot;
   if (pod === undefined || pod.deleting || isOutdated(slot) || s.observed.certificates === undefined) return false;
   const wanted = trustOf(s, slot);
-  // The old members of a takeover have left, for whose sake this member checks less.
+  // The old members of a takeover, for which this member skipped peer checks, have left.
   if (pod.trust?.unchecked !== undefined && wanted?.unchecked === undefined) return true;
   // Mutual TLS was turned off. etcd requires client certificates until it restarts.
   if (pod.trust?.client !== undefined && slot.member.spec.tls?.client?.mutual === false) return true;
@@ -29,8 +29,8 @@ export const trustsOthers = (s: ClusterState, slot: Slot): boolean => {
 };
 
 /**
- * Writes changed labels and annotations to Pods and volumes in place. Also writes what an older runtime left out: the hashes of
- * a Pod that is up to date, and the namespace of a volume whose member serves.
+ * Updates labels and annotations on Pods and volumes in place. Also backfills what older operator versions did not
+ * write: the hashes of an up-to-date Pod, and the namespace of a volume whose member is serving.
  */
 export const metadataToWrite = (s: ClusterState): Step | undefined => {
   const changes = (record: string | undefined, wanted: Metadata): boolean => record !== metadataRecord(wanted);
@@ -57,8 +57,8 @@ export const metadataToWrite = (s: ClusterState): Step | undefined => {
 };
 
 /**
- * The version that members run, or `lowest-highest` if they differ, as in the status. Old members of a takeover count: a 3.6 member
- * would end those with 3.4 for good.
+ * The version that members run, or `lowest-highest` if they differ, as in the status. This includes the old members of
+ * a takeover, because a 3.6 member would permanently crash those on 3.4.
  */
 export const runningVersions = (s: ClusterState): string | undefined => {
   const versions = [
@@ -70,7 +70,7 @@ export const runningVersions = (s: ClusterState): string | undefined => {
   return lowest === highest ? lowest : `${lowest}-${highest}`;
 };
 
-/** Why etcd cannot change to the wanted version. The functions refuse such a claim earlier; this is a second check. */
+/** Why etcd cannot change to the desired version. This is a second check, after that of the composition functions. */
 export const rolloutRefusal = (s: ClusterState): string | undefined => {
   const running = runningVersions(s);
   for (const { member } of s.occupied) {
@@ -85,9 +85,9 @@ export const downgradeUnderWay = (s: ClusterState): string | undefined =>
   s.occupied.flatMap(({ pod }) => (pod?.etcd.known === true ? (pod.etcd.value.downgradeTarget ?? []) : []))[0];
 
 /**
- * Whether every member could start with the minor of `version` on its present data. A member with a higher minor must have
- * rewritten its data for the lower one. It must also keep the data so: either a downgrade is enabled, or another member runs
- * the lower minor already.
+ * Whether every member could start with the minor version of `version` on its current data. A member on a higher minor
+ * version must have migrated its data, and must also keep it that way, either because a downgrade is enabled or because
+ * another member already runs the lower version.
  */
 export const isPreparedFor = (s: ClusterState, version: string): boolean => {
   const answers = s.occupied.flatMap(({ pod }) => (pod?.etcd.known === true ? [pod.etcd.value] : []));
@@ -102,7 +102,7 @@ export const isPreparedFor = (s: ClusterState, version: string): boolean => {
   );
 };
 
-/** Whether etcd has not yet written its data for the running minor. Until then, members must not change to the next minor. */
+/** Whether etcd is still migrating its data to the running minor version, which must finish before the next upgrade. */
 export const isMigrating = (s: ClusterState, version: string): boolean =>
   s.occupied.some(
     ({ pod }) =>
@@ -113,14 +113,14 @@ export const isMigrating = (s: ClusterState, version: string): boolean =>
   );
 
 /**
- * Deletes outdated Pods whose container does not run, so that they are made again at once. If a bad image or option has stopped
- * a rollout, the next edit of the claim then repairs the member. A member that runs but does not answer stays: the others may
- * need its vote.
+ * Deletes outdated Pods whose container is not running, so that they are recreated immediately. If a bad image or
+ * option has stalled a rollout, the next spec change then repairs the member. A member that is running but unresponsive
+ * is left alone, because the others may need its vote.
  */
 export const outdatedIdle = (s: ClusterState): Step | undefined => {
   const pods = s.occupied.flatMap((slot) =>
     slot.pod !== undefined &&
-    // The CAs of a Pod are fixed, so a member that crashes on one of them needs a new Pod too.
+    // A Pod's CAs are immutable, so a member that crashes on one of them also needs a new Pod.
     (isOutdated(slot) || (trustsOthers(s, slot) && isFailing(slot.pod.container))) &&
     !slot.volatile &&
     !slot.memory &&
@@ -131,15 +131,15 @@ export const outdatedIdle = (s: ClusterState): Step | undefined => {
   );
   return pods.length === 0
     ? undefined
-    : { do: 'DeletePods', reason: 'Restarting', why: 'the claim changed, and etcd does not run in this Pod', pods };
+    : { do: 'DeletePods', reason: 'Restarting', why: 'the spec changed and etcd is not running in this Pod', pods };
 };
 
 /**
- * The next member to restart in a rollout: first those that await a correction, then the followers from the highest ordinal
- * down, and last the leader.
+ * The next member to restart in a rollout: first those that need the change in order to serve, then the followers from
+ * the highest ordinal down, and the leader last.
  *
- * Crossplane changes one EtcdMember after another. No member restarts before all have the same template. Otherwise the order would
- * depend on which EtcdMember changed first, and `kubectl etcd plan` could not foretell it.
+ * Crossplane updates the EtcdMembers one by one, and no member restarts until all have the same template. Otherwise the
+ * order would depend on which was updated first, and `kubectl etcd plan` could not predict it.
  */
 export const nextToRoll = (s: ClusterState): Slot | undefined => {
   const outdated = s.occupied.filter((slot) => isOutdated(slot) || trustsOthers(s, slot));

@@ -1,4 +1,4 @@
-/** The rules that bring changes of the claim to members. */
+/** The rules that apply spec changes to members. */
 
 import { present } from '../../../api/present.ts';
 import { compareMinors, minorOf } from '../../../api/upgrade-path.ts';
@@ -18,10 +18,7 @@ import {
   trustsOthers,
 } from './rollout.ts';
 
-/**
- * If a change of the claim has stopped a member, the next change repairs it at once. It need not wait for the kubelet's
- * back-off.
- */
+/** If a spec change has stopped a member, the next change repairs it without waiting for the kubelet's back-off. */
 export const remakeOutdatedPods: Rule<Bootstrapped> = { answer: outdatedIdle };
 
 /** Writes labels and annotations in place. No Pod restarts, so this rule does not wait for unhealthy members. */
@@ -32,20 +29,20 @@ export const writeMetadata: Rule<Listed> = { answer: metadataToWrite };
  * remains the leader meanwhile, after which watches that require a leader are cancelled.
  */
 const transferLeadership = (s: Listed, slot: Slot, restarts: ObjectName): Step | undefined => {
-  // The rule moveLeaderOffNode would take leadership back from a member on a cordoned node.
+  // moveLeaderOffNode would take leadership back from a member on a cordoned node.
   const next = s.occupied.find((other) => other !== slot && other.serving && !isCordoned(other));
   if (!isLeader(s, slot) || slot.memberID === undefined || next?.memberID === undefined) return undefined;
-  const why = `${slot.member.name} is about to restart, so ${next.member.name} leads instead`;
+  const why = `${slot.member.name} is about to restart, so leadership moves to ${next.member.name}`;
   return { do: 'MoveLeader', from: slot.memberID, to: next.memberID, why, restarts };
 };
 
 /**
- * Restarts a member only while all members serve. So if the first changed member does not come back, the rollout stops there.
+ * Restarts a member only while all are serving, so the rollout stops if the first updated member does not come back.
  */
 export const rollOut: Rule<Listed> = {
   answer: (s) => {
     if (s.quorum.status.operation !== undefined || s.occupied.length === 0) return undefined;
-    // A Pod can be ready and have the label of a voter, and still not answer. Then its vote may be missing, so wait.
+    // A Pod can be ready and labelled as a voter yet unresponsive, in which case its vote may be missing.
     if (!s.occupied.every((slot) => isHealthyVoter(slot) && !livesOnlyIn(slot))) return undefined;
     if (!s.occupied.every((slot) => slot.serving || awaitsCorrection(slot))) return undefined;
     const slot = nextToRoll(s);
@@ -55,19 +52,15 @@ export const rollOut: Rule<Listed> = {
     const { name, spec } = slot.member;
     const runs = slot.pod.etcd.known ? slot.pod.etcd.value.version : spec.version;
     if (compareMinors(spec.version, runs) < 0 && !isPreparedFor(s, spec.version)) {
-      return wait(
-        'Downgrading',
-        `etcd ${spec.version} could not start on the data of ${name} yet`,
-        STARTING_RECHECK_MS,
-      );
+      return wait('Downgrading', `etcd ${spec.version} cannot start on the data of ${name} yet`, STARTING_RECHECK_MS);
     }
     if (isMigrating(s, spec.version)) {
       return wait('RollingOut', `etcd has not finished the upgrade to ${minorOf(runs)} yet`, STARTING_RECHECK_MS);
     }
-    // After a change to memory, the next Pod would not find the data on the volume.
+    // After a switch to in-memory storage, the next Pod would not mount the volume.
     if (!slot.volatile && !slot.memory) {
       const why = trustsOthers(s, slot)
-        ? `${name} has to trust other authorities`
+        ? `${name} restarts to update its trusted CAs`
         : `${name} restarts with its new settings`;
       const pod = named(slot.pod);
       return transferLeadership(s, slot, pod) ?? { do: 'DeletePods', reason: 'RollingOut', why, pods: [pod] };
@@ -76,14 +69,14 @@ export const rollOut: Rule<Listed> = {
       return {
         do: 'AskHuman',
         reason: 'RolloutHeld',
-        message: `${name} keeps its data in memory, and a restart would cost the cluster data or quorum: raise replicas to 3 first`,
+        message: `${name} keeps its data in memory, so a restart would lose data or quorum: raise replicas to 3 first`,
       };
     }
     return {
       do: 'BeginOperation',
       kind: 'ReplaceMember',
       target: name,
-      why: 'its settings changed, and its data would not survive a restart',
+      why: 'its settings changed and its data would not survive a restart',
       ...present({ memberID: slot.memberID }),
     };
   },
@@ -102,7 +95,7 @@ export const waitForMembers: Rule<Listed> = {
     return wait(
       refusal ?? 'Starting',
       `${late.map(({ member, identity }) => `${member.name} (${identity.is === 'proven' ? 'not ready' : identity.why})`).join(', ')}`,
-      // Check often only if a member can become ready soon. On an unavailable node it cannot.
+      // Poll quickly only if a member can become ready soon, which it cannot on an unavailable node.
       late.some(({ pod }) => pod?.container.state === 'running' && (pod.host?.is ?? 'ready') === 'ready')
         ? STARTING_RECHECK_MS
         : RETRY_MS,

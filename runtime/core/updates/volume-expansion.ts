@@ -1,4 +1,4 @@
-/** Expands the volumes of members, and follows each expansion until the volume really has the new size. */
+/** Expands member volumes and tracks each expansion until the volume has actually reached the new size. */
 import { compare } from '../../../api/quantity.ts';
 import { named, type Rule, wait } from '../cluster/rule.ts';
 import type { ClusterState, Listed, Slot } from '../cluster/state.ts';
@@ -8,7 +8,7 @@ import type { Step } from '../cluster/steps.ts';
 const EXPANSION_TIMEOUT_MS = 300_000;
 const RECHECK_MS = 15_000;
 
-/** The size that the spec asks for, if `actual` is known to be less. A volume that someone has enlarged by hand is left alone. */
+/** The size in the spec, if `actual` is known to be smaller. A volume that was expanded by hand is left alone. */
 const shortOf = ({ member, volume }: Slot, actual: string | undefined): string | undefined => {
   const size = member.spec.volumeClaimTemplate?.spec.resources?.requests?.storage;
   const isShort = volume?.deleting === false && size !== undefined && actual !== undefined && compare(actual, size) < 0;
@@ -23,22 +23,22 @@ export const volumesToGrow = (s: ClusterState): Step | undefined => {
   return volumes.length === 0 ? undefined : { do: 'GrowVolumes', volumes };
 };
 
-/** Comes near the end, since a StorageClass that cannot grow volumes must not keep other rules from their work. */
+/** Runs late, so that a StorageClass that does not support expansion does not block other rules. */
 export const growVolumes: Rule<Listed> = { answer: volumesToGrow };
 
 const isExpanding = (slot: Slot): boolean =>
   shortOf(slot, slot.volume?.requested) === undefined && shortOf(slot, slot.volume?.capacity) !== undefined;
 
-/** Why the volume has not reached its requested size. Undefined if it has, or if its expansion is still on time. */
+/** Why the volume has not reached its requested size. Undefined if it has, or if the expansion is not overdue yet. */
 export const expansionFailure = (s: ClusterState, slot: Slot): string | undefined => {
   const { volume } = slot;
   if (volume === undefined || !isExpanding(slot)) return undefined;
   const { type, message } = volume.resize ?? {};
-  // An expansion that an older runtime requested has no time, and counts as overdue.
+  // An expansion that an older operator version requested has no timestamp and counts as overdue.
   const isOnTime = s.observed.now - (volume.resizeRequestedAt ?? 0) < EXPANSION_TIMEOUT_MS;
   if (isOnTime && type?.endsWith('Error') !== true) return undefined;
   const state = `volume ${volume.name} has ${volume.capacity} of the requested ${volume.requested}`;
-  if (type === undefined) return `${state}, and no storage driver has begun to expand it`;
+  if (type === undefined) return `${state}, and no storage driver has started to expand it`;
   if (type === 'FileSystemResizePending') {
     return `${state}; its driver resizes the file system only when it is mounted, so delete Pod ${volume.name}`;
   }
