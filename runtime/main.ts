@@ -1,4 +1,7 @@
-/** The runtime's process: it reads the flags, starts the watches, waits for the lease, and then runs the queues. */
+/**
+ * The controller's entry point: parses the flags, starts the informer caches, acquires the leader lease and runs the
+ * work queues.
+ */
 
 import { randomInt } from 'node:crypto';
 import { hostname } from 'node:os';
@@ -46,8 +49,8 @@ const log = pino({
   timestamp: pino.stdTimeFunctions.isoTime,
 });
 
-// An unhandled rejection is a defect, after which some work may be missing. The process ends, and its successor continues from what
-// the statuses record.
+// An unhandled rejection is a bug that may have dropped some work. Exit, so that the next process resumes from the
+// state recorded in the statuses.
 process.on('unhandledRejection', (error) => {
   log.fatal({ err: error }, 'unhandled rejection');
   process.exit(1);
@@ -64,7 +67,7 @@ const kube = createKube({
     metrics.requests.inc({ verb, resource, code: status });
     if (verb !== 'watch') metrics.requestSeconds.observe({ verb }, ms / 1_000);
   },
-  onWarning: (warning) => log.warn({ warning }, 'the API server warns'),
+  onWarning: (warning) => log.warn({ warning }, 'API server warning'),
 });
 const identity = process.env.POD_NAME ?? `${hostname()}-${process.pid}`;
 const events = createEventRecorder({
@@ -94,8 +97,8 @@ const watches = Object.values(caches) as readonly Pick<
 >[];
 
 /**
- * The runtime does not wait for the EtcdClusters. Their definition comes from Crossplane and may be gone, and members need repairs all
- * the same.
+ * Startup does not wait for the EtcdCluster cache to sync. Crossplane provides that CRD, and members must still be
+ * repaired if it is missing.
  */
 const awaited = watches.filter(({ resource }) => resource !== resources.etcdclusters);
 
@@ -109,7 +112,7 @@ const tracing = await tracingFromEnv(process.env, {
   },
   onTrouble: (message) => log.warn({ message }, 'tracing'),
 });
-if (tracing !== undefined) log.info('traces are exported');
+if (tracing !== undefined) log.info('tracing enabled');
 
 const alphabet = 'abcdefghijklmnopqrstuvwxyz0123456789';
 const etcd = createEtcdClients();
@@ -168,7 +171,7 @@ const endpoints = {
       ? { ok: true, why: 'ok' }
       : {
           ok: false,
-          why: `the watch of ${dead.resource.plural} has done nothing for ${Math.round(dead.stuckMs() / 1_000)} s`,
+          why: `the ${dead.resource.plural} watch has made no progress for ${Math.round(dead.stuckMs() / 1_000)} s`,
         };
   },
   readyz: () => {
@@ -176,7 +179,7 @@ const endpoints = {
     if (stopping) return { ok: false, why: 'stopping' };
     return late === undefined
       ? { ok: true, why: leading ? 'ok, leading' : 'ok, standing by' }
-      : { ok: false, why: `the first list of ${late.resource.plural} has not arrived yet` };
+      : { ok: false, why: `the ${late.resource.plural} cache has not synced yet` };
   },
   metrics: async () => {
     metrics.leads.set(leading ? 1 : 0);
@@ -197,7 +200,7 @@ const health = await serveHealth(endpoints, options.healthAddress);
 const metricsServer = await serveMetrics(endpoints, options.metricsAddress);
 
 await Promise.all(awaited.map(({ synced }) => synced));
-log.info({ quorums: caches.quorums.list().length, members: caches.members.list().length }, 'caches filled');
+log.info({ quorums: caches.quorums.list().length, members: caches.members.list().length }, 'caches synced');
 
 const lease = contendForLease({
   kube,

@@ -1,4 +1,7 @@
-/** What a pass works with: the ports, the caches, and what the runtime remembers between passes. */
+/**
+ * The dependencies of a reconcile: the ports, the informer caches, and the in-memory state that is kept between
+ * reconciles.
+ */
 
 import type { Node, PersistentVolumeClaim, Pod } from 'kubernetes-types/core/v1.js';
 import type { PodDisruptionBudget } from 'kubernetes-types/policy/v1.js';
@@ -23,12 +26,15 @@ import type { Peers } from '../ports/peers.ts';
 import type { NamedSecrets } from '../ports/secrets.ts';
 import type { Tracing } from '../ports/tracing.ts';
 
-/** A watched collection, indexed by cluster. */
+/** An informer cache of one resource type, indexed by cluster. */
 export type Cache<T extends KubeObject> = {
   get(namespace: string, name: string): Stored<T> | undefined;
-  /** All objects of the cluster with this key, see {@link clusterKey}. */
+  /** Lists the objects of the cluster with the given {@link clusterKey}. */
   byIndex(key: string): readonly Stored<T>[];
-  /** Stores the answer to a write of the runtime, so that the next pass sees it before the watch reports it. */
+  /**
+   * Stores the object returned by a write, so that the next reconcile sees it even if the watch event has not arrived
+   * yet.
+   */
   observe(object: Stored<T>): void;
 };
 
@@ -37,29 +43,29 @@ export type Caches = {
   readonly quorums: Cache<EtcdQuorum>;
   readonly pods: Cache<Pod>;
   readonly volumes: Cache<PersistentVolumeClaim>;
-  /** Pods that carry the label of a cluster but not that of a member: this operator did not make them. */
+  /** Pods with a cluster label but no member label, which this operator did not create. */
   readonly foreignPods: Pick<Cache<Pod>, 'byIndex'>;
-  /** Volumes that have the label of a cluster but not that of a member. */
+  /** Volumes with a cluster label but no member label. */
   readonly foreignVolumes: Pick<Cache<PersistentVolumeClaim>, 'byIndex'>;
-  /** Volumes that outlived their cluster, indexed by the name that it had. */
+  /** Volumes retained after their cluster was deleted, indexed by that cluster's name. */
   readonly retainedVolumes: Pick<Cache<PersistentVolumeClaim>, 'byIndex'>;
   readonly budgets: Cache<PodDisruptionBudget>;
   readonly nodes: Pick<Cache<Node>, 'get'>;
-  /** Indexed by the cluster that they name. */
+  /** Indexed by `spec.clusterRef`. */
   readonly restores: Cache<EtcdRestore>;
   readonly defrags: Cache<EtcdDefrag>;
   readonly snapshots: Cache<EtcdSnapshot>;
   readonly schedules: Pick<Cache<EtcdSnapshotSchedule>, 'byIndex'>;
 };
 
-/** Whether Kubernetes has nothing left of the cluster, except volumes that stay for a while. */
+/** Whether the cluster's EtcdQuorum and EtcdMembers have all been deleted. Retained volumes may still exist. */
 export const isGone = ({ quorums, members }: Pick<Caches, 'quorums' | 'members'>, cluster: ClusterName): boolean =>
   quorums.get(cluster.namespace, cluster.name) === undefined && members.byIndex(clusterKey(cluster)).length === 0;
 
-/** Label selectors of the caches of Pods and volumes. */
+/** Label selectors for the Pod and volume caches. */
 export const SELECTORS = {
   pods: LABELS.member,
-  // Without the first label, this would find volumes that outlived their cluster: they keep the label of their member.
+  // The cluster label excludes retained volumes, which keep their member label.
   volumes: `${LABELS.cluster},${LABELS.member}`,
   foreign: `${LABELS.cluster},!${LABELS.member}`,
   retained: LABELS.retained,
@@ -67,7 +73,7 @@ export const SELECTORS = {
 
 export type About = { readonly kind: string; readonly name: string; readonly namespace: string; readonly uid: string };
 
-/** Writes a Kubernetes Event, for people who can use kubectl but cannot read the runtime's log. */
+/** Records a Kubernetes Event, for users who have kubectl access but cannot read the controller's log. */
 export type Announce = (
   about: About,
   event: {
@@ -75,7 +81,7 @@ export type Announce = (
     readonly reason: Reason;
     readonly message: string;
     readonly action: string;
-    /** As in an EventNote: the Event is written even if the object has had too many others. */
+    /** Exempts the Event from the event recorder's per-object rate limit. */
     readonly essential?: boolean;
     readonly details?: EventDetails;
   },
@@ -88,67 +94,76 @@ export type Log = {
   error(fields: object, message: string): void;
 };
 
-/** What the runtime has to know of a Pod to connect to the member in it. */
+/** The details of a Pod that are needed to connect to its etcd member. */
 export type Dialled = {
   readonly name: string;
   readonly ip: string;
-  /** Absent for a member that this operator did not make. */
+  /** Unset for members that this operator did not create. */
   readonly config?: string | undefined;
-  /** Only for a member that this operator did not make: the name that its certificate must have, if it serves TLS. */
+  /**
+   * The name to verify in the server certificate. Set only for members that serve TLS and were not created by this
+   * operator.
+   */
   readonly tlsName?: string | undefined;
 };
 
-/** What the dialler reads of an EtcdQuorum. */
+/** The parts of an EtcdQuorum that the client factory reads. */
 export type Prepared = { readonly spec: EtcdQuorumSpec; readonly status: EtcdQuorumStatus };
 
-/** The result of the request that a pass has sent to a member. */
+/** The result of the request that the current reconcile sent to a member. */
 export type TlsCheck = {
   /** ID of the member's container. */
   readonly container: string;
   /** Monotonic milliseconds. */
   readonly now: number;
-  /** Why the request has failed. Undefined if it succeeded, which it may have done on an old connection. */
+  /** The request's error. Undefined on success, although the request may have reused an existing connection. */
   readonly error: unknown;
 };
 
 export type EtcdClientFactory = {
-  /** Reads the cluster's Secrets. Must be called at the beginning of each pass. */
+  /** Loads the cluster's Secrets. Must be called at the start of every reconcile. */
   prepare(cluster: ClusterName, quorum: Prepared | undefined): Promise<readonly ObservedCertificate[]>;
   /**
-   * Must be called when a member has refused the login with this number. The next clients use the next login. Returns false if
-   * none is left.
+   * Switches new clients to the next credentials after a member has rejected those at index `loginNumber`. Returns
+   * false if none are left.
    */
   tryNextLogin(cluster: ClusterName, loginNumber: number): boolean;
-  /** The number of the login that clients use now. */
+  /** The index of the credentials that clients currently use. */
   loginNumber(cluster: ClusterName): number;
-  /** By which password or certificate the members let the runtime in. */
+  /** Reports which password or certificate the members accept from the controller. */
   login(cluster: ClusterName): Pick<ObservedAuth, 'password' | 'kept' | 'accepted'>;
-  /** Root's password from the claim's Secret. */
+  /** The root password from the user's Secret. */
   password(cluster: ClusterName): string | undefined;
   /**
-   * The contents for the runtime's own Secret, before (`next`) and after (`inForce`) etcd gets the password of the claim's
-   * Secret.
+   * The data for the controller's in-use Secret, before (`next`) or after (`inForce`) the password from the user's
+   * Secret is set in etcd.
    */
   toKeep(cluster: ClusterName, as: 'next' | 'inForce'): Readonly<Record<string, string>>;
   /**
-   * Must be called when the runtime does not trust the certificate of this member. The next clients use the next list of
-   * authorities. `tried` counts the earlier calls. Returns false if every list was tried.
+   * Switches new clients to the next CA bundle after the member's certificate failed verification. `tried` is the
+   * number of earlier calls. Returns false once every bundle has been tried.
    */
   tryNextAuthorities(cluster: ClusterName, pod: Dialled, tried: number): boolean;
-  /** Throws `TlsRefused` if the Secrets lack a certificate that the connection needs. */
+  /** Throws `TlsRefused` if a certificate required for the connection is missing from the Secrets. */
   client(cluster: ClusterName, pod: Dialled): EtcdMemberClient;
-  /** Why a new TLS connection to the member fails. Must be called in each pass, and opens a connection only when one is due. */
+  /**
+   * Returns the reason why new TLS connections to the member fail, if they do. Must be called on every reconcile, but
+   * connects only when a probe is due.
+   */
   probeTls(cluster: ClusterName, pod: Dialled, check: TlsCheck, call: EtcdCall): Promise<string | undefined>;
-  /** Sets the members that serve clients. A learner cannot check passwords, so clients of a learner get their token from these. */
+  /**
+   * Sets the members that serve clients. A learner cannot verify passwords, so its clients get their auth token from
+   * these.
+   */
   setVoters(cluster: ClusterName, pods: readonly Dialled[]): void;
   forget(cluster: ClusterName): void;
-  /** When each certificate in use expires. */
+  /** Lists the expiry time of each certificate in use. */
   expiries(): readonly { readonly cluster: ClusterName; readonly secret: string; readonly notAfter: number }[];
 };
 
 /**
- * Asks members a question whose answer costs them much work, but only after an alarm. It remembers the answers of each cluster.
- * Returns the same Pods, with the answers added.
+ * An expensive member probe that runs only after an alarm and caches its results per cluster. Returns the given Pods
+ * with the results added.
  */
 export type DeeperLook = (
   cluster: string,
@@ -164,61 +179,62 @@ export type ControllerContext = {
   readonly probe: EtcdHealthProbe;
   readonly handshake: Handshake;
   readonly peers: Peers;
-  /** Image of this runtime. The Pods that fill volumes run the agent from it. */
+  /** The controller's own image, from which seed Pods run the agent. */
   readonly agentImage: string | undefined;
   readonly installation: Installation;
-  /** The Secrets that the dialler watches. A step only names the Secret that it copies, and the content is read here. */
+  /**
+   * The Secrets that the client factory watches. A step that copies a Secret carries only its name, and the data is
+   * read from here.
+   */
   readonly secrets: Pick<NamedSecrets, 'get' | 'keep'>;
-  /** Makes clients for members, with the certificates and passwords from the cluster's Secrets. */
+  /** Creates etcd clients with the certificates and passwords from the cluster's Secrets. */
   readonly clientFactory: EtcdClientFactory;
   readonly clock: Clock;
   readonly announce: Announce;
   readonly log: Log;
-  /** Absent if tracing is off. Then the runtime records no spans. */
+  /** Unset when tracing is disabled. */
   readonly tracing?: Tracing | undefined;
-  /** During a pass: the trace of the change that the EtcdQuorum records. */
+  /** The trace ID of the change recorded in the EtcdQuorum. Set only during a reconcile. */
   readonly traceID?: string | undefined;
-  /** URL of the API server, for the spans of calls to it. */
+  /** The API server's URL, for span attributes. */
   readonly apiServer?: string | undefined;
-  /** Five lower-case alphanumerics that were never used before. */
+  /** Generates a new incarnation token of five lowercase alphanumeric characters. */
   readonly drawToken: () => string;
   /**
-   * The highest revision at which this process has seen each incarnation. When the member stops, the runtime writes it on the
-   * volume as the lowest revision that is accepted there. Earlier writes would repeat with each change of the data.
+   * The highest revision that this process has observed for each incarnation. It is written to the volume as the
+   * revision floor only when the member stops, because writing it earlier would cost an API request for every change to
+   * the data.
    */
   readonly revisions: Map<string, bigint>;
-  /**
-   * The revision at which this process last saw each cluster, by {@link clusterKey}. The runtime reports it when quorum is
-   * lost.
-   */
+  /** The last revision that this process observed for each cluster, by {@link clusterKey}. Reported on quorum loss. */
   readonly lastSeen: Map<string, NonNullable<Observed['lastSeen']>>;
   /**
-   * Members that did not answer in the last pass, by container ID, and how often the runtime has written to etcd's log to wake
-   * them.
+   * The members that did not respond in the last reconcile, by container ID, with the number of Raft entries committed
+   * to unblock them.
    */
   readonly silent: Map<string, WrittenEntries>;
   /**
-   * Whether etcd asked for passwords when the runtime last inquired, by {@link clusterKey}, and when that was. Each inquiry goes
-   * through raft's log, so a settled cluster must not get one in each pass.
+   * The cached authentication status of each cluster and when it was fetched, by {@link clusterKey}. The query goes
+   * through the Raft log, so a cluster in steady state must not be queried on every reconcile.
    */
   readonly authAnswers: Map<string, { readonly at: number; readonly enabled: boolean }>;
-  /** The runtime asks these questions in this order. */
+  /** Run in this order. */
   readonly deeperLooks: readonly DeeperLook[];
   /**
-   * UIDs of objects that the API server has accepted to delete. Until the watch reports the deletion, a cache shows them
-   * unchanged. A rollout would then see all members serving, and restart the next one too early.
+   * UIDs of objects whose deletion the API server has accepted. The cache shows them unchanged until the watch event
+   * arrives, so without this set a rollout would see every member serving and restart the next one too early.
    */
   readonly deleted: Set<string>;
-  /** When the runtime last failed to make the early volume of this EtcdMember. */
+  /** When provisioning the next volume early last failed for an EtcdMember. */
   readonly failedEarly: WeakMap<Stored<KubeObject>, number>;
   /**
-   * Called before a member is defragmented for an EtcdDefrag. Returns a function to call at the end, or undefined if enough other
-   * clusters are being defragmented. Absent if there is no limit.
+   * Acquires permission to defragment a member for an EtcdDefrag. Returns the release function, or undefined if the
+   * concurrency limit has been reached. Unset if there is no limit.
    */
   readonly takeDefragTurn?: () => (() => void) | undefined;
-  /** Called once for each EtcdDefrag, when it has ended. */
+  /** Called once when an EtcdDefrag finishes. */
   readonly onDefragEnd?: (outcome: string, reason: string) => void;
-  /** Absent if the defaults apply. */
+  /** The node failure timeouts. Unset if the defaults apply. */
   readonly patience?: Patience | undefined;
 };
 
@@ -230,11 +246,11 @@ export const clusterOf = (key: string): ClusterName => {
   return { namespace, name };
 };
 
-/** Our kinds with their generated types. */
+/** The operator's resources, with their generated types. */
 export const kinds = {
   members: resources.etcdmembers as Resource<EtcdMember>,
   quorums: resources.etcdquorums as Resource<EtcdQuorum>,
 } as const;
 
-/** Field manager of everything the runtime applies. */
+/** The field manager for all of the controller's writes. */
 export const FIELD_MANAGER = 'etcd-operator-runtime';

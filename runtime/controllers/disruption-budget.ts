@@ -1,4 +1,4 @@
-/** Writes the PodDisruptionBudget of a cluster. The plan decides how many voters it protects. */
+/** Manages a cluster's PodDisruptionBudget. The planner decides how many voters it protects. */
 import type { PodDisruptionBudget } from 'kubernetes-types/policy/v1.js';
 import type { EtcdQuorum } from '../../api/generated/etcdquorum.gen.ts';
 import { ANNOTATIONS, API_VERSION, clusterLabels, GROUP, voterSelector } from '../../api/names.ts';
@@ -9,7 +9,7 @@ import { resources } from '../ports/kube.ts';
 import { FIELD_MANAGER, kinds } from './context.ts';
 import { DONE, deleteObject, keep, type Outcome, type StepContext } from './writes.ts';
 
-/** Adds the budget to the quorum's references, because `crossplane resource trace` shows what they name. */
+/** Keeps the budget listed in the EtcdQuorum's `resourceRefs`, so that `crossplane resource trace` shows it. */
 const referToBudget = async (stepCtx: StepContext, present: boolean): Promise<void> => {
   const { ctx, observed, signal, decision } = stepCtx;
   const { quorum } = decision.clusterState;
@@ -34,8 +34,8 @@ const referToBudget = async (stepCtx: StepContext, present: boolean): Promise<vo
 };
 
 /**
- * Writes the reference first and the budget last. The plan looks only at the budget, so after a crash between the two writes it
- * repeats the step.
+ * Writes the reference before the budget. The planner checks only the budget, so it repeats the step after a crash
+ * between the two writes.
  */
 export const setBudget = async (stepCtx: StepContext, step: StepOf<'SetBudget'>): Promise<Outcome> => {
   const { ctx, observed, signal, decision } = stepCtx;
@@ -67,8 +67,8 @@ export const setBudget = async (stepCtx: StepContext, step: StepOf<'SetBudget'>)
             : { ownerReferences: [controlledBy(name, quorum.controllerUID)] }),
         },
         spec: {
-          // An integer. For a percentage or maxUnavailable, Kubernetes reads the number of Pods from the /scale of their
-          // controller. That number would have to count only voters.
+          // Must be an integer. With a percentage or maxUnavailable, Kubernetes reads the expected number of Pods from
+          // their controller's /scale subresource, which would have to count only voters.
           minAvailable: step.minAvailable,
           selector: { matchLabels: voterSelector(name) },
           unhealthyPodEvictionPolicy: step.alwaysEvictUnhealthy ? 'AlwaysAllow' : 'IfHealthyBudget',

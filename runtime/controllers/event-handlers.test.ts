@@ -5,14 +5,14 @@ import { clusterBehind, type Known, requestsFor } from './event-handlers.ts';
 
 type Made = { readonly labels?: Record<string, string>; readonly [field: string]: unknown };
 
-/** An object with only the fields that the table reads. */
+/** Builds an object with only the fields that the event handlers read. */
 const made = (name: string, { labels, ...fields }: Made = {}) =>
   ({ metadata: { namespace: 'ns', name, uid: name, resourceVersion: '1', labels }, ...fields }) as never;
 
 const of = (cluster: string) => ({ spec: { clusterRef: { name: cluster } } });
 const inCluster = (cluster: string) => ({ labels: { [LABELS.cluster]: cluster } });
 
-/** The clusters `demo`, with one object of each kind that refers to it, and `lost`, which has lost its quorum. */
+/** Two clusters: `demo`, which is referenced by objects of each kind, and `lost`, which has lost quorum. */
 const known: Known = {
   quorums: {
     get: (_, name) =>
@@ -37,8 +37,8 @@ const known: Known = {
   schedules: { byIndex: (cluster) => (cluster === 'ns/demo' ? [made('nightly')] : []) },
 };
 
-describe('a change wakes', () => {
-  it('for an EtcdQuorum: its cluster, and all that may wait for it', () => {
+describe('a watch event enqueues', () => {
+  it('for an EtcdQuorum: its cluster and everything that may be waiting for it', () => {
     assert.deepEqual(requestsFor('quorums', undefined, made('demo'), known), {
       claims: ['ns/demo'],
       clusters: ['ns/demo'],
@@ -49,7 +49,7 @@ describe('a change wakes', () => {
     });
   });
 
-  it('for an EtcdMember that was deleted: the cluster that it names', () => {
+  it('for a deleted EtcdMember: its cluster', () => {
     const member = made('demo-0', { spec: { clusterName: 'demo' } });
     assert.deepEqual(requestsFor('members', member, undefined, known), {
       claims: ['ns/demo'],
@@ -57,13 +57,13 @@ describe('a change wakes', () => {
     });
   });
 
-  it('for a Pod: its cluster, and the restores only if it fills a volume', () => {
+  it('for a Pod: its cluster, and for a seed Pod also the restores', () => {
     assert.deepEqual(requestsFor('pods', undefined, made('p', inCluster('demo')), known), { clusters: ['ns/demo'] });
     const seed = made('p', { labels: { [LABELS.cluster]: 'demo', [LABELS.role]: SEED_ROLE } });
     assert.deepEqual(requestsFor('pods', undefined, seed, known), { clusters: ['ns/demo'], restores: ['ns/back'] });
   });
 
-  it('for an object that got the label of another cluster: both clusters', () => {
+  it('for an object whose cluster label changed: both clusters', () => {
     const [before, after] = [made('v', inCluster('demo')), made('v', inCluster('other'))];
     assert.deepEqual(requestsFor('foreignVolumes', before, after, known), { clusters: ['ns/demo', 'ns/other'] });
     assert.deepEqual(requestsFor('volumes', before, after, known), {
@@ -72,12 +72,12 @@ describe('a change wakes', () => {
     });
   });
 
-  it('for a disruption budget: the cluster with the same name, if it exists', () => {
+  it('for a PodDisruptionBudget: the cluster with the same name, if it exists', () => {
     assert.deepEqual(requestsFor('budgets', undefined, made('demo'), known), { clusters: ['ns/demo'] });
     assert.deepEqual(requestsFor('budgets', undefined, made('web'), known), {});
   });
 
-  it('for a Node: the clusters and restores with Pods on it, and only if its state or cordon has changed', () => {
+  it('for a Node: the clusters and restores with Pods on it, but only if its readiness changed or it was cordoned', () => {
     const node = (status: string, unschedulable = false) =>
       made('n1', { spec: { unschedulable }, status: { conditions: [{ type: 'Ready', status }] } });
     const woken = { clusters: ['ns/demo'], restores: ['ns/back'] };
@@ -94,7 +94,7 @@ describe('a change wakes', () => {
     });
   });
 
-  it('for an EtcdDefrag: itself, its cluster, and the EtcdDefrags that wait for its end', () => {
+  it('for an EtcdDefrag: itself, its cluster and the EtcdDefrags queued behind it', () => {
     assert.deepEqual(requestsFor('defrags', undefined, made('d', of('demo')), known), {
       clusters: ['ns/demo'],
       defrags: ['ns/d', 'ns/now'],
@@ -104,7 +104,7 @@ describe('a change wakes', () => {
     assert.deepEqual(requestsFor('defrags', undefined, owned, known).defragPolicies, ['ns/weekly']);
   });
 
-  it('for an EtcdSnapshot: itself, its schedule, a cluster that waits for it, and an EtcdCluster whose last one it may be', () => {
+  it('for an EtcdSnapshot: itself, its schedule, a cluster waiting for it, and the EtcdCluster whose last snapshot it may be', () => {
     const labels = { [`${GROUP}/snapshot-schedule`]: 'nightly' };
     assert.deepEqual(requestsFor('snapshots', undefined, made('s', { labels, ...of('other') }), known), {
       claims: ['ns/other'],
@@ -125,7 +125,7 @@ describe('a change wakes', () => {
     });
   });
 
-  it('for a Job or a schedule: the snapshot that the Job takes, and the schedule', () => {
+  it('for a Job: its snapshot; for a schedule: itself and its EtcdCluster', () => {
     const job = made('j', { labels: { [`${GROUP}/snapshot`]: 's' } });
     assert.deepEqual(requestsFor('jobs', undefined, job, known), { snapshots: ['ns/s'] });
     assert.deepEqual(requestsFor('schedules', undefined, made('nightly', of('demo')), known), {
@@ -135,7 +135,7 @@ describe('a change wakes', () => {
   });
 });
 
-it('a snapshot belongs to the cluster that it names, and not to one of its own name', () => {
+it('a snapshot belongs to the cluster in its clusterRef, not to a cluster with the same name', () => {
   const nightly = made('nightly', of('demo'));
   const one = { get: (_: string, name: string) => (name === 'nightly' ? nightly : undefined) };
   const watches = { restores: one, defrags: one, defragPolicies: one, snapshots: one, schedules: one };

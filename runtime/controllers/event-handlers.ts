@@ -1,6 +1,6 @@
 /**
- * Which passes a change begins: see the table WAKES. Each pass is over one cluster, restore, defragmentation, snapshot or
- * schedule, and each of these kinds has a queue.
+ * Maps watch events to reconcile requests. Clusters, restores, defragmentations, snapshots and schedules are reconciled
+ * separately, each kind from its own work queue.
  */
 import type { Node, Pod } from 'kubernetes-types/core/v1.js';
 import type { EtcdDefrag } from '../../api/generated/etcddefrag.gen.ts';
@@ -20,7 +20,7 @@ export type Queue = 'claims' | 'clusters' | 'restores' | 'defrags' | 'defragPoli
 type Kind = keyof Watches;
 type ObjectOf<K extends Kind> = Watches[K] extends WatchCache<infer T> ? T : never;
 
-/** What the table reads of the caches. */
+/** The caches that the mapping functions read. */
 export type Known = {
   readonly quorums: Pick<Watches['quorums'], 'get'>;
   readonly pods: Pick<Watches['pods'], 'list'>;
@@ -30,11 +30,11 @@ export type Known = {
   readonly schedules: Pick<Watches['schedules'], 'byIndex'>;
 };
 
-/** The keys that an object wakes in one queue. */
+/** Maps an object to the keys to enqueue in one work queue. */
 type Keys<T extends KubeObject> = (object: Stored<T>, known: Known) => string | undefined | readonly string[];
 
 type Row<T extends KubeObject> = { readonly [Q in Queue]?: Keys<T> } & {
-  /** If present, only these changes of the object begin a pass. */
+  /** An optional predicate that filters the events. */
   readonly onlyIf?: (before: Stored<T> | undefined, after: Stored<T> | undefined) => boolean;
 };
 
@@ -52,7 +52,7 @@ const restoresOf =
 
 const isLeft = ({ status = {} }: Stored<EtcdDefrag>): boolean => !isOver(status);
 
-/** EtcdDefrags of these clusters that have not ended. */
+/** Maps to the unfinished EtcdDefrags of the given clusters. */
 const defragsOf =
   <T extends KubeObject>(clusters: Keys<T>): Keys<T> =>
   (object, known) =>
@@ -65,14 +65,14 @@ const ownPolicy: Keys<EtcdDefrag> = (defrag) => {
 
 const schedulesOf: Keys<KubeObject> = (quorum, known) => known.schedules.byIndex(ownKey(quorum)).map(ownKey);
 
-/** Snapshots that wait for their cluster. They may be possible now. */
+/** Maps to the cluster's pending snapshots, which may be able to start now. */
 const waitingSnapshotsOf: Keys<KubeObject> = (quorum, known) =>
   known.snapshots
     .byIndex(ownKey(quorum))
     .filter(({ status }) => status?.phase === undefined || status.phase === 'Pending')
     .map(ownKey);
 
-/** The Pod that fills a volume has a member's labels, so it is in the cache of Pods. Its EtcdRestore reports its failures. */
+/** A seed Pod has member labels and is therefore in the Pod cache. Its failures are reported on the EtcdRestore. */
 const fillsVolume = ({ metadata }: Stored<Pod>): boolean => metadata.labels?.[LABELS.role] === SEED_ROLE;
 
 const hasQuorum = (object: Stored<KubeObject>, { quorums }: Known): boolean => {
@@ -81,8 +81,8 @@ const hasQuorum = (object: Stored<KubeObject>, { quorums }: Known): boolean => {
 };
 
 /**
- * A restore may wait until this snapshot is complete, and a defragmentation until it has ended. A cluster without a quorum lists
- * the snapshots for its recovery.
+ * Whether the cluster's reconcile depends on this snapshot: a restore may be waiting for it to complete, or a
+ * defragmentation for it to finish, and a cluster that has lost quorum lists its snapshots as recovery options.
  */
 const isAwaited = (snapshot: Stored<EtcdSnapshot>, { quorums, restores, defrags }: Known): boolean => {
   const cluster = referredCluster(snapshot);
@@ -97,14 +97,17 @@ const clustersOnNode: Keys<Node> = ({ metadata }, { pods }) =>
     .filter(({ spec }) => spec?.nodeName === metadata.name)
     .flatMap((pod) => labelledCluster(pod) ?? []);
 
-/** A kubelet changes its Node every few minutes. Only a change of the Node's state or of its cordon matters. */
+/** The kubelet updates its Node every few minutes, but only changes to readiness and cordoning matter. */
 const nodeChanged = (before: Stored<Node> | undefined, after: Stored<Node> | undefined): boolean => {
   const state = (node: Stored<Node> | undefined): string | undefined =>
     node === undefined ? undefined : `${observedNode(node)?.is ?? 'silent'} ${node.spec?.unschedulable === true}`;
   return state(before) !== state(after);
 };
 
-/** A row says what a changed object wakes. `ownKey` is the object itself, or the cluster that has the same name. */
+/**
+ * For each watched kind, the keys to enqueue in each work queue. `ownKey` is the key of the object itself, or of the
+ * cluster with the same name.
+ */
 const WAKES: { readonly [K in Kind]: Row<ObjectOf<K>> } = {
   claims: { claims: ownKey },
   quorums: {
@@ -124,7 +127,7 @@ const WAKES: { readonly [K in Kind]: Row<ObjectOf<K>> } = {
   budgets: { clusters: when(hasQuorum, ownKey) },
   nodes: { onlyIf: nodeChanged, clusters: clustersOnNode, restores: restoresOf(clustersOnNode) },
   restores: { clusters: referredCluster, restores: ownKey },
-  // The end of one EtcdDefrag lets the next one of its cluster begin.
+  // When an EtcdDefrag finishes, the next one for the same cluster can start.
   defrags: {
     clusters: referredCluster,
     defragPolicies: ownPolicy,
@@ -143,7 +146,7 @@ const WAKES: { readonly [K in Kind]: Row<ObjectOf<K>> } = {
   jobs: { snapshots: labelled(SNAPSHOT_LABEL) },
 };
 
-/** When this process begins to lead, each object of these kinds wakes what a change of it would wake. */
+/** On becoming leader, the controller handles every existing object of these kinds as if it had just been created. */
 const AT_START: readonly Kind[] = [
   'claims',
   'quorums',
@@ -156,7 +159,7 @@ const AT_START: readonly Kind[] = [
   'schedules',
 ];
 
-/** The keys that a change wakes. An object that has moved from one cluster to another wakes both. */
+/** Returns the keys to enqueue for a watch event. An object that moved between clusters enqueues both. */
 export const requestsFor = <K extends Kind>(
   kind: K,
   before: Stored<ObjectOf<K>> | undefined,
@@ -173,7 +176,7 @@ export const requestsFor = <K extends Kind>(
   return Object.fromEntries(woken.filter(([, keys]) => keys?.length !== 0));
 };
 
-/** The cluster that the object of a key belongs to. Undefined if the object is gone. */
+/** Returns the key of the cluster that a queued object belongs to, or undefined if the object no longer exists. */
 export const clusterBehind = (
   queue: Queue,
   key: string,
@@ -185,10 +188,10 @@ export const clusterBehind = (
   return object === undefined ? undefined : referredCluster(object);
 };
 
-/** Calls `wake` after each change from now on, and at once for all objects of the operator's own kinds. */
+/** Registers the event handlers on all caches, and enqueues the existing objects of the operator's own kinds. */
 export const enqueueOnChanges = (watches: Watches, wake: (queue: Queue, key: string) => void): void => {
   const follow = <K extends Kind>(kind: K): void => {
-    // The cast is safe: the cache of a kind has the objects of that kind.
+    // The cast is safe because each cache holds objects of its own kind.
     const cache = watches[kind] as unknown as WatchCache<ObjectOf<K>>;
     const onChange = (before: Stored<ObjectOf<K>> | undefined, after: Stored<ObjectOf<K>> | undefined): void => {
       for (const [queue, keys] of Object.entries(requestsFor(kind, before, after, watches))) {

@@ -1,4 +1,4 @@
-/** Carries out the step that the plan has decided on. The table names the function for each step. */
+/** Executes the step that the planner chose by dispatching it to its handler. */
 import type { Step, StepOf } from '../core/cluster/steps.ts';
 import type { Decision } from '../core/plan.ts';
 import { fetchCertificates, useCertificate } from './certificates/ca-change.ts';
@@ -60,7 +60,7 @@ import { DONE, type Outcome, type StepContext } from './writes.ts';
 
 const nothing = async (): Promise<Outcome> => DONE;
 
-/** The function for each step. The compiler names a step that is missing. */
+/** The handler for each step. A missing entry is a compile error. */
 const ACTIONS: { readonly [Do in Step['do']]: (stepCtx: StepContext, step: StepOf<Do>) => Promise<Outcome> } = {
   Wait: nothing,
   AskHuman: nothing,
@@ -148,7 +148,7 @@ const ACTIONS: { readonly [Do in Step['do']]: (stepCtx: StepContext, step: StepO
 
 export const act = async (ctx: ControllerContext, decision: Decision, signal: AbortSignal): Promise<Outcome> => {
   const { step } = decision;
-  // The cast is safe: the table has this function under the name of this step.
+  // The cast is safe because the table is keyed by step name.
   const carryOut = ACTIONS[step.do] as (stepCtx: StepContext, step: Step) => Promise<Outcome>;
   return carryOut({ ctx, decision, observed: decision.clusterState.observed, signal }, step);
 };

@@ -1,4 +1,4 @@
-/** The calls that steps make to etcd: which member gets them, and what a refusal means for the step. */
+/** Sends the etcd requests of a step: selects the member to call and maps etcd's errors to step outcomes. */
 import { healthyOldMember, oldMembersIn } from '../core/cluster/old-members.ts';
 import { EtcdError, type EtcdMemberClient } from '../ports/etcd.ts';
 import { KubeError } from '../ports/kube.ts';
@@ -20,9 +20,9 @@ export const clientsOf = (
 };
 
 /**
- * Clients of the members with a proven identity: of the leader first, and last of the member that the call is about. Each member
- * judges by its own connections whether the cluster is healthy enough for the change. A member whose connection to a restarted
- * peer hangs refuses until that ends, while another member would accept the same call.
+ * Returns clients for the members with a verified identity, the leader first and the subject of the request last. Each
+ * member decides from its own peer connections whether the cluster is healthy enough for a change, so one with a hung
+ * connection to a restarted peer rejects a request that another member would accept.
  */
 export const provenClients = (stepCtx: StepContext, about?: string): readonly EtcdMemberClient[] => {
   const { clusterState } = stepCtx.decision;
@@ -34,7 +34,7 @@ export const provenClients = (stepCtx: StepContext, about?: string): readonly Et
   const clients = [...able, ...old]
     .toSorted((a, b) => last(a.memberID) - last(b.memberID))
     .flatMap(({ place }) => clientsOf(stepCtx, place));
-  if (clients.length === 0) throw new KubeError('Unavailable', 'no member with a proven identity answers');
+  if (clients.length === 0) throw new KubeError('Unavailable', 'no member with a verified identity is reachable');
   return clients;
 };
 
@@ -46,8 +46,8 @@ const early = (fault: EtcdError): Outcome | undefined =>
       : undefined;
 
 /**
- * Calls one member after another until one accepts the call. `settledBy` lists the refusals which mean that an earlier try has
- * made the change already.
+ * Tries the members in order until one accepts the request. The trailing arguments list the errors which mean that an
+ * earlier attempt has already made the change.
  */
 export const callInTurn = async (
   clients: readonly EtcdMemberClient[],
@@ -63,7 +63,7 @@ export const callInTurn = async (
       if (!(error instanceof EtcdError)) throw error;
       if (settledBy.includes(error.reason)) return DONE;
       last = error;
-      // Asks another member only after a refusal that has certainly changed nothing.
+      // Try another member only after an error that guarantees that nothing was changed.
       if (error.reason !== 'UnhealthyCluster') break;
     }
   }

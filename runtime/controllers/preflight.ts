@@ -1,4 +1,7 @@
-/** Asks the API server whether the successors of a step could start. It changes nothing, so `kubectl etcd plan` uses it too. */
+/**
+ * Checks with the API server that the Pods and volumes replacing those a step stops could start. It changes nothing, so
+ * `kubectl etcd plan` uses it too.
+ */
 import type { Pod, PodSpec } from 'kubernetes-types/core/v1.js';
 import { RETRY_MS, wait } from '../core/cluster/rule.ts';
 import { type Decision, plan } from '../core/plan.ts';
@@ -9,10 +12,13 @@ import { isKubeError, isRejection, type Kube, type KubeObject, type Resource, re
 import type { ControllerContext } from './context.ts';
 import { nodesOfVolume } from './observe/nodes.ts';
 
-/** The Pods that the dry run has returned, or why it has refused an object. */
+/** The Pods returned by the dry run, and the reason if an object was rejected. */
 export type Admission = { readonly admitted: readonly Pod[]; readonly refusal?: Refusal };
 
-/** Submits each object in a dry run, which passes validation, LimitRanges, Pod Security, admission policies, webhooks and quotas. */
+/**
+ * Creates each object in a dry run, which applies validation, LimitRanges, Pod Security, admission policies, webhooks
+ * and quotas.
+ */
 export const checkAdmission = async (
   kube: Kube,
   { namespace, pods, volumes, replaced }: Successors,
@@ -22,7 +28,7 @@ export const checkAdmission = async (
     const found = await Promise.all(names.map((name) => kube.get({ resource, namespace, name }, { signal })));
     return found.filter((object) => object !== undefined);
   };
-  /** Returns no object if a quota has room for it only later. */
+  /** Returns no object if it fits the ResourceQuota only after the replaced objects are deleted. */
   const submit = async <T extends KubeObject>(resource: Resource<T>, object: T): Promise<T[]> => {
     try {
       return [await kube.dryRunCreate(resource, object, { signal })];
@@ -42,13 +48,13 @@ export const checkAdmission = async (
     for (const pod of pods) admitted.push(...(await submit(resources.pods, pod)));
     return { admitted };
   } catch (error) {
-    // A missing permission says nothing about the object: the user of the plugin may lack one that the operator has.
+    // An RBAC error is not a rejection of the object: the plugin's user may lack a permission that the operator has.
     if (!isRejection(error) || /cannot (create|get) resource/.test(error.message)) throw error;
     return { admitted, refusal: { reason: 'PodRefused', message: error.message } };
   }
 };
 
-/** Admission may add tolerations. So no taint counts against a Pod whose admitted form is unknown. */
+/** Admission may add tolerations, so a Pod whose admitted spec is unknown is assumed to tolerate every taint. */
 const specToPlace = ({ metadata, spec }: Pod, admitted: readonly Pod[]): PodSpec =>
   admitted.find((pod) => pod.metadata?.name === metadata?.name)?.spec ?? {
     containers: [],
@@ -56,7 +62,7 @@ const specToPlace = ({ metadata, spec }: Pod, admitted: readonly Pod[]): PodSpec
     tolerations: [{ operator: 'Exists' }],
   };
 
-/** Compares the constraints of each Pod with the nodes of the bound volumes that it mounts. */
+/** Checks each Pod's scheduling constraints against the nodes to which its bound volumes are restricted. */
 export const checkPlacement = async (
   kube: Kube,
   { namespace, pods }: Successors,
@@ -91,15 +97,16 @@ const checked = async (
       : { ...decision, step: stepAfterRefusal(clusterState, step, successors, refusal) };
   } catch (error) {
     if (!isKubeError(error) || signal.aborted) throw error;
-    // An exception would skip the status update, and the cluster would stall without a visible cause.
-    const message = `no member is stopped until the new Pod of ${successors.member} can be checked: ${error.message}`;
+    // Throwing would skip the status update, and the cluster would stall without a visible cause.
+    const message = `no member will be stopped until the new Pod for ${successors.member} can be checked: ${error.message}`;
     return { ...decision, step: wait('WriteRefused', message, RETRY_MS) };
   }
 };
 
 /**
- * Returns the decision itself, or another one if the members that it stops could not be started again. A held rollout or replacement
- * can last for days while every member serves, so the rules below it go first, and it is reported when they have nothing to do.
+ * Returns the decision unchanged, or a different one if the members that it stops could not be started again. A rollout
+ * or replacement can be held for days while every member is serving, so lower-priority rules run first and the hold is
+ * reported only when they have nothing to do.
  */
 export const preflight = async (
   ctx: ControllerContext,

@@ -1,4 +1,4 @@
-/** The queues of passes: over clusters, and over the restores, defragmentations, snapshots and schedules that have passes of their own. */
+/** Creates the work queues: one for clusters, and one for each other kind that has its own reconciler. */
 import type { WatchCache } from '../adapters/kube/watch-cache.ts';
 import type { KubeObject } from '../ports/kube.ts';
 import { type ControllerContext, clusterOf, isGone } from './context.ts';
@@ -14,7 +14,7 @@ import { reconcileSchedule, type ScheduleContext } from './snapshots/schedules.t
 import { reconcileSnapshot } from './snapshots/snapshots.ts';
 import type { Watches } from './watches.ts';
 
-/** What all kinds of passes need. */
+/** The combined dependencies of all reconcilers. */
 export type ReconcileContext = ControllerContext &
   ScheduleContext &
   RestoreContext &
@@ -25,8 +25,9 @@ const LONG_WAIT_MS = 30_000;
 const WAIT_LOG_MS = 60_000;
 
 /**
- * Notes how long each key waited for a worker. Metrics have no label for the namespace, so the log names who waited and which
- * namespaces have the workers. It does so at most once a minute, because many clusters wait at the same time.
+ * Records how long each key waited for a worker. The metrics have no namespace label, so a long wait is also logged
+ * with the key and the namespaces that occupy the workers. The log is rate limited to once a minute because many
+ * clusters wait at the same time.
  */
 const notingWaits = ({ log, clock }: ReconcileContext, metrics: Metrics, queue: Queue) => {
   let loggedAt = Number.NEGATIVE_INFINITY;
@@ -36,7 +37,7 @@ const notingWaits = ({ log, clock }: ReconcileContext, metrics: Metrics, queue: 
     loggedAt = clock.elapsed();
     log.warn(
       { queue, key, waitedMs, workers: workersOf() },
-      'waited for a worker; `workers` tells how many workers each namespace has',
+      'long wait for a worker; `workers` lists the busy workers per namespace',
     );
   };
 };
@@ -44,8 +45,8 @@ const notingWaits = ({ log, clock }: ReconcileContext, metrics: Metrics, queue: 
 const clusterQueue = (ctx: ReconcileContext, metrics: Metrics, workers: number): WorkQueue => {
   const { caches, log, clock } = ctx;
   /**
-   * Time until the next pass over a settled cluster. It grows with the number of clusters, so that five hundred still cost
-   * little.
+   * The resync interval for a cluster in steady state. It grows with the number of clusters, so that 500 of them remain
+   * cheap.
    */
   const settledMs = (): number => {
     const base = Math.min(60_000, Math.max(10_000, caches.quorums.list().length * 120));
@@ -118,7 +119,7 @@ export const createQueues = (
       onOutcome: (outcome) => {
         const { key, error, failures } = outcome;
         noteWait(outcome, queue);
-        if (error !== undefined) log.error({ [what]: key, failures, err: error }, `pass over a ${what} failed`);
+        if (error !== undefined) log.error({ [what]: key, failures, err: error }, `failed to reconcile ${what}`);
       },
     });
     return queue;

@@ -1,4 +1,7 @@
-/** One pass over one cluster: observe, plan, preflight, veto, act, record. */
+/**
+ * Reconciles one cluster: observes it, plans one step, runs the preflight and invariant checks, executes the step and
+ * updates the status.
+ */
 import type { Reason } from '../../api/reasons.ts';
 import type { Step } from '../core/cluster/steps.ts';
 import { brokenInvariant } from '../core/invariants.ts';
@@ -21,15 +24,16 @@ import type { Outcome } from './writes.ts';
 export type ReconcileResult = {
   readonly decision: Decision;
   readonly outcome: 'applied' | 'early' | 'refused' | 'vetoed' | 'idle';
-  /** The reason of the step, or why it failed. Conditions and Events have the same reason. */
+  /** The step's reason, or the reason why it failed. Conditions and Events use the same value. */
   readonly reason?: Reason | undefined;
-  /** Milliseconds until the next pass is wanted; 0 = at once. */
+  /** The delay before the next reconcile. Zero requeues immediately. */
   readonly requeueAfterMs: number;
 };
 
 /**
- * Steps of forming and of membership changes that write the quorum's status, with the report of the pass. After them, a report that
- * is not urgent waits, as after any other report. Other steps write the status, too, but the report after them does not wait.
+ * The bootstrap and membership steps that include the full status report in their own write to the EtcdQuorum. They
+ * count as a status update for rate limiting, so a non-urgent update after them is delayed. Other steps that write the
+ * status do not count.
  */
 const WRITING: readonly Step['do'][] = [
   'RecordAttempt',
@@ -39,27 +43,30 @@ const WRITING: readonly Step['do'][] = [
   'EndOperation',
 ];
 /**
- * If the plan repeats a step this often although it succeeds each time, that is a defect. The runtime then slows down and logs
- * it.
+ * Planning the same step this many times although it always succeeds indicates a bug, so the controller logs it and
+ * slows down.
  */
 const MAX_REPEATS = 20;
 const REPEATED_MS = 1_000;
 const REFUSED_MS = 5_000;
 const ASKING_MS = 15_000;
-/** After a StorageClass has refused to grow a volume. It will probably refuse again, and no other work waits for it. */
+/**
+ * The requeue delay after a volume expansion was rejected. It will probably be rejected again, and nothing else is
+ * waiting for it.
+ */
 const NOT_GROWN_MS = 300_000;
 /**
- * How long a step may take. It may ask one member after another, and each could answer just before its deadline. The next pass
- * continues with what is left.
+ * The timeout for a step, which may call several members in turn that each respond just before their deadline. The next
+ * reconcile continues with the remaining work.
  */
 const STEP_MS = 60_000;
-/** etcd does not answer before it has rewritten its whole database, so this step has a limit of its own. */
+/** etcd responds to a defragmentation only after rewriting its whole database, so these steps set their own timeout. */
 const LONG_STEPS: readonly Step['do'][] = ['Defragment', 'DefragmentAsked'];
 
-/** How long the plan knows that the step of a rule has failed. */
+/** How long a rule is reported to the planner as failed after its step failed. */
 const FAILED_MS = 60_000;
 
-/** What earlier passes over the cluster have done. */
+/** The in-memory state that is kept between reconciles of a cluster. */
 type Memory = Recorded & {
   lastStep: string;
   repeats: number;
@@ -68,14 +75,14 @@ type Memory = Recorded & {
   readonly failedAt: Map<string, number>;
 };
 
-/** A pass that has its plan. */
+/** A reconcile whose step has been planned. */
 type Planned = {
-  /** Records each write for the trace of the pass. */
+  /** Records each write as a span in the reconcile's trace. */
   readonly ctx: ControllerContext;
   readonly decision: Decision;
   readonly memory: Memory;
   readonly signal: AbortSignal;
-  /** For each line of the log. */
+  /** The fields added to every log line. */
   readonly fields: object;
 };
 
@@ -87,8 +94,8 @@ export type Reconciler = {
 const reasonOf = (step: Step): Reason | undefined => ('reason' in step ? step.reason : undefined);
 
 /**
- * Remembers how far each member has come, but only of members whose identity is proven. The revision of another cluster's data
- * must not be written on the volume as the lowest that it may have.
+ * Tracks the highest revision of each member whose identity is verified. Unverified members are skipped because the
+ * revision of another cluster's data must never become a volume's revision floor.
  */
 const remember = (ctx: ControllerContext, { clusterState }: Decision): void => {
   const { observed } = clusterState;
@@ -98,14 +105,14 @@ const remember = (ctx: ControllerContext, { clusterState }: Decision): void => {
     if (revision > (ctx.revisions.get(pod.name) ?? 0n)) ctx.revisions.set(pod.name, revision);
     const key = clusterKey({ namespace: observed.namespace, name: observed.cluster });
     const last = ctx.lastSeen.get(key);
-    // A claim that was deleted and applied again has a new cluster, whose revisions begin anew.
+    // Deleting and recreating an EtcdCluster creates a new etcd cluster, whose revisions start over.
     if (last === undefined || last.clusterID !== clusterId || revision >= last.revision) {
       ctx.lastSeen.set(key, { clusterID: clusterId, revision, at: observed.now });
     }
   }
 };
 
-/** Reports a step that could do harm, instead of taking it. */
+/** Reports an invariant violation instead of executing the step. */
 const refuse = async (
   { ctx, decision, memory, signal, fields }: Planned,
   violation: string,
@@ -120,7 +127,10 @@ const refuse = async (
   return { decision: asking, outcome: 'vetoed', reason: 'InvariantBroken', requeueAfterMs: REFUSED_MS };
 };
 
-/** Records why there is nothing to do. `ownMs` is the time until the next pass, unless a status is due earlier. */
+/**
+ * Records in the status why there is nothing to do, and requeues after the given delay, or earlier if a status update
+ * is due.
+ */
 const rest = async ({ ctx, decision, memory, signal }: Planned, ownMs: number): Promise<ReconcileResult> => {
   const dueMs = await record(ctx, decision, memory, signal);
   memory.lastStep = '';
@@ -133,7 +143,7 @@ const rest = async ({ ctx, decision, memory, signal }: Planned, ownMs: number): 
   };
 };
 
-/** Counts how often the plan has repeated the step. A new step gets a line in the log and an Event. */
+/** Counts repeats of the same step. A new step is logged and recorded as an Event. */
 const noteStep = ({ ctx, decision, memory, fields }: Planned): void => {
   const { step } = decision;
   const text = JSON.stringify(step, (_, value: unknown) => (typeof value === 'bigint' ? String(value) : value));
@@ -156,7 +166,10 @@ const noteStep = ({ ctx, decision, memory, fields }: Planned): void => {
   }
 };
 
-/** Takes the step. A refusal that would come again is an outcome; other errors end the pass. */
+/**
+ * Executes the step. A rejection that is likely to recur is returned as an outcome, and other errors fail the
+ * reconcile.
+ */
 const attempt = async ({ ctx, decision, memory, signal, fields }: Planned): Promise<Outcome | 'plan again'> => {
   try {
     if (LONG_STEPS.includes(decision.step.do)) return await act(ctx, decision, signal);
@@ -168,8 +181,9 @@ const attempt = async ({ ctx, decision, memory, signal, fields }: Planned): Prom
     if (!(error instanceof KubeError || error instanceof EtcdError)) throw error;
     if (signal.aborted || !isKubeError(error, ...REFUSALS)) throw error;
     if (!othersGoFirst) return { was: 'refused', fault: { reason: 'WriteRefused', message: error.message } };
-    // In the status, this refusal would replace what a lower rule reports, such as the advice for a lost quorum.
-    ctx.log.warn({ ...fields, message: error.message }, 'step refused, and other rules go first');
+    // Reporting this rejection in the status would hide what a lower-priority rule reports, such as the advice for
+    // quorum loss.
+    ctx.log.warn({ ...fields, message: error.message }, 'step refused, trying other rules first');
     return 'plan again';
   }
 };
@@ -183,15 +197,13 @@ const carryOut = async (planned: Planned): Promise<ReconcileResult> => {
   if (outcome === 'plan again') return { decision, outcome: 'early', requeueAfterMs: STALE_MS };
   if (WRITING.includes(step.do)) memory.lastWritten = ctx.clock.elapsed();
   if (outcome.was === 'done') {
-    // Otherwise each drain, rollout and defragmentation would count as an unstable leader, and a schedule for many clusters would alarm.
+    // Do not count our own leadership transfer as a leader change. Otherwise every drain, rollout and defragmentation
+    // would look like an unstable leader, and a schedule that covers many clusters would fire an alert.
     if (step.do === 'MoveLeader') memory.leader = step.to;
     if (memory.repeats < MAX_REPEATS)
       return { decision, outcome: 'applied', reason: reasonOf(step), requeueAfterMs: outcome.recheckMs ?? 0 };
     if (memory.repeats === MAX_REPEATS)
-      log.warn(
-        { ...fields, repeats: memory.repeats },
-        'the plan repeats a step that succeeds each time, which is a defect',
-      );
+      log.warn({ ...fields, repeats: memory.repeats }, 'a successful step keeps being planned, which is a bug');
     return { decision, outcome: 'early', requeueAfterMs: REPEATED_MS };
   }
   const fault = outcome.was === 'refused' ? outcome.fault : undefined;
@@ -208,10 +220,10 @@ const carryOut = async (planned: Planned): Promise<ReconcileResult> => {
   };
 };
 
-/** Called for the metrics, about changes that take many passes. */
+/** Metrics callbacks for changes that span many reconciles. */
 export type ReconcileListeners = {
   readonly onChangeEnd?: (end: ChangeEnd) => void;
-  /** Only for changes that the runtime did not ask for. */
+  /** Called only for leader changes that the controller did not request. */
   readonly onLeaderChange?: () => void;
 };
 

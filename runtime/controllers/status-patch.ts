@@ -1,4 +1,4 @@
-/** Writes the status of objects that people make, such as EtcdSnapshots and EtcdDefrags. */
+/** Patches the status of user-created objects such as EtcdSnapshots and EtcdDefrags. */
 import type { Kube, KubeObject, Resource } from '../ports/kube.ts';
 import { type Cache, FIELD_MANAGER } from './context.ts';
 
@@ -12,7 +12,7 @@ type Read = {
   readonly status?: object;
 };
 
-/** Writes the fields that have changed. Throws a `Conflict` if the object has changed since the pass read it. */
+/** Replaces the status with a merge patch. Throws `Conflict` if the object has changed since it was read. */
 export const patchStatus = async <T extends KubeObject>(
   kube: Pick<Kube, 'mergePatch'>,
   resource: Resource<T>,
@@ -31,8 +31,8 @@ export const patchStatus = async <T extends KubeObject>(
 };
 
 /**
- * The JSON merge patch that turns `before` into `after`. Keys that `after` lacks become null, also in objects within objects.
- * Arrays are replaced as a whole.
+ * Builds the JSON merge patch that turns `before` into `after`. Keys missing from `after` are set to null at every
+ * depth, and arrays are replaced whole.
  */
 export const mergeTo = (before: object, after: object): Record<string, unknown> => {
   const old = before as Record<string, unknown>;

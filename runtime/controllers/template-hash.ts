@@ -1,4 +1,7 @@
-/** Hashes of the part of an EtcdMember's spec that its Pod was made from. They are written on the Pod, to find later changes. */
+/**
+ * Hashes the parts of an EtcdMember's spec from which its Pod is built. The hashes are stored on the Pod to detect
+ * later changes.
+ */
 import { createHash } from 'node:crypto';
 import type { EtcdMember } from '../../api/generated/etcdmember.gen.ts';
 import { restartPart } from '../../api/restart-part.ts';
@@ -8,14 +11,15 @@ const contentHash = (value: unknown): string =>
   createHash('sha256').update(sortedJson(value)).digest('hex').slice(0, 32);
 
 /**
- * Computed hashes, by the spec object. Hashing is most of what a pass over a settled cluster costs. A cached object never
- * changes, because the watch replaces it.
+ * Memoized by spec object, because hashing dominates the cost of a steady-state reconcile. This is safe because cached
+ * objects are replaced on a watch event and never mutated.
  */
 const templateHashes = new WeakMap<EtcdMember['spec'], string>();
 
 /**
- * A hash of everything that takes effect only in a new Pod or after a restart of etcd. Never change how it is computed: running
- * Pods have it, so an upgrade of the runtime would restart the members of every cluster. Add a new field only where it is set.
+ * Hashes everything that takes effect only in a new Pod or after etcd restarts. Never change the computation: running
+ * Pods carry this hash, so upgrading the operator would restart the members of every cluster. Include a new field only
+ * when it is set.
  */
 export const templateHash = (spec: EtcdMember['spec']): string => {
   const { template, options, version, tls } = spec;
@@ -29,8 +33,8 @@ export const templateHash = (spec: EtcdMember['spec']): string => {
 const restartHashes = new WeakMap<EtcdMember['spec'], string>();
 
 /**
- * A hash of what takes effect only in a new Pod. It may be computed differently in a later version. The runtime compares it only
- * where `templateHash` differs, to see whether the change needs a restart.
+ * Hashes what takes effect only in a new Pod. The computation may change between versions, because this hash is
+ * compared only when `templateHash` differs, to decide whether the change requires a restart.
  */
 export const restartHash = (spec: EtcdMember['spec']): string => {
   const known = restartHashes.get(spec);

@@ -1,4 +1,7 @@
-/** Writes what a pass has found: the statuses of EtcdMembers and EtcdQuorum, and Events about new troubles. */
+/**
+ * Updates the status of the EtcdMembers and the EtcdQuorum at the end of a reconcile, and records Events for new
+ * problems.
+ */
 import type { EtcdQuorumStatus } from '../../api/generated/etcdquorum.gen.ts';
 import type { Reason } from '../../api/reasons.ts';
 import type { Decision } from '../core/plan.ts';
@@ -10,34 +13,35 @@ import { isKubeError } from '../ports/kube.ts';
 import type { About, ControllerContext } from './context.ts';
 import { writeMember, writeQuorum } from './writes.ts';
 
-/** Shortest time between two writes of the quorum's status that are not urgent. */
+/** The minimum interval between non-urgent updates of the EtcdQuorum's status. */
 const GATHER_MS = 5_000;
-/** The same during a change of members, since the end of the change writes the status anyway. */
+/** The same interval during an operation. It is longer because finishing the operation updates the status anyway. */
 const GATHER_UNDERWAY_MS = 20_000;
-/** The object was changed or deleted after this pass had read it. The next pass reads it again. */
+/** Errors which mean that the reconcile acted on a stale read. The next reconcile reads the object again. */
 export const STALE = ['Conflict', 'NotFound', 'AlreadyExists'] as const;
 export const STALE_MS = 100;
-/** Reasons of Degraded that are about the whole cluster and not about a member. */
+/** The reasons for Degraded that concern the whole cluster rather than one member. */
 const BESIDE_MEMBERS = new Set<string>(['BudgetTaken', 'ForeignMembers'] satisfies Reason[]);
 
-/** What earlier passes over the cluster have written. */
+/** What earlier reconciles of the cluster have written. */
 export type Recorded = {
-  /** When the quorum's status was written last, in time of `clock.elapsed`. */
+  /** When the EtcdQuorum's status was last written, as a `clock.elapsed` time. */
   lastWritten: number | undefined;
-  /** Troubles that have their Event already: `<member>/<reason>`, or only the reason if it is about the certificates. */
+  /** Problems that already have an Event: `<member>/<reason>`, or only the reason for certificate problems. */
   announced: Set<string>;
-  /** Reasons of troubles of the whole cluster that have their Event already. */
+  /** The reasons of cluster-wide problems that already have an Event. */
   worries: Set<string>;
 };
 
 export const clusterReference = ({ clusterState }: Decision): About | undefined => {
-  // Kubernetes deletes the EtcdQuorum together with the claim. People look at the events of the claim all the same.
+  // The EtcdQuorum is garbage collected with the EtcdCluster, but users still check the EtcdCluster's Events after
+  // that.
   const uid = clusterState.quorum?.controllerUID ?? clusterState.slots[0]?.member.firstClusterUID;
   const { cluster, namespace } = clusterState.observed;
   return uid === undefined ? undefined : { kind: 'EtcdCluster', name: cluster, namespace, uid };
 };
 
-/** Writes an Event for each trouble of a member or of the certificates, when it begins. */
+/** Records an Event when a member or certificate problem first appears. */
 const announceTroubles = (ctx: ControllerContext, decision: Decision, memory: Recorded): void => {
   const { clusterState } = decision;
   const now = new Set<string>();
@@ -64,7 +68,7 @@ const announceTroubles = (ctx: ControllerContext, decision: Decision, memory: Re
   }
   const certificates = certificatesSaid(clusterState);
   const owner = clusterReference(decision);
-  // A change of CA is no trouble. Its steps have Events of their own.
+  // A CA rotation is not a problem, and its steps record their own Events.
   const isFine = certificates === undefined || ['CertificatesValid', 'CaChanging'].includes(certificates.reason);
   if (!isFine && owner !== undefined) {
     now.add(certificates.reason);
@@ -77,8 +81,8 @@ const announceTroubles = (ctx: ControllerContext, decision: Decision, memory: Re
 };
 
 /**
- * Writes an Event if a condition asks for a person or warns of the whole cluster, unless the Event of a member has its
- * reason.
+ * Records an Event for a condition that requires user action or warns about the whole cluster, unless a member's Event
+ * already has the same reason.
  */
 const announceWorries = (
   ctx: ControllerContext,
@@ -121,7 +125,7 @@ const recordQuorum = async (
   return undefined;
 };
 
-/** Writes the statuses that have to change. Returns after how many milliseconds a write that can wait is due. */
+/** Writes the statuses that have changed. If an update was deferred, returns the milliseconds until it is due. */
 export const record = async (
   ctx: ControllerContext,
   decision: Decision,

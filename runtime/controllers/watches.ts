@@ -1,4 +1,4 @@
-/** The objects that the runtime watches, and how it finds the cluster that each belongs to. */
+/** The controller's informer caches, and the index functions that map each object to its cluster. */
 import type { Node, PersistentVolumeClaim, Pod } from 'kubernetes-types/core/v1.js';
 import type { EtcdMember } from '../../api/generated/etcdmember.gen.ts';
 import { LABELS } from '../../api/names.ts';
@@ -15,11 +15,14 @@ import { trimClaim } from './snapshots/last-snapshots.ts';
 import { scheduleKind } from './snapshots/schedules.ts';
 import { snapshotKind } from './snapshots/snapshot-jobs.ts';
 
-/** An EtcdQuorum and a disruption budget have the name of their cluster, so this is the cluster's key, too. */
+/**
+ * The object's `namespace/name`. An EtcdQuorum or PodDisruptionBudget is named after its cluster, so this is also the
+ * cluster's key.
+ */
 export const ownKey = ({ metadata }: Stored<KubeObject>): string =>
   clusterKey({ namespace: metadata.namespace ?? '', name: metadata.name });
 
-/** The key of what the label names. */
+/** Maps an object to the key of the object named by the given label. */
 export const labelled =
   (label: string) =>
   ({ metadata }: Stored<KubeObject>): string | undefined => {
@@ -27,7 +30,7 @@ export const labelled =
     return name === undefined ? undefined : clusterKey({ namespace: metadata.namespace ?? '', name });
   };
 
-/** The key of the cluster whose label a Pod or volume has. */
+/** Maps a Pod or volume to the key of the cluster in its label. */
 export const labelledCluster = labelled(LABELS.cluster);
 
 export const clusterOfMember = ({ metadata, spec }: Stored<EtcdMember>): string =>
@@ -39,7 +42,7 @@ export const referredCluster = ({
 }: Stored<KubeObject & { spec: { clusterRef: { name: string } } }>): string =>
   clusterKey({ namespace: metadata.namespace ?? '', name: spec.clusterRef.name });
 
-/** Starts a watch for each kind of object, in all namespaces if none is given. */
+/** Starts an informer cache for each kind, across all namespaces unless one is given. */
 export const startWatches = (of: {
   readonly kube: Kube;
   readonly namespace: string | undefined;
@@ -73,7 +76,8 @@ export const startWatches = (of: {
       labelled(LABELS.retained),
       SELECTORS.retained,
     ),
-    // Without a selector: a person may have created a budget of the cluster's name for something else, and it lacks our labels.
+    // No label selector, because a user may have created an unrelated budget with the cluster's name and without our
+    // labels.
     budgets: watch(resources.poddisruptionbudgets, ownKey),
     nodes: watch<Node>(resources.nodes, () => undefined, undefined, trimNode),
     restores: watch(restoreKind, referredCluster),

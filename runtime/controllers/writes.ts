@@ -1,6 +1,6 @@
 /**
- * The writes that steps consist of. Each is safe to repeat, and guarded by a UID or a resource version. `act.ts` and the files
- * that it calls decide which step makes which writes.
+ * The Kubernetes writes shared by the step handlers (see `execute.ts`). Each is idempotent and has a UID or resource
+ * version precondition.
  */
 import type { PersistentVolumeClaim, Pod } from 'kubernetes-types/core/v1.js';
 import type { EtcdMember, EtcdMemberResourceRef, EtcdMemberStatus } from '../../api/generated/etcdmember.gen.ts';
@@ -20,18 +20,18 @@ import { mergeTo } from './status-patch.ts';
 
 export const DONE: Outcome = { was: 'done' };
 /**
- * For steps that delete objects. The watch reports the deletion and starts the next pass. A pass at once would only repeat the
- * step.
+ * The outcome of a step that deletes objects. The watch event triggers the next reconcile, whereas an immediate requeue
+ * would only repeat the step.
  */
 export const ASKED_TO_GO: Outcome = { was: 'done', recheckMs: 200 };
 const DELETED_REMEMBERED = 2_000;
 
 export type Outcome =
-  /** The step is done. The next pass follows at once, or after `recheckMs`. */
+  /** The step succeeded. Requeue immediately, or after `recheckMs`. */
   | { readonly was: 'done'; readonly recheckMs?: number }
-  /** It was too early for the step. The runtime tries again after `recheckMs`. */
+  /** The step cannot run yet. Retry after `recheckMs`. */
   | { readonly was: 'early'; readonly recheckMs: number; readonly why: string }
-  /** The API server or etcd refused the step. The pass reports that and waits longer before the next try. */
+  /** The API server or etcd rejected the step. The reconcile reports the error and requeues with a longer delay. */
   | { readonly was: 'refused'; readonly fault: Cause };
 
 export type StepContext = {
@@ -41,7 +41,7 @@ export type StepContext = {
   readonly signal: AbortSignal;
 };
 
-/** Stores the answer to a write in the cache, so that the next pass sees what this one did. */
+/** Stores the object returned by a write in the cache, so that the next reconcile sees this one's changes. */
 export const keep = <T extends KubeObject>(cache: Cache<T>, object: Stored<T>): void => cache.observe(object);
 
 export const patchPod = async (
@@ -59,12 +59,12 @@ export const patchPod = async (
       ),
     );
   } catch (error) {
-    // The Pod is gone, and the next pass sees that.
+    // The next reconcile will observe that the Pod was deleted.
     if (!isKubeError(error, 'NotFound')) throw error;
   }
 };
 
-/** Returns false if the volume does not exist, and throws if the write failed for another reason. */
+/** Returns false if the volume does not exist, and throws on any other error. */
 export const patchVolume = async (
   { ctx, observed, signal }: StepContext,
   { name, uid }: ObjectName,
@@ -86,7 +86,10 @@ export const patchVolume = async (
   }
 };
 
-/** Writes on the volume how far its member has come: it must never start with a lower revision. The value can only rise. */
+/**
+ * Raises the volume's revision floor, below which its member must never start, to the highest observed revision. It
+ * never lowers it.
+ */
 export const raiseFloor = async (stepCtx: StepContext, volume: string): Promise<void> => {
   const highest = stepCtx.ctx.revisions.get(volume);
   const present = stepCtx.observed.members.flatMap(({ volumes }) => volumes).find(({ name }) => name === volume);
@@ -103,7 +106,7 @@ export const deleteObject = async (
   const done = await ctx.kube.delete({ resource, namespace: observed.namespace, name }, { uid, signal });
   if (done === 'conflict') return;
   ctx.deleted.add(uid);
-  // A Set keeps the order of insertion. The watches reported the oldest deletions long ago, so those can be forgotten.
+  // Evict the oldest entries (a Set keeps insertion order), whose watch events arrived long ago.
   for (const old of ctx.deleted) {
     if (ctx.deleted.size <= DELETED_REMEMBERED) break;
     ctx.deleted.delete(old);
@@ -119,8 +122,8 @@ export const deleteAll = async (
 };
 
 /**
- * Replaces the whole status of the quorum. The API server refuses the write if the object has changed since this pass read it.
- * So two processes can never both record an attempt or an operation.
+ * Replaces the EtcdQuorum's status. The write conflicts if the object has changed since this reconcile read it, so two
+ * processes can never both record a bootstrap attempt or an operation.
  */
 export const writeQuorum = async (
   { ctx, observed, signal }: Pick<StepContext, 'ctx' | 'observed' | 'signal'>,
@@ -128,13 +131,13 @@ export const writeQuorum = async (
 ): Promise<void> => {
   const stored = ctx.caches.quorums.get(observed.namespace, observed.cluster);
   if (stored === undefined)
-    throw new KubeError('NotFound', `EtcdQuorum ${observed.namespace}/${observed.cluster} is gone`);
+    throw new KubeError('NotFound', `EtcdQuorum ${observed.namespace}/${observed.cluster} not found`);
   keep(
     ctx.caches.quorums,
     await ctx.kube.mergePatch<EtcdQuorum>(
       { resource: kinds.quorums, namespace: observed.namespace, name: observed.cluster },
       {
-        // The version that the plan has seen. The cache may have a newer one by now, which the plan did not see.
+        // Use the version that the planner saw, because the cache may hold a newer one by now.
         metadata: {
           uid: stored.metadata.uid,
           resourceVersion: observed.quorum?.resourceVersion ?? stored.metadata.resourceVersion,
@@ -159,8 +162,8 @@ export const writeMember = async (
       await ctx.kube.mergePatch<EtcdMember>(
         { resource: kinds.members, namespace: observed.namespace, name: member.name },
         {
-          // The API server ignores the UID in a write to the status of a custom resource. Crossplane may have created a new
-          // member with the same name. Without the resource version it would get the status of the deleted one.
+          // The API server ignores the UID in a write to a custom resource's status. Without the resource version, a
+          // member that Crossplane has recreated under the same name would get the deleted member's status.
           metadata: { uid: member.uid, resourceVersion: stored.metadata.resourceVersion },
           status: mergeTo(stored.status ?? {}, status),
         },
@@ -175,15 +178,18 @@ export const writeMember = async (
 /** The fields to write; undefined removes a field. */
 type QuorumChange = { readonly [Field in keyof EtcdQuorumStatus]?: EtcdQuorumStatus[Field] | undefined };
 
-/** Adds the report of the pass to a change of the status. A separate write of the report would cost the claim more tokens. */
+/**
+ * Merges the reconcile's status report into a status change, because a separate write would use more of the
+ * EtcdCluster's circuit-breaker budget.
+ */
 const reportedStatus = (decision: Decision, clusterState: ClusterState, change: QuorumChange): EtcdQuorumStatus => {
   const { quorum } = clusterState;
   const written = (status: QuorumChange): EtcdQuorumStatus =>
     Object.fromEntries(Object.entries(status).filter(([, value]) => value !== undefined));
   if (quorum === undefined) return written(change);
   const changed = { ...quorum, status: written({ ...quorum.status, ...change }) };
-  // After a recovery or a restore, other members belong to the slots. The report would call them foreign or lost if it compared them
-  // with the former record.
+  // After a recovery or restore, the slots hold different members. Classify them again, because against the old status
+  // they would be reported as foreign or lost.
   const isSwitched =
     clusterState.clusterID !== undefined &&
     (changed.status.clusterID !== clusterState.clusterID ||
@@ -195,7 +201,10 @@ const reportedStatus = (decision: Decision, clusterState: ClusterState, change: 
   return written({ ...(said?.status ?? changed.status), ...change });
 };
 
-/** Writes a change of the status. `situation` differs from the one that the plan saw if the step itself has changed it. */
+/**
+ * Writes a status change to the EtcdQuorum. Pass `clusterState` if the step itself has changed the state that the
+ * planner saw.
+ */
 export const changeQuorum = (
   stepCtx: StepContext,
   change: QuorumChange,
@@ -206,8 +215,8 @@ export const changeQuorum = (
 };
 
 /**
- * Writes into the EtcdMember, in one request: its finalizer, the names of its Pod and volume, and the claim's UID. This must come
- * before Pod and volume exist: the finalizer is what gets them deleted.
+ * Applies the EtcdMember's finalizer, the references to its Pod and volume, and the EtcdCluster's UID in one request.
+ * This must happen before the Pod and volume are created, because the finalizer ensures that they are cleaned up.
  */
 export const claimSlot = async (
   stepCtx: StepContext,
@@ -248,12 +257,15 @@ export const createOnce = async <T extends KubeObject>(
   try {
     keep(cache, await ctx.kube.create(resource, object, { signal, fieldManager: FIELD_MANAGER }));
   } catch (error) {
-    // Names are never used twice, so an earlier try of this step has created the object.
+    // Names are never reused, so an earlier attempt of this step created the object.
     if (!isKubeError(error, 'AlreadyExists')) throw error;
   }
 };
 
-/** Without the cluster's label, the volume belongs to no member. With `of`, a later cluster of this name can continue on it. */
+/**
+ * Retains a volume by removing its cluster label, which detaches it from its member. If `of` is set, a later cluster
+ * with the same name can resume from it.
+ */
 export const retain = (
   stepCtx: StepContext,
   volume: ObjectName,

@@ -1,10 +1,12 @@
-/** The time, as a port, so that tests can stop it and move it. */
+/** The clock port, which lets tests freeze and advance time. */
 export type Clock = {
-  /** Milliseconds since the epoch, for times that people and other processes read. A machine's clock may be set back. */
+  /**
+   * Wall-clock milliseconds since the epoch, for timestamps that users and other processes read. It can jump backwards.
+   */
   now(): number;
-  /** Milliseconds since a fixed moment, for durations, ages and deadlines. This never goes back. */
+  /** Monotonic milliseconds, for durations, ages and deadlines. */
   elapsed(): number;
-  /** Runs `then` once, `ms` from now, unless the function it returns is called before. */
+  /** Runs `then` once after `ms`. Returns a function that cancels the timer. */
   after(ms: number, then: () => void): () => void;
 };
 
@@ -21,7 +23,7 @@ export const pause = (clock: Clock, ms: number, signal?: AbortSignal): Promise<v
     signal?.addEventListener('abort', done);
   });
 
-/** Runs `work` with a signal that is aborted when `signal` is, and also after `ms`. The work itself must end then. */
+/** Runs `work` with a signal that is aborted when `signal` is, or after `ms`. The work must honour that signal. */
 export const withLimit = async <T>(
   clock: Pick<Clock, 'after'>,
   ms: number,

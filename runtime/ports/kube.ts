@@ -1,8 +1,9 @@
 /**
- * The Kubernetes port: all calls that the runtime makes to the API server, with plain JSON objects.
+ * The Kubernetes port, which defines every request that the controller sends to the API server, using plain JSON
+ * objects.
  *
- * This file has only types, tables and errors, and uses no network. The controllers, the fake server and the real client all
- * depend on it, and not on each other.
+ * This file contains only types, tables and errors and does no I/O. The controllers, the fake API server and the real
+ * client depend on it rather than on each other.
  */
 import type { Job } from 'kubernetes-types/batch/v1.js';
 import type { Lease } from 'kubernetes-types/coordination/v1.js';
@@ -35,19 +36,19 @@ import { GROUP, VERSION } from '../../api/names.ts';
 /** The fields that all Kubernetes objects have. */
 export type KubeObject = { apiVersion?: string; kind?: string; metadata?: ObjectMeta };
 
-/** An object from the API server. It always has a name, a UID and a resource version. */
+/** An object returned by the API server, which always has a name, UID and resource version. */
 export type Stored<T extends KubeObject> = T & {
   metadata: ObjectMeta & { name: string; uid: string; resourceVersion: string };
 };
 
-/** The fields that one field manager applies, which may be any part of the object. `undefined` is not sent. */
+/** An apply configuration: any subset of the object's fields. Undefined fields are not sent. */
 export type Applied<T> = T extends readonly unknown[]
   ? T
   : T extends object
     ? { [K in keyof T]?: Applied<T[K]> | undefined }
     : T;
 
-/** One kind of object, and the path under which the API server serves it. `T` is only for the type checker. */
+/** A resource type and its API path. `T` exists only for the type checker. */
 export type Resource<T extends KubeObject = KubeObject> = {
   /** Empty for the core group. */
   readonly group: string;
@@ -66,7 +67,7 @@ const resource = <T extends KubeObject>(
   scope: 'Namespaced' | 'Cluster' = 'Namespaced',
 ): Resource<T> => ({ group, version, plural, kind, namespaced: scope === 'Namespaced' });
 
-/** Every kind that the runtime uses, and ConfigMaps, which only the contract tests use. */
+/** Every resource that the controller uses, plus ConfigMaps for the contract tests. */
 export const resources = {
   certificates: resource('cert-manager.io', 'v1', 'certificates', 'Certificate'),
   configmaps: resource<ConfigMap>('', 'v1', 'configmaps', 'ConfigMap'),
@@ -102,7 +103,7 @@ export const resources = {
 /** `v1` for the core group, `group/version` otherwise. */
 export const apiVersionOf = (of: Resource): string => (of.group === '' ? of.version : `${of.group}/${of.version}`);
 
-/** One object by name. `namespace` is required for a namespaced resource and ignored for others. */
+/** A reference to one object. `namespace` is required for namespaced resources and ignored otherwise. */
 export type Ref<T extends KubeObject = KubeObject> = {
   readonly resource: Resource<T>;
   readonly namespace?: string;
@@ -110,20 +111,23 @@ export type Ref<T extends KubeObject = KubeObject> = {
 };
 
 export type CallOptions = {
-  /** Aborting it ends the call with a fault of reason `Cancelled`. */
+  /** Aborts the call with reason `Cancelled`. */
   signal?: AbortSignal | undefined;
-  /** Milliseconds for the whole call with its body; 10 000 if absent. So every call ends. */
+  /**
+   * The timeout in milliseconds for the whole call, including the response body. Defaults to 10,000, so no call can
+   * hang.
+   */
   deadlineMs?: number | undefined;
 };
 
 export type ListOptions = CallOptions & {
-  /** Absent: every namespace. */
+  /** Defaults to all namespaces. */
   namespace?: string | undefined;
   labelSelector?: string | undefined;
   fieldSelector?: string | undefined;
-  /** `0` accepts any state from the server's cache, which may be old. If absent, the server returns the newest state. */
+  /** `0` allows a possibly stale response from the server's cache. Defaults to the most recent state. */
   resourceVersion?: string | undefined;
-  /** Objects per page; 500 if absent. All pages are always read, and each has its own deadline. */
+  /** The page size, which defaults to 500. All pages are always fetched, each with its own deadline. */
   limit?: number | undefined;
 };
 
@@ -131,30 +135,32 @@ export type WatchOptions = {
   namespace?: string | undefined;
   labelSelector?: string | undefined;
   fieldSelector?: string | undefined;
-  /** The watch begins after this version, which comes from a list or an earlier event. */
+  /** The version to watch from, taken from a list or an earlier event. */
   resourceVersion: string;
-  /** The server ends the stream cleanly after this many seconds. */
+  /** The server closes the stream cleanly after this many seconds. */
   timeoutSeconds: number;
-  /** After this time without a byte, the stream fails with `Timeout`. A dead connection is not reported in any other way. */
+  /**
+   * The stream fails with `Timeout` after this long without data, which is the only way to detect a dead connection.
+   */
   idleTimeoutMs: number;
   signal: AbortSignal;
-  /** Set this if many watches run at the same time and each brings little. */
+  /** Set this when running many low-traffic watches at once. */
   sharesConnection?: boolean | undefined;
-  /** Called once when the server has begun the stream, and for every chunk of it. */
+  /** Called when the stream opens and for every chunk. */
   onBytes?: (() => void) | undefined;
 };
 
-/** A `BOOKMARK` has only a resource version. It means that the server has sent all changes up to that version. */
+/** A `BOOKMARK` carries only a resource version, up to which the server has sent all changes. */
 export type WatchEvent<T extends KubeObject> =
   | { type: 'ADDED' | 'MODIFIED' | 'DELETED'; object: Stored<T> }
   | { type: 'BOOKMARK'; resourceVersion: string };
 
 export type ApplyOptions = CallOptions & {
-  /** The owner of the applied fields. The server removes a field if its owner does not send it any more. */
+  /** The owner of the applied fields. The server removes a field once its owner stops sending it. */
   fieldManager: string;
-  /** Takes over fields of other managers. Without this, the call fails with `FieldConflict` for them. */
+  /** Takes ownership of fields from other managers instead of failing with `FieldConflict`. */
   force?: boolean | undefined;
-  /** `status`, `scale`…: applies to that part only. */
+  /** The subresource to apply to, such as `status` or `scale`. */
   subresource?: string | undefined;
 };
 
@@ -163,26 +169,28 @@ export type PatchOptions = CallOptions & { subresource?: string | undefined; fie
 export type CreateOptions = CallOptions & { fieldManager?: string | undefined };
 
 export type DeleteOptions = CallOptions & {
-  /** The server refuses (`conflict`) if the object with this name has another UID. */
+  /** A precondition: the result is `conflict` if the object has a different UID. */
   uid?: string | undefined;
-  /** The server refuses (`conflict`) if the object has changed since this version. */
+  /** A precondition: the result is `conflict` if the object has changed since this version. */
   resourceVersion?: string | undefined;
   gracePeriodSeconds?: number | undefined;
   propagationPolicy?: 'Background' | 'Foreground' | 'Orphan' | undefined;
 };
 
-/** One operation of RFC 6902. If a `test` fails, for example of `/metadata/resourceVersion`, none of the operations is done. */
+/** An RFC 6902 operation. If a `test` fails, for example on `/metadata/resourceVersion`, no operation is applied. */
 export type JsonPatchOperation =
   | { op: 'add' | 'replace' | 'test'; path: string; value: unknown }
   | { op: 'remove'; path: string }
   | { op: 'move' | 'copy'; from: string; path: string };
 
-/** Every method throws {@link KubeError} and nothing else. */
+/** Methods throw only {@link KubeError}. */
 export type Kube = {
-  /** Returns undefined if the object does not exist. It always reads the newest state. */
+  /** Reads the most recent state. Returns undefined if the object does not exist. */
   get<T extends KubeObject>(ref: Ref<T>, options?: CallOptions): Promise<Stored<T> | undefined>;
 
-  /** Returns all objects that match, from all pages. It adds apiVersion and kind to each, which the server leaves out of lists. */
+  /**
+   * Returns the matching objects from all pages, adding the apiVersion and kind that the server omits from list items.
+   */
   list<T extends KubeObject>(
     resource: Resource<T>,
     options?: ListOptions,
@@ -191,17 +199,19 @@ export type Kube = {
   /** Fails with `AlreadyExists` if the name is taken, and with `NamespaceTerminating` if the namespace is being deleted. */
   create<T extends KubeObject>(resource: Resource<T>, object: NoInfer<T>, options?: CreateOptions): Promise<Stored<T>>;
 
-  /** Fails as `create` would, but stores nothing. Returns the object as admission has changed it, without a resource version. */
+  /** Fails like `create` but stores nothing. Returns the object as mutated by admission, without a resource version. */
   dryRunCreate<T extends KubeObject>(resource: Resource<T>, object: NoInfer<T>, options?: CallOptions): Promise<T>;
 
   /**
-   * Server-side apply of exactly the fields in `object`, which must name itself (`metadata.name`, `metadata.namespace`).
+   * Server-side applies exactly the fields in `object`, which must include `metadata.name` and `metadata.namespace`.
    *
-   * Set `metadata.uid` if the object must exist already. If it was deleted a moment ago, the server then answers `Conflict`. Without
-   * the UID it would create a new object with only these fields. `metadata.resourceVersion`, if set, must match too.
+   * Set `metadata.uid` if the object must already exist. The call then fails with `Conflict` if it has just been
+   * deleted, instead of creating a new object with only these fields. `metadata.resourceVersion`, if set, must also
+   * match.
    *
-   * For the status of a custom resource, the server ignores the UID and writes to the object that has the name now. Only the
-   * resource version protects against that. The call then also fails with `Conflict`, but after the wrong write.
+   * For the status of a custom resource, the server ignores the UID and writes to whichever object currently has the
+   * name. The call still fails with `Conflict`, but only after the wrong write, which only the resource version
+   * prevents.
    */
   apply<T extends KubeObject>(
     resource: Resource<T>,
@@ -210,9 +220,9 @@ export type Kube = {
   ): Promise<Stored<T>>;
 
   /**
-   * JSON merge patch (RFC 7396): null removes a field, and arrays are replaced. If the patch has `metadata.uid` or
-   * `metadata.resourceVersion` and they do not match, the call fails with `Conflict`. For the status of a custom resource only the
-   * resource version protects, see {@link Kube.apply}.
+   * Sends a JSON merge patch (RFC 7396), in which null removes a field and arrays are replaced. Fails with `Conflict`
+   * if the patch has a `metadata.uid` or `metadata.resourceVersion` that does not match. For the status of a custom
+   * resource, only the resource version is a reliable precondition; see {@link Kube.apply}.
    */
   mergePatch<T extends KubeObject>(
     ref: Ref<T>,
@@ -220,7 +230,7 @@ export type Kube = {
     options?: PatchOptions,
   ): Promise<Stored<T>>;
 
-  /** JSON patch (RFC 6902): the server does all operations or none. After a failed `test` the call fails with `Invalid`. */
+  /** Sends a JSON patch (RFC 6902), which is applied atomically. Fails with `Invalid` if a `test` fails. */
   jsonPatch<T extends KubeObject>(
     ref: Ref<T>,
     operations: readonly JsonPatchOperation[],
@@ -228,93 +238,101 @@ export type Kube = {
   ): Promise<Stored<T>>;
 
   /**
-   * `deleted`: the server has accepted the request. The object may still exist until its finalizers and its grace period end.
-   * `absent`: the object does not exist. `conflict`: the UID or the resource version in the options did not match, and nothing was
-   * deleted.
+   * Returns one of:
+   * - `deleted`: the server accepted the request, although finalizers or the grace period may keep the object for a
+   *   while
+   * - `absent`: the object does not exist
+   * - `conflict`: a precondition did not match and nothing was deleted
    */
   delete(ref: Ref, options?: DeleteOptions): Promise<'deleted' | 'absent' | 'conflict'>;
 
   /**
-   * Yields all changes after `resourceVersion`, and bookmarks. Ends if the server ends the stream normally. Otherwise it throws:
-   * `Gone` (list again), `Malformed` (a line could not be read, so a change is lost: list again), `Timeout` (no bytes came),
-   * `Unavailable` (the connection broke) or `Cancelled`.
+   * Yields all changes after `resourceVersion`, and bookmarks. Returns when the server closes the stream normally, and
+   * otherwise throws `Gone` (relist), `Malformed` (an event could not be parsed and is lost: relist), `Timeout` (no
+   * data), `Unavailable` (connection lost) or `Cancelled`.
    */
   watch<T extends KubeObject>(resource: Resource<T>, options: WatchOptions): AsyncIterable<WatchEvent<T>>;
 };
 
-/** `soon`: read again and try at once. `backoff`: wait longer before each try. `never`: the same call would fail again. */
+/**
+ * `soon`: reread and retry immediately. `backoff`: retry with increasing delays. `never`: the same call would fail
+ * again.
+ */
 export type KubeRetry = 'soon' | 'backoff' | 'never';
 
-/** The contents of a Kubernetes Event, for users who cannot read the runtime's log. */
+/** The contents of a Kubernetes Event, for users who cannot read the controller's log. */
 export type EventNote = {
   type: 'Normal' | 'Warning';
-  /** One word in UpperCamelCase. Conditions, log and metrics use the same. */
+  /** An UpperCamelCase word, shared with conditions, logs and metrics. */
   reason: string;
-  /** What has happened and what to do. It is cut after 1024 characters, and must never contain a secret. */
+  /** What happened and what to do about it. Truncated to 1024 characters, and must never contain a secret. */
   message: string;
-  /** One word for what the runtime did or tried. */
+  /** One word for the action that the controller took or attempted. */
   action?: string | undefined;
-  /** The Event is written even if the object has reached its limit. For events that happen only once. */
+  /** Exempts the Event from the per-object rate limit. Intended for events that happen only once. */
   essential?: boolean | undefined;
   annotations?: Readonly<Record<string, string>> | undefined;
 };
 
 export type KubeEvents = {
-  /** Never throws and never waits. An Event that cannot be written is dropped. `about` needs kind, name and uid. */
+  /** Never throws or blocks, and drops an Event that cannot be written. The object must have a kind, name and UID. */
   record(about: KubeObject, note: EventNote): void;
 };
 
-/** Every reason a {@link KubeError} can have, with when to try again. */
+/** The retry policy for each {@link KubeError} reason. */
 export const kubeFaultRetry = {
   /** The object or its namespace does not exist. */
   NotFound: 'soon',
   /**
-   * The API server does not know the kind, because its CRD is missing or the server has just started. Its objects may still exist.
-   * If this counted as `NotFound`, every claim would seem to be deleted.
+   * The API server does not serve the kind, because its CRD is missing or the server has just started. The objects may
+   * still exist, and treating this as `NotFound` would make every EtcdCluster appear deleted.
    */
   NotServed: 'backoff',
   /** Create: the name is taken. */
   AlreadyExists: 'soon',
-  /** A resource version or uid did not match: read again and decide again. */
+  /** A resource version or UID did not match, so the caller must reread and plan again. */
   Conflict: 'soon',
   /** Apply without `force`: another manager owns a field. */
   FieldConflict: 'never',
-  /** The server understood the object and refuses it: schema, CEL, immutable field, failed JSON-patch test. */
+  /** The object failed validation: schema, CEL, an immutable field or a JSON patch `test`. */
   Invalid: 'never',
-  /** The request itself is wrong. */
+  /** The request is malformed. */
   BadRequest: 'never',
-  /** RBAC, a quota or an admission webhook refuses. A person may grant the permission or raise the quota later. */
+  /** Denied by RBAC, a quota or an admission webhook. The permission may be granted or the quota raised later. */
   Forbidden: 'backoff',
   /** Create: the namespace is being deleted. */
   NamespaceTerminating: 'never',
-  /** The credentials are read again before the next call. */
+  /** The credentials are reloaded before the next call. */
   Unauthorized: 'backoff',
   TooManyRequests: 'backoff',
   /** The resource version is too old to watch or to page from. */
   Gone: 'soon',
-  /** The deadline passed or the stream fell silent. A write may have happened. */
+  /** The deadline passed or the stream was idle for too long. A write may have happened. */
   Timeout: 'backoff',
-  /** No connection, a broken one, or a 5xx answer. A write may have happened. */
+  /** The connection failed or was lost, or the server returned a 5xx status. A write may have happened. */
   Unavailable: 'backoff',
-  /** The answer could not be read. A write may have happened. */
+  /** The response could not be parsed. A write may have happened. */
   Malformed: 'backoff',
   /** The caller's signal was aborted. A write may have happened. */
   Cancelled: 'never',
-  /** A bug, or a status this table does not know. */
+  /** A bug, or an unrecognized HTTP status. */
   Unknown: 'backoff',
 } as const satisfies Record<string, KubeRetry>;
 
 export type KubeErrorReason = keyof typeof kubeFaultRetry;
 
 export type KubeErrorDetail = {
-  /** HTTP status, if there was an answer. */
+  /** The HTTP status, if there was a response. */
   status?: number | undefined;
-  /** How many milliseconds the server asks to wait (`Retry-After`). */
+  /** The server's `Retry-After` delay in milliseconds. */
   retryAfterMs?: number | undefined;
   cause?: unknown;
 };
 
-/** The only error of this port. Its message is one line with the verb, kind, namespace/name, reason and the server's message. */
+/**
+ * The only error type of this port. Its message is one line with the verb, kind, namespace/name, reason and the
+ * server's message.
+ */
 export class KubeError extends Error {
   override readonly name = 'KubeError';
   readonly reason: KubeErrorReason;
@@ -331,13 +349,12 @@ export class KubeError extends Error {
   }
 
   /**
-   * - a `KubeError` stays itself
-   * - an `AbortError` becomes `Cancelled`, a `TimeoutError` becomes `Timeout`
-   * - an error with a system code (ECONNRESET…) or a TLS code becomes `Unavailable`
+   * Converts any error to a KubeError, prefixing the message with the given description of the failed call:
+   * - a `KubeError` is returned unchanged
+   * - an `AbortError` becomes `Cancelled`, and a `TimeoutError` becomes `Timeout`
+   * - an error with a system code (such as ECONNRESET) or a TLS code becomes `Unavailable`
    * - a `SyntaxError` becomes `Malformed`, without its message
    * - anything else becomes `Unknown`
-   *
-   * The message begins with `doing`, which names the call that failed.
    */
   static from(error: unknown, doing = 'Kubernetes call'): KubeError {
     if (error instanceof KubeError) return error;
@@ -352,22 +369,23 @@ export class KubeError extends Error {
             : 'code' in error && typeof error.code === 'string'
               ? 'Unavailable'
               : 'Unknown';
-    // The parser's message quotes the text, which may be a Secret. So neither that message nor the error is passed on.
+    // The parser's message quotes its input, which may be a Secret, so drop both the message and the cause.
     if (reason === 'Malformed') return new KubeError(reason, `${doing}: ${reason}: not JSON`);
     const words = error.message.replaceAll(/\s+/g, ' ').slice(0, 500);
     return new KubeError(reason, `${doing}: ${reason}: ${words}`, { cause: error });
   }
 }
 
-/** True if `error` is a KubeFault with one of these reasons, or with any reason if none is given. */
+/** Whether `error` is a KubeError with one of the given reasons, or with any reason if none is given. */
 export const isKubeError = (error: unknown, ...reasons: KubeErrorReason[]): error is KubeError =>
   error instanceof KubeError && (reasons.length === 0 || reasons.includes(error.reason));
 
 export const REFUSALS = ['Invalid', 'Forbidden', 'BadRequest'] as const;
 
 /**
- * Whether the API server has certainly not stored the object, and will refuse it again until someone acts. That includes an admission
- * webhook that fails closed and is down, which differs from other internal errors only by its message.
+ * Whether the API server definitely did not store the object and will keep rejecting it until someone intervenes. This
+ * includes an unavailable admission webhook that fails closed, which only its message distinguishes from other internal
+ * errors.
  */
 export const isRejection = (error: unknown): error is KubeError =>
   isKubeError(error, ...REFUSALS) ||

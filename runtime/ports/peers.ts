@@ -1,16 +1,25 @@
-/** Tries what a new member does first when it joins others: it resolves their names, and connects with its certificate. */
+/**
+ * Simulates what a new member does first when it joins: resolve its peers' names and connect to them with its
+ * certificate.
+ */
 import type { EtcdTls } from './etcd.ts';
 
 export type PeerGreeting = {
-  /** Why the new member would refuse the peer's certificate, as a code of OpenSSL. Undefined if it would accept it. */
+  /**
+   * The OpenSSL error code with which the new member would reject the peer's certificate, or undefined if it would
+   * accept it.
+   */
   readonly distrusted: string | undefined;
-  /** Whether the peer refuses the certificate of the new member. */
+  /** Whether the peer rejects the new member's certificate. */
   readonly refuses: boolean;
 };
 
-/** Both calls reject if there is no answer. The signal has to include a deadline. */
+/** Both methods reject if there is no response. The signal must include a deadline. */
 export type Peers = {
-  /** Whether DNS tells Pods of this namespace that the name has no address. False outside of a Pod, where that DNS is unknown. */
+  /**
+   * Whether cluster DNS reports no address for the name to Pods in this namespace. Always false outside a Pod, where
+   * cluster DNS is not available.
+   */
   isNameMissing(host: string, namespace: string, signal: AbortSignal): Promise<boolean>;
   greet(
     address: { readonly host: string; readonly port: number },

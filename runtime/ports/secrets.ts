@@ -1,8 +1,11 @@
-/** Reads and watches single Secrets, which clusters name. This port cannot list Secrets, so the runtime needs no right for that. */
+/**
+ * Reads and watches the individual Secrets that clusters reference. This port never lists Secrets, so the controller
+ * does not need that permission.
+ */
 import type { Secret } from 'kubernetes-types/core/v1.js';
 import type { Stored } from './kube.ts';
 
-/** The bytes under a key, as in the file that the kubelet would mount. Undefined if the key is missing or empty. */
+/** Returns a key's decoded value, as the kubelet would mount it, or undefined if the key is missing or empty. */
 export const secretBytes = (secret: Secret, key: string): Buffer | undefined => {
   const bytes = Buffer.from(secret.data?.[key] ?? '', 'base64');
   return bytes.length === 0 ? undefined : bytes;
@@ -11,21 +14,21 @@ export const secretBytes = (secret: Secret, key: string): Buffer | undefined => 
 export type SecretView =
   | { readonly is: 'there'; readonly secret: Stored<Secret> }
   | { readonly is: 'absent' }
-  /** The Secret was not read yet, or cannot be read. `why` is one line. */
+  /** The Secret has not been read yet or cannot be read. `why` is one line. */
   | { readonly is: 'unread'; readonly why: string };
 
 export type NamedSecrets = {
   /**
-   * Watches the Secrets that `cluster` (`namespace/name`) names now. They replace those it named before. The watch of a Secret ends
-   * when no cluster names it. The call waits about a second for the first reading of each.
+   * Sets the Secrets to watch for `cluster` (`namespace/name`), replacing its previous set. A watch stops when no
+   * cluster references its Secret. Waits up to about a second for the initial read of each.
    */
   follow(cluster: string, namespace: string, names: readonly string[]): Promise<ReadonlyMap<string, SecretView>>;
-  /** Returns a watched Secret as it was seen last, or `unread` if no cluster names it. */
+  /** Returns the cached state of a watched Secret, or `unread` if no cluster references it. */
   get(namespace: string, name: string): SecretView;
-  /** Stores the answer to a write of the runtime, so that the next pass sees it. */
+  /** Stores the Secret returned by a write, so that the next reconcile sees it. */
   keep(secret: Stored<Secret>): void;
   forget(cluster: string): void;
-  /** When a Secret changes, the listener is called with each cluster that names it. */
+  /** Registers a listener that is called with each cluster that references a changed Secret. */
   onChange(listener: (cluster: string) => void): void;
   stop(): Promise<void>;
 };

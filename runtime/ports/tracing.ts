@@ -1,36 +1,39 @@
 /**
- * The port for traces of changes. Spans are handed over when they are finished, with their times. A change may take many passes
- * and several processes, so no span stays open here.
+ * The tracing port. Spans are submitted once they have finished, with explicit timestamps, because a change can outlast
+ * many reconciles and several processes.
  */
 export type SpanAttributes = Readonly<Record<string, string | number | boolean>>;
 
-/** W3C Trace Context: 32 and 16 lower-case hexadecimal digits. */
+/** A W3C Trace Context, whose IDs have 32 and 16 lowercase hexadecimal digits. */
 export type TraceContext = { readonly traceId: string; readonly spanId: string; readonly sampled: boolean };
 
 export type FinishedSpan = {
   readonly name: string;
   /** `client` if the span is a call to a server. */
   readonly kind: 'internal' | 'client';
-  /** Milliseconds since the epoch, with fractions. */
+  /** Fractional milliseconds since the epoch. */
   readonly startMs: number;
   readonly endMs: number;
   readonly attributes: SpanAttributes;
-  /** The kind of the failure, for `error.type`: one word from a fixed set and never a message. */
+  /** The `error.type` attribute: one word from a fixed set, never a message. */
   readonly error?: string | undefined;
 };
 
 export type Trace = {
   readonly traceId: string;
-  /** Adds a span below the root, and its own child spans. */
+  /** Adds a span under the root span, along with its children. */
   add(span: FinishedSpan, children: readonly FinishedSpan[]): void;
-  /** Sends the root span. Must be called only once. If a process ends before that, the next one opens the trace again. */
+  /**
+   * Exports the root span, and must be called only once. If the process exits before that, the next one reopens the
+   * trace.
+   */
   end(endMs: number, attributes: SpanAttributes, error?: string): void;
 };
 
 export type Tracing = {
   /**
-   * Begins a trace or continues it. The same IDs give the same trace, also from another process. With a `parent` the spans join the
-   * parent's trace and follow its sampling decision, and `traceId` is ignored.
+   * Starts or continues a trace. The same IDs yield the same trace, even from another process. With a `parent`, the
+   * spans join the parent's trace and follow its sampling decision, and `traceId` is ignored.
    */
   open(root: {
     readonly traceId: string;
@@ -40,6 +43,6 @@ export type Tracing = {
     readonly attributes: SpanAttributes;
     readonly parent?: TraceContext | undefined;
   }): Trace;
-  /** Sends the remaining spans. Never throws, and ends within seconds even if the receiver does not answer. */
+  /** Flushes the remaining spans. Never throws, and returns within seconds even if the collector does not respond. */
   close(): Promise<void>;
 };

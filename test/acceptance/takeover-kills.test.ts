@@ -29,7 +29,7 @@ const underKills =
   async (phase: string, body: () => Promise<unknown>): Promise<void> => {
     // On a busy machine, a life that included the start could always end before the runtime acts.
     const hasStarted = async () =>
-      assert.equal((await wholeRuntimeLog(cluster)).match(/caches filled/g)?.length, runtime.starts());
+      assert.equal((await wholeRuntimeLog(cluster)).match(/caches synced/g)?.length, runtime.starts());
     const life = (longestMs: number) =>
       eventually('the runtime has started', hasStarted, PATIENCE).then(() => pause(random() * longestMs, false));
     const before = runtime.starts();

@@ -457,7 +457,7 @@ export const openStage = ({ tracing, ...more }: Pick<ControllerContext, 'tracing
       (fields: object, message: string): void => {
         const { veto: violation } = fields as { veto?: string };
         if (level === 'error') wrongs.push(`${message}: ${violation ?? JSON.stringify(fields)}`);
-        if (message === 'the plan repeats a step that succeeds each time, which is a defect')
+        if (message === 'a successful step keeps being planned, which is a bug')
           stubborn.push(`${message}: ${JSON.stringify(fields)}`);
       };
     const ctx: ControllerContext = {

@@ -1,4 +1,6 @@
-/** Finds in a cluster's Secrets how the runtime gets into its members: with which certificates, and with which passwords. */
+/**
+ * Derives from a cluster's Secrets the certificates and passwords with which the controller connects to its members.
+ */
 import type { EtcdQuorumSpec } from '../../../api/generated/etcdquorum.gen.ts';
 import { IN_USE_TYPE, inUseName } from '../../../api/names.ts';
 import { present } from '../../../api/present.ts';
@@ -20,11 +22,11 @@ import type { ReadSecret } from './observed-certificates.ts';
 
 type Kept = RootPasswords & { readonly unread?: string };
 
-/** One way to log in to etcd. */
+/** One set of credentials for etcd. */
 type Login = { readonly by: 'password' | 'earlier' | 'certificate'; readonly password?: string };
 
 export type Access = {
-  /** In the order in which the runtime tries them. */
+  /** In the order in which the controller tries them. */
   readonly logins: readonly Login[];
   readonly password: { readonly value: string | undefined; readonly observed: ObservedAuth['password'] };
   readonly kept: Kept;
@@ -33,11 +35,11 @@ export type Access = {
   readonly lacking: string | undefined;
 };
 
-/** True also after the claim has dropped `auth`, as long as etcd still asks for a password. */
+/** Stays true after `auth` is removed from the spec, for as long as etcd still requires a password. */
 const keepsPassword = ({ spec, status }: Prepared): boolean =>
   spec.auth?.rootCredentialsSecretName !== undefined || status.authEnabled === true;
 
-/** Names of all Secrets with certificates or passwords of the cluster. */
+/** Lists the names of all Secrets that hold the cluster's certificates or passwords. */
 export const secretNames = (cluster: ClusterName, quorum: Prepared): readonly string[] => {
   const { tls, auth } = quorum.spec;
   const { client, peer } = tls ?? {};
@@ -49,7 +51,7 @@ export const secretNames = (cluster: ClusterName, quorum: Prepared): readonly st
     peer?.secretName,
     auth?.rootCredentialsSecretName,
     keepsPassword(quorum) ? inUseName(cluster.name, 'root') : undefined,
-    // The client certificate also without mutual TLS: see `formerClientCertificate`.
+    // Include the client certificate even without mutual TLS: see {@link formerClientCertificate}.
     ...(client === undefined ? [] : [inUseName(cluster.name, 'server'), inUseName(cluster.name, 'operator-client')]),
     ...(peer === undefined ? [] : [inUseName(cluster.name, 'peer')]),
     ...(client?.consumerSecretName === undefined
@@ -59,7 +61,7 @@ export const secretNames = (cluster: ClusterName, quorum: Prepared): readonly st
   return [...new Set(names.flatMap((name) => name ?? []))];
 };
 
-/** `Opaque` is accepted too: operators that create Secrets often know no other type. */
+/** `Opaque` is accepted because many operators that create Secrets support no other type. */
 const PASSWORD_TYPES = ['kubernetes.io/basic-auth', 'Opaque'];
 
 const bytes = (view: SecretView | undefined, key: string): Buffer | undefined =>
@@ -72,24 +74,24 @@ const passwordIn = (name: string | undefined, view: SecretView | undefined): Acc
     reason: Extract<ObservedAuth['password'], { known: false }>['reason'],
     why: string,
   ): Access['password'] => ({ value: undefined, observed: { known: false, reason, why } });
-  if (name === undefined) return lacking('SecretMissing', 'the claim names no Secret with the password of root');
+  if (name === undefined) return lacking('SecretMissing', 'the spec does not name a Secret with the root password');
   if (view === undefined || view.is === 'unread') {
     return lacking(
       'SecretUnread',
-      `the runtime cannot read Secret ${name} with root's password: ${view?.why ?? 'the API server has not answered yet'}`,
+      `the operator cannot read root password Secret ${name}: ${view?.why ?? 'the API server has not responded yet'}`,
     );
   }
-  if (view.is === 'absent') return lacking('SecretMissing', `Secret ${name} with root's password does not exist`);
+  if (view.is === 'absent') return lacking('SecretMissing', `root password Secret ${name} does not exist`);
   const { type = 'Opaque' } = view.secret;
   if (!PASSWORD_TYPES.includes(type)) {
-    return lacking('SecretWrongType', `Secret ${name} is of type ${type} and not ${PASSWORD_TYPES.join(' or ')}`);
+    return lacking('SecretWrongType', `Secret ${name} has type ${type}, expected ${PASSWORD_TYPES.join(' or ')}`);
   }
   const value = text(view, 'password');
   if (value === undefined) {
-    return lacking('SecretIncomplete', `Secret ${name} has no password of root: its key password is missing or empty`);
+    return lacking('SecretIncomplete', `Secret ${name} has no root password: the key "password" is missing or empty`);
   }
   const length = Buffer.byteLength(value);
-  const tooLong = `root's password in Secret ${name} has ${length} bytes, and etcd accepts at most ${MAX_NEW_PASSWORD_BYTES}`;
+  const tooLong = `the root password in Secret ${name} is ${length} bytes long, but etcd accepts at most ${MAX_NEW_PASSWORD_BYTES}`;
   if (length > MAX_PASSWORD_LENGTH) return lacking('SecretTooLarge', tooLong);
   return { value, observed: { known: true, ...(length > MAX_NEW_PASSWORD_BYTES ? { tooLong } : {}) } };
 };
@@ -99,7 +101,7 @@ const keptIn = (view: SecretView | undefined): Kept => {
   if (view.is === 'unread') return { unread: view.why };
   if (view.secret.type !== IN_USE_TYPE)
     return {
-      unread: `Secret ${view.secret.metadata.name} has type ${view.secret.type}, so the runtime did not create it`,
+      unread: `Secret ${view.secret.metadata.name} has type ${view.secret.type}, so the operator did not create it`,
     };
   const [password, next] = [text(view, 'password'), text(view, 'next')];
   return {
@@ -115,8 +117,8 @@ export const keptSeen = (wanted: string | undefined, { password, next, unread }:
 };
 
 /**
- * First the password of the claim's Secret. Then passwords from before an edit of that Secret, because etcd may still have one
- * of them. Last no password: etcd then takes the user from the client certificate.
+ * Orders the credentials to try: the password in the user's Secret, then its earlier passwords, one of which etcd may
+ * still have, and finally no password, in which case etcd takes the user from the client certificate.
  */
 const loginsOf = (wanted: string | undefined, { password, next, former = [] }: Kept): readonly Login[] => [
   ...(wanted === undefined ? [] : [{ by: 'password' as const, password: wanted }]),
@@ -126,7 +128,10 @@ const loginsOf = (wanted: string | undefined, { password, next, former = [] }: K
   { by: 'certificate' },
 ];
 
-/** The Secret that holds the certificate in use. Before the first use that is the Secret that the claim names. */
+/**
+ * Returns the Secret that holds the certificate in use. Until the in-use copy exists, that is the Secret named in the
+ * spec.
+ */
 const inUseView = (
   cluster: string,
   role: CertificateRole,
@@ -138,8 +143,8 @@ const inUseView = (
 };
 
 /**
- * Why a Secret that the runtime needs to connect is not used. OpenSSL would read all of it, and check signatures with its keys for
- * each connection, whatever that costs.
+ * Returns why a Secret needed for connections is rejected. It must not reach OpenSSL, which would parse all of it and
+ * verify signatures with its keys on every connection, however expensive that is.
  */
 const refusalIn = (certificates: readonly ObservedCertificate[]): string | undefined => {
   for (const certificate of certificates) {
@@ -153,8 +158,9 @@ const refusalIn = (certificates: readonly ObservedCertificate[]): string | undef
 };
 
 /**
- * After mutual TLS was turned off, members require a certificate until they restart, and the runtime restarts them only if they
- * answer. So it keeps its last certificate. Members that require none do not ask for it.
+ * After mutual TLS is disabled, members still require a client certificate until they restart, and the controller
+ * restarts only members that respond. It therefore keeps presenting its last certificate, which the restarted members
+ * never request.
  */
 const formerClientCertificate = (
   view: SecretView | undefined,
@@ -175,7 +181,7 @@ const transportOf = (
   const refused = refusalIn(certificates);
   if (refused !== undefined) return { tls: undefined, lacking: refused };
   const ca = bytes(inUseView(cluster, 'server', client.serverSecretName, views), 'ca.crt');
-  if (ca === undefined) return { tls: undefined, lacking: `there is no ca.crt in Secret ${client.serverSecretName}` };
+  if (ca === undefined) return { tls: undefined, lacking: `Secret ${client.serverSecretName} has no ca.crt` };
   const own = client.operatorClientSecretName;
   if (own === undefined) {
     const former = formerClientCertificate(views.get(inUseName(cluster, 'operator-client')), read);
@@ -185,7 +191,7 @@ const transportOf = (
   const certificate = bytes(shown, 'tls.crt');
   const key = bytes(shown, 'tls.key');
   return certificate === undefined || key === undefined
-    ? { tls: undefined, lacking: `there is no client certificate in Secret ${own}` }
+    ? { tls: undefined, lacking: `Secret ${own} has no client certificate` }
     : { tls: { ca, certificate, key }, lacking: undefined };
 };
 

@@ -1,4 +1,4 @@
-/** Carries out the steps that put certificates into use, also those of a new CA. */
+/** Executes the steps that put certificates into use, including those of a CA rotation. */
 import { ANNOTATIONS, inUseName } from '../../../api/names.ts';
 import { normalizedKeyPair } from '../../adapters/tls-secret.ts';
 import { PURPOSES } from '../../core/certificates/ca-change.ts';
@@ -9,10 +9,10 @@ import { writeInUse } from './in-use-secrets.ts';
 const CHANGED: Outcome = {
   was: 'early',
   recheckMs: 200,
-  why: 'the Secrets have changed since the runtime read them',
+  why: 'the Secrets have changed since they were read',
 };
 
-/** Puts a certificate into use, or changes which authorities members and clients trust. */
+/** Puts a certificate into use, or changes the CAs that members and clients trust. */
 export const useCertificate = async (
   stepCtx: StepContext,
   { role, what, from, authorities, versions, authority }: StepOf<'UseCertificate'>,

@@ -1,6 +1,6 @@
 /**
- * Makes clients for the members of each cluster, with or without TLS, from what the cluster's Secrets hold now. Only this file,
- * those clients and the cache of watched Secrets keep certificates and passwords.
+ * Creates TLS or plaintext etcd clients from the current contents of each cluster's Secrets. Certificates and passwords
+ * are held only here, in those clients and in the Secret cache.
  */
 
 import { addressURL, PORTS, peerHost, type Scheme } from '../../../api/names.ts';
@@ -20,18 +20,18 @@ import { type Access, accessOf, keptSeen, secretNames } from './access.ts';
 import { observedCertificates, type ReadSecret } from './observed-certificates.ts';
 import { createTlsProbe, type TlsProbe } from './tls-probe.ts';
 
-/** What the dialler keeps of one cluster. */
+/** The factory's state for one cluster. */
 type Contact = {
   readonly cluster: ClusterName;
   /** Undefined until the cluster's Secrets have been read. */
   access: Access | undefined;
-  /** The index of the login in use. An index past the last login means that etcd has refused all of them. */
+  /** The index of the credentials in use. An index past the end means that etcd has rejected all of them. */
   turn: number;
   /** The members that serve clients. */
   voters: readonly Dialled[];
-  /** The URLs for which there are clients with the present certificates. */
+  /** The URLs that have clients with the current certificates. */
   dialled: Set<string>;
-  /** Lists of trusted authorities. Two authorities with the same name cannot be in one list. */
+  /** The trusted CA bundles. There can be several because two CAs with the same subject cannot share a bundle. */
   bundles: readonly Uint8Array[];
   certificates: readonly ObservedCertificate[];
   readonly probe: TlsProbe;
@@ -39,7 +39,7 @@ type Contact = {
 
 const url = (scheme: Scheme, ip: string): string => addressURL(scheme, ip, PORTS.client);
 
-/** A Pod serves TLS for its whole life or never, because a change of the scheme makes a new Pod. */
+/** This never changes during a Pod's lifetime, because changing the scheme recreates the Pod. */
 const servesTls = ({ config, tlsName }: Dialled): boolean =>
   tlsName !== undefined || /^advertise-client-urls: "https:/m.test(config ?? '');
 
@@ -47,8 +47,8 @@ const digest = ({ tls }: Access): string =>
   [tls?.ca, tls?.certificate].map((part) => (part === undefined ? '' : Buffer.from(part).toString('base64'))).join();
 
 /**
- * How many lists of authorities are tried with a member. There are more than two only if a CA was replaced several times under one
- * name. Each costs a connection, and a member may refuse them all.
+ * The maximum number of CA bundles to try with a member. Each costs a connection, and all of them may fail. There are
+ * more than two only if a CA was rotated several times with the same subject.
  */
 const MAX_LISTS = 5;
 
@@ -60,7 +60,7 @@ export type EtcdClientFactoryOptions = {
 
 export const createEtcdClientFactory = ({ secrets, etcd, read }: EtcdClientFactoryOptions): EtcdClientFactory => {
   const contacts = new Map<string, Contact>();
-  /** The index of the list of authorities that each member's certificate is checked with, by URL. */
+  /** The index of the CA bundle that verifies each member's certificate, by URL. */
   const knownBy = new Map<string, number>();
 
   const find = (cluster: ClusterName): Contact | undefined => contacts.get(clusterKey(cluster));
@@ -81,7 +81,10 @@ export const createEtcdClientFactory = ({ secrets, etcd, read }: EtcdClientFacto
     return fresh;
   };
 
-  /** The runtime dials the Pod's address, because DNS learns of a Pod late. The certificate must still have the Pod's name. */
+  /**
+   * The controller dials the Pod IP because DNS records lag behind, but still verifies the certificate against the
+   * Pod's DNS name.
+   */
   const tlsTo = (
     { cluster, bundles }: Contact,
     tls: NonNullable<Access['tls']>,
@@ -95,7 +98,10 @@ export const createEtcdClientFactory = ({ secrets, etcd, read }: EtcdClientFacto
     };
   };
 
-  /** Where a client of `pod` can log in if that member is a learner, which cannot check passwords. */
+  /**
+   * The endpoints at which a client of `pod` can authenticate if that member is a learner, which cannot verify
+   * passwords.
+   */
   const otherLogins = (cluster: ClusterName, pod: Dialled): EtcdLoginPlace[] => {
     const contact = find(cluster);
     const tls = contact?.access?.tls;
@@ -112,14 +118,15 @@ export const createEtcdClientFactory = ({ secrets, etcd, read }: EtcdClientFacto
       const views =
         names.length === 0 ? new Map<string, SecretView>() : await secrets.follow(key, cluster.namespace, names);
       if (names.length === 0) secrets.forget(key);
-      // Only now, because the cluster may have been forgotten in the meantime.
+      // Look this up after the await, because the cluster may have been forgotten in the meantime.
       const contact = findOrAdd(cluster);
       const before = contact.access;
       contact.certificates = observedCertificates(cluster.name, quorum?.spec.tls, views, read);
       contact.access = accessOf(cluster.name, quorum?.spec, views, contact.certificates, read);
       contact.turn = 0;
       if (before !== undefined && digest(before) !== digest(contact.access)) {
-        // Nothing uses a client with the old certificate any more. Without this its connection would stay open until it idles.
+        // Close the clients with the old certificate, whose connections would otherwise stay open until the idle
+        // timeout.
         for (const one of contact.dialled) etcd.forget(one);
         contact.dialled.clear();
       }
@@ -129,7 +136,7 @@ export const createEtcdClientFactory = ({ secrets, etcd, read }: EtcdClientFacto
       return contact.certificates;
     },
     client: (cluster, pod) => {
-      // The runtime never sends a password without TLS, whatever the claim asks for.
+      // Never send a password in plaintext, regardless of the spec.
       if (!servesTls(pod)) return etcd.at({ url: url('http', pod.ip) });
       const contact = find(cluster);
       const address = url('https', pod.ip);
@@ -139,14 +146,15 @@ export const createEtcdClientFactory = ({ secrets, etcd, read }: EtcdClientFacto
           operation: 'dial',
           url: address,
           detail:
-            contact?.access?.lacking ?? 'the member serves TLS, but the claim names no Secret with its certificates',
+            contact?.access?.lacking ??
+            'the member serves TLS, but the spec does not name a Secret with its certificates',
           mayHaveHappened: false,
         });
       }
       const { access, turn, dialled } = contact;
       dialled.add(address);
       const password = access.logins[turn]?.password;
-      // A function, because the Secrets may change between the making of the client and its next login.
+      // Evaluated lazily, because the Secrets may change before the client next authenticates.
       const loginAt = (): EtcdLoginPlace[] => otherLogins(cluster, pod);
       return etcd.at({
         url: address,
@@ -160,7 +168,8 @@ export const createEtcdClientFactory = ({ secrets, etcd, read }: EtcdClientFacto
       if (contact === undefined || tls === undefined || !servesTls(pod)) return undefined;
       const inUse = contact.certificates.find(({ role }) => role === 'server')?.inUse;
       return contact.probe(check, inUse?.known === true ? inUse.value?.version : undefined, async () => {
-        // Without a login, which is slow by design. A refusal by etcd proves the handshake as well.
+        // Skip authentication, which is slow by design. An error response from etcd also shows that the handshake
+        // succeeded.
         const client = etcd.dial({ url: url('https', pod.ip), tls: tlsTo(contact, tls, pod) });
         await client.status(call).finally(() => client.close());
       });
@@ -178,13 +187,13 @@ export const createEtcdClientFactory = ({ secrets, etcd, read }: EtcdClientFacto
     loginNumber: (cluster) => find(cluster)?.turn ?? 0,
     tryNextLogin: (cluster, loginNumber) => {
       const contact = findOrAdd(cluster);
-      // If the numbers differ, another call was refused earlier and has moved to the next login already.
+      // If the indexes differ, a concurrent call has already moved on to the next credentials.
       if (contact.turn === loginNumber) contact.turn += 1;
       return contact.turn < (contact.access?.logins.length ?? 1);
     },
     login: (cluster) => {
       const { access, turn = 0 } = find(cluster) ?? {};
-      const why = 'the runtime has not read the Secrets of the cluster yet';
+      const why = "the operator has not read the cluster's Secrets yet";
       return {
         password: access?.password.observed ?? { known: false, reason: 'SecretMissing', why },
         kept: access === undefined ? unknown(why) : keptSeen(access.password.value, access.kept),

@@ -10,7 +10,7 @@ import { createEtcdClientFactory } from './client-factory.ts';
 const CLUSTER = { namespace: 'ns', name: 'demo' };
 const POD = { name: 'demo-0-aaaaa', ip: '10.0.0.1', config: 'advertise-client-urls: "https://x"' };
 
-/** The authorities that the runtime tries for a member, one list after the other, while these are trusted. */
+/** Returns the CA bundles that the factory tries for a member, in order, when CAs with these subjects are trusted. */
 const tried = async (...subjects: readonly [string, string]): Promise<string[]> => {
   const cas = subjects.map((subject) => authority(subject));
   const [first] = cas;
@@ -55,10 +55,10 @@ const tried = async (...subjects: readonly [string, string]): Promise<string[]> 
   return dialled;
 };
 
-test('the runtime accepts members of both authorities during a change of authority', async () => {
+test('trusts both CAs during a CA rotation', async () => {
   assert.deepEqual(await tried('former', 'new'), ['0+1']);
 });
 
-test('two authorities with the same name are tried one after the other, since OpenSSL would use only the first', async () => {
+test('tries two CAs with the same subject one at a time, because OpenSSL would use only the first', async () => {
   assert.deepEqual((await tried('same', 'same')).toSorted(), ['0', '1']);
 });

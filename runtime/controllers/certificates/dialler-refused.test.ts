@@ -11,7 +11,7 @@ import { createEtcdClientFactory } from './client-factory.ts';
 const CLUSTER = { namespace: 'ns', name: 'demo' };
 const POD = { name: 'demo-0-aaaaa', ip: '10.0.0.1', config: 'advertise-client-urls: "https://x"' };
 
-/** Dials a member while the Secret `name` has these authorities. Returns how many clients OpenSSL was asked for. */
+/** Dials a member while the Secret `name` holds these CAs. Returns the number of clients created. */
 const dial = async (name: string, type: string, authorities: string): Promise<number> => {
   const ca = authority('ca');
   const held = tlsSecret(
@@ -35,7 +35,7 @@ const dial = async (name: string, type: string, authorities: string): Promise<nu
   return clients;
 };
 
-test('authorities that the runtime has refused to read are not given to OpenSSL for a connection either', async () => {
+test('CA certificates that were rejected when read are not passed to OpenSSL for a connection', async () => {
   const slow = issue({ subject: 'slow', authority: true, rsa: { bits: 3_072, exponent: Buffer.alloc(384, 0x7f) } });
   const broken = slow.certificate.replaceAll('A', '!');
   for (const [name, type] of [
@@ -56,7 +56,7 @@ test('authorities that the runtime has refused to read are not given to OpenSSL 
   }
 });
 
-test("root's password has a largest length", async () => {
+test('limits the length of the root password', async () => {
   const clientFactory = (bytes: number) => {
     const data = { password: Buffer.alloc(bytes, 'x').toString('base64') };
     const secret = { type: 'Opaque', data, metadata: { name: 'root', uid: 'u', resourceVersion: '1' } };
@@ -72,9 +72,9 @@ test("root's password has a largest length", async () => {
   };
   assert.deepEqual(await observed(72), { known: true });
   for (const bytes of [73, 1_024]) {
-    const tooLong = `root's password in Secret root has ${bytes} bytes, and etcd accepts at most 72`;
+    const tooLong = `the root password in Secret root is ${bytes} bytes long, but etcd accepts at most 72`;
     assert.deepEqual(await observed(bytes), { known: true, tooLong });
   }
-  const why = "root's password in Secret root has 1025 bytes, and etcd accepts at most 72";
+  const why = 'the root password in Secret root is 1025 bytes long, but etcd accepts at most 72';
   assert.deepEqual(await observed(1_025), { known: false, reason: 'SecretTooLarge', why });
 });

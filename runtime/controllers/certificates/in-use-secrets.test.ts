@@ -29,7 +29,7 @@ const opened = (t: TestContext) => {
   return { secrets, store, follow, write, stored };
 };
 
-test('it is created once and replaced later, without its former contents', async (t) => {
+test('creates the in-use Secret and replaces all of its data on later writes', async (t) => {
   const { follow, write, stored } = opened(t);
   await follow();
   await write({ password: text('a'), other: text('b') });
@@ -43,11 +43,11 @@ test('it is created once and replaced later, without its former contents', async
       ['EtcdQuorum', 'q1'],
       ['EtcdCluster', 'c1'],
     ],
-    'it stays while either is there',
+    'the Secret is kept while either owner exists',
   );
 });
 
-test('a write is refused if the Secret has changed since the decision', async (t) => {
+test('a write conflicts if the Secret has changed since the decision', async (t) => {
   const { store, follow, write } = opened(t);
   await follow();
   await write({ password: text('a') });
@@ -59,7 +59,7 @@ test('a write is refused if the Secret has changed since the decision', async (t
   await assert.rejects(write({ password: text('c') }), (error) => isKubeError(error, 'Conflict'));
 });
 
-test('a Secret of that name that the runtime did not create stays unchanged', async (t) => {
+test('does not overwrite a Secret with the same name that the controller did not create', async (t) => {
   const { store, follow, write, stored } = opened(t);
   store.put(resources.secrets, {
     metadata: { name: NAME, namespace: 'ns' },
@@ -71,13 +71,13 @@ test('a Secret of that name that the runtime did not create stays unchanged', as
   assert.deepEqual((await stored())?.data, { password: text('theirs') });
 });
 
-test('nothing is written while the Secret cannot be read', async (t) => {
+test('writes nothing while the Secret cannot be read', async (t) => {
   const { write, stored } = opened(t);
   await assert.rejects(write({ password: text('c') }), (error) => isKubeError(error, 'Unavailable'));
   assert.equal(await stored(), undefined);
 });
 
-test("Pods take root's password from the runtime's own Secret, and before that exists from the claim's", async (t) => {
+test("Pods read the root password from the in-use Secret, or from the user's Secret until that exists", async (t) => {
   const { secrets, follow, write } = opened(t);
   await follow();
   const of = (authEnabled: boolean, rootCredentialsSecretName?: string) =>
@@ -100,5 +100,5 @@ test("Pods take root's password from the runtime's own Secret, and before that e
   assert.equal(of(true, 'theirs'), 'theirs', 'etcd may not use the new password yet');
   await write({ password: text('b') });
   assert.equal(of(true, 'theirs'), NAME);
-  assert.equal(of(true), NAME, 'also if the claim no longer names a Secret');
+  assert.equal(of(true), NAME, 'even if the spec no longer names a Secret');
 });

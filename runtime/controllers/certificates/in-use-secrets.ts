@@ -1,6 +1,6 @@
 /**
- * Writes the runtime's own Secrets. Their contents are copied from another Secret or from memory. They are never part of a
- * step, because the runtime may log a step.
+ * Writes the controller's in-use Secrets. Their data is copied from another Secret or from memory and is never part of
+ * a step, because steps may be logged.
  */
 
 import type { Secret } from 'kubernetes-types/core/v1.js';
@@ -14,8 +14,8 @@ import { type NamedSecrets, secretBytes } from '../../ports/secrets.ts';
 import { type ClusterName, type ControllerContext, FIELD_MANAGER } from '../context.ts';
 
 /**
- * The Secret from which a Pod of the runtime takes root's password. That is the runtime's own copy of the password in force,
- * because a person may have edited or emptied the claim's Secret since. Before there is a copy, it is the claim's Secret.
+ * Returns the name of the Secret from which the controller's Pods read the root password. This is the in-use copy,
+ * because the user may since have edited or emptied their own Secret, which is used only until the copy exists.
  */
 export const rootSecretOf = (
   secrets: Pick<NamedSecrets, 'get'>,
@@ -30,8 +30,8 @@ export const rootSecretOf = (
 };
 
 /**
- * Creates the Secret, or replaces all that it holds. If another process has written it since the last reading, the API server
- * refuses with `Conflict` or `AlreadyExists`, and the next pass decides again. The Secret must be one that `world.secrets` watches.
+ * Creates the Secret or replaces all of its data. If another process has written it since it was read, the write fails
+ * with `Conflict` or `AlreadyExists` and the next reconcile plans again. The Secret must be watched by `ctx.secrets`.
  */
 export const writeInUse = async (
   {
@@ -53,9 +53,9 @@ export const writeInUse = async (
     return;
   }
   const { metadata, type, data } = view.secret;
-  // The admission policy of the operator forbids this write too, but it may not be installed.
+  // The operator's admission policy also forbids this write, but it may not be installed.
   if (type !== IN_USE_TYPE) {
-    throw new KubeError('Forbidden', `Secret ${namespace}/${name} has type ${type}, so the runtime did not create it`);
+    throw new KubeError('Forbidden', `Secret ${namespace}/${name} has type ${type}, so the operator did not create it`);
   }
   const gone = Object.fromEntries(Object.keys(data ?? {}).map((key) => [key, null]));
   const { labels, ownerReferences } = wanted.metadata;

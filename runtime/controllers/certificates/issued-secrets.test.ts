@@ -53,14 +53,14 @@ const opened = async (t: TestContext, secret: object = issued()) => {
     ...kube,
     apply: (...call) => {
       writes += 1;
-      if (refused) throw new KubeError('Forbidden', 'no right to');
+      if (refused) throw new KubeError('Forbidden', 'permission denied');
       return kube.apply(...call);
     },
   };
   const log = { warn: (_: object, message: string) => warnings.push(message) };
   const ownership = createSecretOwnership({ kube: counting, secrets, clock, log } as unknown as ControllerContext);
   const ensure = async (quorum: object = {}): Promise<void> => {
-    // Until the watch has reported the change.
+    // Wait for the watch event.
     await turn();
     await turn();
     const observed = {
@@ -90,7 +90,7 @@ const opened = async (t: TestContext, secret: object = issued()) => {
   };
 };
 
-test('the names of Secrets from cert-manager are known, and only for connections that use it', () => {
+test('lists the Secrets that cert-manager issues, only for connections that use cert-manager', () => {
   assert.deepEqual(issuedSecretNames('demo', TLS), ['demo-server-tls']);
   assert.deepEqual(issuedSecretNames('demo', undefined), []);
   const own: EtcdQuorumTls = { peer: { source: 'Secret', secretName: 'demo-peer-tls' } };
@@ -103,7 +103,7 @@ test('the names of Secrets from cert-manager are known, and only for connections
 });
 
 for (const how of ['Background', 'Foreground'] as const) {
-  test(`an issued Secret goes with its cluster, deleted in the ${how.toLowerCase()}, since it holds a private key`, async (t) => {
+  test(`an issued Secret is garbage collected after ${how.toLowerCase()} deletion of its cluster, because it holds a private key`, async (t) => {
     const { ensure, removeClaim, stored } = await opened(t);
     await ensure();
     await removeClaim(how);
@@ -111,7 +111,7 @@ for (const how of ['Background', 'Foreground'] as const) {
   });
 }
 
-test('it stays until its Certificate is gone, since cert-manager would issue it again', async (t) => {
+test('the Secret is kept until its Certificate is deleted, because cert-manager would reissue it', async (t) => {
   const { ensure, kube, certificate, removeClaim, stored } = await opened(t);
   await ensure();
   await kube.mergePatch(certificate, { metadata: { finalizers: ['example.com/slow'] } });
@@ -121,7 +121,7 @@ test('it stays until its Certificate is gone, since cert-manager would issue it 
   assert.equal(await stored(), undefined);
 });
 
-test('it stays while the cluster lives, although its Certificate is deleted, and gets the next Certificate as its owner', async (t) => {
+test('the Secret survives the deletion of its Certificate while the cluster exists, and is then owned by the next Certificate', async (t) => {
   const { ensure, kube, certificate, clock, owners, stored, writes } = await opened(t);
   await ensure();
   await kube.delete(certificate);
@@ -137,7 +137,7 @@ test('it stays while the cluster lives, although its Certificate is deleted, and
   assert.deepEqual(await owners(), ['EtcdCluster', 'Certificate']);
 });
 
-test('it stays when its cluster is orphaned, and a pass in the middle of that brings no reference back', async (t) => {
+test('the Secret survives orphan deletion of its cluster, and a concurrent reconcile does not restore the owner reference', async (t) => {
   const { ensure, removeClaim, stored, owners } = await opened(t);
   await ensure();
   await removeClaim('Orphan');
@@ -146,7 +146,7 @@ test('it stays when its cluster is orphaned, and a pass in the middle of that br
   assert.deepEqual(await owners(), ['Certificate']);
 });
 
-test('it gets its owners in one write, which does not change its contents', async (t) => {
+test('the owners are set in one write that leaves the data unchanged', async (t) => {
   const { ensure, owners, stored, writes } = await opened(t);
   await ensure();
   await ensure();
@@ -156,11 +156,11 @@ test('it gets its owners in one write, which does not change its contents', asyn
 });
 
 for (const [what, secret] of [
-  ['a Secret that a person made under this name', issued({ annotations: {} })],
+  ['a user-created Secret with the same name', issued({ annotations: {} })],
   ['a Secret of another cluster', issued({ labels: { [LABELS.cluster]: 'other', [LABELS.certificate]: 'server' } })],
   ['a Secret without our labels', issued({ labels: {} })],
   [
-    'a Secret that a person wants kept',
+    'a Secret with the keep annotation',
     issued({ annotations: { ...issued().metadata.annotations, [ANNOTATIONS.keep]: '' } }),
   ],
 ] as const) {
@@ -173,7 +173,7 @@ for (const [what, secret] of [
   });
 }
 
-test('a Secret that a person marks to be kept loses the owners that the runtime has set, and keeps others', async (t) => {
+test("adding the keep annotation removes the controller's owner references and leaves others", async (t) => {
   const theirs = { apiVersion: 'v1', kind: 'ConfigMap', name: 'theirs', uid: 'u' };
   const { ensure, kube, owners } = await opened(t, issued({ ownerReferences: [theirs] }));
   await ensure();
@@ -186,7 +186,7 @@ test('a Secret that a person marks to be kept loses the owners that the runtime 
   assert.deepEqual(await owners(), ['ConfigMap']);
 });
 
-test('a missing permission is logged, delays no other work, and is tried again a minute later', async (t) => {
+test('a missing permission is logged, does not block other work, and is retried after a minute', async (t) => {
   const { ensure, refuse, warnings, clock, owners, writes } = await opened(t);
   refuse(true);
   await ensure();
@@ -201,10 +201,10 @@ test('a missing permission is logged, delays no other work, and is tried again a
 
 for (const [what, quorum] of [
   ['is being deleted', { deleting: true }],
-  ['has no claim', { controllerUID: undefined }],
-  ['is of an earlier claim', { controllerUID: 'earlier' }],
+  ['has no owning EtcdCluster', { controllerUID: undefined }],
+  ['belongs to an earlier EtcdCluster', { controllerUID: 'earlier' }],
 ] as const) {
-  test(`nothing is written for a cluster whose record ${what}`, async (t) => {
+  test(`nothing is written for a cluster whose EtcdQuorum ${what}`, async (t) => {
     const { ensure, writes } = await opened(t);
     await ensure(quorum);
     assert.equal(writes(), 0);

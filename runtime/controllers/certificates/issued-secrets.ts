@@ -1,10 +1,10 @@
 /**
- * Gives the Secrets that cert-manager fills for a cluster an owner, so that Kubernetes deletes them with the cluster. Without
- * one they would stay, with private keys in them.
+ * Sets owner references on the Secrets that cert-manager issues for a cluster, so that they and their private keys are
+ * garbage collected with it.
  *
- * Each Secret has two owners, and Kubernetes deletes it when both are gone. The EtcdCluster keeps it for as long as the
- * cluster lives, even if its Certificates are deleted. The Certificate keeps it until the Certificate is gone. Otherwise
- * cert-manager would see a Certificate without its Secret, and issue it again.
+ * Each Secret has two owners and is deleted once both are. The EtcdCluster keeps it for the cluster's lifetime, even if
+ * the Certificate is deleted. The Certificate keeps it because cert-manager would reissue a Secret that was deleted
+ * before its Certificate.
  */
 
 import type { Secret } from 'kubernetes-types/core/v1.js';
@@ -15,10 +15,13 @@ import type { Observed } from '../../core/cluster/observed.ts';
 import { apiVersionOf, isKubeError, type KubeObject, type Resource, resources, type Stored } from '../../ports/kube.ts';
 import { type ClusterName, type ControllerContext, clusterKey, FIELD_MANAGER } from '../context.ts';
 
-/** After a refusal, which is most often a missing permission, and while a Certificate is missing. Asking every second would not help. */
+/**
+ * The retry delay after a rejected request (usually a missing permission) or while a Certificate is missing. Retrying
+ * sooner would not help.
+ */
 const AGAIN_MS = 60_000;
 
-/** Names of the Secrets that cert-manager fills for a cluster with this spec, whether or not they exist yet. */
+/** Lists the names of the Secrets that cert-manager issues for this spec, whether or not they exist yet. */
 export const issuedSecretNames = (cluster: string, tls: EtcdQuorumTls | undefined): readonly string[] => {
   const { client, peer } = tls ?? {};
   const purposes: readonly CertificatePurpose[] = [
@@ -31,7 +34,7 @@ export const issuedSecretNames = (cluster: string, tls: EtcdQuorumTls | undefine
 
 const CERTIFICATE_NAME = 'cert-manager.io/certificate-name';
 
-/** Checks labels and annotations, because a person may have created a Secret of this name for another purpose. */
+/** Checks labels and annotations, because a user may have created an unrelated Secret with the same name. */
 const isIssued = ({ metadata: { labels, annotations } }: Stored<Secret>, cluster: string): boolean =>
   labels?.[LABELS.cluster] === cluster &&
   labels[LABELS.certificate] !== undefined &&
@@ -62,7 +65,7 @@ const referenceTo = (resource: Resource, { metadata: { name, uid } }: Stored<Kub
 });
 
 export type SecretOwnership = {
-  /** Logs a refusal instead of throwing it. A Secret without an owner must not delay the care for members. */
+  /** Logs API errors instead of throwing, because a Secret without an owner must not delay member repairs. */
   ensure(observed: Observed, signal: AbortSignal): Promise<void>;
   forget(cluster: ClusterName): void;
 };
@@ -75,13 +78,13 @@ export const createSecretOwnership = ({ kube, secrets, clock, log }: ControllerC
     try {
       return await kube.get({ resource: resources.certificates, namespace, name }, { signal });
     } catch (error) {
-      // cert-manager was uninstalled, with all its Certificates.
+      // cert-manager was uninstalled, along with its Certificates.
       if (isKubeError(error, 'NotServed')) return undefined;
       throw error;
     }
   };
 
-  /** Returns false if a Certificate was missing, so that a later pass has to make it an owner. */
+  /** Returns false if a Certificate was missing, in which case a later reconcile must add it as an owner. */
   const ensure = async (
     cluster: ClusterName,
     quorum: NonNullable<Observed['quorum']>,
@@ -96,8 +99,8 @@ export const createSecretOwnership = ({ kube, secrets, clock, log }: ControllerC
         : [];
     });
     if (wrong.length === 0) return true;
-    // Asks the API server and no cache. If the claim was orphaned a moment ago, a reference to it would make Kubernetes
-    // delete the Secret of a running cluster.
+    // Read from the API server rather than the cache. If the EtcdCluster was just deleted with orphaning, a reference
+    // to it would get the Secret of a running cluster garbage collected.
     const etcdCluster = await kube.get({ resource: resources.etcdclusters, ...cluster }, { signal });
     if (etcdCluster?.metadata.uid !== clusterUID || etcdCluster.metadata.deletionTimestamp !== undefined) return true;
     let complete = true;
@@ -129,13 +132,13 @@ export const createSecretOwnership = ({ kube, secrets, clock, log }: ControllerC
       try {
         if (!(await ensure({ name, namespace }, quorum, signal))) notBefore.set(key, clock.elapsed() + AGAIN_MS);
       } catch (error) {
-        // The Secret changed after it was read. That change starts the next pass.
+        // The Secret changed after it was read, and that change triggers another reconcile.
         if (isKubeError(error, 'Conflict', 'NotFound', 'AlreadyExists', 'Cancelled')) return;
         if (!isKubeError(error)) throw error;
         notBefore.set(key, clock.elapsed() + AGAIN_MS);
         log.warn(
           { cluster: key, message: error.message },
-          'cannot set the owners of Secrets that cert-manager issued; they will stay when the cluster is deleted',
+          'cannot set owner references on Secrets issued by cert-manager; they will not be deleted with the cluster',
         );
       }
     },

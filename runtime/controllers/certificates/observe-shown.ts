@@ -1,6 +1,6 @@
 /**
- * Asks each member by a TLS handshake which certificate it uses now. The mounted Secret does not tell, because the kubelet
- * copies a change into the Pod later.
+ * Determines with a TLS handshake which certificate each member currently presents. The mounted Secret is not enough,
+ * because the kubelet propagates changes to the Pod with a delay.
  */
 
 import { PORTS, peerHost } from '../../../api/names.ts';

@@ -1,4 +1,4 @@
-/** Reads the certificates of a cluster from its Secrets: those that its issuer made, and those in use. */
+/** Reads a cluster's issued and in-use certificates from its Secrets. */
 import type { Secret } from 'kubernetes-types/core/v1.js';
 import type { EtcdQuorumSpec } from '../../../api/generated/etcdquorum.gen.ts';
 import { ANNOTATIONS, IN_USE_TYPE, inUseName } from '../../../api/names.ts';
@@ -7,11 +7,11 @@ import { known, unknown } from '../../core/cluster/fact.ts';
 import type { ObservedCertificate, ObservedSecret } from '../../core/cluster/trust.ts';
 import type { SecretView } from '../../ports/secrets.ts';
 
-/** Reads a TLS Secret. Its certificate must be signed by an authority in the `ca.crt` of `authorities`. */
+/** Parses a TLS Secret, whose certificate must be signed by a CA in the `ca.crt` of the second argument. */
 export type ReadSecret = (secret: Secret, authorities: Secret) => ObservedSecret;
 
 const observedInUse = (view: SecretView | undefined, read: ReadSecret): ObservedCertificate['inUse'] => {
-  if (view === undefined || view.is === 'unread') return unknown(view?.why ?? 'the API server has not answered yet');
+  if (view === undefined || view.is === 'unread') return unknown(view?.why ?? 'the API server has not responded yet');
   if (view.is === 'absent') return known(undefined);
   const { metadata, type } = view.secret;
   const changedAt = Date.parse(metadata.annotations?.[ANNOTATIONS.changedAt] ?? '');
@@ -39,10 +39,10 @@ export const observedCertificates = (
     const unread = view?.is === 'unread' ? view : from?.is === 'unread' ? from : undefined;
     const secret: ObservedCertificate['secret'] =
       view === undefined || unread !== undefined
-        ? unknown(unread?.why ?? 'the API server has not answered yet')
+        ? unknown(unread?.why ?? 'the API server has not responded yet')
         : known(view.is === 'there' ? read(view.secret, from?.is === 'there' ? from.secret : view.secret) : undefined);
     const inUse = observedInUse(views.get(inUseName(cluster, PURPOSES[role])), read);
-    // The authorities may be in another Secret. The versions of both tell later whether one has changed since this reading.
+    // The CAs may be in another Secret. Record both resource versions so that a later change to either is detected.
     const version = [view, from].map((one) => (one?.is === 'there' ? one.secret.metadata.resourceVersion : '')).join();
     return { role, secretName, secret, version, inUse };
   };

@@ -1,4 +1,4 @@
-/** Carries out the steps that turn etcd's authentication on or off, and that change root's password. */
+/** Executes the steps that enable or disable etcd authentication and change the root password. */
 import type { StepOf } from '../../core/cluster/steps.ts';
 import { EtcdError } from '../../ports/etcd.ts';
 import type { ClusterName } from '../context.ts';
@@ -6,7 +6,9 @@ import { callInTurn, provenClients } from '../member-calls.ts';
 import { changeQuorum, DONE, type Outcome, type StepContext } from '../writes.ts';
 import { writeInUse } from './in-use-secrets.ts';
 
-/** Takes the refusal `done` for success: an earlier try of the same step has made the change already. */
+/**
+ * Treats the error `done` as success, because it means that an earlier attempt of the step has already made the change.
+ */
 const unlessDone = async (
   call: Promise<unknown>,
   done: EtcdError['reason'],
@@ -36,7 +38,8 @@ export const enableAuth = async (stepCtx: StepContext): Promise<Outcome> => {
   const [client] = provenClients(stepCtx);
   if (client === undefined || password === undefined) return DONE;
   return callInTurn([client], async () => {
-    // The user root may be left from an earlier time, with an unknown password. It can be set while authentication is off.
+    // A root user with an unknown password may already exist. Its password can be reset while authentication is
+    // disabled.
     await unlessDone(client.userAdd('root', password, { signal }), 'UserExists', () =>
       client.userChangePassword('root', password, { signal }),
     );

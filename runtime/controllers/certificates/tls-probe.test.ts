@@ -6,7 +6,7 @@ import { createTlsProbe } from './tls-probe.ts';
 const fault = (reason: EtcdErrorReason, operation = 'status'): EtcdError =>
   new EtcdError({ reason, operation, url: 'https://10.0.0.1:2379', detail: 'bad certificate', mayHaveHappened: false });
 
-/** One member. Each call is a pass at the given second. */
+/** Simulates one member. Each call is a reconcile at the given second. */
 const member = () => {
   const probe = createTlsProbe();
   const connections: number[] = [];
@@ -22,26 +22,26 @@ const member = () => {
 };
 
 describe('the TLS probe', () => {
-  test('opens one connection in five minutes to a healthy member, and more for three minutes after a renewal', async () => {
+  test('connects to a healthy member every five minutes, and more often for three minutes after a renewal', async () => {
     const { pass, connections } = member();
     for (let second = 0; second <= 1_260; second += 60) await pass(second, { version: second < 720 ? '1' : '2' });
     assert.deepEqual(connections, [300, 600, 720, 780, 840, 900, 1_200]);
   });
 
-  test('takes a refusal by etcd itself for a successful handshake', async () => {
+  test('treats an error response from etcd as a successful handshake', async () => {
     const { pass } = member();
     assert.equal(await pass(0, { open: fault('TlsRefused') }), 'bad certificate');
     assert.equal(await pass(10, { fresh: fault('AuthRequired') }), undefined);
   });
 
-  test('keeps a failure for a minute while connections are only reset', async () => {
+  test('keeps reporting a failure for a minute while connections are only reset', async () => {
     const { pass } = member();
     await pass(0, { open: fault('TlsRefused') });
     assert.equal(await pass(30, { open: fault('Unreachable') }), 'bad certificate');
     assert.equal(await pass(60, { open: fault('Unreachable') }), undefined);
   });
 
-  test('reports new connections that get no answer for a minute, until one succeeds', async () => {
+  test('reports new connections that get no response for a minute, until one succeeds', async () => {
     const { pass } = member();
     await pass(0);
     assert.equal(await pass(300, { fresh: fault('Timeout') }), undefined);
@@ -49,7 +49,7 @@ describe('the TLS probe', () => {
     assert.equal(await pass(370), undefined);
   });
 
-  test('reports no failure without a failed handshake', async () => {
+  test('reports no failure unless a handshake failed', async () => {
     const { pass } = member();
     assert.equal(await pass(0, { open: fault('Timeout') }), undefined);
     assert.equal(await pass(1, { open: fault('TlsRefused', 'dial') }), undefined);

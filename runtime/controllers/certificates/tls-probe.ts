@@ -1,24 +1,27 @@
 /**
- * Verifies that members accept new TLS connections. etcd reads its certificate for each handshake, so the runtime's open connection
- * keeps working while every new client is refused.
+ * Verifies that members accept new TLS connections. etcd reloads its certificate on every handshake, so the
+ * controller's existing connection can keep working while every new client is rejected.
  */
 import { present } from '../../../api/present.ts';
 import { EtcdError, type EtcdErrorReason } from '../../ports/etcd.ts';
 import type { TlsCheck } from '../context.ts';
 
-/** Between two probes of a healthy member. */
+/** The probe interval for a healthy member. */
 const STEADY_MS = 300_000;
-/** Between two probes after a failure, and after a change of the certificate. */
+/** The probe interval after a failure or a certificate change. */
 const ALERT_MS = 10_000;
-/** How long kubelets may take to update a mounted Secret, with a margin. */
+/** How long the kubelet may take to update a mounted Secret, plus a margin. */
 const DELIVERY_MS = 180_000;
-/** A refused handshake sometimes looks like a reset connection. So a failure is kept for this long without a clear answer. */
+/**
+ * A rejected handshake sometimes appears as a connection reset, so a failure is still reported for this long while
+ * results are inconclusive.
+ */
 const UNCONFIRMED_MS = 60_000;
 
-/** After these faults it is unknown whether the handshake works. After all others etcd has answered. */
+/** Errors that leave it unknown whether the handshake works. Any other error means that etcd responded. */
 const INCONCLUSIVE: readonly EtcdErrorReason[] = ['Unreachable', 'Timeout', 'Cancelled', 'Closed'];
 
-/** Returns why a new connection to the member fails. `request` sends one request on a new connection. */
+/** Returns why new connections to the member fail, if they do. `request` must send one request on a new connection. */
 export type TlsProbe = (
   check: TlsCheck,
   certificate: string | undefined,
@@ -28,20 +31,20 @@ export type TlsProbe = (
 type Result = {
   readonly at: number;
   readonly failure?: string;
-  /** Since when new connections get no answer, although the open one does. */
+  /** When new connections stopped getting a response while the existing one still worked. */
   readonly unansweredSince?: number;
 };
 
-const UNANSWERED = 'new connections have timed out or been reset for a minute, while an open one works';
+const UNANSWERED = 'new connections have timed out or been reset for a minute, although an existing connection works';
 
 const failureIn = (error: unknown): string | undefined =>
-  // With the operation `dial`, the runtime lacks a Secret and has not tried a handshake.
+  // An error from the `dial` operation means that a Secret is missing and no handshake was attempted.
   error instanceof EtcdError && error.reason === 'TlsRefused' && error.operation !== 'dial' ? error.detail : undefined;
 
 const isConclusive = (error: unknown): boolean =>
   error === undefined || (error instanceof EtcdError && !INCONCLUSIVE.includes(error.reason));
 
-/** Keeps the results for the members of one cluster. */
+/** Creates a probe that tracks the results for the members of one cluster. */
 export const createTlsProbe = (): TlsProbe => {
   const results = new Map<string, Result>();
   let delivered: { readonly certificate: string | undefined; readonly until: number } | undefined;
@@ -59,7 +62,7 @@ export const createTlsProbe = (): TlsProbe => {
     }
     for (const [id, { at }] of results) if (id !== container && now - at > 2 * STEADY_MS) results.delete(id);
     const last = results.get(container);
-    // The first request to a container has opened a new connection. So has one that ended with a TLS error.
+    // The first request to a container used a new connection, as did any request that failed with a TLS error.
     if (last === undefined || !isConclusive(error) || failureIn(error) !== undefined) return record(check, error);
     const isAlert = last.failure !== undefined || last.at < delivered.until;
     if (now - last.at < (isAlert ? ALERT_MS : STEADY_MS)) return last.failure;

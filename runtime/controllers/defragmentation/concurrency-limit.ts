@@ -1,6 +1,6 @@
 /**
- * Limits how many clusters are defragmented for EtcdDefrags at the same time. Each of them holds a worker until etcd answers. One
- * schedule in many namespaces would otherwise take all workers, and the runtime would repair no cluster meanwhile.
+ * Limits how many clusters run an EtcdDefrag concurrently. Each one occupies a worker until etcd responds, so the same
+ * schedule in many namespaces could otherwise take every worker and block all repairs.
  */
 export const createTurns = (most: number): (() => (() => void) | undefined) => {
   let taken = 0;

@@ -1,6 +1,6 @@
 /**
- * Passes over EtcdDefrags. The passes over the cluster carry out an EtcdDefrag. These here tell why one waits, end one that takes too
- * long, and delete it when its time is over.
+ * Reconciles EtcdDefrags. The defragmentation itself runs in the cluster's reconciler. This one reports why an
+ * EtcdDefrag is waiting, fails it on timeout, and deletes it when its TTL expires.
  */
 
 import { nextDefrag } from '../../core/defragmentation/run.ts';
@@ -11,10 +11,10 @@ import { observedDefrag, observedDefrags } from '../observe/defrags.ts';
 import { defragKind, writeDefrag } from './status.ts';
 
 const RETRY_MS = 200;
-/** A timer cannot wait for longer than 24 days. */
+/** Caps the requeue delay, because timers overflow after 24 days. */
 const MAX_WAIT_MS = 86_400_000;
 
-/** One pass. Returns after how many milliseconds the EtcdDefrag needs another one, or undefined. */
+/** Returns the requeue delay in milliseconds, or undefined if no requeue is needed. */
 export const reconcileDefrag = async (
   ctx: ControllerContext,
   namespace: string,

@@ -4,7 +4,7 @@ import type { StepContext } from '../writes.ts';
 import { createTurns } from './concurrency-limit.ts';
 import { defragmentAsked } from './member.ts';
 
-test('defragments only as many clusters at a time as allowed, since each of them holds a worker', async () => {
+test('limits concurrent defragmentations, because each one occupies a worker', async () => {
   const answer = Promise.withResolvers<void>();
   const silent = (): void => {};
   const stepCtx = {

@@ -1,4 +1,4 @@
-/** Passes over EtcdDefragPolicies. */
+/** Reconciles EtcdDefragPolicies. */
 import type { EtcdDefrag } from '../../../api/generated/etcddefrag.gen.ts';
 import type { EtcdDefragPolicy, EtcdDefragPolicyStatus } from '../../../api/generated/etcddefragpolicy.gen.ts';
 import { API_VERSION } from '../../../api/names.ts';
@@ -18,7 +18,7 @@ export type DefragPolicyContext = Pick<ControllerContext, 'kube' | 'clock' | 'an
   readonly timesOf: (schedule: string, timeZone: string | undefined, now: number) => PolicyObserved['times'];
 };
 
-/** The EtcdDefragPolicy that has made this EtcdDefrag. */
+/** Returns the owner reference to the EtcdDefragPolicy that created this EtcdDefrag. */
 export const policyOf = ({ metadata }: Stored<EtcdDefrag>) =>
   metadata.ownerReferences?.find(({ kind, controller }) => kind === 'EtcdDefragPolicy' && controller === true);
 
@@ -86,7 +86,7 @@ const record = async (
   );
 };
 
-/** One pass. Returns after how many milliseconds the policy needs another one, or undefined. */
+/** Returns the requeue delay in milliseconds, or undefined if no requeue is needed. */
 export const reconcileDefragPolicy = async (
   ctx: DefragPolicyContext,
   namespace: string,
@@ -105,7 +105,8 @@ export const reconcileDefragPolicy = async (
         );
       } catch (error) {
         if (!isKubeError(error, 'AlreadyExists')) throw error;
-        // The cache does not have it yet, and its change starts the next pass. Or a person has made one of this name.
+        // Either the cache is stale and the watch event will trigger a reconcile, or a user created an EtcdDefrag with
+        // this name.
         return TAKEN_MS;
       }
       return 0;

@@ -1,4 +1,4 @@
-/** Writes the status of an EtcdDefrag. Passes over the cluster and passes over the EtcdDefrag both do. */
+/** Writes an EtcdDefrag's status. Used by both the cluster reconciler and the EtcdDefrag reconciler. */
 import type { EtcdDefrag, EtcdDefragStatus } from '../../../api/generated/etcddefrag.gen.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import type { ObservedDefrag } from '../../core/cluster/observed.ts';

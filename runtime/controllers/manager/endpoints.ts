@@ -1,4 +1,7 @@
-/** Serves health and metrics over plain HTTP. A runtime can be alive and not ready, and ready without being the leader. */
+/**
+ * Serves the health probes and metrics over plain HTTP. A controller can be live without being ready, and ready without
+ * being the leader.
+ */
 import { createServer, type Server } from 'node:http';
 
 export type Truth = { readonly ok: boolean; readonly why: string };
@@ -9,7 +12,7 @@ export type Endpoints = {
   readonly metrics: () => Promise<{ readonly type: string; readonly text: string }>;
 };
 
-/** Rejects if the address is in use or not allowed. The process then ends, because the kubelet could not probe it. */
+/** Rejects if the address cannot be bound. The process then exits, because the kubelet could not probe it. */
 const listen = (server: Server, address: string): Promise<Server> =>
   new Promise((resolve, reject) => {
     const at = address.lastIndexOf(':');

@@ -1,4 +1,4 @@
-/** The command line of the runtime. */
+/** The controller's command-line flags. */
 import { Command, InvalidArgumentError } from 'commander';
 import { DEFAULT_INSTALLATION } from '../../core/store/installation.ts';
 
@@ -20,51 +20,53 @@ export type Flags = {
 
 const positive = (text: string): number => {
   const value = Number(text);
-  if (!Number.isInteger(value) || value < 1) throw new InvalidArgumentError('give a whole number above zero');
+  if (!Number.isInteger(value) || value < 1) throw new InvalidArgumentError('must be a positive integer');
   return value;
 };
 
-/** Ends the process if a flag is wrong, or after it has printed the help. */
+/** Exits the process on an invalid flag or after printing the help. */
 export const readFlags = (): Flags =>
   new Command('etcd-operator-runtime')
-    .description('Keeps etcd clusters: membership, Pods, volumes, identity.')
-    .option('--namespace <name>', 'watch only this namespace; absent: all')
+    .description('Controller that manages the membership, Pods, volumes and identity of etcd clusters.')
+    .option('--namespace <name>', 'namespace to watch (defaults to all namespaces)')
     .option(
       '--clusters <glob>',
-      'act on clusters whose namespace/name matches, such as staging-*/*; absent: all',
+      'reconcile only clusters whose namespace/name matches this glob, such as staging-*/*',
       '*/*',
     )
-    .option('--lease-namespace <name>', 'namespace of the leader lease; absent: the namespace of the Pod')
-    .option('--lease-name <name>', 'name of the leader lease', 'etcd-operator-runtime')
-    .option(
-      '--agent-image <image>',
-      'image of the Pods that fill volumes or handle snapshots; absent: the image of this Pod',
-    )
+    .option('--lease-namespace <name>', "namespace of the leader election Lease (defaults to the Pod's namespace)")
+    .option('--lease-name <name>', 'name of the leader election Lease', 'etcd-operator-runtime')
+    .option('--agent-image <image>', "image for seed and snapshot Pods (defaults to this Pod's image)")
     .option(
       '--etcd-repository <repository>',
-      "etcd's image in Pods that restore or prove a snapshot with a ServiceAccount; claims cannot change it",
+      'etcd image repository for Pods that restore or test a snapshot with a ServiceAccount; EtcdClusters cannot override it',
       DEFAULT_INSTALLATION.etcdRepository,
     )
     .option(
       '--node-identity',
-      'let Pods that have no credentials for a bucket use the cloud identity of their node; every tenant can then read what the nodes can read',
+      "let Pods without bucket credentials use their node's cloud identity; every tenant can then read whatever the nodes can",
       DEFAULT_INSTALLATION.nodeIdentity,
     )
-    .option('--health-address <address>', 'where /livez and /readyz are served', ':8081')
-    .option('--metrics-address <address>', 'where /metrics is served', ':8080')
+    .option('--health-address <address>', 'listen address for /livez and /readyz', ':8081')
+    .option('--metrics-address <address>', 'listen address for /metrics', ':8080')
     .option(
       '--workers <number>',
-      'how many clusters are worked on at the same time; those of one namespace get at most half of the workers',
+      'maximum number of clusters reconciled concurrently; one namespace gets at most half of the workers',
       positive,
       16,
     )
-    .option('--node-patience <seconds>', 'replace a member whose node has not been ready for so long', positive, 600)
+    .option(
+      '--node-patience <seconds>',
+      'how long a node may be not ready before its member is replaced',
+      positive,
+      600,
+    )
     .option(
       '--memory-node-patience <seconds>',
-      'the same for a member that keeps its data in memory, and for a volume that is being filled',
+      'like --node-patience, for in-memory members and for volumes that are being seeded',
       positive,
       60,
     )
-    .option('--log-level <level>', 'debug, info, warn or error', 'info')
+    .option('--log-level <level>', 'log level: debug, info, warn or error', 'info')
     .parse()
     .opts<Flags>();

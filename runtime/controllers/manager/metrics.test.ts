@@ -7,8 +7,8 @@ const now = Date.UTC(2030, 0, 1);
 const quorum = (replicas: number, status: EtcdQuorum['status']): EtcdQuorum =>
   ({ spec: { replicas, version: '3.6.16', medium: '' }, status }) as EtcdQuorum;
 
-describe('the volumes of deleted clusters', () => {
-  it('are counted with their size', async () => {
+describe('retained volume metrics', () => {
+  it('report the count and total size', async () => {
     const metrics = createMetrics();
     const volume = (storage: string) => ({ spec: { resources: { requests: { storage } } } });
     countRetained(metrics, [volume('1Gi'), volume('512Mi'), {}]);
@@ -18,7 +18,7 @@ describe('the volumes of deleted clusters', () => {
   });
 });
 
-describe('the metrics of clusters', () => {
+describe('cluster metrics', () => {
   const quorums = [
     quorum(3, {
       phase: 'Running',
@@ -47,7 +47,7 @@ describe('the metrics of clusters', () => {
     return (await metrics.registry.metrics()).split('\n').filter((line) => line.startsWith('etcd_operator_'));
   };
 
-  it('come from the statuses of all clusters', async () => {
+  it('are computed from the status of every cluster', async () => {
     const told = await lines(quorums);
     for (const line of [
       'etcd_operator_clusters{phase="Running"} 1',
@@ -65,15 +65,15 @@ describe('the metrics of clusters', () => {
     }
   });
 
-  it('drop reasons that no cluster has any more, since an alert on them would never end', async () => {
+  it('drop reasons that no cluster reports any more, so that alerts on them resolve', async () => {
     const told = await lines([]);
     assert.ok(!told.some((line) => /OutOfMemory|AddMember|Delivering/.test(line)), told.join('\n'));
     assert.ok(told.includes('etcd_operator_oldest_change_seconds 0'));
   });
 });
 
-describe('the metrics of the queues', () => {
-  it('show whether keys wait for their own namespace or for others', async () => {
+describe('work queue metrics', () => {
+  it('show whether keys are waiting behind their own namespace or behind others', async () => {
     const metrics = createMetrics();
     const stats = () => ({
       ready: 7,

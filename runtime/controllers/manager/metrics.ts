@@ -1,6 +1,6 @@
 /**
- * The runtime's own metrics. Most labels have a fixed set of values. The names of clusters and Secrets are labels only of the
- * certificates' expiry, where an alert has to name them. The name of an EtcdPolicy is one, too: there are only a few.
+ * The controller's Prometheus metrics. Most labels have a fixed set of values. The exceptions are the cluster and
+ * Secret names on certificate expiry, which alerts must include, and the names of EtcdPolicies, of which there are few.
  */
 
 import type { PersistentVolumeClaim } from 'kubernetes-types/core/v1.js';
@@ -13,9 +13,9 @@ import type { WorkQueue } from './work-queue.ts';
 export type Metrics = ReturnType<typeof createMetrics>;
 
 /**
- * prom-client measures delays of the event loop by waking the process a hundred times a second. That cost an idle runtime more
- * than all its work. So the library measures once an hour, and the metrics that it computes from that are removed.
- * `nodejs_eventloop_lag_seconds` is measured at each scrape and stays.
+ * prom-client samples event loop lag 100 times a second, which costs an idle controller more than all of its real work.
+ * The sampling interval is therefore set to an hour and the metrics derived from it are removed.
+ * `nodejs_eventloop_lag_seconds` is kept because it is measured on each scrape.
  */
 const HOUR_MS = 3_600_000;
 
@@ -30,172 +30,172 @@ export const createMetrics = () => {
     registry,
     passes: new Counter({
       name: 'etcd_operator_passes_total',
-      help: 'Passes over a cluster by how they ended.',
+      help: 'Total number of cluster reconciles, by outcome.',
       labelNames: ['outcome'] as const,
       registers,
     }),
     steps: new Counter({
       name: 'etcd_operator_steps_total',
-      help: 'Steps by kind, outcome and reason. Conditions and Events have the same reasons.',
+      help: 'Total number of steps, by kind, outcome and reason. The reasons match those of conditions and Events.',
       labelNames: ['step', 'outcome', 'reason'] as const,
       registers,
     }),
     changes: new Counter({
       name: 'etcd_operator_changes_total',
-      help: 'Changes of a quorum that ended: members added, removed, replaced and restarted, bootstraps, pauses.',
+      help: 'Total number of finished cluster changes: member additions, removals, replacements and restarts, bootstraps and pauses.',
       labelNames: ['kind', 'outcome'] as const,
       registers,
     }),
     restores: new Counter({
       name: 'etcd_operator_restores_total',
-      help: 'EtcdRestores that ended, by outcome and the reason of their condition.',
+      help: 'Total number of finished EtcdRestores, by outcome and condition reason.',
       labelNames: ['outcome', 'reason'] as const,
       registers,
     }),
     defrags: new Counter({
       name: 'etcd_operator_defrags_total',
-      help: 'EtcdDefrags that ended, by outcome and the reason of their condition.',
+      help: 'Total number of finished EtcdDefrags, by outcome and condition reason.',
       labelNames: ['outcome', 'reason'] as const,
       registers,
     }),
     changeSeconds: new Histogram({
       name: 'etcd_operator_change_seconds',
-      help: 'Duration of changes of a quorum, also of those that another runtime process began.',
+      help: 'Duration of cluster changes in seconds, including changes started by another controller process.',
       labelNames: ['kind'] as const,
       buckets: [1, 2.5, 5, 10, 20, 30, 60, 120, 300, 600, 1_800, 3_600],
       registers,
     }),
     changesInFlight: new Gauge({
       name: 'etcd_operator_changes_in_flight',
-      help: 'Recorded changes that have not ended: bootstraps and membership changes.',
+      help: 'Number of bootstraps and membership changes in progress.',
       labelNames: ['kind'] as const,
       registers,
     }),
     oldestChange: new Gauge({
       name: 'etcd_operator_oldest_change_seconds',
-      help: 'Age of the oldest change in flight; 0 if there is none.',
+      help: 'Age in seconds of the oldest change in progress, or 0 if there is none.',
       registers,
     }),
     leaderChanges: new Counter({
       name: 'etcd_operator_leader_changes_total',
-      help: 'How often a cluster had a new leader that the runtime had not asked for.',
+      help: 'Total number of etcd leader changes that the operator did not request.',
       registers,
     }),
     members: new Gauge({
       name: 'etcd_operator_members',
-      help: 'Members over all clusters: asked for, serving, and listed by etcd as voter or learner.',
+      help: 'Number of members across all clusters: desired (asked), serving, and listed by etcd as voters or learners.',
       labelNames: ['are'] as const,
       registers,
     }),
     conditions: new Gauge({
       name: 'etcd_operator_cluster_conditions',
-      help: 'Clusters by condition, its status and its reason.',
+      help: 'Number of clusters by condition type, status and reason.',
       labelNames: ['type', 'status', 'reason'] as const,
       registers,
     }),
     vetoes: new Counter({
       name: 'etcd_operator_vetoed_steps_total',
-      help: 'Steps stopped by the safety check. Anything above zero is a defect to report.',
+      help: 'Total number of steps blocked by an invariant. Any value above zero is a bug and should be reported.',
       registers,
     }),
     passSeconds: new Histogram({
       name: 'etcd_operator_pass_seconds',
-      help: 'Duration of a pass.',
+      help: 'Duration of cluster reconciles in seconds.',
       buckets: [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10],
       registers,
     }),
     clusters: new Gauge({
       name: 'etcd_operator_clusters',
-      help: 'Clusters by phase.',
+      help: 'Number of clusters by phase.',
       labelNames: ['phase'] as const,
       registers,
     }),
     retainedVolumes: new Gauge({
       name: 'etcd_operator_retained_volumes',
-      help: 'Volumes that stay although their EtcdCluster was deleted.',
+      help: 'Number of volumes retained after their EtcdCluster was deleted.',
       registers,
     }),
     retainedBytes: new Gauge({
       name: 'etcd_operator_retained_volume_bytes',
-      help: 'Size of these volumes together.',
+      help: 'Total requested size of the retained volumes in bytes.',
       registers,
     }),
     policyClusters: new Gauge({
       name: 'etcd_operator_policy_clusters',
-      help: 'EtcdClusters that an EtcdPolicy is for (matched), that have what it does not allow (violating), and that get something from it with their next edit (waiting). Absent while unknown.',
+      help: 'Number of EtcdClusters that an EtcdPolicy selects (matched), that violate it (violating), and that it will change on their next edit (waiting). Absent while unknown.',
       labelNames: ['policy', 'state'] as const,
       registers,
     }),
     certificateExpiry: new Gauge({
       name: 'etcd_operator_certificate_expiry_timestamp_seconds',
-      help: 'When a certificate in use expires, in seconds since 1970. Subtract time() to get the time that is left.',
+      help: 'Expiry time of a certificate in use, as a Unix timestamp. Subtract time() to get the remaining validity.',
       labelNames: ['namespace', 'cluster', 'secret'] as const,
       registers,
     }),
     caChanges: new Gauge({
       name: 'etcd_operator_ca_changes',
-      help: 'Clusters that are changing a certificate authority, by phase of the change.',
+      help: 'Number of clusters with a CA rotation in progress, by phase.',
       labelNames: ['phase'] as const,
       registers,
     }),
     leads: new Gauge({
       name: 'etcd_operator_leads',
-      help: '1 while this process holds the lease and acts.',
+      help: 'Whether this process holds the leader election Lease (1) or not (0).',
       registers,
     }),
     queue: new Gauge({
       name: 'etcd_operator_queue_length',
-      help: 'Clusters, restores, defragmentations, snapshots and schedules in their queues by state. Those that are ready wait for a worker.',
+      help: 'Number of keys in each work queue, by state. Ready keys are waiting for a worker.',
       labelNames: ['queue', 'state'] as const,
       registers,
     }),
     queueAge: new Gauge({
       name: 'etcd_operator_queue_oldest_seconds',
-      help: 'Longest present wait for a worker. `behind` tells which clusters use the workers: those of other namespaces, or of its own.',
+      help: 'Longest current wait for a worker in seconds. `behind` shows whether the workers are busy with the same namespace (own) or with others.',
       labelNames: ['queue', 'behind'] as const,
       registers,
     }),
     queueWait: new Histogram({
       name: 'etcd_operator_queue_wait_seconds',
-      help: 'How long clusters, restores, defragmentations, snapshots and schedules waited for a worker.',
+      help: 'Time in seconds that keys waited in each work queue for a worker.',
       labelNames: ['queue'] as const,
       buckets: [0.01, 0.1, 0.5, 1, 5, 10, 30, 60, 300, 1_800],
       registers,
     }),
     watchAge: new Gauge({
       name: 'etcd_operator_watch_silent_seconds',
-      help: 'Time since the last byte of each watch.',
+      help: 'Seconds since each watch last received data.',
       labelNames: ['resource'] as const,
       registers,
     }),
     watchIncidents: new Counter({
       name: 'etcd_operator_watch_incidents_total',
-      help: 'Lists, connects, ends and failures of watches. "missed": a new list had changes that the watch did not report.',
+      help: 'Total number of lists, connects, disconnects and failures of watches. "missed" means that a relist found changes that the watch had not reported.',
       labelNames: ['resource', 'what'] as const,
       registers,
     }),
     requests: new Counter({
       name: 'etcd_operator_kube_requests_total',
-      help: 'Requests to the API server; code 0 means no answer.',
+      help: 'Total number of requests to the API server. Code 0 means no response.',
       labelNames: ['verb', 'resource', 'code'] as const,
       registers,
     }),
     requestSeconds: new Histogram({
       name: 'etcd_operator_kube_request_seconds',
-      help: 'Duration of requests to the API server, without watches.',
+      help: 'Duration of requests to the API server in seconds, excluding watches.',
       labelNames: ['verb'] as const,
       buckets: [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10],
       registers,
     }),
     eventsDropped: new Counter({
       name: 'etcd_operator_events_dropped_total',
-      help: 'Kubernetes Events that were not written.',
+      help: 'Total number of Kubernetes Events that were dropped.',
       registers,
     }),
   };
 };
 
-/** Counts over all clusters. It reads only the caches, so a scrape causes no requests. */
+/** Updates the gauges that aggregate over all clusters. It uses only cached objects, so a scrape sends no requests. */
 export const countClusters = (metrics: Metrics, quorums: readonly EtcdQuorum[], nowMs: number): void => {
   const { clusters, conditions, changesInFlight, members, caChanges } = metrics;
   for (const gauge of [clusters, conditions, changesInFlight, members, caChanges]) gauge.reset();
@@ -218,14 +218,14 @@ export const countClusters = (metrics: Metrics, quorums: readonly EtcdQuorum[], 
   metrics.oldestChange.set(oldest);
 };
 
-/** Counts the volumes of deleted clusters, since they take room until they are deleted as well. */
+/** Updates the gauges for retained volumes, which consume storage until they are deleted. */
 export const countRetained = (metrics: Metrics, volumes: readonly PersistentVolumeClaim[]): void => {
   const sizes = volumes.map(({ spec }) => amountOf(spec?.resources?.requests?.storage ?? '0') ?? 0);
   metrics.retainedVolumes.set(volumes.length);
   metrics.retainedBytes.set(sizes.reduce((all, size) => all + size, 0));
 };
 
-/** Tells how many keys of each queue wait, how long, and for which namespaces' passes. */
+/** Updates the gauges for the depth and the longest wait of each work queue. */
 export const countWaiting = (
   { queue: length, queueAge }: Metrics,
   queues: Readonly<Record<string, Pick<WorkQueue, 'stats'>>>,

@@ -8,7 +8,7 @@ import { ownImage } from './own-image.ts';
 
 const kubeWith = (pod: unknown): Pick<Kube, 'get'> => ({ get: async () => pod as never });
 
-test('the image is that of the container with the name from deploy/, also beside injected containers', async () => {
+test('returns the image of the container named in deploy/, even next to injected sidecars', async () => {
   const manifest = await readFile(join(import.meta.dirname, '../../../deploy/runtime/deployment.yaml'), 'utf8');
   const [deployment] = parseAllDocuments(manifest).map((document) => document.toJS());
   const { containers } = deployment.spec.template.spec;
@@ -16,7 +16,7 @@ test('the image is that of the container with the name from deploy/, also beside
   assert.equal(await ownImage(kubeWith(pod), { namespace: 'n', pod: 'p' }), containers[0].image);
 });
 
-test('outside a Kubernetes cluster, the image is undefined', async () => {
+test('returns undefined outside a Kubernetes cluster', async () => {
   assert.equal(await ownImage(kubeWith(undefined), { namespace: 'n', pod: 'gone' }), undefined);
   assert.equal(await ownImage(kubeWith({}), { namespace: undefined, pod: 'p' }), undefined);
 });

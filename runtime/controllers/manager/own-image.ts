@@ -1,8 +1,8 @@
 import { type Kube, resources } from '../../ports/kube.ts';
 
 /**
- * The image of this process, read from its own Pod. Pods that take, check or restore snapshots use the same image, so it is
- * configured only once. Returns undefined outside a cluster.
+ * Reads the controller's image from its own Pod. Pods that take, test or restore snapshots use the same image, so it is
+ * configured in one place. Returns undefined outside a Kubernetes cluster.
  */
 export const ownImage = async (
   kube: Pick<Kube, 'get'>,

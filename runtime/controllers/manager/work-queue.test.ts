@@ -3,7 +3,7 @@ import { describe, test } from 'node:test';
 import { fakeClock } from '../../../test/fakes/fake-clock.ts';
 import { createWorkQueue, type WorkOutcome } from './work-queue.ts';
 
-/** Passes that end when the test says so. */
+/** Creates a queue whose reconciles are finished manually by the test. */
 const begin = (options: { workers?: number; backOffMs?: (failures: number) => number } = {}) => {
   const clock = fakeClock();
   const started: string[] = [];
@@ -25,7 +25,7 @@ const begin = (options: { workers?: number; backOffMs?: (failures: number) => nu
   const settle = () => clock.advance(0);
   const running = (key: string): PromiseWithResolvers<number | undefined> => {
     const pass = open.get(key)?.shift();
-    assert.ok(pass, `no pass over ${key} runs`);
+    assert.ok(pass, `no reconcile of ${key} is running`);
     return pass;
   };
   return {
@@ -46,28 +46,28 @@ const begin = (options: { workers?: number; backOffMs?: (failures: number) => nu
 };
 
 describe('the work queue', () => {
-  test('makes one pass after many calls for the same key', async () => {
+  test('deduplicates a key that is enqueued many times', async () => {
     const { queue, started, settle } = begin();
     for (let n = 0; n < 5; n++) queue.enqueue('a');
     await settle();
     assert.deepEqual(started, ['a@0']);
   });
 
-  test('makes exactly one more pass for all calls during a pass', async () => {
+  test('reconciles exactly once more for all enqueues during a reconcile', async () => {
     const { queue, started, settle, finish } = begin();
     queue.enqueue('a');
     await settle();
     queue.enqueue('a');
     queue.enqueue('a');
     await settle();
-    assert.deepEqual(started, ['a@0'], 'one key is never worked on twice at once');
+    assert.deepEqual(started, ['a@0'], 'a key is never processed concurrently');
     await finish('a');
     assert.deepEqual(started, ['a@0', 'a@0']);
     await finish('a');
     assert.equal(started.length, 2);
   });
 
-  test('works on as many keys at a time as it has workers', async () => {
+  test('processes as many keys concurrently as it has workers', async () => {
     const { queue, started, settle, finish } = begin({ workers: 2 });
     for (const key of ['a', 'b', 'c', 'd']) queue.enqueue(key);
     await settle();
@@ -78,7 +78,7 @@ describe('the work queue', () => {
     assert.deepEqual(started, ['a@0', 'b@0', 'c@0']);
   });
 
-  test('is fair: a key that always needs another pass waits behind the others', async () => {
+  test('is fair: a key that always requeues goes behind the others', async () => {
     const { queue, started, settle, finish } = begin({ workers: 1 });
     for (const key of ['greedy', 'b', 'c']) queue.enqueue(key);
     await settle();
@@ -97,10 +97,10 @@ describe('the work queue', () => {
     assert.deepEqual(started, []);
     await clock.advance(1);
     assert.deepEqual(started, ['a@1000']);
-    assert.equal(clock.pending(), 0, 'the earlier pass also serves the later requests');
+    assert.equal(clock.pending(), 0, 'the earlier reconcile also satisfies the later requests');
   });
 
-  test('begins the next pass when the last one asked for it, or earlier after a change', async () => {
+  test('requeues after the requested delay, or earlier on a change', async () => {
     const { clock, queue, started, settle, finish } = begin();
     queue.enqueue('a');
     await settle();
@@ -114,7 +114,7 @@ describe('the work queue', () => {
     assert.equal(started.length, 2);
   });
 
-  test('waits longer after each failure, at most a minute, and starts again after a success', async () => {
+  test('backs off exponentially up to a minute, and resets the backoff after a success', async () => {
     const { clock, queue, started, outcomes, settle, fail, finish } = begin();
     queue.enqueue('a');
     await settle();
@@ -122,7 +122,7 @@ describe('the work queue', () => {
     for (let n = 0; n < 9; n++) {
       const at = clock.elapsed();
       await fail('a');
-      while (started.length < n + 2) await clock.advance(clock.nextIn() ?? assert.fail('nothing is planned'));
+      while (started.length < n + 2) await clock.advance(clock.nextIn() ?? assert.fail('nothing is scheduled'));
       rests.push(clock.elapsed() - at);
     }
     assert.deepEqual(rests, [450, 900, 1800, 3600, 7200, 14_400, 28_800, 54_000, 54_000]);
@@ -136,7 +136,7 @@ describe('the work queue', () => {
     assert.equal(started.at(-1), `a@${at + 450}`);
   });
 
-  test('tries a failed key again a second after a change, but not at once', async () => {
+  test('rate limits a failed key to one retry a second when it changes', async () => {
     const { clock, queue, started, settle, fail } = begin({ backOffMs: () => 60_000 });
     queue.enqueue('a');
     await settle();
@@ -149,7 +149,7 @@ describe('the work queue', () => {
     assert.deepEqual(started, ['a@0', 'a@1000']);
   });
 
-  test('drops a forgotten key, also while it waits or runs, and accepts it again later', async () => {
+  test('drops a forgotten key even while it is waiting or running, and accepts it again later', async () => {
     const { clock, queue, started, settle, fail } = begin();
     queue.enqueue('waiting', 1000);
     queue.enqueue('running');
@@ -161,7 +161,7 @@ describe('the work queue', () => {
     assert.deepEqual(started, ['running@0']);
     queue.enqueue('running');
     await settle();
-    assert.equal(started.length, 1, 'no second pass begins while one runs');
+    assert.equal(started.length, 1, 'no second reconcile starts while one is running');
     queue.forget('running');
     await fail('running');
     await clock.advance(120_000);
@@ -206,7 +206,7 @@ describe('the work queue', () => {
     );
   });
 
-  test('does not count the pass of a key as its wait for the next one', async () => {
+  test("does not count a key's own reconcile as waiting time for its next one", async () => {
     const { clock, queue, outcomes, settle, finish } = begin({ workers: 1 });
     queue.enqueue('team-a/a');
     await settle();
@@ -224,7 +224,7 @@ describe('the work queue', () => {
     );
   });
 
-  test('stops by aborting the running passes and waiting for their end', async () => {
+  test('stops by aborting the running reconciles and waiting for them', async () => {
     const clock = fakeClock();
     const told: string[] = [];
     const queue = createWorkQueue({
@@ -246,10 +246,10 @@ describe('the work queue', () => {
     assert.deepEqual(told, ['a']);
     queue.enqueue('d');
     await clock.advance(1000);
-    assert.deepEqual(told, ['a'], 'nothing starts after the stop');
+    assert.deepEqual(told, ['a'], 'nothing starts after stopping');
   });
 
-  test('handles a thousand keys without losing one or running one twice at once', async () => {
+  test('handles a thousand keys without losing one or processing one concurrently', async () => {
     const clock = fakeClock();
     const busy = new Set<string>();
     const passes = new Map<string, number>();

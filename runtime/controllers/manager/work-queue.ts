@@ -1,62 +1,67 @@
 /**
- * Decides which cluster gets the next pass. The queue has keys of clusters and not events. If a cluster changes many times while
- * it waits or while a pass runs, one more pass sees all changes.
+ * A deduplicating work queue with delayed requeues and per-key exponential backoff. It holds keys rather than events,
+ * so any number of changes while a key is waiting or being reconciled cause only one more reconcile.
  */
 import type { Clock } from '../../ports/clock.ts';
 import { createWorkerShares } from './worker-shares.ts';
 
 export type WorkOutcome = {
   key: string;
-  /** From when the key fell due to when a worker took it. */
+  /** The time from when the key became due until a worker picked it up. */
   waitedMs: number;
   ranMs: number;
-  /** Present when the work threw. `failures` counts those in a row. */
+  /** Set if the reconcile threw. `failures` counts consecutive failures. */
   error?: unknown;
   failures: number;
 };
 
 export type WorkQueueOptions = {
-  /** How many keys are worked on at the same time. One key never has two passes at once, and one namespace never has all workers. */
+  /**
+   * The number of keys processed concurrently. A key is never processed by two workers, and one namespace gets at most
+   * half of them, rounded up.
+   */
   workers: number;
   /**
-   * One pass. Returns after how many milliseconds the key needs another one, or undefined. If it throws, the queue tries again
-   * after a growing delay. The signal is aborted when the queue stops.
+   * Reconciles a key and returns the requeue delay in milliseconds, or undefined for no requeue. If it throws, the key
+   * is retried with backoff. The signal is aborted when the queue stops.
    */
   work: (key: string, signal: AbortSignal) => Promise<number | undefined>;
-  /** After each pass. */
+  /** Called after every reconcile. */
   onOutcome?: ((outcome: WorkOutcome) => void) | undefined;
-  /** How long a key rests after its n-th failure in a row (from 1). */
+  /** The backoff after a key's nth consecutive failure, counting from 1. */
   backOffMs?: ((failures: number, error: unknown) => number) | undefined;
   clock: Clock;
   random?: (() => number) | undefined;
 };
 
 export type WorkQueue = {
-  /** Asks for a pass `afterMs` from now. If a pass is due already, the earlier time counts. */
+  /** Schedules a reconcile `afterMs` from now. If one is already scheduled, the earlier time wins. */
   enqueue(key: string, afterMs?: number): void;
-  /** Drops the key of a cluster that is gone, with its failures. A running pass continues, and no other follows it. */
+  /**
+   * Drops the key of a deleted object, including its failure count. A running reconcile finishes but is not requeued.
+   */
   forget(key: string): void;
   stats(): {
     /** Due and waiting for a worker. */
     ready: number;
-    /** Waiting for their time. */
+    /** Scheduled for later. */
     delayed: number;
     running: number;
-    /** How long keys have been due whose namespace has no worker. Passes of other namespaces delay them. */
+    /** The longest wait among keys whose namespace has no worker, which are delayed by other namespaces. */
     oldestBehindOthersMs: number;
-    /** The same for namespaces that have workers. Their own passes delay them. */
+    /** The longest wait among keys whose namespace has workers, which are delayed by their own namespace. */
     oldestBehindOwnMs: number;
     longestRunningMs: number;
   };
-  /** How many workers each namespace has now. */
+  /** The number of busy workers per namespace. */
   workersOf(): Readonly<Record<string, number>>;
-  /** Takes no more keys and aborts the signal of running passes. Resolves when the last of them has ended. */
+  /** Stops accepting keys and aborts the running reconciles. Resolves when all of them have returned. */
   stop(): Promise<void>;
 };
 
 /**
- * After a failed pass a key waits at least this long, even if its cluster changes. The failing pass itself may have caused
- * the change, and would then repeat without a pause.
+ * The minimum delay after a failed reconcile, even if the key is enqueued again. The failing reconcile may have caused
+ * that change itself, and would otherwise run in a hot loop.
  */
 const MIN_REST_MS = 1000;
 const CAP_MS = 60_000;
@@ -64,13 +69,16 @@ const CAP_MS = 60_000;
 type Item = {
   key: string;
   failures: number;
-  /** After a failure there is no pass before this moment. */
+  /** The earliest time for the next reconcile after a failure. */
   restUntil: number;
-  /** When the next pass is due; undefined if none is. */
+  /** When the next reconcile is due, or undefined if none is scheduled. */
   dueAt: number | undefined;
   cancelTimer: (() => void) | undefined;
   runningSince: number | undefined;
-  /** `forget` was called while a pass ran. The item stays until the pass ends, or the key could get a second pass beside it. */
+  /**
+   * Set if `forget` was called during a reconcile. The item is kept until that returns, so that the key is never
+   * processed concurrently.
+   */
   forgotten: boolean;
 };
 
@@ -80,7 +88,7 @@ export const createWorkQueue = (options: WorkQueueOptions): WorkQueue => {
   const backOffMs =
     options.backOffMs ?? ((failures: number) => Math.min(CAP_MS, 500 * 2 ** (failures - 1)) * (0.8 + 0.2 * random()));
   const items = new Map<string, Item>();
-  /** Has the items whose time has come. A key that needs another pass goes to the end, so every key gets its turn. */
+  /** Holds the items that are due. A requeued key goes to the back, so no key starves. */
   const shares = createWorkerShares<Item>(workers);
   const running = new Map<Item, Promise<void>>();
   const stopping = new AbortController();
@@ -88,7 +96,7 @@ export const createWorkQueue = (options: WorkQueueOptions): WorkQueue => {
   const schedule = (item: Item, dueAt: number): void => {
     if (item.dueAt !== undefined && item.dueAt <= dueAt) return;
     item.dueAt = dueAt;
-    // If a pass is running, its worker reads dueAt at the end.
+    // If the key is being reconciled, its worker reads dueAt when it finishes.
     if (item.runningSince === undefined) arm(item);
   };
 
@@ -123,7 +131,7 @@ export const createWorkQueue = (options: WorkQueueOptions): WorkQueue => {
     item.runningSince = undefined;
     running.delete(item);
     shares.giveBack(item);
-    // Otherwise a long pass would count as time for which its own key waited for a worker.
+    // Do not count the key's own reconcile as time spent waiting for a worker.
     if (item.dueAt !== undefined) item.dueAt = Math.max(item.dueAt, ended);
     if (failed && !item.forgotten) {
       item.failures += 1;
@@ -150,14 +158,14 @@ export const createWorkQueue = (options: WorkQueueOptions): WorkQueue => {
       if (item === undefined) return;
       const started = clock.elapsed();
       const waitedMs = started - (item.dueAt ?? started);
-      // Cleared before the pass begins. An enqueue from now on asks for another pass after this one.
+      // Clear this before the reconcile starts, so that any later enqueue schedules another one.
       item.dueAt = undefined;
       item.runningSince = started;
       running.set(
         item,
         Promise.resolve()
           .then(() => run(item, waitedMs, started))
-          // `run` rejects only if onOutcome throws. Also then the worker must take the next key.
+          // `run` rejects only if onOutcome throws, and the worker must still pick up the next key.
           .finally(pump),
       );
     }

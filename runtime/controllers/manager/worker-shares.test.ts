@@ -6,7 +6,10 @@ import { createWorkQueue } from './work-queue.ts';
 
 const SLOW_MS = 60_000;
 
-/** Passes over clusters in namespaces that begin with `slow` take a minute, and ask for the next one at once. Others take no time. */
+/**
+ * Creates a queue in which reconciles in namespaces starting with `slow` take a minute and requeue immediately. All
+ * others are instant.
+ */
 const begin = (workers: number) => {
   const clock = fakeClock();
   const started: { readonly key: string; readonly at: number }[] = [];
@@ -26,8 +29,8 @@ const begin = (workers: number) => {
   return { clock, queue, started, fill };
 };
 
-describe('workers are shared among namespaces', () => {
-  test('two hundred slow clusters that always need a pass never delay a cluster of another namespace', async () => {
+describe('fair sharing of workers between namespaces', () => {
+  test('200 slow clusters that always requeue never delay a cluster in another namespace', async () => {
     const { clock, queue, started, fill } = begin(8);
     fill('slow', 200);
     for (let n = 0; n < 50; n += 1) {
@@ -37,10 +40,10 @@ describe('workers are shared among namespaces', () => {
       assert.deepEqual(started.at(-1), { key: 'quiet/demo', at: clock.elapsed() });
     }
     const slow = new Set(started.filter(({ key }) => key.startsWith('slow')).map(({ key }) => key));
-    assert.equal(slow.size, 24, 'four workers take the slow clusters in turn');
+    assert.equal(slow.size, 24, 'four workers process the slow clusters round-robin');
   });
 
-  test('a namespace alone gets half of the workers, rounded up', async () => {
+  test('a single namespace gets half of the workers, rounded up', async () => {
     const held: number[] = [];
     for (let workers = 1; workers <= 8; workers += 1) {
       const { clock, queue, fill } = begin(workers);
@@ -51,7 +54,7 @@ describe('workers are shared among namespaces', () => {
     assert.deepEqual(held, [1, 1, 2, 2, 3, 3, 4, 4]);
   });
 
-  test('if slow namespaces hold all workers, a quiet one comes next after those that waited before it', async () => {
+  test('if slow namespaces occupy all workers, a quiet one runs right after those that were already waiting', async () => {
     const { clock, queue, started, fill } = begin(4);
     for (let n = 0; n < 10; n += 1) fill(`slow-${n}`, 20);
     await clock.advance(10 * SLOW_MS + 1);
@@ -60,10 +63,10 @@ describe('workers are shared among namespaces', () => {
     queue.enqueue('quiet/demo');
     await clock.advance(3 * SLOW_MS);
     const turns = started.slice(before).findIndex(({ key }) => key === 'quiet/demo');
-    assert.ok(turns >= 0 && turns <= 10, `${turns} passes began before it`);
+    assert.ok(turns >= 0 && turns <= 10, `${turns} reconciles started before it`);
   });
 
-  test('namespaces take turns, however many clusters each has', async () => {
+  test('namespaces are served round-robin, regardless of their number of clusters', async () => {
     const { clock, started, fill } = begin(1);
     fill('slow-a', 30);
     fill('slow-b', 1);
@@ -75,7 +78,7 @@ describe('workers are shared among namespaces', () => {
     );
   });
 
-  test('tells whether a cluster waits for its own namespace or for others', async () => {
+  test('reports whether a cluster is waiting behind its own namespace or behind others', async () => {
     const { clock, queue, fill } = begin(2);
     fill('slow-a', 3);
     await clock.advance(1_000);

@@ -1,34 +1,35 @@
 /**
- * Decides which waiting key gets the next free worker, so that the clusters of one namespace never hold all workers.
+ * Assigns free workers to waiting keys fairly, so that the clusters of one namespace cannot occupy all workers.
  *
- * A pass cannot be interrupted. So a namespace may begin one more pass only while more workers are free than it has already. One
- * namespace alone gets half of the workers, rounded up. A second one gets half of the rest, and so on.
+ * A reconcile cannot be preempted, so a namespace may start another one only while more workers are free than it
+ * already has. A single namespace therefore gets half of the workers (rounded up), a second one half of the rest, and
+ * so on.
  */
 export type WorkerShares<Item> = {
-  /** Adds an item that is due, behind the others of its namespace. */
+  /** Appends a due item to its namespace's queue. */
   add(item: Item): void;
   remove(item: Item): void;
-  /** Takes the next item and a worker for it. Undefined if none may begin now. */
+  /** Dequeues the next item and reserves a worker for it. Returns undefined if nothing may start now. */
   take(): Item | undefined;
-  /** Must be called when the pass over a taken item has ended. */
+  /** Releases an item's worker. Must be called when its reconcile has finished. */
   giveBack(item: Item): void;
-  /** All namespaces with items that wait or have a worker. */
+  /** Lists the namespaces that have waiting or running items. */
   list(): readonly Share<Item>[];
   clear(): void;
 };
 
 export type Share<Item> = {
   readonly namespace: string;
-  /** The oldest first. */
+  /** Oldest first. */
   readonly ready: Set<Item>;
-  /** How many workers the namespace has. */
+  /** The number of workers that the namespace occupies. */
   workers: number;
 };
 
 export const namespaceOf = ({ key }: { readonly key: string }): string => key.split('/', 1)[0] ?? '';
 
 export const createWorkerShares = <Item extends { readonly key: string }>(workers: number): WorkerShares<Item> => {
-  /** The namespace whose pass ended last is at the end, so namespaces with equally many workers take turns. */
+  /** A namespace moves to the end when one of its reconciles finishes, so ties are broken round-robin. */
   const shares = new Map<string, Share<Item>>();
   let free = workers;
 

@@ -1,4 +1,7 @@
-/** Carries out the steps that form a new cluster: its attempt is recorded before any Pod exists, and its cluster ID at the end. */
+/**
+ * Executes the steps that bootstrap a new cluster. The attempt is recorded before any Pod exists, and the cluster ID at
+ * the end.
+ */
 import type { StepOf } from '../../core/cluster/steps.ts';
 import { resources } from '../../ports/kube.ts';
 import { ASKED_TO_GO, changeQuorum, DONE, deleteAll, type Outcome, type StepContext } from '../writes.ts';

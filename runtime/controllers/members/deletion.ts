@@ -1,4 +1,4 @@
-/** Deletes a cluster or one of its members, and removes the finalizers of EtcdMembers. */
+/** Tears down a cluster or one of its members, and removes the EtcdMembers' finalizers. */
 import type { EtcdMember } from '../../../api/generated/etcdmember.gen.ts';
 import { LABELS, MEMBER_FINALIZER } from '../../../api/names.ts';
 import type { ObjectName, StepOf } from '../../core/cluster/steps.ts';
@@ -31,8 +31,8 @@ export const letGo = async (stepCtx: StepContext, step: StepOf<'LetGo'>): Promis
 };
 
 /**
- * Asks the API server once more for Pods and volumes of the member, since the caches may lack a new one. After the finalizer
- * is gone, the runtime would never delete it.
+ * Removes a member's finalizer once the API server confirms that it has no Pods or volumes left. The cache may be
+ * missing a new one, which would leak once the finalizer is removed.
  */
 const releaseMember = async (stepCtx: StepContext, member: StepOf<'Teardown'>['release'][number]): Promise<void> => {
   const { ctx, observed, signal } = stepCtx;

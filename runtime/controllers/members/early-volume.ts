@@ -1,4 +1,4 @@
-/** Makes a volume before its member, and hands it to that member or deletes it. */
+/** Provisions a volume before its member is added, and later hands it over to that member or deletes it. */
 import { ANNOTATIONS } from '../../../api/names.ts';
 import type { StepOf } from '../../core/cluster/steps.ts';
 import { earlyVolume, placeholderPod, USED } from '../../core/pods/placeholder.ts';
@@ -23,14 +23,18 @@ export const makeVolumeEarly = async (stepCtx: StepContext, step: StepOf<'MakeVo
     await createOnce(stepCtx, resources.pods, ctx.caches.pods, placeholderPod(of));
   } catch (error) {
     if (!(error instanceof KubeError)) throw error;
-    // This step only saves time. If the fault lasts, the claim reports it when the member itself is added.
+    // This step is only an optimization. If the error persists, it is reported on the EtcdCluster when the member is
+    // added.
     ctx.failedEarly.set(member, ctx.clock.now());
-    ctx.log.info({ namespace: observed.namespace, member: step.member, why: error.message }, 'volume not made early');
+    ctx.log.info(
+      { namespace: observed.namespace, member: step.member, why: error.message },
+      'failed to provision volume early',
+    );
   }
   return DONE;
 };
 
-/** Marks the early volume of this name as used. Returns false if there is none. */
+/** Annotates the early volume with this name as used. Returns false if there is none. */
 export const takeEarlyVolume = async (stepCtx: StepContext, name: string): Promise<boolean> => {
   const volume = stepCtx.observed.early?.volumes.find((one) => one.name === name);
   return (

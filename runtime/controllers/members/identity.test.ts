@@ -3,9 +3,9 @@ import { test } from 'node:test';
 import type { StepContext } from '../writes.ts';
 import { forgetRecord } from './identity.ts';
 
-test('the record of a returning cluster stays if the API server has volumes of it that the cache lacks', async () => {
+test('keeps the status of a returning cluster if the API server has volumes that are missing from the cache', async () => {
   const stepCtx = {
-    // Any write would throw an error here.
+    // Any write would throw.
     ctx: { kube: { list: async () => ({ items: [{ metadata: { name: 'demo-0-aaaaa' } }] }) } },
     observed: { namespace: 'team-a', cluster: 'demo' },
     decision: { clusterState: { quorum: { status: { returning: { members: ['demo-0'] } } } } },

@@ -1,4 +1,7 @@
-/** Carries out the steps about identity: which claim owns the cluster, and which Pods run its data and may serve clients. */
+/**
+ * Executes the identity steps, which determine the EtcdCluster that owns the cluster and the Pods that hold its data
+ * and may serve clients.
+ */
 import type { PodDisruptionBudget } from 'kubernetes-types/policy/v1.js';
 import { ANNOTATIONS, LABELS, ROLE_LEAVING, ROLE_VOTER } from '../../../api/names.ts';
 import type { StepOf } from '../../core/cluster/steps.ts';
@@ -59,12 +62,13 @@ export const adopt = async (stepCtx: StepContext, { clusterUID }: StepOf<'Adopt'
 export const forgetRecord = async (stepCtx: StepContext): Promise<Outcome> => {
   const { ctx, observed, signal, decision } = stepCtx;
   if (decision.clusterState.quorum?.status.returning !== undefined) {
-    // A former leader may have given the volumes back already. If this process does not know that yet, another cluster would form.
+    // A previous leader may already have reattached the volumes. Acting on a stale cache would bootstrap a second
+    // cluster.
     const labelSelector = `${LABELS.cluster}=${observed.cluster}`;
     const { namespace } = observed;
     const { items } = await ctx.kube.list(resources.persistentvolumeclaims, { namespace, labelSelector, signal });
     if (items.length > 0)
-      return { was: 'early', recheckMs: 1_000, why: 'the cache lacks volumes that are back already' };
+      return { was: 'early', recheckMs: 1_000, why: 'the cache does not have the reattached volumes yet' };
   }
   await writeQuorum(stepCtx, {});
   return DONE;
@@ -84,7 +88,8 @@ const openPod = async (stepCtx: StepContext, pod: StepOf<'OpenToClients'>['pods'
     const volume = observed.members.flatMap(({ volumes }) => volumes).find(({ name }) => name === pod.volume);
     if (volume === undefined) return;
     const floor = volume.revisionFloor ?? 0n;
-    // A member that serves without its identity on its volume could later be started on an empty one.
+    // Record the identity on the volume before the member serves clients, or it could later be started on an empty
+    // volume.
     const noted = await patchVolume(stepCtx, volume, {
       annotations: {
         [ANNOTATIONS.clusterID]: pod.clusterID,
@@ -119,7 +124,7 @@ export const labelOldMember = async (
 ): Promise<Outcome> => {
   const { ctx, observed, signal } = stepCtx;
   const role = leaves ? ROLE_LEAVING : ROLE_VOTER;
-  // Not by `patchPod`: that would put the Pod among those of this operator.
+  // Do not use `patchPod`, which would add the Pod to the cache of this operator's own Pods.
   await ctx.kube.mergePatch(
     { resource: resources.pods, namespace: observed.namespace, name: pod },
     { metadata: { labels: { [LABELS.role]: role } } },
@@ -130,8 +135,8 @@ export const labelOldMember = async (
 
 export const stopWrongData = async (stepCtx: StepContext, step: StepOf<'StopWrongData'>): Promise<Outcome> => {
   const { clusterState } = stepCtx.decision;
-  // The status is written first. After a crash between the two writes, it keeps the next pass from starting another Pod on this
-  // volume.
+  // Write the status first, so that after a crash between the two writes the next reconcile does not start another Pod
+  // on this volume.
   const slot = clusterState.slots.find(({ member }) => member.uid === step.member.uid);
   const status = slot === undefined ? undefined : memberStatus(clusterState, slot);
   if (status !== undefined) await writeMember(stepCtx, step.member, status);

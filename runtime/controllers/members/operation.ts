@@ -1,4 +1,4 @@
-/** Carries out membership changes: their record, the calls to etcd, and the deletion of what a removed member leaves. */
+/** Executes membership changes: records the operation, calls etcd, and cleans up after a removed member. */
 import { randomUUID } from 'node:crypto';
 import type { EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
 import { ANNOTATIONS } from '../../../api/names.ts';
@@ -44,8 +44,8 @@ export const beginOperation = async (stepCtx: StepContext, step: BeginOperation)
 export const addLearner = async (stepCtx: StepContext, step: StepOf<'AddLearner'>): Promise<Outcome> =>
   callInTurn(
     provenClients(stepCtx),
-    // The new member's ID is not written into the operation. After a crash, the next pass finds the member in etcd's list by its
-    // URL.
+    // The new member's ID is not recorded in the operation. After a crash, the next reconcile finds it in etcd's member
+    // list by its peer URL.
     (client) => client.memberAddLearner([step.peerURL], { signal: stepCtx.signal }),
     'PeerURLExists',
     'MemberExists',
@@ -59,7 +59,8 @@ export const promote = async (stepCtx: StepContext, { target, memberID }: StepOf
   );
   const { clusterID, slots } = stepCtx.decision.clusterState;
   const volume = slots.find(({ member }) => member.name === target)?.volume;
-  // If the EtcdCluster is deleted now, only volumes with these notes stay. Without this vote, the others may have no quorum.
+  // If the EtcdCluster is deleted now, only volumes with these annotations are retained, and the others may lack quorum
+  // without this voter.
   if (outcome === DONE && volume !== undefined && clusterID !== undefined) {
     await patchVolume(stepCtx, volume, {
       annotations: { [ANNOTATIONS.clusterID]: clusterID, [ANNOTATIONS.memberID]: memberID },
@@ -69,7 +70,8 @@ export const promote = async (stepCtx: StepContext, { target, memberID }: StepOf
 };
 
 export const moveLeader = async (stepCtx: StepContext, step: StepOf<'MoveLeader'>): Promise<Outcome> => {
-  // etcd takes no writes during a handover. So the request goes first: a handover that fails must not be tried without end.
+  // etcd accepts no writes during a leadership transfer, so clear the request first to keep a failing transfer from
+  // being retried forever.
   if (step.askedBy !== undefined) await forgetRequest(stepCtx, step.askedBy, 'lead');
   if (step.from === step.to) return DONE;
   return callInTurn(provenClients(stepCtx).slice(0, 1), (client) =>
@@ -101,8 +103,9 @@ export const retire = async (stepCtx: StepContext, step: StepOf<'Retire'>): Prom
 };
 
 /**
- * Leaves the names of Pod and volume in the EtcdMember, although both are gone. The slot is dropped or gets new names at
- * once, and each write of the EtcdMember costs the claim tokens (see docs/design/architecture.md).
+ * Leaves the references to the deleted Pod and volume in the EtcdMember. The slot is about to be removed or given new
+ * references, and every write to the EtcdMember uses the EtcdCluster's circuit-breaker budget (see
+ * docs/design/architecture.md).
  */
 export const endOperation = async (stepCtx: StepContext, step: EndOperation): Promise<Outcome> => {
   const { observed } = stepCtx;

@@ -1,4 +1,4 @@
-/** Counts repairs, and ends the permission for one more that a person gave with the `retry` annotation. */
+/** Counts repairs, and consumes the `retry` annotation with which a user allows one more. */
 import type { EtcdMember } from '../../../api/generated/etcdmember.gen.ts';
 import { ANNOTATIONS } from '../../../api/names.ts';
 import type { Reason } from '../../../api/reasons.ts';
@@ -8,7 +8,7 @@ import { isKubeError } from '../../ports/kube.ts';
 import { FIELD_MANAGER, kinds } from '../context.ts';
 import { changeQuorum, keep, type StepContext } from '../writes.ts';
 
-/** Removes the annotation by which a person has asked for something, since each request counts once. */
+/** Removes a user's request annotation, because each request applies only once. */
 export const forgetRequest = async (
   { ctx, observed, signal }: StepContext,
   member: ObjectName,
@@ -35,6 +35,6 @@ export const countRepair = async (
   if (repair === undefined) return;
   const member = stepCtx.observed.members.find(({ name }) => name === repair.member);
   await changeQuorum(stepCtx, { repairs: withRepair(stepCtx.decision.clusterState, repair.member, repair.cause) });
-  // The annotation allows one repair. Left in place, it would allow any number of them.
+  // The annotation allows one repair, so leaving it in place would remove the limit.
   if (member?.retry === true) await forgetRequest(stepCtx, member, 'retry');
 };

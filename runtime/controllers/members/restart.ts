@@ -1,4 +1,4 @@
-/** Starts members, and deletes Pods whose members start again on the same volume. */
+/** Starts members, and restarts them on the same volume by deleting their Pods. */
 import { incarnationName } from '../../../api/names.ts';
 import { present } from '../../../api/present.ts';
 import type { Placement, StepOf } from '../../core/cluster/steps.ts';
@@ -61,8 +61,8 @@ const startMember = async (stepCtx: StepContext, place: Placement): Promise<Caus
     await createOnce(stepCtx, resources.pods, ctx.caches.pods, memberPod(of));
   } catch (error) {
     if (!isRejection(error)) throw error;
-    // The EtcdMember already names a volume that was never created. The next pass would take that volume for lost and give the
-    // attempt up, so remove the names.
+    // The EtcdMember already references a volume that was never created. Remove the references, or the next reconcile
+    // would consider the volume lost and abandon the attempt.
     const nothingMade = place.makeVolume ? !volumeMade : member.spec.storage.medium === 'Memory';
     if (nothingMade) await claimSlot(stepCtx, place.member, []);
     return { reason: 'PodRefused', message: error.message };
@@ -79,7 +79,7 @@ export const bringUp = async (stepCtx: StepContext, step: StepOf<'BringUp'>): Pr
 
 export const restartPods = async (stepCtx: StepContext, step: StepOf<'DeletePods'>): Promise<Outcome> => {
   await countRepair(stepCtx, step.repair);
-  // Written before the Pod ends. Afterwards nothing would show that the member is down as planned.
+  // Update the phase before deleting the Pod, because afterwards nothing would show that the downtime is planned.
   const { quorum } = stepCtx.decision.clusterState;
   if (step.reason === 'RollingOut' && quorum !== undefined && quorum.status.phase !== 'Updating')
     await changeQuorum(stepCtx, {});

@@ -1,4 +1,4 @@
-/** Gives the volumes of a deleted cluster back to it, or deletes them once they have stayed long enough. */
+/** Reattaches retained volumes to a recreated cluster, or deletes them when their retention expires. */
 import { ANNOTATIONS, LABELS, memberOfIncarnation } from '../../../api/names.ts';
 import type { StepOf } from '../../core/cluster/steps.ts';
 import { incarnationRefs } from '../../core/pods/member-pod.ts';
@@ -17,7 +17,7 @@ import {
 export const beginReturn = async (stepCtx: StepContext, step: StepOf<'BeginReturn'>): Promise<Outcome> => {
   const { clusterID, clusterUID, members } = step;
   const returning = { members: [...members], deletedAt: new Date(step.deletedAt).toISOString() };
-  // `Resuming` is the record that the members are down as planned.
+  // The `Resuming` phase records that the members' downtime is planned.
   await changeQuorum(stepCtx, { phase: 'Resuming', clusterID, clusterUID, returning });
   return DONE;
 };
@@ -25,7 +25,8 @@ export const beginReturn = async (stepCtx: StepContext, step: StepOf<'BeginRetur
 export const takeBack = async (stepCtx: StepContext, { volumes }: StepOf<'TakeBack'>): Promise<Outcome> => {
   const { observed, decision } = stepCtx;
   const clusterUID = decision.clusterState.quorum?.status.clusterUID;
-  // Without its finalizer, an EtcdMember that is deleted now would leave its volume without notes for the next return.
+  // Add the finalizers first. Otherwise an EtcdMember that is deleted now would leave its volume without the
+  // annotations needed to resume again.
   for (const { member } of decision.clusterState.slots) {
     const volume = volumes.find(({ name }) => memberOfIncarnation(name) === member.name);
     if (volume === undefined || member.deleting) continue;

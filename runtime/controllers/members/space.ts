@@ -1,4 +1,4 @@
-/** Returns free space of a member's database, and clears etcd's alarms. */
+/** Defragments a member's database and disarms etcd alarms. */
 import type { StepOf } from '../../core/cluster/steps.ts';
 import { callInTurn, clientsOf, provenClients } from '../member-calls.ts';
 import { DONE, type Outcome, type StepContext } from '../writes.ts';
@@ -7,8 +7,9 @@ import { countRepair } from './repair-budget.ts';
 const MAX_DEFRAGMENTATION_MS = 600_000;
 
 /**
- * Long enough for a slow disk. After a timeout etcd goes on defragmenting, and the runtime would not learn how it ends. The member
- * reports the size itself, so it must not decide alone for how long it holds up the runtime.
+ * The defragmentation timeout. It allows for a slow disk, because etcd continues after a timeout and the controller
+ * would never get the result. It is capped because the size is reported by the member, which must not be able to block
+ * a worker indefinitely.
  */
 export const defragmentationMs = (inUse: bigint): number =>
   Math.min(MAX_DEFRAGMENTATION_MS, 60_000 + Number(inUse / 5_000n));

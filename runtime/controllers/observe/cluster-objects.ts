@@ -1,4 +1,4 @@
-/** Reads from the caches what the EtcdQuorum, the EtcdMembers, the EtcdRestores and the disruption budget of a cluster say. */
+/** Reads a cluster's EtcdQuorum, EtcdMembers, EtcdRestores and PodDisruptionBudget from the caches. */
 import type { EtcdMember } from '../../../api/generated/etcdmember.gen.ts';
 import { ANNOTATIONS, LABELS, MEMBER_FINALIZER, ordinalOf } from '../../../api/names.ts';
 import type {
@@ -64,7 +64,10 @@ const observedMember = (
   };
 };
 
-/** Sorted by ordinal. `memberOf` has the EtcdMember that the label of each Pod and volume names, by UID. */
+/**
+ * Returns the members sorted by ordinal. `memberOf` maps the UID of each Pod and volume to the EtcdMember named in its
+ * label.
+ */
 export const observedMembers = (
   { caches }: ControllerContext,
   cluster: ClusterName,

@@ -7,7 +7,7 @@ import { createDataHashes } from './data-hashes.ts';
 
 const signal = new AbortController().signal;
 
-/** The members as a pass sees them, by client URL. */
+/** Observes the members at these client URLs as a reconcile would. */
 const observed = async (etcd: FakeEtcd, urls: readonly string[]): Promise<ObservedPod[]> =>
   Promise.all(
     urls.map(
@@ -41,14 +41,14 @@ const stage = async () => {
   };
 };
 
-describe('hashes of the data', () => {
-  test('are not asked for without an alarm, since each member reads its whole database for one', async () => {
+describe('data hashes', () => {
+  test('are not requested without an alarm, because hashing reads the whole database', async () => {
     const { look, asked } = await stage();
     assert.ok((await look()).every(({ hash }) => hash === undefined));
     assert.equal(asked(), 0);
   });
 
-  test('are asked for at one revision of all members when an alarm says that they differ', async () => {
+  test('are requested from all members at the same revision after a CORRUPT alarm', async () => {
     const { look, alarm, asked } = await stage();
     await alarm();
     const pods = await look();
@@ -56,7 +56,7 @@ describe('hashes of the data', () => {
     assert.equal(asked(), 3);
   });
 
-  test('are remembered for a minute, and only as long as the same process runs', async () => {
+  test('are cached for a minute, unless the container restarts', async () => {
     const { look, alarm, asked, wait } = await stage();
     await alarm();
     await look();
@@ -70,7 +70,7 @@ describe('hashes of the data', () => {
     assert.equal(asked(), 9);
   });
 
-  test('of a member that did not answer are unknown, and asked for again after a moment', async () => {
+  test('are unknown for a member that did not respond, and are requested again after a short delay', async () => {
     const { etcd, urls, look, alarm, asked, wait } = await stage();
     await alarm();
     etcd.failNext({ operation: 'hashKv', reason: 'Timeout', url: urls[2] });
@@ -80,7 +80,7 @@ describe('hashes of the data', () => {
     );
     wait(5_000);
     await look();
-    assert.equal(asked(), 3, 'members that have answered are not asked again at once');
+    assert.equal(asked(), 3, 'members that responded are not queried again immediately');
     wait(5_000);
     assert.ok((await look()).every(({ hash }) => hash?.known === true));
   });

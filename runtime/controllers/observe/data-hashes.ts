@@ -1,6 +1,6 @@
 /**
- * Asks members for the hashes of their data, but only after an alarm or a refused start has reported a difference. For each hash
- * a member reads its whole database.
+ * Fetches the members' data hashes, but only after an alarm or a failed start has reported a mismatch, because hashing
+ * reads the whole database.
  */
 import { tellsOfCorruption } from '../../core/cluster/alarms.ts';
 import { type Fact, known, unknown, unknownBy } from '../../core/cluster/fact.ts';
@@ -14,7 +14,7 @@ const HASH_DEADLINE_MS = 30_000;
 
 type Remembered = { readonly until: number; readonly hashes: ReadonlyMap<string, Fact<EtcdHashKv>> };
 
-/** A key for one start of one container, because the data may have changed before the next start. */
+/** Identifies one run of a container, because the data may change across a restart. */
 const runOf = ({ uid, container }: ObservedPod): string => `${uid}/${container.id}`;
 
 const isDoubted = (pods: readonly ObservedPod[]): boolean =>
@@ -41,8 +41,7 @@ export const createDataHashes = (elapsed: () => number): DeeperLook => {
       elapsed() >= remembered.until ||
       able.some(({ pod }) => remembered?.hashes.has(runOf(pod)) !== true)
     ) {
-      // Asks all members for the hash at one revision, since hashes of different revisions cannot be compared. It is the lowest
-      // revision among them, which every member has.
+      // Hashes are comparable only at the same revision, so use the lowest one, which every member has reached.
       const hashes = await Promise.all(
         able.map(
           async ({ pod, client }): Promise<[string, Fact<EtcdHashKv>]> => [
@@ -56,6 +55,6 @@ export const createDataHashes = (elapsed: () => number): DeeperLook => {
       memory.set(cluster, remembered);
     }
     const { hashes } = remembered;
-    return pods.map((pod) => ({ ...pod, hash: hashes.get(runOf(pod)) ?? unknown('it does not answer') }));
+    return pods.map((pod) => ({ ...pod, hash: hashes.get(runOf(pod)) ?? unknown('the member is not responding') }));
   };
 };

@@ -1,4 +1,4 @@
-/** Reads the EtcdDefrags of a cluster from the caches. */
+/** Reads a cluster's EtcdDefrags from the cache. */
 import type { EtcdDefrag } from '../../../api/generated/etcddefrag.gen.ts';
 import type { Observed, ObservedDefrag } from '../../core/cluster/observed.ts';
 import { isOver } from '../../core/defragmentation/waiting.ts';
@@ -16,7 +16,7 @@ export const observedDefrag = ({ metadata, spec, status = {} }: Stored<EtcdDefra
   status,
 });
 
-/** Those that are left to carry out, and the EtcdSnapshot that they have to wait for. */
+/** Returns the unfinished EtcdDefrags, and the running EtcdSnapshot that they must wait for. */
 export const observedDefrags = (
   { caches }: Pick<ControllerContext, 'caches'>,
   cluster: ClusterName,

@@ -1,4 +1,7 @@
-/** Finds volumes that were made before their members, and their placeholder Pods. Neither counts as part of a member. */
+/**
+ * Finds volumes that were provisioned before their members, and their placeholder Pods. Neither counts as part of a
+ * member.
+ */
 import type { PersistentVolumeClaim, Pod } from 'kubernetes-types/core/v1.js';
 import { ANNOTATIONS, LABELS, PLACEHOLDER_ROLE } from '../../../api/names.ts';
 import type { Observed, ObservedPlaceholder } from '../../core/cluster/observed.ts';
@@ -8,16 +11,16 @@ import { type ClusterName, type ControllerContext, clusterKey } from '../context
 import { isDeleting } from './metadata.ts';
 import { SELECTED_NODE } from './nodes.ts';
 
-/** After a failure, the runtime makes no early volume for that member for this time. */
+/** How long early provisioning is skipped for a member after it failed. */
 const REST_MS = 60_000;
 
-/** The name counts too, because a label can be put on the Pod of a member. */
+/** Checks the name too, because anyone could put the label on a member's Pod. */
 export const isPlaceholder = ({ metadata: { name, labels } }: Stored<Pod>): boolean =>
   labels?.[LABELS.role] === PLACEHOLDER_ROLE && name.endsWith(`-${PLACEHOLDER_ROLE}`);
 
 /**
- * Whether the volume was made early and no member has started on it. The annotation alone does not prove that. After a crash or a
- * rollback of the runtime, the member may have started without a change of it.
+ * Whether the volume was provisioned early and no member has started on it. The annotation alone is not enough, because
+ * after a crash or an operator rollback the member may have started without it being updated.
  */
 export const isEarlyVolume = ({ caches }: ControllerContext, { metadata }: Stored<PersistentVolumeClaim>): boolean => {
   const { namespace = '', name, labels, annotations } = metadata;

@@ -1,6 +1,6 @@
 /**
- * Asks etcd in the Pods of a cluster: each member for its status, and one that knows a leader for the member list. If a member
- * does not answer at its client port, its metrics port may tell how far it has come.
+ * Queries a cluster's etcd members: each one for its status, and one that has a leader for the member list. If a
+ * member's client port does not respond, its revision may still be available from the metrics port.
  */
 import { addressURL, PORTS } from '../../../api/names.ts';
 import { present } from '../../../api/present.ts';
@@ -11,9 +11,9 @@ import { EtcdError, type EtcdMemberClient, type EtcdMembership } from '../../por
 import { type ClusterName, type ControllerContext, clusterKey, type Dialled } from '../context.ts';
 
 const STATUS_DEADLINE_MS = 1_000;
-/** For a Pod that is being deleted. Most probably it does not answer, and each pass would wait for it. */
+/** The deadline for a terminating Pod, which probably will not respond and would otherwise delay every reconcile. */
 const ENDING_DEADLINE_MS = 150;
-/** For a question that a member can only answer together with a majority. */
+/** The deadline for requests that need a quorum. */
 export const MAJORITY_DEADLINE_MS = 2_000;
 const MAX_SILENT = 1_000;
 
@@ -30,7 +30,7 @@ const requestStatus = async (
     try {
       return { etcd: known(await ctx.clientFactory.client(cluster, pod).status({ signal, deadlineMs })) };
     } catch (error) {
-      // A learner may not know a new token yet. So a refused token does not mean that the password is wrong.
+      // A rejected token does not mean that the password is wrong, because a learner may not have a new token yet.
       const refused =
         error instanceof EtcdError &&
         (error.reason === 'AuthRequired' ||
@@ -46,24 +46,26 @@ const requestStatus = async (
 export const askStatus = async (...request: Parameters<typeof requestStatus>): Promise<ObservedPod['etcd']> =>
   (await requestStatus(...request)).etcd;
 
-/** Members serve this port without TLS in every cluster, because it has no secrets. */
+/** The metrics port is always plaintext, because it exposes no secrets. */
 const metricsURL = (ip: string): string => addressURL('http', ip, PORTS.metrics);
 
 /**
- * Asks the metrics port how far a member has come. A member opens its client port only after it has published itself in its
- * cluster, and without a quorum it never can.
+ * Reads a member's revision from its metrics port. A member opens its client port only after publishing itself to the
+ * cluster, which is impossible without quorum.
  */
 const askMetrics = async (ctx: ControllerContext, ip: string, signal: AbortSignal): Promise<ObservedPod['metrics']> => {
   try {
     const options = { signal, deadlineMs: STATUS_DEADLINE_MS };
     const { currentRevision: revision, isLearner, hasLeader } = await ctx.probe.metrics(metricsURL(ip), options);
-    return revision === undefined ? unknown('its metrics have no revision') : known({ revision, isLearner, hasLeader });
+    return revision === undefined
+      ? unknown('its metrics do not include a revision')
+      : known({ revision, isLearner, hasLeader });
   } catch (error) {
     return unknownBy(error);
   }
 };
 
-/** Adds the metrics of all members that run and have not answered at their client port. */
+/** Adds the metrics of every running member whose client port did not respond. */
 export const withMetrics = (
   ctx: ControllerContext,
   members: readonly ObservedMember[],
@@ -77,8 +79,8 @@ export const withMetrics = (
 };
 
 /**
- * Asks the member in a Pod for its status. If it did not answer in the last pass, the runtime asks both its ports at once.
- * Otherwise each pass would wait twice for a member on a dead node.
+ * Requests the status of the member in a Pod. If it did not respond in the last reconcile, both of its ports are
+ * queried in parallel, so that a member on a failed node costs one timeout per reconcile instead of two.
  */
 export const askMember = async (
   ctx: ControllerContext,
@@ -91,7 +93,7 @@ export const askMember = async (
     requestStatus(ctx, cluster, pod, signal, deleting),
     entries === undefined || deleting ? undefined : askMetrics(ctx, pod.ip, signal),
   ]);
-  // Containers that ended without an answer are never removed from the map, so it is emptied when it has grown large.
+  // Entries for containers that exited without responding are never removed, so clear the map when it grows large.
   if (ctx.silent.size > MAX_SILENT) ctx.silent.clear();
   if (etcd.known && !isBehind(etcd.value)) ctx.silent.delete(container);
   else if (entries === undefined) ctx.silent.set(container, NO_ENTRIES);
@@ -101,7 +103,7 @@ export const askMember = async (
   return { etcd, ...present({ metrics, entries, tlsFailure }) };
 };
 
-/** A member that was asked for its status. */
+/** A member with the result of its status request. */
 export type Answering = Pick<ObservedPod, 'name' | 'ip' | 'etcd'> & {
   readonly config?: string | undefined;
   readonly tlsName?: string | undefined;
@@ -110,7 +112,7 @@ export type Answering = Pick<ObservedPod, 'name' | 'ip' | 'etcd'> & {
 export const leads = ({ etcd }: Pick<ObservedPod, 'etcd'>): boolean =>
   etcd.known && etcd.value.leaderId === etcd.value.memberId;
 
-/** Asks the leader first, because a follower only passes the question on to it. */
+/** Fetches the linearizable member list, preferring the leader because a follower would only forward the request. */
 export const memberList = async (
   ctx: ControllerContext,
   cluster: ClusterName,
@@ -119,7 +121,7 @@ export const memberList = async (
 ): Promise<Fact<EtcdMembership>> => {
   const led = pods.filter(({ etcd }) => etcd.known && etcd.value.leaderId !== undefined && !etcd.value.isLearner);
   const first = led.toSorted((a, b) => Number(leads(b)) - Number(leads(a)));
-  if (first.length === 0) return unknown('no member answers that knows of a leader');
+  if (first.length === 0) return unknown('no reachable member has a leader');
   let why = '';
   for (const { ip, name, config, tlsName } of first.slice(0, 2)) {
     if (ip === undefined) continue;
@@ -133,7 +135,7 @@ export const memberList = async (
   return unknown(why);
 };
 
-/** Adds what members tell only after an alarm, because the answer costs them much work. */
+/** Adds the results of the expensive probes that run only after an alarm. */
 export const lookDeeper = async (
   ctx: ControllerContext,
   cluster: ClusterName,

@@ -1,4 +1,7 @@
-/** Asks the API server whether the claim and its namespace still exist, but only in a pass that may do harm without knowing. */
+/**
+ * Checks with the API server that the EtcdCluster and its namespace still exist, but only in reconciles that could do
+ * harm without this check.
+ */
 
 import { type Fact, known, unknown, unknownBy } from '../../core/cluster/fact.ts';
 import type { Observed, ObservedEtcdCluster, ObservedRestore } from '../../core/cluster/observed.ts';
@@ -25,7 +28,7 @@ const readClaim = async (
   }
 };
 
-/** Whether the namespace is being deleted or gone. */
+/** Whether the namespace is terminating or already deleted. */
 export const isTerminating = async (
   { kube }: Pick<ControllerContext, 'kube'>,
   name: string,
@@ -35,9 +38,9 @@ export const isTerminating = async (
   return namespace === undefined || namespace.metadata.deletionTimestamp !== undefined;
 };
 
-const NOT_ASKED = unknown('not asked in this pass');
+const NOT_ASKED = unknown('not checked in this reconcile');
 
-/** Both are unknown if this pass need not read them, see {@link mustReadClaim}. */
+/** Both are unknown if this reconcile does not need them; see {@link mustReadClaim}. */
 export const claimAndNamespace = async (
   ctx: ControllerContext,
   cluster: ClusterName,
@@ -55,8 +58,8 @@ export const claimAndNamespace = async (
 const isDue = ({ phase }: ObservedRestore): boolean => phase !== 'Complete' && phase !== 'Failed';
 
 /**
- * Whether this pass may delete, repair, form, adopt or restore something. Only then must it read the claim and the namespace from
- * the API server, which spares a settled cluster two requests in each pass.
+ * Whether this reconcile may delete, repair, bootstrap, adopt or restore something. Only then does it read the
+ * EtcdCluster and the namespace from the API server, which saves two requests per reconcile in steady state.
  */
 export const mustReadClaim = ({
   members,
@@ -83,7 +86,7 @@ export const mustReadClaim = ({
         (firstClusterUID !== undefined && firstClusterUID !== uid) ||
         pods.some((pod) => pod.controllerUID !== uid || pod.phase === 'Failed' || pod.phase === 'Succeeded'),
     ) ||
-    // A new member soon has a Pod. If one has none, the reason may be that the whole cluster is being deleted.
+    // A new member gets its Pod quickly, so a member without one may mean that the whole cluster is being deleted.
     members.some(({ pods }) => pods.length === 0)
   );
 };

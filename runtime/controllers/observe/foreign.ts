@@ -1,4 +1,4 @@
-/** Finds Pods and volumes that have a cluster's label but belong to no EtcdMember of this operator. */
+/** Finds Pods and volumes that have a cluster's label but do not belong to any of its EtcdMembers. */
 import type { PersistentVolumeClaim, Pod } from 'kubernetes-types/core/v1.js';
 import { LABELS, ROLE_LEAVING } from '../../../api/names.ts';
 import type { ObservedForeign } from '../../core/cluster/observed.ts';
@@ -7,7 +7,7 @@ import type { Stored } from '../../ports/kube.ts';
 import { type ClusterName, type ControllerContext, clusterKey } from '../context.ts';
 import { isServing } from './pods.ts';
 
-/** A Pod that has ended has no data of its own. Its volume is found separately. */
+/** A terminated Pod holds no data itself, and its volume is found separately. */
 const hasEnded = ({ status }: Stored<Pod>): boolean => status?.phase === 'Succeeded' || status?.phase === 'Failed';
 
 const common = ({ metadata }: Stored<Pod | PersistentVolumeClaim>): Pick<ObservedForeign, 'name' | 'slot'> => ({
@@ -15,7 +15,10 @@ const common = ({ metadata }: Stored<Pod | PersistentVolumeClaim>): Pick<Observe
   slot: metadata.labels?.[LABELS.member],
 });
 
-/** Names of the volumes where the cluster's snapshots are stored. A person may have given them the cluster's label. */
+/**
+ * Returns the names of the volumes that store the cluster's snapshots, to which a user may have added the cluster's
+ * label.
+ */
 const storesOf = ({ caches }: ControllerContext, cluster: ClusterName): ReadonlySet<string | undefined> => {
   const key = clusterKey(cluster);
   const { restore, recovery } = caches.quorums.get(cluster.namespace, cluster.name)?.spec ?? {};
@@ -33,7 +36,7 @@ const storesOf = ({ caches }: ControllerContext, cluster: ClusterName): Readonly
   );
 };
 
-/** `slots` has the names of all EtcdMembers of the cluster. */
+/** `slots` holds the names of the cluster's EtcdMembers. */
 export const foreignOf = (
   ctx: ControllerContext,
   cluster: ClusterName,
@@ -41,8 +44,8 @@ export const foreignOf = (
 ): readonly ObservedForeign[] => {
   const { caches } = ctx;
   const key = clusterKey(cluster);
-  // An object that is being deleted counts as our own, also after its EtcdMember is gone. On an unavailable node, its deletion may
-  // take long.
+  // A terminating object counts as ours even after its EtcdMember has been deleted, because deletion can take a long
+  // time on an unavailable node.
   const isOwn = ({ metadata: { labels, deletionTimestamp } }: Stored<Pod | PersistentVolumeClaim>): boolean =>
     labels?.[LABELS.member] !== undefined &&
     (slots.has(labels[LABELS.member] ?? '') || deletionTimestamp !== undefined);

@@ -37,21 +37,21 @@ const stage = async () => {
 };
 
 describe('the free pages of a full database', () => {
-  test('are read from the status while etcd accepts writes, since etcd then commits often', async () => {
+  test('are taken from the status while etcd accepts writes, because it then commits often', async () => {
     const { look, compact, asked } = await stage();
     compact();
     assert.deepEqual(await look(), [2n, 2n, 2n]);
     assert.equal(asked(), 0);
   });
 
-  test('are read again after a commit if etcd refuses writes, since the status then lacks the latest free pages', async () => {
+  test('are reread after forcing a commit if etcd rejects writes, because the status then omits recently freed pages', async () => {
     const { look, alarm, compact } = await stage();
     compact();
     alarm();
     assert.deepEqual(await look(), [0n, 0n, 0n]);
   });
 
-  test('are read again even if the status reports some of them, since etcd may have counted only a part', async () => {
+  test('are reread even if the status reports some, because the count may be incomplete', async () => {
     const { etcd, look, alarm, asked } = await stage();
     for (const disk of ['m0', 'm1', 'm2']) etcd.fragment(disk, 2n * GIB);
     alarm();
@@ -59,7 +59,7 @@ describe('the free pages of a full database', () => {
     assert.ok(asked() > 0);
   });
 
-  test('are read again once a minute', async () => {
+  test('are reread once a minute', async () => {
     const { look, alarm, compact, asked, wait } = await stage();
     alarm();
     await look();
@@ -73,7 +73,7 @@ describe('the free pages of a full database', () => {
     assert.deepEqual(await look(), [0n, 0n, 0n]);
   });
 
-  test('are taken from the last status if a member does not answer, and read again after a moment', async () => {
+  test('are taken from the last status if a member does not respond, and reread after a short delay', async () => {
     const { etcd, urls, look, alarm, compact, wait } = await stage();
     compact();
     alarm();

@@ -1,8 +1,8 @@
 /**
- * Finds out how much of a full database is in use. A page becomes free by a compaction, but etcd counts it only after the next
- * commit. While etcd refuses writes, it commits nothing. So after a compaction in the background, as etcd's own are, its status
- * would show a full database for ever. etcd also commits before it sends a snapshot. So the runtime requests a snapshot, and stops
- * reading after its first piece.
+ * Determines how much of a full database is in use. etcd counts the pages freed by a compaction only after the next
+ * backend commit, and it commits nothing while it rejects writes. After a background compaction, such as etcd's
+ * automatic ones, the status would therefore show a full database forever. etcd does commit before it sends a snapshot,
+ * so the controller forces a commit by requesting one and cancelling it after the first chunk.
  */
 import { mayHideFreePages } from '../../core/cluster/alarms.ts';
 import { known } from '../../core/cluster/fact.ts';
@@ -11,10 +11,13 @@ import type { EtcdMemberClient } from '../../ports/etcd.ts';
 import type { DeeperLook } from '../context.ts';
 import { AGAIN_MS, REMEMBERED_MS } from './probe-cache.ts';
 
-/** How long etcd may be silent before the first piece, which normally comes at once. */
+/** The timeout for the first chunk, which normally arrives immediately. */
 const FIRST_PIECE_MS = 5_000;
 
-/** Twice, because an older read of the database may still be open at the first commit. It keeps the freed pages in use. */
+/**
+ * Commit twice, because an older read transaction may still be open during the first commit and keep the freed pages in
+ * use.
+ */
 const COMMITS = 2;
 
 const commit = async (client: EtcdMemberClient, signal: AbortSignal): Promise<void> => {
@@ -23,7 +26,7 @@ const commit = async (client: EtcdMemberClient, signal: AbortSignal): Promise<vo
   }
 };
 
-/** Returns the same Pods. Where a commit may free pages, their status is read again after it. */
+/** Creates a probe that forces a commit on the members where it may free pages, and then rereads their status. */
 export const createFreePages = (elapsed: () => number): DeeperLook => {
   const nextLook = new Map<string, number>();
   return async (cluster, pods, clientOf, signal) => {
@@ -41,7 +44,7 @@ export const createFreePages = (elapsed: () => number): DeeperLook => {
           await commit(client, signal);
           return { ...pod, etcd: known(await client.status({ signal })) };
         } catch {
-          // The member answered a moment ago, so that status is kept. The runtime asks again soon.
+          // Keep the status that the member returned a moment ago, and retry soon.
           complete = false;
           return pod;
         }

@@ -1,11 +1,11 @@
-/** What the runtime reads alike in the metadata of every kind of object. */
+/** Helpers for reading the metadata that all kinds share. */
 import type { KubeObject, Stored } from '../../ports/kube.ts';
 import type { ControllerContext } from '../context.ts';
 
 export const milliseconds = (time: string | undefined): number | undefined =>
   time === undefined ? undefined : Date.parse(time);
 
-/** UID of the EtcdCluster that controls the object. */
+/** Returns the UID of the EtcdCluster in the object's controller reference. */
 export const controllerUID = ({ metadata }: Stored<KubeObject>): string | undefined =>
   metadata.ownerReferences?.find(({ controller, kind }) => controller === true && kind === 'EtcdCluster')?.uid;
 

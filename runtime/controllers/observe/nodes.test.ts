@@ -30,15 +30,23 @@ const stored = (object: object): Stored<Node> => object as Stored<Node>;
 
 describe('a node', () => {
   for (const [what, object, observed] of [
-    ['is ready by its condition alone', node('n1', 'True', { taints: [off] }), { is: 'ready' }],
-    ['that is silent is away since its transition', node('n1', 'Unknown', { taints: [unreachable] }), away],
-    ['is away if its kubelet reports that it is not ready', node('n1', 'False'), away],
     [
-      'that a person declared off is out of service',
+      'is ready if its Ready condition is true, regardless of taints',
+      node('n1', 'True', { taints: [off] }),
+      { is: 'ready' },
+    ],
+    [
+      'that is unreachable is not ready since its last transition',
+      node('n1', 'Unknown', { taints: [unreachable] }),
+      away,
+    ],
+    ['is not ready if its kubelet reports so', node('n1', 'False'), away],
+    [
+      'with the out-of-service taint is out of service',
       node('n1', 'Unknown', { taints: [unreachable, off] }),
       { is: 'outOfService' },
     ],
-    ['that has never reported is not judged', node('n1', undefined), undefined],
+    ['that has never reported has no known state', node('n1', undefined), undefined],
   ] as const) {
     test(what, () => {
       assert.deepEqual(observedNode(stored(object)), observed);
@@ -46,7 +54,7 @@ describe('a node', () => {
         structuredClone({ ...object, metadata: { ...object.metadata, uid: 'u', resourceVersion: '1' } }),
       );
       trimNode(trimmed);
-      assert.deepEqual(observedNode(trimmed), observed, 'trimming keeps all that the runtime reads');
+      assert.deepEqual(observedNode(trimmed), observed, 'trimming keeps every field that the controller reads');
       assert.equal(JSON.stringify(trimmed).includes('quay.io'), false, 'trimming removes the list of images');
     });
   }
@@ -77,32 +85,32 @@ const on = (...values: string[]): NodeSelectorTerm => ({
 describe('the nodes that can mount a volume', () => {
   const homes: [string, Options, string, ObservedNode, { nodeName: string }?][] = [
     [
-      'a local volume is where its node is',
+      'a local volume has the state of its node',
       { nodes: [node('n1', 'Unknown'), node('n2', 'True')], terms: [on('n1')] },
       'node n1',
       away,
       { nodeName: 'n1' },
     ],
     [
-      'it is nowhere once that node is deleted',
+      'the node of a local volume is gone once it is deleted',
       { nodes: [node('n2', 'True')], terms: [on('n1')] },
       'node n1',
       { is: 'gone' },
     ],
     [
-      'one of several nodes is enough',
+      'one ready node out of several is enough',
       { nodes: [node('n1', 'Unknown'), node('n2', 'True')], terms: [on('n1', 'n2')] },
       'node n1, n2',
       { is: 'ready' },
     ],
     [
-      'and so is one of several terms',
+      'one matching term out of several is enough',
       { nodes: [node('n1', 'Unknown'), node('n2', 'True')], terms: [on('n1'), on('n2')] },
       'node n1, n2',
       { is: 'ready' },
     ],
     [
-      'a zone is as good as its best node',
+      'a zone has the state of its healthiest node',
       {
         nodes: [
           node('n1', 'Unknown', { labels: { zone: 'a' }, taints: [off] }),
@@ -115,7 +123,7 @@ describe('the nodes that can mount a volume', () => {
       away,
     ],
     [
-      'a volume without affinity goes anywhere',
+      'a volume without node affinity can be mounted anywhere',
       { nodes: [node('n1', 'Unknown')], terms: undefined },
       'any node',
       { is: 'ready' },
@@ -130,14 +138,14 @@ describe('the nodes that can mount a volume', () => {
 
   const doubts: [string, Options][] = [
     [
-      'an affinity that no selector of the API server expresses',
+      'an affinity that cannot be expressed as a selector',
       { nodes: [], terms: [{ matchExpressions: [{ key: 'gen', operator: 'Gt', values: ['3'] }] }] },
     ],
     ['a term that matches nothing', { nodes: [], terms: [{}] }],
     ['a node that has never reported', { nodes: [node('n1', undefined)], terms: [on('n1')] }],
-    ['a PersistentVolume that is not there', { pinned: false }],
+    ['a missing PersistentVolume', { pinned: false }],
     [
-      'a zone that has no node at this moment',
+      'a zone that currently has no nodes',
       {
         nodes: [node('n1', 'True', { labels: { 'topology.kubernetes.io/zone': 'b' } })],
         terms: [{ matchExpressions: [{ key: 'topology.kubernetes.io/zone', operator: 'In', values: ['a'] }] }],
@@ -145,13 +153,13 @@ describe('the nodes that can mount a volume', () => {
     ],
   ];
   for (const [what, options] of doubts) {
-    test(`are unknown with ${what}, and unknown is not gone`, async () => {
+    test(`are unknown, rather than gone, with ${what}`, async () => {
       const found = await homeOf(contextFor(options), etcdCluster, signal);
       assert.equal(found?.known, false);
     });
   }
 
-  test('are unknown while the API server does not answer', async () => {
+  test('are unknown while the API server does not respond', async () => {
     const ctx = contextFor({ terms: [on('n1')] });
     const list = async (): Promise<never> => {
       throw new KubeError('Timeout', 'list nodes: Timeout');
@@ -160,11 +168,11 @@ describe('the nodes that can mount a volume', () => {
     assert.deepEqual(found, { known: false, why: 'list nodes: Timeout' });
   });
 
-  test('are not looked for before the volume is bound', async () => {
+  test('are not looked up before the volume is bound', async () => {
     assert.equal(await homeOf(contextFor(), { ...etcdCluster, spec: {} }, signal), undefined);
   });
 
-  test('are only the one that the scheduler chose, while the volume is being provisioned there', async () => {
+  test('are limited to the node selected by the scheduler while the volume is being provisioned', async () => {
     const annotations = { 'volume.kubernetes.io/selected-node': 'n1' };
     const unbound = { ...etcdCluster, metadata: { ...etcdCluster.metadata, annotations }, spec: {} };
     const ctx = contextFor({ nodes: [node('n1', 'Unknown'), node('n2', 'True')] });
@@ -176,7 +184,7 @@ describe('the nodes that can mount a volume', () => {
 });
 
 describe('the node of a Pod', () => {
-  test('is gone only if the API server lacks it, since a watch may report a Pod before its new node', async () => {
+  test('is gone only if the API server confirms it, because a Pod can reach the cache before its new node', async () => {
     const ctx = contextFor({ nodes: [node('n1', 'True')] });
     assert.deepEqual(await hostOf(ctx, 'n1', signal), { is: 'ready' });
     assert.deepEqual(await hostOf(ctx, 'n2', signal), { is: 'gone' });

@@ -1,4 +1,4 @@
-/** Finds out whether the node of a Pod, or a node that can mount a volume, is there or may come back. */
+/** Determines whether a Pod's node, or any node that can mount a volume, is available or may come back. */
 
 import type {
   Node,
@@ -18,11 +18,11 @@ export type NodeContext = Pick<ControllerContext, 'kube'> & {
   readonly caches: Pick<ControllerContext['caches'], 'nodes'>;
 };
 
-/** The scheduler writes this annotation on a volume before it is provisioned: it names the node where the Pod must run. */
+/** Set by the scheduler on an unprovisioned volume to name the node on which its Pod must run. */
 export const SELECTED_NODE = 'volume.kubernetes.io/selected-node';
 const OUT_OF_SERVICE = 'node.kubernetes.io/out-of-service';
 
-/** Removes from a Node what the runtime does not read. The status of a Node may list fifty images. */
+/** Strips the fields that the controller does not read from a cached Node, whose status can list 50 images. */
 export const trimNode = (node: Stored<Node>): void => {
   const { name, uid, resourceVersion } = node.metadata;
   const taints = node.spec?.taints?.filter(({ key }) => key === OUT_OF_SERVICE);
@@ -45,8 +45,8 @@ export const observedNode = ({ spec, status }: Node): ObservedNode | undefined =
 };
 
 /**
- * The watch may report a Pod earlier than its new node. So a node that the cache lacks counts as gone only if the API server
- * lacks it, too.
+ * Returns the state of a node. A Pod can reach the cache before its new node does, so a node that is missing from the
+ * cache counts as gone only if the API server confirms it.
  */
 export const hostOf = async (
   ctx: NodeContext,
@@ -63,7 +63,7 @@ export const hostOf = async (
   }
 };
 
-/** One requirement as a label selector of the API server; undefined if it cannot be written as one. */
+/** Converts a requirement to a label selector, or returns undefined if it cannot be expressed as one. */
 const selectorOf = ({ key, operator, values = [] }: NodeSelectorRequirement): string | undefined => {
   switch (operator) {
     case 'In':
@@ -83,11 +83,11 @@ type Selection = {
   readonly labelSelector?: string;
   readonly fieldSelector?: string;
   readonly name: string;
-  /** True if the term selects only by zone or region. Then another node that matches may appear at any time. */
+  /** True if the term selects only by zone or region, in which case another matching node may appear at any time. */
   readonly isArea: boolean;
 };
 
-/** The term as selectors for a list call; undefined if the API server cannot select by it. */
+/** Converts a term to the selectors of a list request, or returns undefined if the API server cannot select by it. */
 const selectionOf = ({ matchExpressions = [], matchFields = [] }: NodeSelectorTerm): Selection | undefined => {
   // A term without any requirement matches no node.
   if (matchExpressions.length + matchFields.length === 0) return undefined;
@@ -105,7 +105,10 @@ const selectionOf = ({ matchExpressions = [], matchFields = [] }: NodeSelectorTe
   };
 };
 
-/** The node that is most likely to be usable soon. Of nodes that are not ready, it is the one that failed last. */
+/**
+ * Picks the node that is most likely to be usable soon. Among nodes that are not ready, that is the one that failed
+ * last.
+ */
 const best = (nodes: readonly ObservedNode[]): ObservedNode =>
   nodes.find(({ is }) => is === 'ready') ??
   nodes
@@ -115,8 +118,8 @@ const best = (nodes: readonly ObservedNode[]): ObservedNode =>
   nodes.find(({ is }) => is === 'outOfService') ?? { is: 'gone' };
 
 /**
- * Lists the nodes that can mount this PersistentVolume; undefined if every node can. It names them by their labels, which the cache
- * does not keep, so the API server selects them. `names` is for messages.
+ * Lists the nodes that can mount a PersistentVolume, or returns undefined if every node can. The list comes from the
+ * API server because node affinity selects by labels, which the cache strips. `names` is for messages.
  */
 export const nodesOfVolume = async (
   kube: Kube,
@@ -129,8 +132,7 @@ export const nodesOfVolume = async (
   if (selections === undefined) return known(undefined);
   const nodes: Node[] = [];
   for (const selection of selections) {
-    if (selection === undefined)
-      return unknown(`the runtime cannot read the node affinity of PersistentVolume ${name}`);
+    if (selection === undefined) return unknown(`the node affinity of PersistentVolume ${name} cannot be evaluated`);
     const { labelSelector, fieldSelector } = selection;
     nodes.push(...(await kube.list<Node>(resources.nodes, { labelSelector, fieldSelector, signal })).items);
   }
@@ -139,8 +141,8 @@ export const nodesOfVolume = async (
 };
 
 /**
- * Finds the node that can mount this volume. It asks the API server and no cache, because the runtime may give the volume up
- * after the answer.
+ * Finds the node that can mount a volume. It queries the API server rather than the cache, because the result may lead
+ * the controller to abandon the volume.
  */
 export const homeOf = async (
   ctx: ControllerContext,
@@ -159,10 +161,11 @@ export const homeOf = async (
     if (found.value === undefined) return known({ name: 'any node', node: { is: 'ready' } });
     const { nodes, isArea, names } = found.value;
     const silent = nodes.find((node) => observedNode(node) === undefined);
-    if (silent !== undefined) return unknown(`node ${silent.metadata?.name} has not reported yet`);
-    // The only node of a zone may be in the middle of an exchange. The volume still exists, and the next node can mount it.
+    if (silent !== undefined) return unknown(`node ${silent.metadata?.name} has not reported its status yet`);
+    // The zone's only node may be in the middle of being replaced. The volume still exists, and the next node can mount
+    // it.
     if (nodes.length === 0 && isArea) {
-      return unknown(`no node is in ${names}, where PersistentVolume ${name} can be mounted`);
+      return unknown(`there is no node in ${names}, where PersistentVolume ${name} can be mounted`);
     }
     const nodeName = nodes.length === 1 ? nodes[0]?.metadata?.name : undefined;
     return known({

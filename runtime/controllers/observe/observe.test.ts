@@ -26,12 +26,12 @@ const spec = (more: Partial<EtcdMemberSpec> = {}): EtcdMemberSpec => ({
   ...more,
 });
 
-describe('the hash of a member template', () => {
-  test('never changes for the same template, since running Pods carry it and a new one would roll every cluster', () => {
+describe('the template hash', () => {
+  test('is stable, because running Pods carry it and a different value would restart every cluster', () => {
     assert.equal(templateHash(spec()), 'ddfbe37b63eaa63565359ea03d309287');
   });
 
-  test('does not depend on the order of keys, which the API server does not keep', () => {
+  test('does not depend on key order, which the API server does not preserve', () => {
     const { template, options, version } = spec();
     const turned: EtcdMemberSpec = {
       ...spec(),
@@ -42,7 +42,7 @@ describe('the hash of a member template', () => {
     assert.equal(templateHash(turned), templateHash(spec()));
   });
 
-  test('changes with the version, the options and the Pod, and with nothing else', () => {
+  test('changes with the version, the options and the Pod template, and with nothing else', () => {
     assert.notEqual(templateHash(spec({ version: '3.6.17' })), templateHash(spec()));
     assert.notEqual(templateHash(spec({ options: { snapshotCount: 5_000 } })), templateHash(spec()));
     assert.equal(templateHash(spec({ storage: { medium: '', retention: 'Retain' } })), templateHash(spec()));
@@ -53,8 +53,8 @@ describe('the hash of a member template', () => {
   });
 });
 
-describe('what is observed', () => {
-  test('of other containers is the first one that is not ready, but no init container that has finished', () => {
+describe('observing a Pod', () => {
+  test('reports the first other container that is not ready, ignoring completed init containers', () => {
     const waiting = { waiting: { reason: 'ErrImagePull' } };
     const status = {
       initContainerStatuses: [{ name: 'tune', ready: true, state: { terminated: { exitCode: 0 } } }],
@@ -63,7 +63,7 @@ describe('what is observed', () => {
     assert.partialDeepStrictEqual(unreadyOther({ status } as Pod), { name: 'agent', waitingReason: 'ErrImagePull' });
   });
 
-  test("of a step that was killed for lack of memory is this cause, and not the step's last message", () => {
+  test("reports an OOM kill of a seed step instead of the step's last message", () => {
     const terminated = { exitCode: 137, reason: 'OOMKilled', message: 'restoring snapshot' };
     const pod = {
       metadata: { name: 'demo-0-aaaaa-seed', labels: { [LABELS.role]: SEED_ROLE } },
@@ -73,7 +73,7 @@ describe('what is observed', () => {
     assert.equal(observedSeed(pod)?.trouble, 'restore ended with 137: OOMKilled: it needed more memory than 256Mi');
   });
 
-  test('is a Pod that is being deleted as soon as the API server has accepted that, although the cache does not show it yet', async () => {
+  test('treats the Pod as terminating as soon as the API server has accepted its deletion, even if the cache is stale', async () => {
     const pod = {
       metadata: {
         name: 'demo-0-aaaaa',

@@ -1,6 +1,6 @@
 /**
- * Gathers all that the plan needs to know of one cluster. Most of it comes from the caches that watches keep up to date. What
- * must be exact comes from the API server or from etcd.
+ * Gathers the planner's input for one cluster. Most of it comes from the informer caches, and whatever must be up to
+ * date comes directly from the API server or etcd.
  */
 import { LABELS } from '../../../api/names.ts';
 import { present } from '../../../api/present.ts';
@@ -29,7 +29,7 @@ import { observeUnknownMembers } from './unknown-members.ts';
 import { unlabelledOf } from './unlabelled.ts';
 import { observedVolume } from './volumes.ts';
 
-/** What a person needs to know to go on after the loss of a quorum. */
+/** Collects the information that a user needs to choose a recovery after quorum loss. */
 const waysOut = (
   { caches, lastSeen }: ControllerContext,
   cluster: ClusterName,
@@ -45,7 +45,7 @@ const waysOut = (
   };
 };
 
-/** The Pods of the cluster, and its members with their Pods and volumes. */
+/** Observes the cluster's Pods, and its members with their Pods and volumes. */
 const podsAndMembers = async (
   ctx: ControllerContext,
   cluster: ClusterName,
@@ -71,9 +71,9 @@ const podsAndMembers = async (
 };
 
 /**
- * Each question to a member has a deadline, but a member can cause many questions: it may refuse each password, or report alarms.
- * Without this limit for all of them, it would hold a worker for as long as it likes. What is not answered by then is unknown. An
- * honest cluster needs less, even if each member has to read its whole database for a hash.
+ * The overall timeout for observing a cluster, after which anything unanswered is unknown. Each request has its own
+ * deadline, but a member could hold a worker indefinitely by causing more requests, for example by rejecting every
+ * password or reporting alarms. A well-behaved cluster needs less, even if every member has to hash its whole database.
  */
 const LOOK_MS = 60_000;
 

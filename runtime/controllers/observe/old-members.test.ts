@@ -16,11 +16,11 @@ const placesBehind = (endpoints: readonly object[] | null) => {
   return oldPlaces(ctx, CLUSTER, quorum, AbortSignal.abort());
 };
 
-test('a Service that leads nowhere has no old members, which proves that they are gone', async () => {
+test('a Service without endpoints is known to have no old members', async () => {
   assert.deepEqual(await placesBehind(null), known([]));
 });
 
-test("the old members are what the Service leads to, without this operator's own Pods", async () => {
+test("the old members are the Service's endpoints, excluding this operator's Pods", async () => {
   const [old, own] = ['mydb-0', 'demo-0-aaaaa'].map((name, i) => ({
     addresses: [`10.0.0.${i}`],
     targetRef: { name },

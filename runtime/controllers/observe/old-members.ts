@@ -1,4 +1,4 @@
-/** Finds the members of the cluster that is to be taken over, and asks them for their status. */
+/** Discovers the members of the cluster being taken over and requests their status. */
 import type { EndpointSlice } from 'kubernetes-types/discovery/v1.js';
 import { present } from '../../../api/present.ts';
 import { type Fact, known, knownOr, unknownBy } from '../../core/cluster/fact.ts';
@@ -8,7 +8,7 @@ import { resources, type Stored } from '../../ports/kube.ts';
 import { type ClusterName, type ControllerContext, clusterKey } from '../context.ts';
 import { askStatus } from './etcd-answers.ts';
 
-/** etcd itself advises at most seven members. A Service with more endpoints leads to something else, too. */
+/** etcd recommends at most seven members, so a Service with more endpoints than this also selects something else. */
 const MAX_PLACES = 16;
 
 type Place = Omit<ObservedOldMember, 'etcd'>;
@@ -16,13 +16,13 @@ type Place = Omit<ObservedOldMember, 'etcd'>;
 const nameIn = (domain: string, hostname: string | undefined): string =>
   hostname === undefined ? domain : `${hostname}.${domain}`;
 
-/** The addresses behind the Service, without the Pods that this operator has made. */
+/** Returns the Service's endpoints, excluding the Pods that this operator created. */
 const placesIn = (
   slices: readonly Stored<EndpointSlice>[],
   { own, domain }: { readonly own: ReadonlySet<string>; readonly domain: string | undefined },
 ): readonly Place[] => {
   const places = slices.flatMap(({ metadata, endpoints }) =>
-    // The API server writes null for a Service that leads nowhere.
+    // The API server returns null for a Service without endpoints.
     (endpoints ?? []).flatMap(({ addresses: [ip], hostname, targetRef }): Place[] =>
       ip === undefined || own.has(targetRef?.name ?? '')
         ? []
@@ -30,9 +30,9 @@ const placesIn = (
             {
               name: targetRef?.name ?? ip,
               ip,
-              // The certificate of a machine outside of Kubernetes has no name of a Service.
+              // The certificate of a machine outside Kubernetes does not include a Service name.
               ...(domain === undefined ? {} : { tlsName: targetRef === undefined ? ip : nameIn(domain, hostname) }),
-              // Kubernetes copies the labels of the Service.
+              // Kubernetes copies the Service's labels to its EndpointSlices.
               ...present({ managedBy: metadata.labels?.['app.kubernetes.io/managed-by'] }),
             },
           ],
@@ -43,7 +43,7 @@ const placesIn = (
     .slice(0, MAX_PLACES);
 };
 
-/** Where the old members are. Undefined if the claim takes no cluster over. */
+/** Lists the old members' endpoints, or returns undefined if there is no takeover. */
 export const oldPlaces = async (
   { kube, caches }: ControllerContext,
   cluster: ClusterName,
@@ -68,8 +68,8 @@ export const oldPlaces = async (
 };
 
 /**
- * The old members that may tell the member list. Once the takeover has begun, the Service may lead to another cluster by mistake. With
- * that cluster's list, this one would look lost.
+ * Selects the old members that can be trusted for the member list. Once the takeover has started, the Service may point
+ * to another cluster by mistake, and that cluster's list would make this one appear lost.
  */
 export const speakersFor = (
   quorum: ObservedQuorum | undefined,

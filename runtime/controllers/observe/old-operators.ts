@@ -5,7 +5,7 @@ import { OLD_OPERATOR_LEASES } from '../../core/takeover/old-operators.ts';
 import { resources } from '../../ports/kube.ts';
 import type { ControllerContext } from '../context.ts';
 
-/** The operators that may have made the old members. Undefined unless a takeover is about to begin. */
+/** Finds the operators that may have created the old members. Returns undefined unless a takeover is about to start. */
 export const oldOperators = async (
   { kube }: ControllerContext,
   quorum: ObservedQuorum | undefined,
@@ -13,7 +13,7 @@ export const oldOperators = async (
 ): Promise<Fact<readonly ObservedOldOperator[]> | undefined> => {
   if (!isBeforeTakeover(quorum)) return undefined;
   try {
-    // The runtime may list Leases only by these names.
+    // RBAC allows the controller to list only the Leases with these names.
     const lists = await Promise.all(
       OLD_OPERATOR_LEASES.map((name) =>
         kube.list(resources.leases, { fieldSelector: `metadata.name=${name}`, signal }),
@@ -22,7 +22,7 @@ export const oldOperators = async (
     return known(
       lists.flatMap(({ items }) =>
         items.flatMap(({ metadata: { namespace = '', name }, spec }) =>
-          // An operator that ends in order takes its name out of the Lease.
+          // An operator that shuts down cleanly clears the Lease's holder.
           spec?.holderIdentity && spec.renewTime !== undefined
             ? [{ namespace, lease: name, renewedAt: Date.parse(spec.renewTime) }]
             : [],

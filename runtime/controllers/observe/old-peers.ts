@@ -1,4 +1,4 @@
-/** Finds out before a takeover whether new members could connect to the old ones. */
+/** Checks before a takeover whether new members would be able to connect to the old ones. */
 import { TLS_FILES } from '../../../api/names.ts';
 import { type Fact, known, knownOr, unknownBy } from '../../core/cluster/fact.ts';
 import type { Observed, ObservedOldPeer } from '../../core/cluster/observed.ts';
@@ -11,7 +11,10 @@ import type { ControllerContext } from '../context.ts';
 
 const DEADLINE_MS = 3_000;
 
-/** The certificate that new members would show. OpenSSL gets no Secret that the runtime has refused, since it may be huge. */
+/**
+ * Returns the peer certificate that new members would present. A Secret that failed validation is never passed to
+ * OpenSSL, because it may be huge.
+ */
 const peerTls = (
   { secrets }: ControllerContext,
   { quorum, certificates, cluster, namespace, now }: Observed,
@@ -39,7 +42,8 @@ const tryPeer = async (
   const tls = protocol === 'https:' ? peerTls(ctx, observed) : undefined;
   const [nameIsMissing, greeting] = await Promise.all([
     ask((limited) => ctx.peers.isNameMissing(serverName, observed.namespace, limited)),
-    // The address is the one behind the Service. With the host of the URL, a member could send the runtime to any other tenant.
+    // Dial the Service's endpoint address. Using the URL's host would let a member direct the controller to any other
+    // tenant.
     tls && ask((limited) => ctx.peers.greet({ host: ip, port: Number(port || 443) }, { ...tls, serverName }, limited)),
   ]);
   return { name, url, nameIsMissing, greeting };

@@ -1,4 +1,4 @@
-/** Finds out whether etcd asks for passwords, and which members can check them. */
+/** Determines whether etcd authentication is enabled, and which members can verify passwords. */
 import type { Pod } from 'kubernetes-types/core/v1.js';
 import { ANNOTATIONS } from '../../../api/names.ts';
 import { type Fact, known, unknown, unknownBy } from '../../core/cluster/fact.ts';
@@ -11,7 +11,7 @@ import { isServing } from './pods.ts';
 
 const AGAIN_MS = 300_000;
 
-/** Members that serve clients. A learner cannot check a password. */
+/** Returns the members that serve clients. This excludes learners, which cannot verify passwords. */
 export const servingVoters = (pods: readonly Stored<Pod>[]): readonly Dialled[] =>
   pods.flatMap((pod) => {
     const { metadata, status } = pod;
@@ -27,15 +27,15 @@ const askLeader = async (
   signal: AbortSignal,
 ): Promise<Fact<boolean>> => {
   const leader = pods.find((pod) => leads(pod) && pod.ip !== undefined);
-  if (leader?.ip === undefined) return unknown('no leader answers');
+  if (leader?.ip === undefined) return unknown('no leader is reachable');
   const { name, ip, config, tlsName } = leader;
   try {
     for (;;) {
       const loginNumber = ctx.clientFactory.loginNumber(cluster);
       const client = ctx.clientFactory.client(cluster, { name, ip, config, tlsName });
       const status = await client.authStatus({ signal, deadlineMs: MAJORITY_DEADLINE_MS });
-      // etcd has taken the runtime's certificate for another user than root. That user can read the status, but etcd would
-      // refuse every change.
+      // etcd mapped the controller's certificate to a user other than root, which can read the status but cannot change
+      // anything.
       if (status === 'onForOthers' && ctx.clientFactory.tryNextLogin(cluster, loginNumber)) continue;
       return known(status !== 'off');
     }
@@ -45,8 +45,8 @@ const askLeader = async (
 };
 
 /**
- * Finds out whether etcd asks for passwords. The question goes through raft's log, so the runtime asks only if the answer may
- * change what it does. It also asks every five minutes, because a person may have turned authentication on or off.
+ * Determines whether authentication is enabled. The request goes through the Raft log, so it is sent only when the
+ * result could change the next step, and every five minutes in case a user has toggled authentication.
  */
 export const observedAuth = async (
   ctx: ControllerContext,
@@ -60,11 +60,11 @@ export const observedAuth = async (
   const observed = (enabled: Fact<boolean>): ObservedAuth => ({ ...ctx.clientFactory.login(cluster), enabled });
   const { accepted } = ctx.clientFactory.login(cluster);
   if (accepted === 'none') return observed(known(true));
-  // Older versions of etcd tell their status to every client, and only refuse to add a member.
+  // Older etcd versions return their status to any client, and reject only the request to add a member.
   if (isBeforeTakeover(quorum) && pods.every(({ config }) => config === undefined))
     return observed(await askLeader(ctx, cluster, pods, signal));
-  // Without mutual TLS, a member refuses every call that has no password. Then no question is needed to see that
-  // authentication is on.
+  // Without mutual TLS, a member rejects every request that has no password, so enabled authentication is detected
+  // without this query.
   const mutualTls = tls?.client?.operatorClientSecretName !== undefined;
   if (auth === undefined && !recorded && !mutualTls) return undefined;
   const key = clusterKey(cluster);

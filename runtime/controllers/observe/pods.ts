@@ -1,4 +1,4 @@
-/** Finds out what there is to know of a member's Pod: its container, its node, its notes, and what etcd in it answers. */
+/** Observes a member's Pod: its container, node and annotations, and the status of etcd in it. */
 import type { ContainerState, ContainerStatus, Pod } from 'kubernetes-types/core/v1.js';
 import { ANNOTATIONS, CONTAINER, LABELS, ROLE_VOTER } from '../../../api/names.ts';
 import { unknown } from '../../core/cluster/fact.ts';
@@ -10,7 +10,7 @@ import { controllerUID, isDeleting, milliseconds } from './metadata.ts';
 import { hostOf } from './nodes.ts';
 import { observedSeed } from './seed-pods.ts';
 
-/** Whether the client Service sends clients to this Pod. */
+/** Whether the client Service routes to this Pod. */
 export const isServing = ({ metadata, status }: Stored<Pod>): boolean =>
   metadata.labels?.[LABELS.role] === ROLE_VOTER &&
   status?.conditions?.some(({ type, status: value }) => type === 'Ready' && value === 'True') === true;
@@ -62,7 +62,7 @@ const trustIn = (annotations: Readonly<Record<string, string>> = {}): ObservedPo
   return client === undefined && peer === undefined ? undefined : { client, peer };
 };
 
-/** The scheduler's message while it finds no node for the Pod. */
+/** Returns the scheduler's message if the Pod is unschedulable. */
 export const unschedulable = ({ status }: Stored<Pod>): string | undefined => {
   const scheduled = status?.conditions?.find(({ type }) => type === 'PodScheduled');
   return scheduled?.status === 'False' ? (scheduled.message ?? scheduled.reason) : undefined;

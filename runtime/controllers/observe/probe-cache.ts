@@ -1,9 +1,8 @@
 /**
- * How long the runtime reuses answers that cost a member much work. It asks such questions only after an alarm, see `DeeperLook`
- * in world.ts.
+ * How long the results of expensive member probes are cached. These probes run only after an alarm; see `context.ts`.
  */
 
-/** After complete answers: little changes while a person thinks about an alarm. */
+/** After every member responded. Little changes while a user investigates an alarm. */
 export const REMEMBERED_MS = 60_000;
-/** After a look in which a member did not answer. */
+/** After a member failed to respond. */
 export const AGAIN_MS = 10_000;

@@ -6,7 +6,7 @@ import { retainedOf } from './retained.ts';
 
 const volume = { metadata: { name: 'demo-0-aaaaa', uid: 'volume', labels: {} } };
 
-/** The watch has not told of the volume yet, but the API server has it. */
+/** The API server has the volume, but it has not reached the cache yet. */
 const ctx = {
   caches: { retainedVolumes: { byIndex: () => [] } },
   deleted: new Set(),
@@ -19,23 +19,23 @@ const found = async (status: object): Promise<readonly string[]> => {
   return volumes?.known === true ? volumes.value.map(({ name }) => name) : [];
 };
 
-describe('the volumes of a deleted cluster, while the cache has none yet,', () => {
-  test('are found before a new cluster forms', async () => {
+describe('retained volumes that are not in the cache yet', () => {
+  test('are found before a new cluster is bootstrapped', async () => {
     assert.deepEqual(await found({}), ['demo-0-aaaaa']);
   });
 
-  test('are found while the cluster comes back, or the runtime would take them for deleted', async () => {
+  test('are found while the cluster is returning, so that they are not considered deleted', async () => {
     assert.deepEqual(await found({ clusterID: 'c1', returning: { members: ['demo-0'] } }), ['demo-0-aaaaa']);
   });
 
-  test('belong to the members that their names tell', async () => {
+  test('are assigned to members by name', async () => {
     const quorum = { status: {} } as ObservedQuorum;
     const cluster = { namespace: 'team-a', name: 'demo' };
     const volumes = await retainedOf(ctx, cluster, quorum, new AbortController().signal);
     assert.deepEqual(volumes?.known === true ? volumes.value.map(({ member }) => member) : [], ['demo-0']);
   });
 
-  test('are not asked for while a cluster runs', async () => {
+  test('are not listed while the cluster is running', async () => {
     assert.deepEqual(await found({ clusterID: 'c1' }), []);
   });
 });

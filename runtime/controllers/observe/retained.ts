@@ -1,4 +1,4 @@
-/** Finds the volumes that stayed after an EtcdCluster of this name was deleted. */
+/** Finds the volumes that were retained when an EtcdCluster with this name was deleted. */
 import type { PersistentVolumeClaim } from 'kubernetes-types/core/v1.js';
 import { ANNOTATIONS, LABELS, memberOfIncarnation } from '../../../api/names.ts';
 import { readMemberNote, readUntil } from '../../../api/retained-notes.ts';
@@ -14,7 +14,8 @@ const observedRetained = (ctx: ControllerContext, volume: Stored<PersistentVolum
   return {
     name,
     uid,
-    // Not from its label, which a person may have changed: the return would wait for ever for an EtcdMember of that name.
+    // Derived from the name because a user may have changed the label, and the cluster would then wait forever for an
+    // EtcdMember that does not exist.
     member: memberOfIncarnation(name),
     deleting: isDeleting(ctx, volume),
     until: readUntil(labels[LABELS.retainedUntil]),
@@ -24,14 +25,16 @@ const observedRetained = (ctx: ControllerContext, volume: Stored<PersistentVolum
 };
 
 /**
- * Whether this pass may record the first attempt of a new cluster, which would then take the place of the deleted one, or take the
- * volumes of a returning one for deleted.
+ * Whether a stale cache could do harm in this reconcile, either by bootstrapping a new cluster in place of the deleted
+ * one or by treating a returning cluster's volumes as deleted.
  */
 const mustKnow = ({ status }: ObservedQuorum): boolean =>
   status.returning !== undefined ||
   (status.clusterID === undefined && (status.bootstrap === undefined || status.bootstrap.abandoned !== undefined));
 
-/** Undefined if there are none. Asks the API server, because a cache may be late. */
+/**
+ * Lists the retained volumes from the API server, because the cache may be stale. Returns undefined if there are none.
+ */
 export const retainedOf = async (
   ctx: ControllerContext,
   cluster: ClusterName,

@@ -1,4 +1,4 @@
-/** Tells how far a Pod has come that fills a volume, and what keeps it from going on. */
+/** Observes a seed Pod's progress and whatever is blocking it. */
 import type { Pod } from 'kubernetes-types/core/v1.js';
 import { ANNOTATIONS, LABELS, SEED_ROLE } from '../../../api/names.ts';
 import type { ObservedSeed } from '../../core/cluster/observed.ts';
@@ -9,22 +9,25 @@ const limitOf = (step: string, spec: Pod['spec']): string =>
   [...(spec?.initContainers ?? []), ...(spec?.containers ?? [])].find(({ name }) => name === step)?.resources?.limits
     ?.memory ?? 'its node has';
 
-/** How far a Pod that fills a volume has come. If one of its steps fails or cannot start, only its container tells why. */
+/**
+ * Returns the seeding progress of a Pod. If a step fails or cannot start, the reason is available only in its
+ * container's status.
+ */
 export const observedSeed = ({ metadata, spec, status }: Stored<Pod>): ObservedSeed | undefined => {
   const isSeed = metadata.labels?.[LABELS.role] === SEED_ROLE;
-  // If a member in memory begins with a snapshot, its own Pod has these steps.
+  // An in-memory member that starts from a snapshot runs these steps in its own Pod.
   if (!isSeed && spec?.initContainers?.some(({ name }) => name === PLACE_STEP) !== true) return undefined;
   const steps = [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])];
   const troubles = steps.flatMap(({ name, image, state, lastState }) => {
     const ended = state?.terminated ?? (state?.running === undefined ? lastState?.terminated : undefined);
     if (ended !== undefined && ended.exitCode !== 0) {
-      // A process that is killed for lack of memory cannot report that. Its last message is about something else.
+      // An OOM-killed process cannot report the cause, so its last message is unrelated.
       const killed = ended.reason === 'OOMKilled' ? `OOMKilled: it needed more memory than ${limitOf(name, spec)}` : '';
       const words = killed || (ended.message ?? ended.reason ?? '').trim().split('\n').at(-1);
       return [`${name} ended with ${ended.exitCode}: ${words}`];
     }
     const { reason, message } = state?.waiting ?? {};
-    // The kubelet's message changes with every try. A status that repeats it would be written each time.
+    // Omit the kubelet's message, which changes on every attempt and would cause a status update each time.
     if (reason?.includes('Image') === true)
       return [`${name}: the image ${image} cannot be pulled (${reason.replace('ErrImagePull', 'ImagePullBackOff')})`];
     return message === undefined || reason === 'PodInitializing' ? [] : [`${name}: ${reason}: ${message}`];

@@ -33,7 +33,7 @@ const podOf = (n: number): Stored<Pod> => ({
   },
 });
 
-/** Observes nine members that answer every question like this. Returns how long that took. */
+/** Observes nine members that respond to every request as given, and returns the elapsed time. */
 const observed = async (answer: { readonly afterMs: number; readonly reason: EtcdErrorReason }): Promise<number> => {
   const clock = fakeClock();
   const ask = async ({ signal, deadlineMs = 2_000 }: EtcdCall = {}): Promise<never> => {
@@ -51,7 +51,7 @@ const observed = async (answer: { readonly afterMs: number; readonly reason: Etc
       probeTls: async () => undefined,
       loginNumber: () => 0,
       login: () => ({ accepted: 'none' }),
-      // The member refuses one password after the other, and there is always another one.
+      // The member rejects every password, and there is always another one to try.
       tryNextLogin: () => true,
       tryNextAuthorities: () => true,
       client: () => ({ status: ask }) as unknown as EtcdMemberClient,
@@ -84,18 +84,18 @@ const observed = async (answer: { readonly afterMs: number; readonly reason: Etc
     endedAt = clock.elapsed();
   });
   for (let n = 0; n < 1_000 && endedAt === undefined; n += 1) await clock.advance(500);
-  assert.notEqual(endedAt, undefined, 'the observation does not end');
+  assert.notEqual(endedAt, undefined, 'the observation did not finish');
   await look;
-  assert.equal(clock.pending(), 0, 'no timer is left');
+  assert.equal(clock.pending(), 0, 'no timers are left');
   return endedAt ?? 0;
 };
 
-describe('a look at the members of a cluster', () => {
-  test('takes no longer for nine silent members than for one', async () => {
+describe('observing slow members', () => {
+  test('takes no longer for nine unreachable members than for one', async () => {
     assert.equal(await observed({ afterMs: Number.POSITIVE_INFINITY, reason: 'Timeout' }), 1_000);
   });
 
-  test('ends after a minute, however often members refuse the passwords or certificates', async () => {
+  test('times out after a minute, no matter how often members reject passwords or certificates', async () => {
     assert.equal(await observed({ afterMs: 900, reason: 'AuthRequired' }), 60_000);
     assert.equal(await observed({ afterMs: 900, reason: 'TlsRefused' }), 60_000);
   });

@@ -17,7 +17,7 @@ const observed: Observed = {
   cluster: 'demo',
   now: 0,
   namespaceTerminating: known(false),
-  etcdCluster: unknown('not asked in this pass'),
+  etcdCluster: unknown('not checked in this reconcile'),
   quorum: undefined,
   members: [],
   foreign: [],
@@ -36,7 +36,7 @@ const silence = async (reason?: EtcdErrorReason): Promise<never> => {
     reason: reason ?? 'Unreachable',
     operation: 'metrics',
     url: '',
-    detail: 'nothing is there',
+    detail: 'connection refused',
     mayHaveHappened: false,
   });
 };
@@ -50,7 +50,7 @@ const lookedFor = (
 ) => {
   const store = fakeKubeStore();
   put(store);
-  // Without caches: every object that is found was read from the API server.
+  // There are no caches, so every object found was read from the API server.
   const ctx = { kube: kubeInProcess(store).kube, probe: { metrics } } as unknown as ControllerContext;
   return observeUnknownMembers(ctx, input, signal);
 };
@@ -58,8 +58,8 @@ const lookedFor = (
 const object = (name: string, metadata: object = {}, more: object = {}): Obj =>
   ({ metadata: { name, namespace: 'shop', ...metadata }, ...more }) as unknown as Obj;
 
-describe('what is left of a member without a slot', () => {
-  test('is empty if it has no objects and does not answer; a member with a foreign URL is not looked for', async () => {
+describe('the leftovers of an unknown member', () => {
+  test('are empty if it has no objects and does not respond; a member with a foreign URL is skipped', async () => {
     const found = await lookedFor((store) => {
       store.put(resources.pods, object('demo-0-aaaaa'));
       store.put(
@@ -77,12 +77,12 @@ describe('what is left of a member without a slot', () => {
   for (const [what, trace, put] of [
     ['its Pod', `Pod ${NAME}`, (store) => store.put(resources.pods, object(NAME))],
     [
-      'a Pod that carries its host name',
+      'a Pod with its hostname',
       'Pod by-hand',
       (store) => store.put(resources.pods, object('by-hand', {}, { spec: { hostname: NAME, containers: [] } })),
     ],
     [
-      'a Pod that fills its volume',
+      'its seed Pod',
       `Pod ${NAME}-seed`,
       (store) =>
         store.put(
@@ -96,28 +96,28 @@ describe('what is left of a member without a slot', () => {
       (store) => store.put(resources.persistentvolumeclaims, object(NAME)),
     ],
     [
-      'a volume that notes its member ID',
+      'a volume annotated with its member ID',
       'PersistentVolumeClaim copy',
       (store) =>
         store.put(resources.persistentvolumeclaims, object('copy', { annotations: { [ANNOTATIONS.memberID]: 'a1' } })),
     ],
     [
-      'its slot, as yet without a record',
+      'its EtcdMember, before that has a status',
       'EtcdMember demo-7',
       (store) => store.put(resources.etcdmembers, object('demo-7', {}, { spec: {} })),
     ],
     [
-      'a record of its member ID in another slot',
+      'another EtcdMember with its member ID',
       'EtcdMember demo-1',
       (store) => store.put(resources.etcdmembers, object('demo-1', {}, { spec: {}, status: { memberID: 'a1' } })),
     ],
   ] as [string, string, (store: ReturnType<typeof fakeKubeStore>) => void][]) {
-    test(`is ${what}`, async () => {
+    test(`include ${what}`, async () => {
       assert.deepEqual((await lookedFor(put))[0]?.traces, known([trace]));
     });
   }
 
-  test('needs only one search, even if etcd lists many members that never existed', async () => {
+  test('are found with one search, even if etcd lists many members that never existed', async () => {
     const members = Array.from({ length: 50 }, (_, i) => {
       const host = `demo-${i}-abcde.demo.shop.svc`;
       return { id: `a${i}`, name: '', peerURLs: [`http://${host}:2380`], clientURLs: [], isLearner: true };
@@ -134,27 +134,27 @@ describe('what is left of a member without a slot', () => {
     assert.equal(lists, 3);
   });
 
-  test('is unknown while the API server does not answer, and unknown does not count as empty', async () => {
+  test('are unknown, rather than empty, while the API server does not respond', async () => {
     const ctx = {
-      kube: { list: () => Promise.reject(new KubeError('Timeout', 'it took too long')) },
+      kube: { list: () => Promise.reject(new KubeError('Timeout', 'timed out')) },
       probe: { metrics: () => silence() },
     } as unknown as ControllerContext;
     const [found] = await observeUnknownMembers(ctx, observed, signal);
-    assert.deepEqual(found?.traces, unknown('it took too long'));
+    assert.deepEqual(found?.traces, unknown('timed out'));
   });
 });
 
-describe('a member without a slot', () => {
+describe('an unknown member', () => {
   for (const [what, metrics, answers] of [
-    ['answers where its health port does', async () => ({}), true],
-    ['answers also with nonsense', () => silence('BrokenAnswer'), true],
-    ['is silent where no name resolves', () => silence('Unreachable'), false],
-    ['is silent where the deadline passes', () => silence('Timeout'), false],
+    ['is reachable if its metrics port responds', async () => ({}), true],
+    ['is reachable even if the response is malformed', () => silence('BrokenAnswer'), true],
+    ['is unreachable if its name does not resolve', () => silence('Unreachable'), false],
+    ['is unreachable if the request times out', () => silence('Timeout'), false],
   ] as [string, () => Promise<unknown>, boolean][]) {
     test(what, async () => assert.equal((await lookedFor(undefined, { metrics }))[0]?.answers, answers));
   }
 
-  test('is not looked for during another membership change, which may be adding it', async () => {
+  test('is not searched for during another membership change, which may be adding it', async () => {
     const operation = { id: 'o', kind: 'AddMember', since: '2030-01-01T00:00:00Z', step: 'begun' };
     const quorum = { uid: 'q', generation: 1, deleting: false, controllerUID: 'u', spec: {}, status: { operation } };
     const input = { ...observed, quorum: quorum as unknown as NonNullable<Observed['quorum']> };

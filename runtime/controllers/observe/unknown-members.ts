@@ -1,4 +1,4 @@
-/** Looks for what is left of members that etcd lists but that belong to no EtcdMember. */
+/** Searches for the leftovers of members that etcd lists but that belong to no EtcdMember. */
 import { ANNOTATIONS, LABELS, PORTS, peerHost } from '../../../api/names.ts';
 import { type Fact, known, unknownBy } from '../../core/cluster/fact.ts';
 import type { Observed, ObservedUnknownMember } from '../../core/cluster/observed.ts';
@@ -10,7 +10,10 @@ import { type ControllerContext, kinds } from '../context.ts';
 
 const PROBE_DEADLINE_MS = 1_000;
 
-/** If the Pod is gone, its name does not resolve. So no answer proves nothing, while any answer means that it still runs. */
+/**
+ * Any response means that the member is still running. No response is inconclusive, although a deleted Pod's name does
+ * not resolve.
+ */
 const answers = async (ctx: ControllerContext, host: string, signal: AbortSignal): Promise<boolean> => {
   try {
     await ctx.probe.metrics(`http://${host}:${PORTS.metrics}`, { signal, deadlineMs: PROBE_DEADLINE_MS });
@@ -30,7 +33,10 @@ const listAll = async ({ kube }: ControllerContext, namespace: string, signal: A
 };
 type Objects = Awaited<ReturnType<typeof listAll>>;
 
-/** The objects of the member. People can edit labels, so names, host names and notes count too. */
+/**
+ * Lists the objects that belong to the member. Labels can be edited, so names, hostnames and annotations are matched
+ * too.
+ */
 const tracesOf = (
   { pods, volumes, members }: Objects,
   id: string,
@@ -47,7 +53,7 @@ const tracesOf = (
       .filter(
         ({ metadata, spec, status }) =>
           status?.memberID === id ||
-          // This EtcdMember may be the member's own, if its status does not name an incarnation yet.
+          // The EtcdMember may belong to this member if its status has no incarnation yet.
           (metadata.name === member && (status?.incarnation ?? token) === token) ||
           spec.resourceRefs?.some((ref) => ref.name === name) === true,
       )
@@ -56,9 +62,9 @@ const tracesOf = (
 };
 
 /**
- * Looks for objects of these members at the API server and in no cache, since a watch may not have reported a new object yet. If
- * a member has none, the runtime removes it from etcd's list. The search covers the whole namespace, once for all of them, because
- * a member can list many that never were.
+ * Searches for the objects of unknown members. A member without any is removed from etcd, so this queries the API
+ * server rather than a cache that may be missing a new object. The whole namespace is listed once for all of them,
+ * because a member can report any number of peers that never existed.
  */
 export const observeUnknownMembers = async (
   ctx: ControllerContext,
@@ -68,7 +74,7 @@ export const observeUnknownMembers = async (
   const { membership, quorum, members, namespace, cluster } = observed;
   const inFlight = quorum?.status.operation;
   if (!membership.known || (inFlight !== undefined && inFlight.kind !== 'RemoveOrphan')) return [];
-  // Returns early in the usual case that every listed member is recorded, because `classify` below costs time.
+  // Skip the expensive `classify` call in the usual case where every listed member is recorded.
   const recorded = new Set(members.map(({ status }) => status.memberID));
   if (membership.value.members.every(({ id }) => recorded.has(id))) return [];
   const found = unknownMembersIn(classify(observed)).flatMap((unknownMember) => {

@@ -1,6 +1,7 @@
 /**
- * Finds Pods and volumes that lack their labels. The runtime watches both by label. Without this, a volume whose labels a person
- * removed, or that a person restored by hand, would count as lost. So a recorded object that is missing is read by its name.
+ * Finds Pods and volumes with missing labels. The caches select by label, so a volume that a user has unlabelled or
+ * restored by hand would otherwise count as lost. A recorded object that is missing from the cache is therefore fetched
+ * by name.
  */
 import { clusterLabels, incarnationName, LABELS, memberSelector, SEED_ROLE } from '../../../api/names.ts';
 import { type Fact, known, unknownBy } from '../../core/cluster/fact.ts';
@@ -10,7 +11,10 @@ import { type ClusterName, type ControllerContext, clusterKey } from '../context
 
 type Missing = { readonly kind: ObservedUnlabelled['kind']; readonly member: string; readonly token: string };
 
-/** The Pods and volumes that members' records name and that the watches do not show. A paused cluster has no Pods. */
+/**
+ * Lists the Pods and volumes that are recorded in the members' statuses but missing from the caches. A paused cluster
+ * has no Pods.
+ */
 const missingOf = (members: readonly ObservedMember[], paused: boolean): readonly Missing[] =>
   members.flatMap(({ name: member, status: { incarnation: token }, spec, pods, volumes }): Missing[] => {
     if (token === undefined) return [];
@@ -22,7 +26,7 @@ const missingOf = (members: readonly ObservedMember[], paused: boolean): readonl
     ];
   });
 
-/** Watched Pods that lack a label by which the Services select them. */
+/** Lists the cached Pods that lack a label from the Services' selector. */
 const unselected = ({ caches }: ControllerContext, cluster: ClusterName): readonly ObservedUnlabelled[] => {
   const labels = memberSelector(cluster.name);
   return caches.pods
@@ -36,7 +40,7 @@ const unselected = ({ caches }: ControllerContext, cluster: ClusterName): readon
     );
 };
 
-/** Returns unknown if the API server does not answer for a volume, because the volume must not count as lost then. */
+/** Returns unknown if fetching a volume fails, so that the volume is not considered lost. */
 export const unlabelledOf = async (
   ctx: ControllerContext,
   cluster: ClusterName,
@@ -51,14 +55,14 @@ export const unlabelledOf = async (
     if (found === undefined || found.metadata.deletionTimestamp !== undefined) return [];
     const { name, uid, labels: present = {} } = found.metadata;
     const labels = { ...clusterLabels(cluster.name), [LABELS.member]: member, [LABELS.incarnation]: token };
-    // An object that has all its labels is new, and the watch will report it soon. The runtime gave up a volume with the label
-    // `retained`, so that volume must stay as it is.
+    // An object with all of its labels is new and will reach the cache soon. A volume with the `retained` label was
+    // released on purpose and must be left alone.
     const isKnown = Object.entries(labels).every(([key, value]) => present[key] === value);
     return isKnown || LABELS.retained in present ? [] : [{ kind, name, uid, labels }];
   };
   try {
     const looks = missingOf(members, paused).map((missing) =>
-      // If the API server does not answer for a Pod, the runtime creates it again. That fails harmlessly if the Pod exists.
+      // If fetching a Pod fails, the controller recreates it, which fails harmlessly if it exists.
       missing.kind === 'Pod' ? look(missing).catch(() => []) : look(missing),
     );
     return known([...unselected(ctx, cluster), ...(await Promise.all(looks)).flat()]);

@@ -1,4 +1,4 @@
-/** Finds out what there is to know of a member's volume: its notes, why it is not provisioned, and where it can be mounted. */
+/** Observes a member's volume: its annotations, any provisioning error, and the nodes that can mount it. */
 import type { PersistentVolumeClaim } from 'kubernetes-types/core/v1.js';
 import { ANNOTATIONS, incarnationName, LABELS, seedOf } from '../../../api/names.ts';
 import type { ObservedPod, ObservedQuorum, ObservedVolume } from '../../core/cluster/observed.ts';
@@ -7,10 +7,10 @@ import type { ControllerContext } from '../context.ts';
 import { isDeleting, milliseconds } from './metadata.ts';
 import { homeOf } from './nodes.ts';
 
-/** Provisioning a volume takes a moment. The runtime looks for a cause only when a volume has been pending for this long. */
+/** How long a volume may be pending before the controller checks for a cause, because provisioning takes a moment. */
 const VOLUME_PATIENCE_MS = 4_000;
 
-/** The last warning of the provisioner. It is found only in Events, which the runtime does not watch. */
+/** Fetches the provisioner's latest warning. It is available only in Events, which the controller does not watch. */
 const troubleOf = async (
   ctx: ControllerContext,
   { metadata, status }: Stored<PersistentVolumeClaim>,
@@ -28,14 +28,14 @@ const troubleOf = async (
   return complaints.at(-1)?.message;
 };
 
-/** Whether the volume's node matters for this Pod: the Pod has no node, or its node will not come back. */
+/** Whether the volume's node must be looked up, because the Pod is not scheduled or its node will not come back. */
 const needsHome = ({ node, host, unschedulable, createdAt }: ObservedPod, now: number): boolean =>
   node === undefined
-    ? // While the Pod waits for its volume to be provisioned, the scheduler reports nothing.
+    ? // The scheduler reports nothing while the Pod is waiting for its volume to be provisioned.
       unschedulable !== undefined || now - createdAt >= VOLUME_PATIENCE_MS
     : host?.is === 'gone' || host?.is === 'outOfService';
 
-/** Errors come first, because `Resizing` stays true beside them. */
+/** Errors come first, because `Resizing` stays true alongside them. */
 const RESIZE_CONDITIONS = ['NodeResizeError', 'ControllerResizeError', 'FileSystemResizePending', 'Resizing'];
 
 const resizeCondition = ({ status }: PersistentVolumeClaim): ObservedVolume['resize'] => {
@@ -45,7 +45,7 @@ const resizeCondition = ({ status }: PersistentVolumeClaim): ObservedVolume['res
   return found === undefined ? undefined : { type: found.type, message: found.message };
 };
 
-/** The lowest revision at which the volume's member may start, from its note. */
+/** Parses the revision floor annotation, which holds the lowest revision at which the volume's member may start. */
 export const readFloor = (note: string | undefined): bigint | undefined =>
   note !== undefined && /^\d{1,19}$/.test(note) ? BigInt(note) : undefined;
 
@@ -60,7 +60,7 @@ export const observedVolume = async (
   const { name, uid } = metadata;
   const note = (key: string): string | undefined => metadata.annotations?.[key];
   const users = pods.filter((pod) => pod.name === name || pod.name === seedOf(name));
-  // No Pod uses the volume that a restore in place has filled, until the member starts on it.
+  // A volume seeded by a restore in place has no Pod until the member starts on it.
   const asksHome =
     users.length === 0
       ? name === incarnationName(restoring?.target ?? '', restoring?.incarnation ?? '')

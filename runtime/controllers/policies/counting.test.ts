@@ -10,13 +10,13 @@ import { keepCounting } from './counting.ts';
 const MINUTE = 60_000;
 const { etcdclusters, etcdpolicies } = resources;
 
-describe('the count of the clusters of each policy', () => {
+describe("the count of each policy's clusters", () => {
   const open: (() => Promise<void>)[] = [];
   afterEach(async () => {
     for (const close of open.splice(0).reverse()) await close();
   });
 
-  /** A runtime that has just begun to lead. The policy `gold` is an hour old. */
+  /** Sets up a controller that has just become leader. The policy `gold` is an hour old. */
   const begin = async () => {
     const clock = fakeClock();
     const fake = await startFakeKube({ now: clock.now });
@@ -54,7 +54,7 @@ describe('the count of the clusters of each policy', () => {
           status: { policy, conditions },
         });
       },
-      /** Lets the next round begin and end. Returns after how many milliseconds it began. */
+      /** Runs the next round, and returns the delay before it started. */
       round: async (): Promise<number> => {
         await clock.armed(1);
         const waited = clock.nextIn() ?? 0;
@@ -70,7 +70,7 @@ describe('the count of the clusters of each policy', () => {
     };
   };
 
-  test('reaches status and metrics a minute after the runtime began to lead, and then every five minutes', async () => {
+  test('is published in the status and metrics a minute after becoming leader, and then every five minutes', async () => {
     const { fake, cluster, round, status, told } = await begin();
     cluster('a', { matched: ['gold'], violations: { gold: 'spec.tls missing' } });
     cluster('b', { matched: ['gold'], waiting: { gold: 'resources' } });
@@ -87,7 +87,7 @@ describe('the count of the clusters of each policy', () => {
     assert.deepEqual(status(), { matched: 2, violating: 0, waiting: 1 });
   });
 
-  test('is written only for a policy whose numbers have changed, since each write wakes every claim', async () => {
+  test('is written only when it has changed, because each write reconciles every EtcdCluster', async () => {
     const { fake, cluster, policy, round } = await begin();
     policy('silver');
     cluster('a', { matched: ['gold', 'silver'] });
@@ -111,7 +111,7 @@ describe('the count of the clusters of each policy', () => {
   });
 
   for (const [what, fault] of [
-    ['the API server does not know the kind', { plural: 'etcdpolicies', status: 404, reason: 'NotFound' }],
+    ['the API server does not serve the kind', { plural: 'etcdpolicies', status: 404, reason: 'NotFound' }],
     ['the clusters cannot be listed', { plural: 'etcdclusters', status: 403, reason: 'Forbidden' }],
   ] as const) {
     test(`keeps the last numbers and warns once while ${what}`, async () => {
@@ -126,16 +126,16 @@ describe('the count of the clusters of each policy', () => {
       assert.equal(status()?.matched, 1);
       assert.deepEqual(await told(), before);
       assert.deepEqual(logged, [
-        'warn: cannot count the EtcdClusters of each EtcdPolicy; tries again every five minutes',
+        'warn: failed to count the EtcdClusters of each EtcdPolicy; retrying every five minutes',
       ]);
       remove();
       await round();
       assert.equal(status()?.matched, 2);
-      assert.deepEqual(logged.slice(1), ['info: the EtcdClusters of each EtcdPolicy are counted again']);
+      assert.deepEqual(logged.slice(1), ['info: resumed counting the EtcdClusters of each EtcdPolicy']);
     });
   }
 
-  test('leaves a policy that a person has just changed for the next round', async () => {
+  test('is deferred to the next round for a policy that has just been changed', async () => {
     const { fake, cluster, round, status, logged } = await begin();
     cluster('a', { matched: ['gold'] });
     fake.inject.fault({ verb: 'patch', plural: 'etcdpolicies', status: 409, reason: 'Conflict' });
@@ -146,7 +146,7 @@ describe('the count of the clusters of each policy', () => {
     assert.deepEqual(logged, []);
   });
 
-  test('ends in the metrics when the policy is deleted, so that its alert ends', async () => {
+  test('is removed from the metrics when the policy is deleted, so that its alert resolves', async () => {
     const { fake, cluster, round, told } = await begin();
     cluster('a', { matched: ['gold'], violations: { gold: 'x' } });
     await round();

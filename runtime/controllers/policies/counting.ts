@@ -1,8 +1,8 @@
 /**
- * Tells the platform team how many EtcdClusters each EtcdPolicy concerns, in its status and in the metrics.
+ * Publishes how many EtcdClusters each EtcdPolicy affects, in the policy's status and as metrics.
  *
- * After each write of an EtcdPolicy, also of its status, Crossplane computes every EtcdCluster again. So the runtime counts only
- * from time to time, and writes only numbers that have changed.
+ * Every write to an EtcdPolicy, including its status, makes Crossplane reconcile every EtcdCluster. The controller
+ * therefore counts periodically and writes only counts that have changed.
  */
 import { equalJson } from '../../../api/equal-json.ts';
 import type { EtcdPolicy } from '../../../api/generated/etcdpolicy.gen.ts';
@@ -20,10 +20,10 @@ export type CountingContext = {
 };
 
 const ROUND_MS = 300_000;
-/** A runtime that has just begun to lead works on the clusters first. */
+/** Lets a new leader reconcile the clusters first. */
 const FIRST_ROUND_MS = 60_000;
 
-/** To read a page of 500 EtcdClusters would stop all passes for a moment. */
+/** Parsing a page of 500 EtcdClusters would briefly block all reconciles. */
 const PAGES = { limit: 100, deadlineMs: 30_000 } as const;
 
 const record = async (
@@ -40,7 +40,7 @@ const record = async (
       { subresource: 'status', signal, fieldManager: FIELD_MANAGER },
     );
   } catch (error) {
-    // A person has changed or deleted the policy since it was listed. The next round counts for what it is then.
+    // The policy was changed or deleted after it was listed. The next round picks that up.
     if (!isKubeError(error, 'Conflict', 'NotFound')) throw error;
   }
 };
@@ -52,7 +52,7 @@ const countOnce = async ({ kube, clock, metrics }: CountingContext, signal: Abor
     const counts = countClusters(policy, clusters, clock.now());
     return counts === undefined ? [] : [{ policy, counts }];
   });
-  // Otherwise an alert on a deleted policy would never end.
+  // Drop the series of deleted policies, so that their alerts resolve.
   metrics.policyClusters.reset();
   for (const { policy, counts } of counted) {
     for (const [state, count] of Object.entries(counts)) {
@@ -62,7 +62,7 @@ const countOnce = async ({ kube, clock, metrics }: CountingContext, signal: Abor
   for (const { policy, counts } of counted) await record(kube, policy, counts, signal);
 };
 
-/** Counts until the signal is aborted. Only the leading runtime may call it. It never rejects. */
+/** Counts periodically until the signal is aborted, and never rejects. Must run only on the leader. */
 export const keepCounting = async (ctx: CountingContext, signal: AbortSignal): Promise<void> => {
   const { clock, log } = ctx;
   let failed = false;
@@ -70,14 +70,14 @@ export const keepCounting = async (ctx: CountingContext, signal: AbortSignal): P
   while (!signal.aborted) {
     try {
       await countOnce(ctx, signal);
-      if (failed) log.info({}, 'the EtcdClusters of each EtcdPolicy are counted again');
+      if (failed) log.info({}, 'resumed counting the EtcdClusters of each EtcdPolicy');
       failed = false;
     } catch (error) {
       const { reason, message } = KubeError.from(error, 'count the EtcdClusters of each EtcdPolicy');
       if (!failed && !signal.aborted) {
         log.warn(
           { reason, message },
-          'cannot count the EtcdClusters of each EtcdPolicy; tries again every five minutes',
+          'failed to count the EtcdClusters of each EtcdPolicy; retrying every five minutes',
         );
       }
       failed = true;

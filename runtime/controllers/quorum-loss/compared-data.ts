@@ -1,19 +1,19 @@
-/** Compares the data of a new cluster's members, before the runtime deletes the volumes of the former cluster. */
+/** Compares the data of the new cluster's members before the controller deletes the old cluster's volumes. */
 import { MAX_HASHED_BYTES } from '../../ports/etcd.ts';
 import { clientsOf } from '../member-calls.ts';
 import type { StepContext } from '../writes.ts';
 
 export type Compared = {
   readonly revision: bigint;
-  /** What the first member has at this revision: a hash, or `120 keys`. */
+  /** The first member's result at this revision: a hash, or a key count such as `120 keys`. */
   readonly found: string;
-  /** The members that have something else. */
+  /** The members with a different result. */
   readonly differing: readonly string[];
 };
 
 /**
- * Compares hashes, or for a large database the numbers of keys, which etcd has in memory. Returns undefined if the members cannot
- * be compared now.
+ * Compares hashes or, for a large database, key counts, which etcd serves from memory. Returns undefined if the members
+ * cannot be compared right now.
  */
 export const comparedData = async (stepCtx: StepContext): Promise<Compared | undefined> => {
   const { decision, signal } = stepCtx;
@@ -34,7 +34,7 @@ export const comparedData = async (stepCtx: StepContext): Promise<Compared | und
     }),
   );
   const [first] = answers;
-  // A member was compacted between the calls. Its hash covers another part of the history and cannot be compared.
+  // A member was compacted between the requests, so its hash covers a different range of revisions.
   if (first === undefined || answers.some(({ compactRevision }) => compactRevision !== first.compactRevision))
     return undefined;
   const differing = answers.filter(({ found }) => found !== first.found).map(({ name }) => name);

@@ -1,4 +1,4 @@
-/** Carries out the steps of a recovery from lost quorum. */
+/** Executes the steps of a recovery from quorum loss. */
 import { randomUUID } from 'node:crypto';
 import { incarnationName } from '../../../api/names.ts';
 import { replacedIncarnation } from '../../core/cluster/state.ts';
@@ -72,7 +72,7 @@ export const completeRecovery = async (stepCtx: StepContext, step: StepOf<'Compl
   if (operation?.recovery === undefined) return DONE;
   const { target = '', incarnation = '' } = operation;
   const member = observed.members.find(({ name }) => name === target);
-  // From now on the EtcdMember does not name the Pod that filled the volume, because it is gone.
+  // Drop the EtcdMember's reference to the seed Pod, which has been deleted.
   if (member !== undefined) {
     await claimSlot(stepCtx, member, incarnationRefs({ member: target, token: incarnation, spec: member.spec }));
   }
@@ -97,7 +97,7 @@ export const abandonRecovery = async (stepCtx: StepContext, step: StepOf<'Abando
   const member = stepCtx.observed.members.find(({ name }) => name === operation?.target);
   await deleteAll(stepCtx, resources.pods, step.pods);
   await deleteAll(stepCtx, resources.persistentvolumeclaims, step.volumes);
-  // The EtcdMember must name the Pod and the volume of the lost cluster's member again.
+  // Point the EtcdMember back to the Pod and volume that it had in the lost cluster.
   if (member !== undefined && operation?.recovery !== undefined) {
     const token = replacedIncarnation(operation);
     const refs = token === undefined ? [] : incarnationRefs({ member: member.name, token, spec: member.spec });
@@ -107,7 +107,7 @@ export const abandonRecovery = async (stepCtx: StepContext, step: StepOf<'Abando
   return ASKED_TO_GO;
 };
 
-/** The name of an EtcdRestore that still refers to one of these volumes. It is read from the API server and from no cache. */
+/** Returns the name of an EtcdRestore that still refers to one of these volumes, bypassing the cache. */
 const referring = async (
   { ctx, observed, signal }: StepContext,
   volumes: readonly ObjectName[],
@@ -133,7 +133,7 @@ export const retireLost = async (stepCtx: StepContext, step: StepOf<'RetireLost'
     return { was: 'early', recheckMs: EARLY_MS, why: error.message };
   }
   if (compared === undefined)
-    return { was: 'early', recheckMs: EARLY_MS, why: 'the data of the members cannot be compared yet' };
+    return { was: 'early', recheckMs: EARLY_MS, why: "the members' data cannot be compared yet" };
   if (compared.differing.length > 0) {
     return {
       was: 'refused',

@@ -1,4 +1,4 @@
-/** Carries out the steps that replace the data of a running cluster by a snapshot. */
+/** Executes the steps of a restore in place, which replaces a running cluster's data with a snapshot. */
 
 import { randomUUID } from 'node:crypto';
 import type { EtcdQuorumPastRestore, EtcdQuorumRestoring } from '../../../api/generated/etcdquorum.gen.ts';
@@ -34,7 +34,7 @@ const isThere = async (
 
 const instant = ({ observed }: StepContext): string => new Date(observed.now).toISOString();
 
-/** The past restores, with the one that ends now as the last. */
+/** Returns the restore history with the current restore appended. */
 const ended = (
   stepCtx: StepContext,
   of: EtcdQuorumRestoring,
@@ -58,7 +58,7 @@ const ended = (
   ].slice(-REMEMBERED);
 };
 
-/** Makes the function for a step of a restore that has begun. The step does nothing if the restore has no record. */
+/** Wraps a step handler that needs a restore in progress. The handler is skipped if the status records none. */
 const duringRestore =
   <Do extends Step['do']>(
     carryOut: (stepCtx: StepContext, step: StepOf<Do>, restoring: EtcdQuorumRestoring) => Promise<Outcome>,
@@ -73,7 +73,7 @@ export const beginRestoreInPlace = async (
   step: StepOf<'BeginRestoreInPlace'>,
 ): Promise<Outcome> => {
   if (!(await isThere(stepCtx, step.restore))) {
-    return { was: 'early', recheckMs: EARLY_MS, why: `EtcdRestore ${step.restore.name} is gone` };
+    return { was: 'early', recheckMs: EARLY_MS, why: `EtcdRestore ${step.restore.name} has been deleted` };
   }
   await changeQuorum(stepCtx, {
     restoring: {
@@ -100,13 +100,13 @@ export const prepareRestore = duringRestore<'PrepareRestore'>(async (stepCtx, st
     incarnation,
     clusterToken,
     bump,
-    // The EtcdMember still names the Pod and the volume of the running member, because they are in use.
+    // The EtcdMember keeps referencing the running member's Pod and volume, which are still in use.
     beside: present === undefined ? [] : incarnationRefs({ member: member.name, token: present, spec }),
     source: { from: 'snapshot', location, opened: true, sha256 },
   });
   if (outcome.was !== 'refused') return outcome;
-  // A quota or a policy refuses the Pod or the volume. The restore fails, because other work of the cluster must not wait until
-  // a person changes that.
+  // A quota or policy rejected the Pod or volume. Fail the restore, so that the cluster's other work is not blocked
+  // until a user fixes that.
   await changeQuorum(stepCtx, {
     restoring: { ...restoring, failed: outcome.fault.message, failedReason: outcome.fault.reason },
   });
@@ -141,7 +141,7 @@ export const recordVerified = duringRestore<'RecordVerified'>(async (stepCtx, st
 
 export const beginCutOver = duringRestore<'BeginCutOver'>(async (stepCtx, step, restoring) => {
   if (!(await isThere(stepCtx, { name: restoring.restore, uid: restoring.restoreUID }))) {
-    return { was: 'early', recheckMs: EARLY_MS, why: `EtcdRestore ${restoring.restore} is gone` };
+    return { was: 'early', recheckMs: EARLY_MS, why: `EtcdRestore ${restoring.restore} has been deleted` };
   }
   await changeQuorum(stepCtx, {
     operation: {
@@ -191,7 +191,8 @@ export const completeRestoreInPlace = duringRestore<'CompleteRestoreInPlace'>(as
       incarnationRefs({ member: restoring.target, token: restoring.incarnation, spec: member.spec }),
     );
   }
-  // Clients can write to a single member until its Pod ends. The runtime noted its last revision on the volume then.
+  // Clients can write to a single member until its Pod terminates, at which point its last revision was recorded on the
+  // volume.
   const floors = observed.members
     .flatMap(({ volumes }) => volumes)
     .flatMap(({ clusterID, revisionFloor }) => (clusterID === restoring.clusterID ? [revisionFloor ?? 0n] : []));
@@ -218,10 +219,10 @@ export const giveUpRestore = duringRestore<'GiveUpRestore'>(async (stepCtx, step
     restoring.failed === undefined &&
     (await isThere(stepCtx, { name: restoring.restore, uid: restoring.restoreUID }))
   ) {
-    return { was: 'early', recheckMs: EARLY_MS, why: `EtcdRestore ${restoring.restore} exists` };
+    return { was: 'early', recheckMs: EARLY_MS, why: `EtcdRestore ${restoring.restore} still exists` };
   }
-  // The failure is recorded before anything is deleted. After a crash in between, no pass may continue a restore whose volume
-  // or Pod is gone.
+  // Record the failure before deleting anything, so that after a crash no reconcile continues a restore whose volume or
+  // Pod has been deleted.
   if (restoring.failed === undefined && !step.done) {
     await changeQuorum(stepCtx, { restoring: { ...restoring, failed: step.why, failedReason: step.reason } });
   }
@@ -230,7 +231,7 @@ export const giveUpRestore = duringRestore<'GiveUpRestore'>(async (stepCtx, step
   if (!step.done) return ASKED_TO_GO;
   const slot = decision.clusterState.slots.find(({ member }) => member.name === restoring.target);
   const starting = operation?.kind === 'RestoreInPlace' && operation.step === 'starting';
-  // The EtcdMember must name the member's own Pod and volume again.
+  // Point the EtcdMember back to the member's original Pod and volume.
   const own = starting
     ? observed.members
         .find(({ name }) => name === restoring.target)

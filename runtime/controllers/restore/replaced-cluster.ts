@@ -1,19 +1,19 @@
-/** What a recovery and a restore in place share: a new cluster takes the place of one whose Pods may still run. */
+/** Shared by recoveries and restores in place, in which a new cluster replaces one whose Pods may still be running. */
 import { LABELS } from '../../../api/names.ts';
 import { isLeftBehind } from '../../core/repair/lost-nodes.ts';
 import { isSeedPod } from '../../core/restore/seeding.ts';
 import { resources } from '../../ports/kube.ts';
 import type { StepContext } from '../writes.ts';
 
-/** Time until the next try of a step that came too early, for example because old Pods still exist. */
+/** The retry delay for a step that cannot run yet, for example because old Pods still exist. */
 export const EARLY_MS = 1_000;
-/** Past recoveries, and past restores in place, for which the EtcdQuorum has room. */
+/** How many past recoveries, and how many past restores in place, the EtcdQuorum's status keeps. */
 export const REMEMBERED = 8;
 
 /**
- * Asks the API server for other Pods of the cluster, since the caches may lack a new one. A member that still runs could take
- * writes that are then lost. Pods that only fill a volume take no writes. One on an unavailable node is left out, because the
- * wait for its end could be long.
+ * Lists the cluster's other Pods from the API server, because the cache may be missing a new one and a member that is
+ * still running could accept writes that are then lost. Seed Pods accept no writes, so those on an unavailable node,
+ * which may take a long time to terminate, are ignored.
  */
 export const otherPods = async (
   { ctx, observed, signal }: StepContext,

@@ -1,4 +1,4 @@
-/** Carries out the steps that form a new cluster from a snapshot. */
+/** Executes the steps that bootstrap a new cluster from a snapshot. */
 
 import { randomUUID } from 'node:crypto';
 import { present } from '../../../api/present.ts';
@@ -46,7 +46,7 @@ export const completeRestore = async (stepCtx: StepContext, step: StepOf<'Comple
   if (operation?.recovery === undefined) return DONE;
   const { target = '', incarnation = '' } = operation;
   const member = observed.members.find(({ name }) => name === target);
-  // From now on the EtcdMember does not name the Pod that filled the volume, because it is gone.
+  // Drop the EtcdMember's reference to the seed Pod, which has been deleted.
   if (member !== undefined) {
     await claimSlot(stepCtx, member, incarnationRefs({ member: target, token: incarnation, spec: member.spec }));
   }
@@ -67,8 +67,8 @@ export const completeRestore = async (stepCtx: StepContext, step: StepOf<'Comple
 
 export const abandonRestore = async (stepCtx: StepContext, step: StepOf<'AbandonRestore'>): Promise<Outcome> => {
   const operation = stepCtx.decision.clusterState.quorum?.status.operation;
-  // The end is recorded before anything is deleted. After a crash in between, no pass may continue a restore whose volume or Pod
-  // is gone.
+  // Record the abandonment before deleting anything, so that after a crash no reconcile continues a restore whose
+  // volume or Pod has been deleted.
   if (operation !== undefined && operation.step !== 'abandoned' && !step.done) {
     await changeQuorum(stepCtx, { operation: { ...operation, step: 'abandoned' } });
   }

@@ -1,4 +1,4 @@
-/** Passes over EtcdRestores. Each pass copies the progress of one restore from the status of its EtcdQuorum into its own status. */
+/** Reconciles EtcdRestores by copying each restore's progress from the EtcdQuorum's status into its own. */
 import type { Pod } from 'kubernetes-types/core/v1.js';
 import type { EtcdRestore, EtcdRestoreStatus } from '../../../api/generated/etcdrestore.gen.ts';
 import { ANNOTATIONS } from '../../../api/names.ts';
@@ -22,7 +22,7 @@ export type RestoreContext = Pick<ControllerContext, 'kube' | 'clock' | 'log' | 
     ControllerContext['caches'],
     'quorums' | 'pods' | 'nodes' | 'volumes' | 'restores' | 'snapshots'
   >;
-  /** Called once for each restore, when it has ended. */
+  /** Called once when a restore finishes. */
   readonly onRestoreEnd?: (outcome: 'Complete' | 'Failed', reason: string) => void;
 };
 
@@ -57,15 +57,15 @@ const record = async (
 };
 
 /**
- * The state of the Pod that fills the volume. If it finds no node, the scheduler's message tells why the restore does not
- * begin.
+ * Returns the seed Pod's state. If the Pod is unschedulable, the scheduler's message explains why the restore has not
+ * started.
  */
 const seedIn = (pod: Stored<Pod>): ObservedSeed | undefined => {
   const observed = observedSeed(pod);
   return observed === undefined ? undefined : { ...observed, trouble: observed.trouble ?? unschedulable(pod) };
 };
 
-/** Pods of the cluster whose node is unavailable: the name of each Pod with that of its node. */
+/** Maps the name of each of the cluster's Pods on an unavailable node to that node's name. */
 const podsAway = async (
   ctx: RestoreContext,
   cluster: string,
@@ -78,7 +78,7 @@ const podsAway = async (
   return new Map(placed.filter((_, index) => observed[index] === true));
 };
 
-/** One pass. Returns after how many milliseconds the restore needs another one, or undefined. */
+/** Returns the requeue delay in milliseconds, or undefined if no requeue is needed. */
 export const reconcileRestore = async (
   ctx: RestoreContext,
   namespace: string,

@@ -1,4 +1,4 @@
-/** Creates the volume of a new incarnation and the Pod that fills it, from a snapshot or from a survivor's data. */
+/** Creates a new incarnation's volume and the seed Pod that fills it from a snapshot or a survivor's data. */
 import type { EtcdMemberResourceRef } from '../../../api/generated/etcdmember.gen.ts';
 import type { ObservedQuorum } from '../../core/cluster/observed.ts';
 import type { ObjectName, SeedSource } from '../../core/cluster/steps.ts';
@@ -15,17 +15,22 @@ export type SeedOf = {
   readonly clusterToken: string;
   readonly source: SeedSource;
   readonly bump: bigint;
-  /** Pod and volume of the member that still runs in this slot. The EtcdMember goes on naming them. */
+  /** The Pod and volume of the member that is still running in this slot, which the EtcdMember keeps referencing. */
   readonly beside?: readonly EtcdMemberResourceRef[];
 };
 
-/** A copied cluster has no record of whether its data requires passwords. A login does no harm if it does not. */
+/**
+ * A copied cluster has no record of whether its data requires a password. Authenticating is harmless if it does not.
+ */
 const withAssumedAuth = ({ spec, status }: ObservedQuorum): Pick<ObservedQuorum, 'spec' | 'status'> => ({
   spec,
   status: { authEnabled: status.authEnabled ?? spec.auth !== undefined },
 });
 
-/** Writes the names into the EtcdMember, then makes the volume, then the Pod that fills it. So no object exists without a record. */
+/**
+ * Writes the references to the EtcdMember before creating the volume and then the seed Pod, so that no object exists
+ * without a reference.
+ */
 export const seed = async (stepCtx: StepContext, step: SeedOf): Promise<Outcome> => {
   const { ctx, observed, decision } = stepCtx;
   const { quorum } = decision.clusterState;
@@ -35,14 +40,14 @@ export const seed = async (stepCtx: StepContext, step: SeedOf): Promise<Outcome>
   if (agentImage === undefined) return { was: 'refused', fault: agentImageUnknown };
   const { name, spec } = member;
   const clusterUID = quorum?.controllerUID;
-  // If the EtcdMember names a Pod or volume that does not exist, the runtime takes the data for lost. So do not name the Pod of a
-  // member in memory yet: it has no data before that Pod exists.
+  // A reference to a missing Pod or volume counts as data loss, so do not reference an in-memory member's Pod yet: it
+  // has no data until that Pod exists.
   const refs =
     spec.volumeClaimTemplate === undefined ? [] : incarnationRefs({ member: name, token: step.incarnation, spec });
   const { beside = [] } = step;
   await claimSlot(stepCtx, step.member, [
     ...beside,
-    // If a member still runs in the slot, its Pod is the only member Pod that the EtcdMember may name.
+    // If a member is still running in the slot, its Pod is the only member Pod that the EtcdMember may reference.
     ...(beside.length === 0 ? refs : refs.filter(({ kind }) => kind !== 'Pod')),
     { apiVersion: 'v1', kind: 'Pod', name: seedPodName(name, step.incarnation) },
   ]);

@@ -14,7 +14,7 @@ const schedule = (name: string, status?: EtcdSnapshotScheduleStatus): Stored<Etc
 const told = async (registry: Registry): Promise<string[]> =>
   (await registry.metrics()).split('\n').filter((line) => line.startsWith('etcd_operator_'));
 
-describe('the metrics of backups', () => {
+describe('backup metrics', () => {
   const nightly = schedule('nightly', {
     lastSuccessfulTime: '2026-11-30T12:00:00Z',
     lastProvenTime: '2026-11-29T12:00:00Z',
@@ -24,7 +24,7 @@ describe('the metrics of backups', () => {
     ],
   });
 
-  test('give the times of each schedule, and no value for what has not happened', async () => {
+  test('report the timestamps of each schedule, and omit those that are not set', async () => {
     const registry = new Registry();
     const metrics = createBackupMetrics(registry);
     tellBackups(metrics, [nightly, schedule('young')]);
@@ -39,7 +39,7 @@ describe('the metrics of backups', () => {
     assert.deepEqual(await told(registry), [], 'a deleted schedule has no metrics');
   });
 
-  test('count each end once, however often its object changes afterwards', async () => {
+  test('count each completion once, no matter how often the object changes afterwards', async () => {
     const registry = new Registry();
     const metrics = createBackupMetrics(registry);
     const running = { status: { phase: 'Started' } } as EtcdSnapshot;

@@ -1,6 +1,6 @@
 /**
- * Metrics of backups, for alerts. The times of each schedule are gauges with its name, because each schedule has its own alert.
- * The counters of snapshots have no names, because there would be a new series for each snapshot.
+ * Backup metrics for alerting. The gauges are labelled by schedule because each schedule has its own alert. The
+ * counters have no name label, which would create a new series for every snapshot.
  */
 import { Counter, Gauge, type Registry } from 'prom-client';
 import type { EtcdSnapshot } from '../../../api/generated/etcdsnapshot.gen.ts';
@@ -16,37 +16,37 @@ export const createBackupMetrics = (registry: Registry) => {
   return {
     lastSuccess: new Gauge({
       name: 'etcd_operator_backup_last_success_timestamp_seconds',
-      help: 'When the last good snapshot of a schedule was taken, in seconds since 1970. Subtract it from time() to get its age. Absent if there is none.',
+      help: "Time of a schedule's last successful snapshot, as a Unix timestamp. Subtract it from time() to get its age. Absent if there is none.",
       labelNames: SCHEDULE,
       registers,
     }),
     lastProof: new Gauge({
       name: 'etcd_operator_backup_last_proof_timestamp_seconds',
-      help: 'When a proof last found that a snapshot of a schedule can be restored, in seconds since 1970. Absent if none did.',
+      help: "Time of a schedule's last passed restore test, as a Unix timestamp. Absent if none has passed.",
       labelNames: SCHEDULE,
       registers,
     }),
     lastProofPassed: new Gauge({
       name: 'etcd_operator_backup_last_proof_passed',
-      help: '1 if the last proof of a schedule passed, 0 if it failed or could not be carried out. Absent if there was none.',
+      help: "Whether a schedule's last restore test passed (1), or failed or could not run (0). Absent if there has been none.",
       labelNames: SCHEDULE,
       registers,
     }),
     healthy: new Gauge({
       name: 'etcd_operator_backup_healthy',
-      help: 'The condition BackupHealthy of a schedule with its reason: 1 if it is True, 0 if it is False or Unknown.',
+      help: "A schedule's BackupHealthy condition, with its reason: 1 if True, 0 if False or Unknown.",
       labelNames: [...SCHEDULE, 'reason'] as const,
       registers,
     }),
     snapshots: new Counter({
       name: 'etcd_operator_snapshots_total',
-      help: 'Snapshots that ended, by outcome and reason.',
+      help: 'Total number of finished snapshots, by outcome and reason.',
       labelNames: ['outcome', 'reason'] as const,
       registers,
     }),
     proofs: new Counter({
       name: 'etcd_operator_proofs_total',
-      help: 'Proofs of snapshots that ended, by outcome and reason.',
+      help: 'Total number of finished restore tests, by outcome and reason.',
       labelNames: ['outcome', 'reason'] as const,
       registers,
     }),
@@ -55,7 +55,7 @@ export const createBackupMetrics = (registry: Registry) => {
 
 const seconds = (time: string): number => Date.parse(time) / 1_000;
 
-/** Sets the gauges of all schedules. It reads only their statuses in the cache, so a scrape causes no requests. */
+/** Updates the gauges of all schedules. It uses only cached objects, so a scrape sends no requests. */
 export const tellBackups = (metrics: BackupMetrics, schedules: readonly Stored<EtcdSnapshotSchedule>[]): void => {
   const { lastSuccess, lastProof, lastProofPassed, healthy } = metrics;
   for (const gauge of [lastSuccess, lastProof, lastProofPassed, healthy]) gauge.reset();
@@ -73,7 +73,7 @@ export const tellBackups = (metrics: BackupMetrics, schedules: readonly Stored<E
 
 const isFinal = (phase: string | undefined): boolean => phase === 'Complete' || phase === 'Failed';
 
-/** Counts a snapshot or a proof if it ended between two states of one EtcdSnapshot. */
+/** Counts a snapshot or restore test that finished between two versions of an EtcdSnapshot. */
 export const countEndings = (
   metrics: BackupMetrics,
   before: EtcdSnapshot | undefined,

@@ -1,4 +1,4 @@
-/** Asks for the snapshot that is stored before a takeover. */
+/** Requests the snapshot that is taken before a takeover. */
 import { RETRY_MS } from '../../core/cluster/rule.ts';
 import type { StepOf } from '../../core/cluster/steps.ts';
 import { clusterKey } from '../context.ts';
@@ -19,7 +19,7 @@ export const snapshotOldMembers = async (
     return {
       was: 'early',
       recheckMs: RETRY_MS,
-      why: 'Crossplane has not made the EtcdSnapshotSchedule yet, which names the store',
+      why: 'Crossplane has not yet created the EtcdSnapshotSchedule that defines the store',
     };
   }
   await changeQuorum(stepCtx, { takingOver: { ...takingOver, snapshotFrom: [...sources] } });

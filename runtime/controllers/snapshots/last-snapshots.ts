@@ -1,4 +1,4 @@
-/** Passes over EtcdClusters: each sees to it that a cluster is not deleted with its data before a last snapshot is stored. */
+/** Reconciles EtcdClusters to ensure that a cluster's data is not deleted before a last snapshot is stored. */
 import type { EtcdCluster } from '../../../api/generated/etcdcluster.gen.ts';
 import type { EtcdMember } from '../../../api/generated/etcdmember.gen.ts';
 import type { EtcdSnapshot } from '../../../api/generated/etcdsnapshot.gen.ts';
@@ -22,7 +22,10 @@ export type LastSnapshotContext = SnapshotContext & {
   readonly caches: { readonly claims: Pick<Cache<EtcdCluster>, 'get' | 'observe'> };
 };
 
-/** Keeps only what a pass reads. The spec and status of all EtcdClusters would take much memory. */
+/**
+ * Strips the fields that this reconciler does not read, because caching every EtcdCluster's spec and status would use a
+ * lot of memory.
+ */
 export const trimClaim = (etcdCluster: Stored<EtcdCluster>): void => {
   const { name, namespace, uid, resourceVersion, deletionTimestamp, finalizers, annotations } = etcdCluster.metadata;
   const skip = annotations?.[ANNOTATIONS.skipLastSnapshot];
@@ -41,7 +44,8 @@ const deletionOf = (
   members: readonly Stored<EtcdMember>[],
 ): LastSnapshotObserved['deletion'] => {
   if (metadata.deletionTimestamp === undefined) return undefined;
-  // Kubernetes notes the kind of a deletion in these finalizers. It removes `orphan` once no object belongs to the EtcdCluster any more.
+  // Kubernetes records the propagation policy in these finalizers, but removes `orphan` once the EtcdCluster has no
+  // dependents left.
   const isFree = ({ metadata: { ownerReferences = [] } }: Stored<EtcdMember>): boolean =>
     !ownerReferences.some(({ controller }) => controller === true);
   if (metadata.finalizers?.includes('orphan') === true || members.some(isFree)) return 'orphan';
@@ -104,7 +108,7 @@ const setFinalizers = async (
   );
 };
 
-/** Makes an EtcdSnapshot that only a person deletes. */
+/** Creates an EtcdSnapshot that is never deleted automatically. */
 export const makeLastingSnapshot = async (
   {
     kube,
@@ -117,7 +121,7 @@ export const makeLastingSnapshot = async (
   const snapshot: EtcdSnapshot = {
     apiVersion: API_VERSION,
     kind: 'EtcdSnapshot',
-    // Without an owner, so that it outlives the cluster. Without the label of the schedule, whose retention would delete it.
+    // It has no owner, so that it outlives the cluster, and no schedule label, so that retention does not delete it.
     metadata: {
       name: step.name,
       ...present({ namespace }),
@@ -128,12 +132,12 @@ export const makeLastingSnapshot = async (
   try {
     caches.snapshots.observe(await kube.create(snapshotKind, snapshot, { signal, fieldManager: FIELD_MANAGER }));
   } catch (error) {
-    // An earlier pass has made it, and the cache does not have it yet.
+    // An earlier reconcile created it, and the cache is stale.
     if (!isKubeError(error, 'AlreadyExists')) throw error;
   }
 };
 
-/** One pass. Returns after how many milliseconds the EtcdCluster needs another one, or undefined. */
+/** Returns the requeue delay in milliseconds, or undefined if no requeue is needed. */
 export const reconcileCluster = async (
   ctx: LastSnapshotContext,
   namespace: string,

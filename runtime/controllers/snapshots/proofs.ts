@@ -1,7 +1,4 @@
-/**
- * Passes over the proofs of EtcdSnapshots. Each pass reads the state of one proof, lets the plan choose a step, and carries it
- * out.
- */
+/** Reconciles the restore tests (proofs) of EtcdSnapshots: observes one test, plans a step and executes it. */
 
 import type { Job } from 'kubernetes-types/batch/v1.js';
 import type { ContainerStatus, Pod } from 'kubernetes-types/core/v1.js';
@@ -43,9 +40,9 @@ import {
   writeStatus,
 } from './snapshot-jobs.ts';
 
-/** The status contains the request for a proof, so only this many characters of it count. */
+/** The request annotation is copied into the status, so it is truncated to this length. */
 const MAX_REQUEST_LENGTH = 200;
-/** If etcd has ended this often on the restored data, the proof has failed. */
+/** The restore test fails once etcd has restarted this many times on the restored data. */
 const RESTARTS = 2;
 
 export const requestOf = ({ metadata }: Pick<Stored<EtcdSnapshot>, 'metadata'>): string | undefined =>
@@ -53,7 +50,9 @@ export const requestOf = ({ metadata }: Pick<Stored<EtcdSnapshot>, 'metadata'>):
 
 const lastLines = (text: string | undefined): string => (text ?? '').trim().split('\n').slice(-3).join(' ').slice(-700);
 
-/** The report that the agent wrote. If it could not write one, this is the end of its log. */
+/**
+ * Parses the agent's termination message, which holds its report or, if it could not write one, the tail of its log.
+ */
 const agentWords = (container: string, message: string): ProofReport => {
   try {
     const said = JSON.parse(message) as Partial<ProofReport> | null;
@@ -62,12 +61,12 @@ const agentWords = (container: string, message: string): ProofReport => {
     }
     if (said?.done === false) return { done: false, reason: String(said.reason), message: String(said.message) };
   } catch {
-    // The message is the end of a log and no report. It is used as it is.
+    // The message is a log tail rather than a report, so use it as is.
   }
   return {
     done: false,
     reason: 'Unknown',
-    message: `${container}: ${lastLines(message) || 'ended without a message'}`,
+    message: `${container}: ${lastLines(message) || 'exited without a message'}`,
   };
 };
 
@@ -77,7 +76,7 @@ const etcdutlWords = (message: string): ProofReport => ({
   message: `etcdutl cannot restore the snapshot: ${lastLines(message)}`,
 });
 
-/** The result of a Pod that has ended: what its first failed container reported, or else its last one. */
+/** Returns the result of a finished Pod: the report of its first failed container, or else of its last container. */
 const reportOf = ({ status }: Stored<Pod>): ProofReport => {
   const all = [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])];
   const ended = (name: string) => all.find((one) => one.name === name)?.state?.terminated;
@@ -85,18 +84,18 @@ const reportOf = ({ status }: Stored<Pod>): ProofReport => {
     const end = ended(name);
     if (end === undefined || (end.exitCode === 0 && name !== COMPARE)) continue;
     if (end.reason === 'OOMKilled')
-      return { done: false, reason: 'Unknown', message: `${name} was killed for lack of memory` };
+      return { done: false, reason: 'Unknown', message: `${name} ran out of memory and was killed` };
     return name === RESTORE ? etcdutlWords(end.message ?? '') : agentWords(name, end.message ?? '');
   }
   const words = [status?.reason, status?.message].filter((one) => one !== undefined).join(': ');
   return {
     done: false,
     reason: 'Unknown',
-    message: `its Pod ended: ${words === '' ? 'Kubernetes gives no reason' : words}`,
+    message: `its Pod terminated: ${words === '' ? 'no reason was reported' : words}`,
   };
 };
 
-/** How etcd ended on the restored data. Undefined while it runs or may still start. */
+/** Describes how etcd exited on the restored data. Returns undefined while it is running or may still start. */
 const etcdEnded = (pod: Stored<Pod>): string | undefined => {
   const etcd: ContainerStatus | undefined = pod.status?.initContainerStatuses?.find(({ name }) => name === SERVE);
   if (etcd === undefined || etcd.restartCount < RESTARTS) return undefined;
@@ -114,7 +113,7 @@ const observedProofJob = async (
   const ended = newestPod(pods.filter(({ status }) => status?.phase === 'Failed' || status?.phase === 'Succeeded'));
   const current = newestPod(pods.filter(({ status }) => status?.phase === 'Pending' || status?.phase === 'Running'));
   const { state, message } = jobState(job);
-  const report: Fact<ProofReport> = ended === undefined ? unknown('its Pod is gone') : known(reportOf(ended));
+  const report: Fact<ProofReport> = ended === undefined ? unknown('its Pod no longer exists') : known(reportOf(ended));
   return {
     uid: job.metadata.uid,
     deleting: job.metadata.deletionTimestamp !== undefined,
@@ -130,7 +129,7 @@ const observedProofJob = async (
 
 const isProof = ({ metadata }: Stored<Job>): boolean => metadata.annotations?.[ANNOTATIONS.prove] !== undefined;
 
-/** The name of another snapshot of the same cluster whose proof runs now. */
+/** Returns the name of another snapshot of the same cluster whose restore test is running. */
 const busyWith = ({ caches }: SnapshotContext, snapshot: Stored<EtcdSnapshot>): string | undefined => {
   const cluster = clusterKey({ namespace: snapshot.metadata.namespace ?? '', name: snapshot.spec.clusterRef.name });
   return caches.jobs
@@ -151,10 +150,14 @@ const retentionOf = ({ caches }: SnapshotContext, snapshot: Stored<EtcdSnapshot>
   return others.some(({ status }) => status?.phase === 'Started') ? 'may run' : 'rests';
 };
 
-/** Places the proof like the cluster's members. If the cluster is gone, its snapshots can still be proven, with defaults. */
+/**
+ * Schedules the restore test like the cluster's members. If the cluster has been deleted, its snapshots are tested with
+ * the defaults.
+ */
 const placementOf = ({ caches }: SnapshotContext, snapshot: Stored<EtcdSnapshot>): ProofPlacement => {
   const cluster = clusterKey({ namespace: snapshot.metadata.namespace ?? '', name: snapshot.spec.clusterRef.name });
-  // Another operator may have EtcdMembers of the same API, without a template. Their names are different.
+  // Another operator may have EtcdMembers in the same API group. Those have no template, and are recognized by their
+  // names.
   const member = caches.members
     .byIndex(cluster)
     .find(({ metadata }) => ordinalOf(snapshot.spec.clusterRef.name, metadata.name) !== undefined);
@@ -220,7 +223,10 @@ const record = async (
   );
 };
 
-/** One pass over a complete snapshot. Returns after how many milliseconds it needs another one, or undefined. */
+/**
+ * Reconciles the restore test of a complete snapshot. Returns the requeue delay in milliseconds, or undefined if no
+ * requeue is needed.
+ */
 export const reconcileProof = async (
   ctx: SnapshotContext,
   snapshot: Stored<EtcdSnapshot>,

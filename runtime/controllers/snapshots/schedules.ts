@@ -1,4 +1,4 @@
-/** Passes over EtcdSnapshotSchedules. */
+/** Reconciles EtcdSnapshotSchedules. */
 
 import type { EtcdSnapshot } from '../../../api/generated/etcdsnapshot.gen.ts';
 import type {
@@ -20,13 +20,16 @@ import { type SnapshotContext, snapshotKind } from './snapshot-jobs.ts';
 import { observedCluster } from './snapshots.ts';
 
 export type ScheduleContext = SnapshotContext & {
-  /** The times of a cron schedule around `now`. */
+  /** Computes the run times of a cron schedule around `now`. */
   readonly timesOf: (schedule: string, timeZone: string | undefined, now: Instant) => Times;
 };
 
 export const scheduleKind = resources.etcdsnapshotschedules as Resource<EtcdSnapshotSchedule>;
 
-/** The schedule's request for a proof, which counts once per snapshot. A person asks again by writing another value. */
+/**
+ * The annotation value with which a schedule requests one restore test per snapshot. A user requests another by setting
+ * a different value.
+ */
 const PROVE_BY_SCHEDULE = 'schedule';
 
 const milliseconds = (text: string | undefined, otherwise: number): number =>
@@ -86,9 +89,9 @@ const record = async (
   await patchStatus(ctx.kube, scheduleKind, ctx.caches.schedules, schedule, status, signal);
   for (const now of status.conditions ?? []) {
     const before = schedule.status?.conditions?.find(({ type }) => type === now.type);
-    // Ready repeats one of the other conditions, which has its own Event.
+    // Ready mirrors one of the other conditions, which has its own Event.
     if (now.type === 'Ready' || before?.reason === now.reason) continue;
-    // Crossplane may make the schedule of a new claim a moment before its EtcdQuorum.
+    // For a new EtcdCluster, Crossplane may create the schedule shortly before the EtcdQuorum.
     if (now.reason === 'ClusterNotFound' && ownerReferences.some(({ kind }) => kind === 'EtcdCluster')) continue;
     ctx.announce(
       { kind: 'EtcdSnapshotSchedule', name, namespace, uid },
@@ -102,7 +105,7 @@ const record = async (
   }
 };
 
-/** Adds to the status what is in the store, as the agent of the newest snapshot has reported it. */
+/** Adds a summary of the store's contents to the status, as reported by the newest snapshot's agent. */
 const withStored = (
   status: EtcdSnapshotScheduleStatus,
   snapshots: readonly Stored<EtcdSnapshot>[],
@@ -121,7 +124,7 @@ const withStored = (
   };
 };
 
-/** One pass. Returns after how many milliseconds the schedule needs another one, or undefined. */
+/** Returns the requeue delay in milliseconds, or undefined if no requeue is needed. */
 export const reconcileSchedule = async (
   ctx: ScheduleContext,
   namespace: string,
@@ -140,7 +143,8 @@ export const reconcileSchedule = async (
         metadata: {
           name: step.name,
           namespace,
-          // Without an owner: the record of a stored snapshot must stay if a person deletes the schedule by mistake.
+          // No owner reference, so that the record of a stored snapshot survives an accidental deletion of the
+          // schedule.
           labels: {
             ...clusterLabels(observed.spec.clusterRef.name),
             'app.kubernetes.io/name': 'etcd-snapshot',

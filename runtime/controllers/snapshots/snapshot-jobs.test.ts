@@ -14,7 +14,7 @@ const owner = (kind: string, uid: string, controller = true) => [
 const object = <T extends KubeObject>(uid: string, ownerReferences?: object[]) =>
   ({ metadata: { name: uid, namespace: 'ns', uid, resourceVersion: '1', ownerReferences } }) as unknown as Stored<T>;
 
-test('only Pods that the Job controls count, not those with its label', async () => {
+test('lists only the Pods that the Job controls, not others with its label', async () => {
   const store = fakeKubeStore();
   for (const [name, ownerReferences] of [
     ['own', owner('Job', 'job')],
@@ -34,7 +34,7 @@ test('only Pods that the Job controls count, not those with its label', async ()
   );
 });
 
-test('only the Job that the EtcdSnapshot controls is its own', () => {
+test('finds only a Job that the EtcdSnapshot controls', () => {
   const found = (job: Stored<Job>) =>
     jobOf(
       { caches: { jobs: { get: () => job } } } as unknown as SnapshotContext,

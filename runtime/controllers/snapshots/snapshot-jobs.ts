@@ -1,4 +1,4 @@
-/** What the passes over snapshots and over proofs share: how they read, start and delete their Jobs, and write the status. */
+/** Job and status helpers shared by the snapshot and restore test reconcilers. */
 import type { Job } from 'kubernetes-types/batch/v1.js';
 import type { Pod } from 'kubernetes-types/core/v1.js';
 import type { EtcdSnapshot, EtcdSnapshotStatus } from '../../../api/generated/etcdsnapshot.gen.ts';
@@ -19,19 +19,19 @@ export type SnapshotContext = Pick<
     readonly schedules: Cache<EtcdSnapshotSchedule>;
   };
   readonly agentImage: string | undefined;
-  /** Asks the agent at this address for its progress. Returns undefined if it does not answer. */
+  /** Fetches the progress of the agent at this URL. Returns undefined if it does not respond. */
   readonly askProgress: (url: string, signal: AbortSignal) => Promise<SnapshotProgress | undefined>;
 };
 
 export const snapshotKind = resources.etcdsnapshots as Resource<EtcdSnapshot>;
 
-/** Labels and names can be copied, but Kubernetes gives each object a UID of its own. */
+/** Compares UIDs, because labels and names can be copied. */
 const isControlledBy = ({ metadata }: Stored<KubeObject>, kind: string, uid: string | undefined): boolean =>
   uid !== undefined &&
   metadata.ownerReferences?.some((owner) => owner.controller === true && owner.kind === kind && owner.uid === uid) ===
     true;
 
-/** The Job of this name, if it was made for this EtcdSnapshot and not for an earlier one of the same name. */
+/** Returns the named Job if it belongs to this EtcdSnapshot rather than to an earlier one with the same name. */
 export const jobOf = (
   { caches }: SnapshotContext,
   { metadata: { namespace = '', uid } }: Stored<EtcdSnapshot>,
@@ -53,10 +53,10 @@ export const podsOfJob = async (
   { metadata: { namespace, uid } }: Stored<Job>,
   signal: AbortSignal,
 ): Promise<readonly Stored<Pod>[]> => {
-  // Selects by UID and not by name. An earlier Job of the same name may have left a Pod on a node that does not answer.
+  // Select by UID, because an earlier Job with the same name may have left a Pod on an unreachable node.
   const labelSelector = `batch.kubernetes.io/controller-uid=${uid}`;
   const { items } = await ctx.kube.list(resources.pods, { namespace, labelSelector, signal });
-  // A tenant can give this label to another Pod. The runtime would connect to it, and believe its report.
+  // A tenant could put this label on another Pod, and the controller would connect to it and trust its report.
   return items.filter((pod) => isControlledBy(pod, 'Job', uid));
 };
 
@@ -65,7 +65,7 @@ export const newestPod = (pods: readonly Stored<Pod>[]): Stored<Pod> | undefined
     (a, b) => Date.parse(b.metadata.creationTimestamp ?? '') - Date.parse(a.metadata.creationTimestamp ?? ''),
   )[0];
 
-/** Reasons that every Pod has while it starts. They are no trouble. */
+/** Waiting reasons that are part of a normal Pod startup. */
 const STARTING = ['ContainerCreating', 'PodInitializing'];
 
 export const waitingOf = (pod: Stored<Pod>): string | undefined => {
@@ -86,22 +86,25 @@ export const writeStatus = (
   signal: AbortSignal,
 ): Promise<void> => patchStatus(kube, snapshotKind, caches.snapshots, snapshot, status, signal);
 
-/** Returns after how many milliseconds to look again. */
+/** Creates the Job and returns the requeue delay in milliseconds. */
 export const startJob = async ({ kube, caches }: SnapshotContext, job: Job, signal: AbortSignal): Promise<number> => {
   try {
     caches.jobs.observe(await kube.create(resources.jobs, job, { signal, fieldManager: FIELD_MANAGER }));
     return 0;
   } catch (error) {
-    // The other Job of this name belongs to an EtcdSnapshot that was deleted. Kubernetes is about to delete that Job, too.
+    // The existing Job belongs to a deleted EtcdSnapshot and is about to be garbage collected.
     if (!isKubeError(error, 'AlreadyExists')) throw error;
     return 1_000;
   }
 };
 
-/** How long to wait after the object was changed between reading and writing. */
+/** The requeue delay after a write conflict. */
 export const LOOK_AGAIN_MS = 200;
 
-/** Returns false if the status was not written, because the object was changed or deleted meanwhile. Another pass then reads it. */
+/**
+ * Returns false if the write failed because the object was changed or deleted in the meantime, in which case the caller
+ * requeues.
+ */
 export const recorded = async (write: Promise<void>): Promise<boolean> => {
   try {
     await write;
@@ -112,7 +115,10 @@ export const recorded = async (write: Promise<void>): Promise<boolean> => {
   }
 };
 
-/** Carries out each step but the creation of a Job. Returns after how many milliseconds to look again, or undefined. */
+/**
+ * Executes any step other than creating a Job. Returns the requeue delay in milliseconds, or undefined if no requeue is
+ * needed.
+ */
 export const withoutNewJob = async (
   { kube }: SnapshotContext,
   job: { readonly namespace: string; readonly name: string },
@@ -124,7 +130,7 @@ export const withoutNewJob = async (
 ): Promise<number | undefined> => {
   if (step.do === 'Wait') return step.recheckMs;
   if (step.do === 'Nothing') return undefined;
-  // `Background` deletes the Job's Pods, too. A Pod that is left behind would keep its volume in use.
+  // `Background` also deletes the Job's Pods, which would otherwise keep their volumes in use.
   const options = { uid: step.uid, propagationPolicy: 'Background', signal } as const;
   await kube.delete({ resource: resources.jobs, ...job }, options);
   return 1_000;

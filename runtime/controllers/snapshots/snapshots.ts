@@ -1,4 +1,4 @@
-/** Passes over EtcdSnapshots. Each pass reads the state of one snapshot, lets the plan choose a step, and carries it out. */
+/** Reconciles EtcdSnapshots: observes one snapshot, plans a step and executes it. */
 
 import type { Job } from 'kubernetes-types/batch/v1.js';
 import type { Pod } from 'kubernetes-types/core/v1.js';
@@ -79,7 +79,9 @@ export const observedCluster = (
   };
 };
 
-/** Reads the termination message of an agent. That is the agent's report, or the end of its log if it could not write one. */
+/**
+ * Parses the agent's termination message, which holds its report or, if it could not write one, the tail of its log.
+ */
 export const parseReport = (
   message: string,
   end?: { readonly reason?: string; readonly exitCode: number },
@@ -104,7 +106,7 @@ export const parseReport = (
     return {
       done: false,
       reason: 'Unknown',
-      message: words === '' ? `the agent ended without a message${how}` : words,
+      message: words === '' ? `the agent exited without a message${how}` : words,
     };
   }
 };
@@ -112,7 +114,7 @@ export const parseReport = (
 /** A Pod counts as lost if it still exists this long after its grace period. */
 const LOST_MS = 30_000;
 
-/** If a node does not answer, Kubernetes waits for ever until a Pod on it ends. Until then the Job gets no other Pod. */
+/** A Pod on an unreachable node stays terminating forever, and the Job does not replace it in the meantime. */
 const isLost = ({ metadata }: Stored<Pod>, now: number): boolean =>
   metadata.deletionTimestamp !== undefined && now > Date.parse(metadata.deletionTimestamp) + LOST_MS;
 
@@ -134,7 +136,7 @@ const observedJob = async (ctx: SnapshotContext, job: Stored<Job>, signal: Abort
       createdAt: milliseconds(job.metadata.creationTimestamp, ctx.clock.now()),
       state,
       message: failure,
-      report: ended === undefined ? unknown('its Pod is gone') : known(parseReport(end?.message ?? '', end)),
+      report: ended === undefined ? unknown('its Pod no longer exists') : known(parseReport(end?.message ?? '', end)),
       waiting: current === undefined ? undefined : waitingOf(current),
       lost:
         current !== undefined && isLost(current, ctx.clock.now()) ? (current.spec?.nodeName ?? 'its node') : undefined,
@@ -190,7 +192,7 @@ const record = async (
   );
 };
 
-/** The schedule as it is now, so that a retention which a person has relaxed since the snapshot began is respected. */
+/** Reads the current schedule, so that a retention policy that was relaxed after the snapshot started is respected. */
 const scheduleOf = (ctx: SnapshotContext, { metadata }: Stored<EtcdSnapshot>): Pick<SnapshotJobOf, 'schedule'> => {
   const name = metadata.labels?.[SCHEDULE_LABEL];
   if (name === undefined) return {};
@@ -198,7 +200,7 @@ const scheduleOf = (ctx: SnapshotContext, { metadata }: Stored<EtcdSnapshot>): P
   return schedule === undefined ? {} : { schedule: { name, retention: schedule.spec.retention } };
 };
 
-/** One pass. Returns after how many milliseconds the snapshot needs another one, or undefined. */
+/** Returns the requeue delay in milliseconds, or undefined if no requeue is needed. */
 export const reconcileSnapshot = async (
   ctx: SnapshotContext,
   namespace: string,
@@ -207,7 +209,7 @@ export const reconcileSnapshot = async (
 ): Promise<number | undefined> => {
   const snapshot = ctx.caches.snapshots.get(namespace, name);
   if (snapshot === undefined) return undefined;
-  // A complete snapshot does not change any more. Only proofs of it follow.
+  // A complete snapshot never changes, so only its restore tests are left to reconcile.
   if (snapshot.status?.phase === 'Complete') return reconcileProof(ctx, snapshot, signal);
   const observed = await observeSnapshot(ctx, snapshot, signal);
   const { step, status } = planSnapshot(observed);

@@ -1,4 +1,4 @@
-/** Records that a person has consented to a takeover, and which members the cluster had then. */
+/** Records the start of a takeover that the user has confirmed, and the cluster's members at that time. */
 import { present } from '../../../api/present.ts';
 import { knownOr } from '../../core/cluster/fact.ts';
 import type { StepOf } from '../../core/cluster/steps.ts';
@@ -12,7 +12,7 @@ export const beginTakeover = async (
   const { peerAutoTLS } = stepCtx.observed.quorum?.spec.takeover ?? {};
   await changeQuorum(stepCtx, {
     clusterID,
-    // A snapshot of the old members needs root's password then.
+    // A snapshot of the old members then needs the root password.
     ...(knownOr(stepCtx.observed.auth?.enabled, false) ? { authEnabled: true } : {}),
     takingOver: { clusterID, since, size: oldMembers.length, oldMembers: [...oldMembers], ...present({ peerAutoTLS }) },
   });

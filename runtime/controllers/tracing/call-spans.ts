@@ -1,11 +1,11 @@
-/** Records each write to the API server and to etcd as a span of a trace. A span has the target of the call, never its content. */
+/** Records each write to the API server or etcd as a span. A span holds the request's target, never its payload. */
 import { present } from '../../../api/present.ts';
 import { EtcdError, type EtcdMemberClient } from '../../ports/etcd.ts';
 import { apiVersionOf, type Kube, KubeError, type Ref, type Resource } from '../../ports/kube.ts';
 import type { FinishedSpan, SpanAttributes } from '../../ports/tracing.ts';
 import type { ControllerContext } from '../context.ts';
 
-/** Names of the calls in gRPC. Reads are left out, because each pass makes many. */
+/** The gRPC method name of each traced call. Reads are omitted because every reconcile makes many. */
 const RPC: Readonly<Partial<Record<keyof EtcdMemberClient, string>>> = {
   memberAddLearner: 'etcdserverpb.Cluster/MemberAdd',
   memberPromote: 'etcdserverpb.Cluster/MemberPromote',
@@ -17,10 +17,10 @@ const RPC: Readonly<Partial<Record<keyof EtcdMemberClient, string>>> = {
   compact: 'etcdserverpb.KV/Compact',
 };
 
-/** Calls whose first argument is the member they are about. */
+/** Calls whose first argument is a member ID. */
 const ABOUT_MEMBER = new Set<string>(['memberPromote', 'memberRemove', 'moveLeader']);
 
-/** The kind of an error in one word, for the attribute `error.type`. */
+/** Classifies an error for the `error.type` attribute. */
 export const errorType = (error: unknown): string =>
   error instanceof KubeError || error instanceof EtcdError
     ? error.reason
@@ -46,7 +46,10 @@ const addressOf = (url: string): SpanAttributes => {
   };
 };
 
-/** Returns the same world, but each write through it adds a span to `calls`. `now` returns milliseconds since the epoch. */
+/**
+ * Wraps the context so that each write through it appends a span to `calls`. `now` returns milliseconds since the
+ * epoch.
+ */
 export const recordingCalls = (ctx: ControllerContext, calls: FinishedSpan[], now: () => number): ControllerContext => {
   const { kube } = ctx;
   const noted = async <T>(name: string, attributes: SpanAttributes, call: () => Promise<T>): Promise<T> => {

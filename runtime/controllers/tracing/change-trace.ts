@@ -1,7 +1,7 @@
 /**
- * Follows each change of a quorum from its first step to its last. For the metrics it measures how the change ended and how long
- * it took. If tracing is on, it also sends a trace. The root span is sent last, and begins when the status says that the
- * change began. A runtime that takes over derives the same IDs, so it continues the same trace.
+ * Tracks each change to a cluster from its first step to its last, reports its outcome and duration for the metrics,
+ * and exports a trace if tracing is enabled. The root span is exported last, with the start time recorded in the
+ * status. A new leader derives the same IDs and therefore continues the same trace.
  */
 
 import { createHash } from 'node:crypto';
@@ -22,18 +22,18 @@ import { type ClusterName, type ControllerContext, clusterKey } from '../context
 
 export type ChangeEnd = { readonly kind: string; readonly outcome: ChangeOutcome; readonly seconds: number };
 
-/** What the trail needs to know of one pass. */
+/** The data that the tracer needs from one reconcile. */
 export type ReconcileTrace = {
   readonly decision: Decision;
   readonly outcome: string;
   readonly startMs: number;
   readonly endMs: number;
   readonly calls: readonly FinishedSpan[];
-  /** What stopped the step, for the attribute `error.type`. */
+  /** Why the step failed, for the `error.type` attribute. */
   readonly error?: string | undefined;
 };
 
-/** One step or one wait, over all passes that repeat it. It becomes one span. */
+/** The pending span of one step or wait, which covers all reconciles that repeat it. */
 type Stretch = FinishedSpan & {
   readonly key: string;
   readonly attempts: number;
@@ -44,24 +44,30 @@ type Followed = { readonly change: Change; readonly trace: Trace | undefined; st
 
 type Following = { recorded: Followed | undefined; observed: Followed | undefined };
 
-/** At most this many spans for the calls of one step. The promotion of a learner with much data is tried for minutes. */
+/** The maximum number of call spans per step. Promoting a learner with a lot of data is retried for minutes. */
 const CALLS_KEPT = 64;
 const PARENT_DEADLINE_MS = 2_000;
 
 const hex = (text: string, digits: number): string => createHash('sha256').update(text).digest('hex').slice(0, digits);
 
-/** Derives the IDs from the change's own ID, so that another process which continues the change uses the same. */
+/**
+ * Derives the trace and span IDs from the change's ID, so that another process that continues the change uses the same
+ * ones.
+ */
 const idsOf = (change: Change): { traceId: string; spanId: string } => ({
   traceId: hex(`etcd-operator trace ${change.id}`, 32),
   spanId: hex(`etcd-operator span ${change.id}`, 16),
 });
 
 export type ChangeTrail = {
-  /** The ID of the trace of the change that the EtcdQuorum records. Must be called before the step of the pass, which may end it. */
+  /**
+   * Returns the trace ID of the change recorded in the EtcdQuorum. Must be called before executing the step, which may
+   * finish the change.
+   */
   traceOf(cluster: ClusterName, decision: Decision, signal: AbortSignal): Promise<string | undefined>;
-  /** Must be called after each pass, with what the pass did. */
+  /** Must be called after every reconcile. */
   passed(cluster: ClusterName, pass: ReconcileTrace, signal: AbortSignal): Promise<void>;
-  /** Must be called when the cluster is gone. */
+  /** Must be called when the cluster has been deleted. */
   forget(cluster: ClusterName): void;
 };
 
@@ -76,8 +82,8 @@ export const createChangeTrail = (ctx: ControllerContext, onEnd: (end: ChangeEnd
   };
 
   /**
-   * Reads the trace parent from an annotation of the claim, once for each change that is followed. It asks the API server, since
-   * the runtime does not watch claims.
+   * Reads the trace parent from the EtcdCluster's annotations, once per tracked change. It queries the API server
+   * because the cached EtcdClusters are stripped of these annotations.
    */
   const parent = async (cluster: ClusterName, signal: AbortSignal): Promise<TraceContext | undefined> => {
     try {
@@ -91,12 +97,12 @@ export const createChangeTrail = (ctx: ControllerContext, onEnd: (end: ChangeEnd
       const { annotation, value } = found.invalid;
       ctx.log.warn(
         { cluster: clusterKey(cluster), annotation, value: value.slice(0, 80) },
-        'this annotation of the EtcdCluster is ignored: write a traceparent, 00-<32 hex digits>-<16 hex digits>-01',
+        'ignoring invalid EtcdCluster annotation; expected a traceparent, 00-<32 hex digits>-<16 hex digits>-01',
       );
     } catch (error) {
       ctx.log.warn(
         { cluster: clusterKey(cluster), err: error },
-        'the trace of this change has no parent: cannot read the EtcdCluster',
+        'cannot read the EtcdCluster; tracing this change without a parent',
       );
     }
     return undefined;
@@ -157,7 +163,7 @@ export const createChangeTrail = (ctx: ControllerContext, onEnd: (end: ChangeEnd
     const about = 'reason' in step ? step.reason : 'target' in step ? step.target : '';
     const key = `${step.do}/${about}`;
     const before = followed.stretch?.key === key ? followed.stretch : undefined;
-    // A wait ends when the plan decides on something else. Any other step ended in its own pass.
+    // A wait lasts until the planner chooses something else, whereas any other step ends within its own reconcile.
     const waits = followed.stretch?.name === 'Wait';
     if (before === undefined) closeStretch(followed, waits ? startMs : undefined);
     followed.stretch = {
@@ -201,7 +207,7 @@ export const createChangeTrail = (ctx: ControllerContext, onEnd: (end: ChangeEnd
   ): Promise<string | undefined> => {
     const change = recordedChange(decision.clusterState.quorum?.status);
     const following = followingOf(clusterKey(cluster));
-    // The deletion of the cluster ends every other change, and has a trace of its own.
+    // Deleting the cluster ends every other change and has its own trace.
     const isDeleted = decision.step.do === 'Teardown' || following.observed?.change.kind === 'Deletion';
     if (ctx.tracing === undefined || change === undefined || isDeleted) return undefined;
     if (following.recorded?.change.id !== change.id) {
@@ -227,14 +233,14 @@ export const createChangeTrail = (ctx: ControllerContext, onEnd: (end: ChangeEnd
       }
     }
     if (following.observed?.change.kind === 'Deletion' || (step.do === 'Teardown' && step.of === 'cluster')) {
-      // The deletion of the cluster ends every other change.
+      // Deleting the cluster ends every other change.
       following.recorded = undefined;
       const deletion = following.observed?.change.kind === 'Deletion' ? undefined : changeBegunBy(decision);
       if (deletion !== undefined) following.observed = await follow(cluster, deletion, decision, signal);
       if (following.observed !== undefined) note(following.observed, pass);
       return;
     }
-    // Another process ended this change, and has reported that.
+    // Another process has finished and reported this change.
     if (following.recorded !== undefined && following.recorded.change.id !== before?.id) following.recorded = undefined;
     const begins = step.do === 'BeginOperation' || step.do === 'RecordAttempt';
     if (before !== undefined && before.id !== after?.id) {
@@ -249,7 +255,8 @@ export const createChangeTrail = (ctx: ControllerContext, onEnd: (end: ChangeEnd
       note(following.recorded, pass);
       return;
     }
-    // A defragmentation that waits for its turn has not begun. It would count as a change in each pass.
+    // A defragmentation that is waiting for the concurrency limit has not started, and would otherwise count as a
+    // change on every reconcile.
     const waits = step.do === 'DefragmentAsked' && pass.outcome === 'early';
     if (following.observed === undefined && !waits) {
       const begun = changeBegunBy(decision);
@@ -270,7 +277,7 @@ export const createChangeTrail = (ctx: ControllerContext, onEnd: (end: ChangeEnd
   };
 };
 
-/** A refusal that repeats gets one span. The attribute `etcd_operator.attempts` counts the tries. */
+/** Repeats of the same failed call share one span. The `etcd_operator.attempts` attribute counts the attempts. */
 const isRepeat = (last: FinishedSpan | undefined, call: FinishedSpan): boolean =>
   last !== undefined && call.error !== undefined && last.name === call.name && last.error === call.error;
 

@@ -1,4 +1,4 @@
-/** Carries out the updates of a running cluster for which no member restarts. */
+/** Executes the updates to a running cluster that need no member restart. */
 import type { PersistentVolumeClaim } from 'kubernetes-types/core/v1.js';
 import { ANNOTATIONS } from '../../../api/names.ts';
 import type { StepOf } from '../../core/cluster/steps.ts';
@@ -44,7 +44,7 @@ export const growVolumes = async (
   return DONE;
 };
 
-/** etcd adapts its cluster version a moment after its members have changed theirs, and refuses a downgrade until then. */
+/** etcd updates its cluster version shortly after its members change theirs, and rejects a downgrade until then. */
 const DOWNGRADE_RETRY_MS = 1_000;
 
 export const downgrade = async (stepCtx: StepContext, { action, target }: StepOf<'Downgrade'>): Promise<Outcome> => {
@@ -57,7 +57,7 @@ export const downgrade = async (stepCtx: StepContext, { action, target }: StepOf
     return DONE;
   } catch (error) {
     if (!(error instanceof EtcdError)) throw error;
-    // A cancellation that timed out has taken effect nevertheless. The next pass sees that in the status of the members.
+    // A cancellation that timed out has still taken effect, which the next reconcile sees in the members' status.
     return { was: 'early', recheckMs: DOWNGRADE_RETRY_MS, why: error.message };
   }
 };
