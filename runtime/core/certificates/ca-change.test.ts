@@ -19,7 +19,7 @@ const authority = (ca: Ca): ObservedCA => ({
   pem: `<${ca}>\n`,
 });
 
-/** A Secret with certificate `leaf`, signed by `by`, and with these authorities. */
+/** A Secret with the certificate `leaf`, issued by `by`, and the given CAs. */
 const secret = (leaf: string, by: Ca, authorities: readonly Ca[], notAfter = NOW + DAY): ObservedSecret => ({
   type: 'Opaque',
   missing: [],
@@ -55,7 +55,7 @@ const certificate = (
 
 type Member = { readonly trust: readonly Ca[]; readonly shows?: Fact<string> };
 
-/** A cluster with one certificate, and members that trust these authorities and show this certificate. */
+/** A cluster with one certificate, whose members trust the given CAs and present the given certificate. */
 const clusterState = (observed: ObservedCertificate, ...members: readonly Member[]): ClusterState => {
   const side = observed.role === 'peer' ? 'peer' : 'client';
   const wanted = (observed.inUse.known ? observed.inUse.value?.secret.authorities : undefined) ?? [];
@@ -120,12 +120,12 @@ const held = secret('a', 'old', ['old']);
 const heldWithBoth = secret('a', 'old', ['new', 'old']);
 const offered = secret('b', 'new', ['new']);
 
-describe('the next certificate of the members', () => {
-  test('is at first the one in the Secret of the claim', () => {
+describe("the members' next certificate", () => {
+  test('is initially the one in the source Secret', () => {
     assert.equal(did(certificateToUse(clusterState(certificate('peer', held, undefined)))), 'begin a <old>');
   });
 
-  test('is refused if etcd would refuse it, but one that is in use already does not stop repairs', () => {
+  test('is rejected if etcd would reject it, but one that is already in use does not block repairs', () => {
     const weak = { ...held, leaf: held.leaf && { ...held.leaf, rejected: 'it is signed with SHA-1' } };
     assert.equal(unusable(clusterState(certificate('peer', weak, undefined)))?.reason, 'CertificateUnreadable');
     assert.equal(unusable(clusterState(certificate('peer', weak, weak), OLD)), undefined);
@@ -133,12 +133,12 @@ describe('the next certificate of the members', () => {
     assert.equal(did(certificateToUse(clusterState(certificate('peer', renewed, weak), OLD))), 'pass on a2 <old>');
   });
 
-  test('changes at once if the authority is the same, without a restart', () => {
+  test('is delivered immediately and without a restart if the CA is unchanged', () => {
     const renewed = secret('a2', 'old', ['old']);
     assert.equal(did(certificateToUse(clusterState(certificate('peer', renewed, held), OLD, OLD))), 'pass on a2 <old>');
   });
 
-  test('waits until every Pod trusts its authority, if that is another one', () => {
+  test('waits until every Pod trusts its CA, if the CA has changed', () => {
     const before = certificate('peer', offered, held);
     assert.equal(did(certificateToUse(clusterState(before, OLD, OLD))), 'widen a <new><old>');
     const widened = certificate('peer', offered, heldWithBoth);
@@ -147,7 +147,7 @@ describe('the next certificate of the members', () => {
     assert.equal(did(certificateToUse(clusterState(widened, BOTH, BOTH))), 'pass on b <new><old>');
   });
 
-  test('waits until clients have had time to learn of both authorities', () => {
+  test('waits until clients have had time to load both CAs', () => {
     const just = certificate('server', offered, heldWithBoth, NOW - 119_000);
     assert.equal(certificateToUse(clusterState(just, BOTH)), undefined);
     assert.equal(caChangeOf(clusterState(just, BOTH))?.phase, 'Announcing');
@@ -155,7 +155,7 @@ describe('the next certificate of the members', () => {
     assert.equal(did(certificateToUse(clusterState(longAgo, BOTH))), 'pass on b <new><old>');
   });
 
-  test('is never an unusable one, and members keep the present one', () => {
+  test('is never an unusable one, so members keep the current one', () => {
     for (const broken of [undefined, secret('b', 'new', ['new'], NOW - 1)]) {
       const s = clusterState(certificate('peer', broken, held), OLD, OLD);
       assert.equal(certificateToUse(s), undefined);
@@ -163,7 +163,7 @@ describe('the next certificate of the members', () => {
     }
   });
 
-  test('needs a person if members do not trust it and their present one has expired or is lost', () => {
+  test('requires manual action if members do not trust it and the current one is expired or lost', () => {
     for (const gone of [undefined, secret('a', 'old', ['old'], NOW - 1)]) {
       const s = clusterState(certificate('peer', offered, gone), OLD, OLD);
       assert.equal(certificateToUse(s), undefined);
@@ -172,16 +172,16 @@ describe('the next certificate of the members', () => {
     }
   });
 
-  test('can have any authority if no member runs, since all start with it', () => {
+  test('can be from any CA if no member is running', () => {
     assert.equal(did(certificateToUse(clusterState(certificate('peer', offered, undefined)))), 'begin b <new>');
   });
 });
 
-describe('an authority that is no longer needed', () => {
+describe('a CA that is no longer needed', () => {
   const delivering = certificate('peer', offered, secret('b', 'new', ['new', 'old']));
   const showing = (fingerprint: string): Member => ({ ...BOTH, shows: known(fingerprint) });
 
-  test('stays until every member was seen to show the new certificate, and kubelets bring that one at once', () => {
+  test('is kept until every member presents the new certificate, which kubelets are prompted to sync', () => {
     const s = clusterState(delivering, showing('b'), showing('a'), { ...BOTH, shows: unknown('timeout') });
     const step = authorityToDrop(s);
     assert.deepEqual(step?.do === 'FetchCertificates' && step.pods.map(({ name }) => name), [
@@ -191,11 +191,11 @@ describe('an authority that is no longer needed', () => {
     assert.equal(caChangeOf(s)?.phase, 'Delivering');
   });
 
-  test('goes once all members show the new certificate', () => {
+  test('is dropped once all members present the new certificate', () => {
     assert.equal(did(authorityToDrop(clusterState(delivering, showing('b'), showing('b')))), 'narrow b <new>');
   });
 
-  test('goes without waiting for a member that cannot start because etcd does not parse it', () => {
+  test('is dropped without waiting for a member that cannot start because etcd fails to parse it', () => {
     const rejected = { ...authority('old'), rejected: 'it has a negative serial number' };
     const inUse = { ...offered, authorities: [authority('new'), rejected] };
     const s = clusterState(certificate('peer', offered, inUse), { trust: ['new'], shows: known('b') }, BOTH);
@@ -209,7 +209,7 @@ describe('an authority that is no longer needed', () => {
     assert.deepEqual(deleted?.do === 'DeletePods' && deleted.pods.map(({ name }) => name), ['demo-1-aaaaa']);
   });
 
-  test('stays if the Secret of the claim still has it in ca.crt', () => {
+  test('is kept if the source Secret still has it in ca.crt', () => {
     const both = certificate('peer', secret('b', 'new', ['new', 'old']), secret('b', 'new', ['new', 'old']));
     assert.equal(authorityToDrop(clusterState(both, BOTH, BOTH)), undefined);
     assert.equal(caChangeOf(clusterState(both, BOTH, BOTH)), undefined);
@@ -222,7 +222,7 @@ describe('an authority that is no longer needed', () => {
   });
 });
 
-describe('the veto', () => {
+describe('the certificate invariants', () => {
   const use = (what: 'pass on' | 'narrow', fingerprint: string, authorities: readonly Ca[]): Step => ({
     do: 'UseCertificate',
     role: 'peer',
@@ -234,14 +234,14 @@ describe('the veto', () => {
   });
   const about = (s: ClusterState, step: Step): string => brokenInvariant(s, step) ?? 'allowed';
 
-  test('lets members have a certificate only when all trust it', () => {
+  test('allow a certificate only once all members trust it', () => {
     const observed = certificate('peer', offered, heldWithBoth);
     const step = use('pass on', 'b', ['new', 'old']);
     assert.match(about(clusterState(observed, BOTH, OLD), step), /demo-1-aaaaa does not trust CN=new/);
     assert.equal(about(clusterState(observed, BOTH, BOTH), step), 'allowed');
   });
 
-  test('keeps an authority until every member was seen to work without it', () => {
+  test('keep a CA until every member has been observed to work without it', () => {
     const observed = certificate('peer', offered, secret('b', 'new', ['new', 'old']));
     const step = use('narrow', 'b', ['new']);
     assert.match(about(clusterState(observed, { ...BOTH, shows: known('a') }), step), /demo-0-aaaaa was not seen/);
@@ -252,7 +252,7 @@ describe('the veto', () => {
     assert.equal(about(clusterState(observed, { ...BOTH, shows: known('b') }), step), 'allowed');
   });
 
-  test('keeps the authority of the present certificate', () => {
+  test('keep the CA of the current certificate', () => {
     const observed = certificate('peer', offered, heldWithBoth);
     assert.match(about(clusterState(observed, BOTH), use('narrow', 'a', ['new'])), /CN=old would not be trusted/);
   });

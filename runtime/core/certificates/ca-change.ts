@@ -1,12 +1,12 @@
 /**
- * Brings a new certificate from the claim's Secret to the members. Members do not mount that Secret: they mount a copy that the
- * runtime keeps. So the runtime can hold a certificate back until every member trusts the authority that signed it:
+ * Delivers a new certificate from the source Secret named in the spec to the members. Members mount a copy that the
+ * controller manages, so that a certificate can be held back until every member trusts its CA:
  *
- * 1. All members restart once, and then trust both authorities.
- * 2. The runtime copies the new certificate. No member restarts.
- * 3. When every member was seen to show it, all restart once more, and no longer trust the former authority.
+ * 1. All members restart once to trust both CAs.
+ * 2. The controller copies the new certificate, without a restart.
+ * 3. Once every member presents it, all members restart again to stop trusting the old CA.
  *
- * The copy also tells how far the change is, so another process of the runtime can continue it.
+ * The copy also records the progress of the rotation, so that it survives a controller restart.
  */
 import type { EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
 import type { InUsePurpose } from '../../../api/names.ts';
@@ -36,22 +36,22 @@ export const PURPOSES = {
   consumer: 'consumer',
 } as const satisfies Record<CertificateRole, InUsePurpose>;
 
-/** How long clients get to learn of a new authority: twice what a kubelet takes to update a mounted ConfigMap. */
+/** Time allowed for clients to load a new CA, which is twice what a kubelet takes to update a mounted ConfigMap. */
 const CLIENTS_MS = 120_000;
 /**
- * How long to wait for further changes of Secrets. People write several Secrets one after the other, and each alone would cost
- * a restart.
+ * Debounce delay for Secret changes. Users update several Secrets one after another, and each update on its own would
+ * cost a restart.
  */
 const TOGETHER_MS = 15_000;
 
-/** The part of a situation that is needed to judge certificates. */
+/** The part of the cluster state that is needed to evaluate certificates. */
 type Seen = Pick<ClusterState, 'observed'>;
 
 type Usable = ObservedSecret & { readonly leaf: ObservedLeaf };
 const usable = (secret: ObservedSecret | undefined): Usable | undefined =>
   secret?.leaf === undefined ? undefined : { ...secret, leaf: secret.leaf };
 
-/** The certificate in the claim's Secret, if it is usable. */
+/** The certificate in the source Secret, if it is usable. */
 const offerOf = ({ observed }: Seen, certificate: ObservedCertificate): Usable | undefined =>
   certificate.secret.known &&
   certificateProblem(certificate, observed.cluster, observed.namespace, observed.now) === undefined
@@ -59,8 +59,9 @@ const offerOf = ({ observed }: Seen, certificate: ObservedCertificate): Usable |
     : undefined;
 
 /**
- * The certificate that members mount now, if it is usable. This does not check whether the others trust it. It also counts as
- * usable if present releases of etcd reject it: members may run an older release that accepts it, and must still be repaired.
+ * The certificate that members currently mount, if it is usable, regardless of whether the others trust it. One that
+ * current etcd releases reject still counts, because members may run an older release that accepts it and must remain
+ * repairable.
  */
 const currentOf = ({ observed }: Seen, certificate: ObservedCertificate): Usable | undefined => {
   const current = usable(inUseOf(certificate));
@@ -80,9 +81,7 @@ const recordOf = ({ inUse }: ObservedCertificate): ObservedInUse | undefined => 
 const without = (all: readonly ObservedCA[], some: readonly ObservedCA[]): readonly ObservedCA[] =>
   all.filter(({ fingerprint }) => !some.some((one) => one.fingerprint === fingerprint));
 
-/**
- * Every Pod that may connect to another one, also Pods that are ending. Each trusts the same authorities for its whole life.
- */
+/** All Pods that may connect to a peer, including terminating ones. A Pod's trusted CAs are fixed for its lifetime. */
 const podsOf = ({ slots }: ClusterState): readonly ObservedPod[] =>
   slots.flatMap(({ member }) =>
     member.pods.filter(({ seed, phase }) => seed === undefined && phase !== 'Succeeded' && phase !== 'Failed'),
@@ -92,9 +91,8 @@ const distrusting = (s: ClusterState, role: 'client' | 'peer', { pem }: Observed
   podsOf(s).filter(({ trust }) => trust?.[role] !== undefined && !trust[role].includes(pem));
 
 /**
- * The Pods that would refuse a certificate of this authority. A member's gRPC gateway connects to the member itself with the
- * server certificate. So if clients need a certificate of the same authority, members must trust the server certificate as
- * well.
+ * The Pods that would reject a certificate from this CA. A member's gRPC gateway connects to the member itself with the
+ * server certificate, so if client certificates come from the same CA, members must trust the server certificate too.
  */
 const refusedBy = (s: ClusterState, role: CertificateRole, authority: ObservedCA): readonly ObservedPod[] => {
   if (role !== 'server') return distrusting(s, role === 'peer' ? 'peer' : 'client', authority);
@@ -108,7 +106,7 @@ const refusedBy = (s: ClusterState, role: CertificateRole, authority: ObservedCA
 
 const clientsMs = ({ observed }: ClusterState): number => observed.patience?.clientsMs ?? CLIENTS_MS;
 
-/** Milliseconds until clients have had enough time to learn of the last new authority. */
+/** Milliseconds until clients have had enough time to load the most recently added CA. */
 const clientsKnowIn = (s: ClusterState, certificate: ObservedCertificate): number =>
   Math.max(0, (recordOf(certificate)?.changedAt ?? 0) + clientsMs(s) - s.observed.now);
 
@@ -131,7 +129,10 @@ const use = (
   ...(authority === undefined ? {} : { authority: authority.subject }),
 });
 
-/** The next safe step for one certificate: use it for the first time, trust another authority, or pass a new certificate on. */
+/**
+ * The next safe step for one certificate: use it for the first time, trust an additional CA, or deliver a new
+ * certificate.
+ */
 const nextUse = (s: ClusterState, certificate: ObservedCertificate): Step | undefined => {
   const offer = offerOf(s, certificate);
   const anchor = offer === undefined ? undefined : anchorOf(offer);
@@ -150,8 +151,8 @@ const nextUse = (s: ClusterState, certificate: ObservedCertificate): Step | unde
 };
 
 /**
- * Rewrites a copy that an earlier release took over byte for byte, and that etcd may be unable to read. Certificate and CAs stay
- * the same, so no member restarts.
+ * Rewrites a copy that an earlier release made byte for byte and that etcd may be unable to read. The certificate and
+ * CAs are unchanged, so no member restarts.
  */
 const normalization = (s: ClusterState, certificate: ObservedCertificate): Step | undefined => {
   const [current, record] = [currentOf(s, certificate), recordOf(certificate)];
@@ -168,22 +169,22 @@ export const certificateToUse = (s: ClusterState): Step | undefined => {
   return undefined;
 };
 
-/** Why no member can start: members have no usable certificate, and cannot use the one in the claim's Secret either. */
+/** Why no member can start: neither the certificate in use nor the one in the source Secret is usable. */
 export const unusable = (s: ClusterState): Pick<StepOf<'AskHuman'>, 'reason' | 'message'> | undefined => {
   const { cluster, namespace, now, certificates = [] } = s.observed;
   for (const certificate of certificates) {
     const { inUse, secretName, role } = certificate;
-    // Members do not need the certificate for applications.
+    // Members do not need the applications' client certificate.
     if (role === 'consumer') continue;
     if (!inUse.known)
       return {
         reason: 'SecretUnread',
-        message: `the runtime cannot read its copy of Secret ${secretName}: ${inUse.why}`,
+        message: `cannot read the operator's copy of Secret ${secretName}: ${inUse.why}`,
       };
     if (inUse.value?.ours === false) {
       return {
         reason: 'SecretTaken',
-        message: `the runtime did not make Secret ${inUse.value.name}, but needs that name for its copy of Secret ${secretName}: delete it if nothing uses it`,
+        message: `Secret ${inUse.value.name} was not created by the operator, which needs that name for its copy of Secret ${secretName}: delete it if nothing uses it`,
       };
     }
     if (currentOf(s, certificate) !== undefined) continue;
@@ -195,22 +196,22 @@ export const unusable = (s: ClusterState): Pick<StepOf<'AskHuman'>, 'reason' | '
     if (anchor !== undefined && pods.length > 0) {
       return {
         reason: 'CaChangedAtOnce',
-        message: `Secret ${secretName}: its certificate comes from ${anchor.subject}, which ${pods.map(({ name }) => name).join(', ')} do not trust, and their present certificate is lost or has expired: put a certificate of the former CA into the Secret, with both CAs in ca.crt`,
+        message: `Secret ${secretName}: its certificate is issued by ${anchor.subject}, which is not trusted by ${pods.map(({ name }) => name).join(', ')}, and their current certificate is lost or has expired: put a certificate from the old CA into the Secret, with both CAs in ca.crt`,
       };
     }
   }
   return undefined;
 };
 
-// How far the change is
+// Rotation progress
 
-/** Whether the claim's Secret has a new certificate that members do not get yet. */
+/** Whether the source Secret has a new certificate that has not been delivered to the members yet. */
 const isHeldBack = (s: ClusterState, certificate: ObservedCertificate): boolean => {
   const [offer, current] = [offerOf(s, certificate), currentOf(s, certificate)];
   return offer !== undefined && current !== undefined && !isSameChain(current, offer);
 };
 
-/** Authorities that members trust only because of the former certificate. */
+/** The CAs that members trust only because of the previous certificate. */
 const surplusOf = (s: Seen, certificate: ObservedCertificate): readonly ObservedCA[] => {
   const [offer, current] = [offerOf(s, certificate), currentOf(s, certificate)];
   return offer === undefined || current === undefined || !isSameChain(current, offer)
@@ -219,14 +220,14 @@ const surplusOf = (s: Seen, certificate: ObservedCertificate): readonly Observed
 };
 
 /**
- * Members that were not seen to show the present certificate. The runtime shows the client certificate itself, so no member is
- * asked for it.
+ * The members that have not been observed presenting the current certificate. Members do not present client
+ * certificates, so those are not checked.
  */
 const lateMembers = (s: ClusterState, certificate: ObservedCertificate): readonly Slot[] => {
   const { role } = certificate;
   const fingerprint = currentOf(s, certificate)?.leaf.fingerprint;
   if (role === 'client' || role === 'consumer') return [];
-  // A member that cannot start with a CA would otherwise keep that CA trusted for ever.
+  // A member that cannot start because of a CA would otherwise keep that CA trusted forever.
   const stopsMembers = surplusOf(s, certificate).some(({ rejected }) => rejected !== undefined);
   return s.occupied.filter(({ pod, member }) => {
     if (stopsMembers && pod?.container.state !== 'running') return false;
@@ -236,25 +237,28 @@ const lateMembers = (s: ClusterState, certificate: ObservedCertificate): readonl
   });
 };
 
-/** Whether the runtime has to check which certificates members show. */
+/** Whether the controller has to check which certificates the members present. */
 export const isShowingAsked = (s: Seen): boolean =>
   (s.observed.certificates ?? []).some((certificate) => surplusOf(s, certificate).length > 0);
 
-/** Whether a member would refuse the certificate of the claim's Secret with only the CA that this Secret has for it. */
+/** Whether a member would reject the source Secret's certificate, judged only by the CA that this Secret has for it. */
 const isOfferRefused = (s: ClusterState, certificate: ObservedCertificate): boolean => {
   const offer = offerOf(s, certificate);
   const anchor = offer === undefined ? undefined : anchorOf(offer);
   return anchor === undefined || refusedBy(s, certificate.role, anchor).length > 0;
 };
 
-/** The CA can change while the certificate stays, such as from a root to its intermediate CA. Members must trust it first then, too. */
+/**
+ * The CA can change while the certificate stays the same, for example from a root to its intermediate, and members must
+ * trust it first in that case too.
+ */
 const isDropReady = (s: ClusterState, certificate: ObservedCertificate): boolean =>
   !isOfferRefused(s, certificate) &&
   (certificate.role === 'client' || certificate.role === 'consumer'
     ? clientsKnowIn(s, certificate) === 0
     : lateMembers(s, certificate).length === 0);
 
-/** The fingerprints of the certificates that members should show, as one short text. */
+/** A short digest of the fingerprints of the certificates that members should present. */
 const inUseNow = (s: ClusterState): string =>
   (s.observed.certificates ?? [])
     .flatMap((certificate) =>
@@ -265,8 +269,8 @@ const inUseNow = (s: ClusterState): string =>
     .join('-');
 
 /**
- * Removes all authorities that are no longer needed in one step, since each removal restarts every member. Before that, it
- * makes kubelets bring the new certificates to the members at once.
+ * Removes all unneeded CAs together, because each removal restarts every member. Before that, it prompts the kubelets
+ * to sync the new certificates immediately.
  */
 export const authorityToDrop = (s: ClusterState): Step | undefined => {
   const certificates = s.observed.certificates ?? [];
@@ -292,7 +296,7 @@ export const authorityToDrop = (s: ClusterState): Step | undefined => {
     : use(first, 'narrow', offer.leaf, offer.authorities, dropped);
 };
 
-/** Milliseconds until members may restart because of a changed authority. */
+/** Milliseconds until members may restart for a CA change. */
 export const togetherIn = (s: ClusterState): number =>
   s.occupied.some((slot) => trustsOthers(s, slot))
     ? Math.max(
@@ -330,7 +334,7 @@ const progressOf = (s: ClusterState, certificate: ObservedCertificate): Progress
   return { phase: missing ? 'TrustingBoth' : 'DroppingOld', role, recheckMs: LOOK_MS };
 };
 
-/** How far the change of CA is. If several certificates change, the phase is that of the slowest one. */
+/** The progress of the CA rotation. If several certificates are changing, the phase is that of the slowest. */
 export const caChangeOf = (s: ClusterState): (CaChange & { readonly recheckMs: number }) | undefined => {
   if (s.clusterID === undefined) return undefined;
   const changing = (s.observed.certificates ?? []).flatMap((certificate) => progressOf(s, certificate) ?? []);
@@ -345,16 +349,16 @@ export const caChangeOf = (s: ClusterState): (CaChange & { readonly recheckMs: n
 };
 
 export const caChangeMessage = ({ phase, certificates }: CaChange): string => {
-  const what = `change of CA (certificates: ${certificates.join(', ')})`;
+  const what = `CA rotation (certificates: ${certificates.join(', ')})`;
   switch (phase) {
     case 'TrustingBoth':
-      return `${what}: members restart one by one until all trust both the former and the new CA`;
+      return `${what}: restarting members one by one until all trust both the old and the new CA`;
     case 'Announcing':
-      return `${what}: clients get time to read both CAs from the ConfigMap of the cluster`;
+      return `${what}: giving clients time to read both CAs from the cluster's ConfigMap`;
     case 'Delivering':
-      return `${what}: members get the new certificate, and the runtime checks that each shows it`;
+      return `${what}: delivering the new certificate and checking that every member presents it`;
     case 'DroppingOld':
-      return `${what}: members restart one by one until none trusts the former CA`;
+      return `${what}: restarting members one by one until none trusts the old CA`;
     default:
       return phase satisfies never;
   }

@@ -2,16 +2,16 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { formerPasswords, rootData } from './in-use-secret.ts';
 
-test('the Secret keeps the last eight former passwords of root, each once', () => {
+test('the Secret keeps the last eight distinct former root passwords', () => {
   const inForce = (held: Parameters<typeof rootData>[0], password: string) => {
     const { former, ...rest } = rootData(held, { password });
     return { ...rest, former: formerPasswords(former) };
   };
-  assert.deepEqual(rootData({}, { next: 'a' }), { next: 'a' }, 'before the first password there is no former one');
+  assert.deepEqual(rootData({}, { next: 'a' }), { next: 'a' }, 'there is no former password before the first one');
   assert.deepEqual(
     rootData({ password: 'b', former: ['a'] }, { password: 'a', next: 'b' }),
     { password: 'a', next: 'b' },
-    'the data has become older than the last change',
+    'the data was restored from before the last change',
   );
   let held = inForce({}, 'p0');
   for (let n = 1; n < 12; n++) held = inForce(held, `p${n}`);
@@ -19,7 +19,7 @@ test('the Secret keeps the last eight former passwords of root, each once', () =
   assert.deepEqual(
     inForce(held, 'p9').former,
     ['p11', 'p10', 'p8', 'p7', 'p6', 'p5', 'p4', 'p3'],
-    'back to one of them',
+    'reverting to a former password',
   );
 });
 
@@ -27,7 +27,7 @@ test('an entry that is not a list of passwords counts as empty', () => {
   for (const text of [undefined, '', 'secret', '{}', '[1, ""]']) assert.deepEqual(formerPasswords(text), []);
 });
 
-test('no more passwords are read than the runtime keeps, since it would try each', () => {
+test('at most eight former passwords are read, because each one would be tried', () => {
   const many = JSON.stringify(Array.from({ length: 1_000 }, (_, n) => `p${n}`));
   assert.equal(formerPasswords(many).length, 8);
 });

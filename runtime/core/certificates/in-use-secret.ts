@@ -1,4 +1,4 @@
-/** The Secrets that the runtime makes: copies of the certificates and passwords that the cluster uses now. */
+/** Builds the Secrets in which the controller keeps copies of the certificates and passwords currently in use. */
 
 import type { Secret } from 'kubernetes-types/core/v1.js';
 import type { OwnerReference } from 'kubernetes-types/meta/v1.js';
@@ -12,14 +12,14 @@ export type InUse = {
   readonly quorum: Pick<ObservedQuorum, 'uid' | 'controllerUID'>;
   readonly purpose: InUsePurpose;
   readonly annotations?: Readonly<Record<string, string>> | undefined;
-  /** Base64, as in any Secret. */
+  /** Base64-encoded, as in any Secret. */
   readonly data: Readonly<Record<string, string>>;
 };
 
 /**
- * Both objects own the Secret, so Kubernetes deletes it only when both are gone. While members run, the EtcdQuorum can be
- * deleted and made again, or the EtcdCluster orphaned and applied again. No other object has the certificates and passwords
- * that the cluster uses.
+ * The Secret has two owners, so that it is garbage-collected only when both are gone. While members run, the EtcdQuorum
+ * may be deleted and recreated, or the EtcdCluster orphaned and reapplied, and no other object holds the certificates
+ * and passwords in use.
  */
 const owners = (cluster: string, { uid, controllerUID }: InUse['quorum']): OwnerReference[] =>
   [
@@ -28,25 +28,25 @@ const owners = (cluster: string, { uid, controllerUID }: InUse['quorum']): Owner
   ].map((owner) => ({ apiVersion: API_VERSION, name: cluster, blockOwnerDeletion: false, ...owner }));
 
 /**
- * The passwords in the runtime's Secret for root. Until etcd has confirmed `next`, either `password` or `next` may be valid. A
- * `former` one is valid again after an older snapshot was restored.
+ * The root passwords in the controller's Secret. Until etcd has confirmed `next`, either `password` or `next` may be
+ * valid. A `former` one becomes valid again when an older snapshot is restored.
  */
 export type RootPasswords = {
   readonly password?: string | undefined;
   readonly next?: string | undefined;
-  /** The newest first. */
+  /** Newest first. */
   readonly former?: readonly string[];
 };
 
-/** In bytes. A login may have a longer password than etcd can set, because bcrypt ignores the rest. */
+/** In bytes. A login may use a longer password than etcd can set, because bcrypt ignores the excess. */
 export const MAX_PASSWORD_LENGTH = 1_024;
-/** etcd refuses to set a longer password. */
+/** etcd rejects a longer new password. */
 export const MAX_NEW_PASSWORD_BYTES = 72;
 
-/** How many former passwords are kept. Each wrong one costs a member time, since checking a password is slow by design. */
+/** How many former passwords are kept. Every wrong attempt costs a member time, because bcrypt is slow by design. */
 const FORMER_PASSWORDS = 8;
 
-/** The Secret's data with these passwords. All passwords that it had before become former ones. */
+/** The Secret data for these passwords. All previous passwords become former ones. */
 export const rootData = (
   before: RootPasswords,
   { password, next }: Pick<RootPasswords, 'password' | 'next'>,
@@ -60,11 +60,11 @@ export const rootData = (
   };
 };
 
-/** Passwords that root had before, the newest first. Empty if the entry is not a list of passwords. */
+/** The former root passwords, newest first. Empty if the entry is not a list of passwords. */
 export const formerPasswords = (stored: string | undefined): readonly string[] => {
   try {
     const all: unknown = JSON.parse(stored ?? '[]');
-    // A person may have edited the Secret. The runtime would try each of a million passwords.
+    // The Secret may have been edited, and the controller would try every password in it.
     return Array.isArray(all)
       ? all.filter((one): one is string => typeof one === 'string' && one !== '').slice(0, FORMER_PASSWORDS)
       : [];

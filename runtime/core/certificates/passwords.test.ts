@@ -58,7 +58,7 @@ const ENABLED: readonly ObservedAuth['enabled'][] = [known(true), known(false), 
 const CLAIMS: readonly Claim[] = [undefined, { enabled: true }, { enabled: false }];
 
 describe('authentication', () => {
-  it('plans no step that the veto refuses, for every combination of facts', () => {
+  it('plans no step that violates an invariant, for any combination of facts', () => {
     const steps = new Set<Step['do']>();
     for (const password of PASSWORDS)
       for (const kept of KEPT)
@@ -81,7 +81,7 @@ describe('authentication', () => {
     for (const one of all) assert.ok(steps.has(one as Step['do']), `${one} is reached`);
   });
 
-  it('is stopped by the veto if a rule would give etcd a password that no Secret has', () => {
+  it('has invariants that block setting a password that is in no Secret', () => {
     const auth: ObservedAuth = {
       password: { known: true },
       kept: known('missing'),
@@ -96,7 +96,7 @@ describe('authentication', () => {
     assert.match(violation({ do: 'RecordAuth', enabled: false }) ?? '', /does not report this state/);
   });
 
-  it('tells what is wrong with the Secret if no other password works, and that the runtime needs TLS to send one', () => {
+  it('reports the problem with the Secret if no other password works, and that sending a password requires TLS', () => {
     const asked = (password: ObservedAuth['password'], etcdCluster: Claim, served: 'tls' | 'clear' = 'tls'): string => {
       const auth: ObservedAuth = { password, kept: known('missing'), accepted: 'none', enabled: known(true) };
       const { step } = plan(observed(auth, etcdCluster, true, served));
@@ -109,7 +109,7 @@ describe('authentication', () => {
   });
 });
 
-/** All places that can have a password. `undefined` means none. */
+/** All locations that can hold a password. `undefined` means none. */
 type Places = {
   readonly secret: string;
   readonly kept: { readonly password?: string; readonly next?: string };
@@ -117,7 +117,9 @@ type Places = {
   readonly recorded: boolean;
 };
 
-/** What the runtime sees of these places. The dialler finds it out by one login after the other. */
+/**
+ * What the controller observes for these locations. The etcd client determines it by trying one login after another.
+ */
 const look = ({ secret, kept, etcd }: Places): ObservedAuth => {
   const tried = [
     ['password', secret],
@@ -153,13 +155,13 @@ const take = (places: Places, step: Step): Places => {
   }
 };
 
-describe('a password on its way from the Secret to etcd', () => {
-  it('arrives although the runtime may die at any step, and however often the Secret changes meanwhile', () => {
+describe('a password change', () => {
+  it('converges despite a controller crash at any step, however often the Secret changes', () => {
     const begin: Places = { secret: 'a', kept: {}, etcd: { on: false }, recorded: false };
     const reached = new Map<string, Places>([[JSON.stringify(begin), begin]]);
     for (const places of reached.values()) {
       const { step } = plan(observed(look(places), { enabled: true }, places.recorded));
-      assert.notEqual(step.do, 'AskHuman', `shut out: ${JSON.stringify(places)}`);
+      assert.notEqual(step.do, 'AskHuman', `locked out: ${JSON.stringify(places)}`);
       const nexts = [take(places, step), ...['a', 'b', 'c'].map((secret) => ({ ...places, secret }))];
       for (const next of nexts) reached.set(JSON.stringify(next), reached.get(JSON.stringify(next)) ?? next);
     }
@@ -169,7 +171,7 @@ describe('a password on its way from the Secret to etcd', () => {
       for (let steps = 0; ; steps += 1) {
         const { step } = plan(observed(look(now), { enabled: true }, now.recorded));
         if (step.do === 'Settled') break;
-        assert.ok(steps < 6, `no end from ${JSON.stringify(places)}: ${step.do} at ${JSON.stringify(now)}`);
+        assert.ok(steps < 6, `no convergence from ${JSON.stringify(places)}: ${step.do} at ${JSON.stringify(now)}`);
         now = take(now, step);
       }
       assert.deepEqual(now, {

@@ -1,6 +1,6 @@
 /**
- * Turns etcd's authentication on once all members serve, and off when the claim says so. Gives root the password from the
- * claim's Secret.
+ * Enables etcd authentication once all members serve, disables it when the spec does, and keeps the root password in
+ * sync with the Secret named in the spec.
  */
 import type { EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
 import type { Reason } from '../../../api/reasons.ts';
@@ -11,13 +11,13 @@ import type { Step } from '../cluster/steps.ts';
 import { pause } from '../members/restart.ts';
 import { allPods } from '../pods/member-predicates.ts';
 
-/** Whether members serve without TLS. Then the runtime sends no password. */
+/** Whether members serve plaintext, in which case the controller sends no password. */
 const isWithoutTls = (s: ClusterState): boolean =>
   s.occupied.some(({ pod }) => /^advertise-client-urls: "http:/m.test(pod?.config ?? ''));
 
 /**
- * The snapshot from which the data comes, while the cluster is not complete after a restore or recovery. In that data root has
- * the password from the time of the snapshot.
+ * The snapshot that the data came from, while a restore or recovery is still incomplete. That data has the root
+ * password from when the snapshot was taken.
  */
 const restoredFrom = ({ operation, recovered = [], restored, authEnabled }: EtcdQuorumStatus): string | undefined => {
   const { kind, recovery } = operation ?? {};
@@ -34,28 +34,28 @@ const lockedOut = (s: ClusterState, auth: ObservedAuth): { readonly reason: Reas
     return {
       reason: 'AuthRequiredNotConfigured',
       message:
-        'etcd asks for a password, but members serve without TLS, so the runtime sends none: run etcdctl auth disable as root, then set tls.client and auth',
+        'etcd requires a password, but the operator sends none because members serve without TLS: run etcdctl auth disable as root, then set tls.client and auth',
     };
   }
   if (enabled !== true && secret === undefined) {
     return {
       reason: 'AuthRequiredNotConfigured',
-      message: 'etcd asks for a password, and the claim names none: set auth.rootCredentialsSecretRef',
+      message: 'etcd requires a password, but the spec has none: set auth.rootCredentialsSecretRef',
     };
   }
   return auth.password.known
     ? {
         reason: 'AuthCredentialsRejected',
-        message: `etcd refuses root's password from Secret ${secret}, and every other one that the runtime knows${
+        message: `etcd rejects the root password from Secret ${secret} and all others that the operator has stored${
           from === undefined
             ? ''
-            : `; the data comes from ${from}: put the password that root had then into the Secret, and change it again when the cluster serves`
+            : `; the data comes from ${from}: put the root password from that time into the Secret, and change it again once the cluster is serving`
         }`,
       }
-    : { reason: auth.password.reason, message: `${auth.password.why}, and etcd asks for root's password` };
+    : { reason: auth.password.reason, message: `${auth.password.why}, and etcd requires the root password` };
 };
 
-/** Why root cannot be given the password in the Secret. */
+/** Why the password in the Secret cannot be set for root. */
 const passwordProblem = ({
   password,
 }: ObservedAuth): { readonly reason: Reason; readonly message: string } | undefined => {
@@ -64,8 +64,8 @@ const passwordProblem = ({
 };
 
 /**
- * Keeps a new, empty cluster from starting while authentication could not be turned on, because it would serve everyone. Restored
- * data may have its password already.
+ * Keeps a new, empty cluster from starting while authentication cannot be enabled, because it would be open to
+ * everyone. Restored data is exempt, because it may already have a password.
  */
 const holdNewCluster = (s: Recorded, auth: ObservedAuth): Step | undefined => {
   const { spec, status } = s.quorum;
@@ -81,8 +81,8 @@ const holdNewCluster = (s: Recorded, auth: ObservedAuth): Step | undefined => {
 };
 
 /**
- * Asks a person if etcd refuses every password. Members do not answer the runtime then, and that must not look like a lost
- * quorum.
+ * Requires manual action if etcd rejects every password. The controller then cannot query the members, which must not
+ * be mistaken for quorum loss.
  */
 export const checkPassword: Rule<Recorded> = {
   about: 'Certificates',
@@ -94,7 +94,7 @@ export const checkPassword: Rule<Recorded> = {
   },
 };
 
-/** Comes after all repairs of members, so that no repair waits for a password. */
+/** Runs after all repair rules, so that no repair waits for a password. */
 export const configureAuth: Rule<Listed> = {
   answer: (s) => {
     const { auth } = s.observed;
@@ -109,7 +109,7 @@ export const configureAuth: Rule<Listed> = {
         ? undefined
         : wait(
             'ConfiguringAuth',
-            `the runtime cannot tell whether etcd asks for passwords: ${auth.enabled.why}`,
+            `cannot determine whether authentication is enabled in etcd: ${auth.enabled.why}`,
             RETRY_MS,
           );
     }
@@ -120,30 +120,27 @@ export const configureAuth: Rule<Listed> = {
         return {
           do: 'AskHuman',
           reason: 'AuthRequiredNotConfigured',
-          message: 'etcd asks for passwords, but the claim does not set auth: set auth.enabled to true or to false',
+          message:
+            'authentication is enabled in etcd, but the spec does not set auth: set auth.enabled to true or false',
         };
       }
       return recorded ? { do: 'RecordAuth', enabled: false } : undefined;
     }
-    // The claim says that root has no password, and etcd has accepted the runtime's certificate.
+    // According to the spec root has no password, and etcd has accepted the controller's certificate.
     if (on && quorum.spec.auth?.rootCredentialsSecretName === undefined)
       return recorded ? undefined : { do: 'RecordAuth', enabled: true };
     const inForce = on && auth.accepted === 'password';
     const problem = inForce && auth.password.known ? undefined : passwordProblem(auth);
-    // Someone has turned authentication off outside the operator, and the runtime cannot turn it on again.
+    // Authentication was disabled outside the operator, and the controller cannot re-enable it.
     if (problem !== undefined && !on && recorded) return { do: 'RecordAuth', enabled: false };
     if (problem !== undefined) return { do: 'AskHuman', ...problem };
     if (!auth.kept.known) {
       return inForce && recorded
         ? undefined
-        : wait(
-            'ConfiguringAuth',
-            `the runtime cannot read the Secret in which it keeps root's password: ${auth.kept.why}`,
-            RETRY_MS,
-          );
+        : wait('ConfiguringAuth', `cannot read the operator's copy of the root password: ${auth.kept.why}`, RETRY_MS);
     }
-    // Write the new password into the runtime's own Secret before etcd gets it. If the runtime dies between the two steps, the
-    // password is still known, even if the claim's Secret changes.
+    // Save the new password in the controller's own Secret before setting it in etcd, so that it is still known after a
+    // crash between the two steps, even if the source Secret changes.
     if (!inForce && auth.kept.value === 'missing') return { do: 'KeepPassword', as: 'next' };
     if (!on) return { do: 'EnableAuth', again: recorded };
     if (!inForce) return { do: 'ChangePassword' };

@@ -1,4 +1,4 @@
-/** Keeps members from starting with unusable certificates, and brings new certificates to them. */
+/** Rules that keep members from starting with unusable certificates and deliver new certificates to them. */
 
 import { RETRY_MS, type Rule, wait } from '../cluster/rule.ts';
 import { isBootstrapped, type Listed, type Recorded } from '../cluster/state.ts';
@@ -6,12 +6,12 @@ import { lockConfig, openToClients, stopWrongData } from '../members/identity.ts
 import { authorityToDrop, caChangeMessage, caChangeOf, certificateToUse, togetherIn, unusable } from './ca-change.ts';
 
 /**
- * Comes before all rules that start, stop or add members, since these need valid certificates. It also comes before the check
- * for a lost quorum: with an expired certificate members do not answer either.
+ * Runs before all rules that start, stop or add members, which need valid certificates, and before the quorum loss
+ * check, because members with an expired certificate do not respond either.
  *
- * Running members keep running, and members that have started still open to clients. A paused cluster needs no certificate. The
- * next pass begins when a Secret changes. While members have a usable certificate, a bad one in the claim's Secret is only
- * reported.
+ * Running members keep running, and started members are still opened to clients. A paused cluster needs no certificate.
+ * A Secret change triggers the next reconcile. As long as members have a usable certificate, a bad one in the source
+ * Secret is only reported.
  */
 export const useCertificates: Rule<Recorded> = {
   about: 'Certificates',
@@ -32,7 +32,7 @@ export const useCertificates: Rule<Recorded> = {
   },
 };
 
-/** Collects all changes of trusted CAs before the first member restarts, so that each member restarts only once for them. */
+/** Batches all changes to the trusted CAs before the first restart, so that each member restarts only once for them. */
 export const collectCaChanges: Rule<Listed> = {
   answer: (s) => {
     const dropped = authorityToDrop(s);
@@ -43,7 +43,7 @@ export const collectCaChanges: Rule<Listed> = {
   },
 };
 
-/** Comes last, so that no other rule waits for kubelets and clients. */
+/** Runs last, so that no other rule has to wait for kubelets and clients. */
 export const waitForNewCertificates: Rule<Listed> = {
   answer: (s) => {
     const change = caChangeOf(s);

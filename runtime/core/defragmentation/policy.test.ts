@@ -8,7 +8,7 @@ const NOW = Date.UTC(2030, 0, 1, 3);
 const text = (instant: number): string => new Date(instant).toISOString();
 const nameAt = (instant: number): string => `weekly-${instant / 1_000}`;
 
-/** An hourly schedule whose time is now. The policy has existed for a day, and handled the time before. */
+/** An hourly schedule that is due now. The policy has existed for a day and has handled the previous run. */
 const observed = (of: Partial<PolicyObserved> = {}, spec: Partial<PolicyObserved['spec']> = {}): PolicyObserved => ({
   now: NOW,
   name: 'weekly',
@@ -31,7 +31,7 @@ const run = (createdAt: number, phase: EtcdDefragStatus['phase']): PolicyRun => 
 const begins = (of: PolicyObserved): boolean => planPolicy(of).step.do === 'Begin';
 
 describe('an EtcdDefragPolicy', () => {
-  it('makes one EtcdDefrag for each time, named after it', () => {
+  it('creates one EtcdDefrag per scheduled time and names it after that time', () => {
     assert.deepEqual(planPolicy(observed()).step, { do: 'Begin', name: nameAt(NOW) });
     const { step, status } = planPolicy(observed({ runs: [run(NOW, undefined)] }));
     assert.deepEqual(step, { do: 'Wait', recheckMs: HOUR });
@@ -40,7 +40,7 @@ describe('an EtcdDefragPolicy', () => {
     assert.equal(begins(observed({ status: { lastScheduleTime: text(NOW) } })), false);
   });
 
-  it('does not make up for times before it existed, or that passed while it was suspended', () => {
+  it('does not catch up on runs from before it existed or while it was suspended', () => {
     assert.equal(begins(observed({ status: {}, createdAt: NOW + 1 })), false);
     const { step, status } = planPolicy(observed({}, { suspend: true }));
     assert.equal(step.do, 'Wait');
@@ -48,7 +48,7 @@ describe('an EtcdDefragPolicy', () => {
     assert.equal(status.conditions?.[0]?.reason, 'ScheduleSuspended');
   });
 
-  it('begins late only until the deadline', () => {
+  it('starts late only within the starting deadline', () => {
     const late = (seconds: number, startingDeadlineSeconds?: number): boolean =>
       begins(
         observed(
@@ -62,15 +62,15 @@ describe('an EtcdDefragPolicy', () => {
     );
   });
 
-  it('waits for the end of the last run, unless concurrencyPolicy is Allow', () => {
+  it('waits for the previous run to finish, unless concurrencyPolicy is Allow', () => {
     const runs = [run(NOW - HOUR, 'Running')];
     const { step, status } = planPolicy(observed({ runs }));
     assert.equal(step.do, 'Wait');
-    assert.equal(status?.lastScheduleTime, text(NOW - HOUR), 'the time stays open');
+    assert.equal(status?.lastScheduleTime, text(NOW - HOUR), 'the run stays due');
     assert.equal(begins(observed({ runs }, { concurrencyPolicy: 'Allow' })), true);
   });
 
-  it('deletes the oldest runs above historyLimit, after it has recorded their success', () => {
+  it('deletes the oldest runs beyond historyLimit after recording their success', () => {
     const runs = [run(NOW - 3 * HOUR, 'Complete'), run(NOW - 2 * HOUR, 'Failed'), run(NOW - HOUR, 'Running')];
     const first = planPolicy(observed({ runs }, { historyLimit: 1 }));
     assert.equal(first.status?.lastSuccessfulTime, text(NOW - 3 * HOUR + 1_000));
@@ -78,7 +78,7 @@ describe('an EtcdDefragPolicy', () => {
     assert.deepEqual(step.do === 'Forget' ? step.runs.map(({ name }) => name) : step, [nameAt(NOW - 3 * HOUR)]);
   });
 
-  it('reports a schedule that the calendar does not understand', () => {
+  it('reports an invalid schedule', () => {
     const { step, status } = planPolicy(observed({ times: { invalid: 'write five fields' } }));
     assert.deepEqual(step, { do: 'Wait', recheckMs: undefined });
     assert.deepEqual(
@@ -88,7 +88,7 @@ describe('an EtcdDefragPolicy', () => {
   });
 });
 
-it('the time zone of a schedule may stand before it, as for the Go operator', () => {
+it('a schedule may have a time zone prefix, as in cozystack/etcd-operator', () => {
   assert.deepEqual(zoneIn('0 3 * * *'), { schedule: '0 3 * * *', timeZone: undefined });
   const berlin = { schedule: '0 3 * * *', timeZone: 'Europe/Berlin' };
   assert.deepEqual(zoneIn('CRON_TZ=Europe/Berlin 0 3 * * *'), berlin);

@@ -1,4 +1,7 @@
-/** Decides the next step for one EtcdDefragPolicy, and its status. A calendar outside of this file computes the times. */
+/**
+ * Plans the next step for one EtcdDefragPolicy and computes its status. The caller evaluates the cron expression and
+ * passes in the scheduled times.
+ */
 
 import { equalJson } from '../../../api/equal-json.ts';
 import type { EtcdDefragStatus } from '../../../api/generated/etcddefrag.gen.ts';
@@ -30,18 +33,18 @@ export type PolicyObserved = {
 
 export type PolicyStep =
   | { readonly do: 'Wait'; readonly recheckMs: number | undefined }
-  /** The name comes from the time, so that two passes or two processes make only one. */
+  /** The name is derived from the scheduled time, so that creation is idempotent. */
   | { readonly do: 'Begin'; readonly name: string }
   | { readonly do: 'Forget'; readonly runs: readonly { readonly name: string; readonly uid: string }[] };
 
 export type PolicyDecision = { readonly step: PolicyStep; readonly status: EtcdDefragPolicyStatus | undefined };
 
-/** The longest wait between two passes. Timers of Node.js end at 24 days, and a monthly schedule has to wait longer. */
+/** The maximum requeue delay. Node.js timers overflow after about 24 days, which a monthly schedule would exceed. */
 const MAX_REST_MS = 3_600_000;
-/** A pass never comes at the very moment of the schedule. */
+/** A reconcile never runs at exactly the scheduled time. */
 const MIN_DEADLINE_SECONDS = 10;
 
-/** The Go operator reads the time zone of a schedule from such a prefix. */
+/** Splits off a `TZ=` or `CRON_TZ=` prefix, which cozystack/etcd-operator accepts in a schedule. */
 export const zoneIn = (schedule: string): { readonly schedule: string; readonly timeZone: string | undefined } => {
   const [, timeZone, rest] = /^(?:CRON_)?TZ=(\S+)\s+(.*)$/.exec(schedule) ?? [];
   return { schedule: rest ?? schedule, timeZone };
@@ -79,7 +82,7 @@ const statusOf = (observed: PolicyObserved, handled: Instant | undefined): EtcdD
   return equalJson(next, status) ? undefined : next;
 };
 
-/** The last time of the schedule, unless this policy has handled it already. */
+/** The last scheduled time, unless this policy has already handled it. */
 const openTime = ({ times, status, createdAt }: PolicyObserved): Instant | undefined => {
   if ('invalid' in times || times.last === undefined) return undefined;
   const handled = status.lastScheduleTime === undefined ? createdAt : Date.parse(status.lastScheduleTime);
@@ -98,7 +101,7 @@ export const planPolicy = (observed: PolicyObserved): PolicyDecision => {
   const { now, name, spec, times, runs } = observed;
   const gone = tooMany(observed);
   if (gone.length > 0) {
-    // Before an EtcdDefrag is deleted, the status has to record its success.
+    // Record an EtcdDefrag's success in the status before deleting it.
     const status = statusOf(observed, undefined);
     if (status !== undefined) return { step: { do: 'Wait', recheckMs: 0 }, status };
     return { step: { do: 'Forget', runs: gone.map((run) => ({ name: run.name, uid: run.uid })) }, status: undefined };
@@ -112,9 +115,9 @@ export const planPolicy = (observed: PolicyObserved): PolicyDecision => {
   if (due === undefined) return rest();
   const run = `${name}-${Math.floor(due / 1_000)}`;
   const deadlineMs = Math.max(MIN_DEADLINE_SECONDS, spec.startingDeadlineSeconds ?? Number.POSITIVE_INFINITY) * 1_000;
-  // An earlier pass has made it, but could not record that. Or its time has passed without a run.
+  // Either the run is skipped, or an earlier reconcile created it but failed to record that.
   if (spec.suspend === true || now - due > deadlineMs || runs.some((one) => one.name === run)) return rest(due);
-  // The end of the last run starts the next pass.
+  // The completion of the previous run triggers the next reconcile.
   if (spec.concurrencyPolicy !== 'Allow' && runs.some(({ status }) => !isOver(status))) return rest();
   return { step: { do: 'Begin', name: run }, status: undefined };
 };

@@ -1,4 +1,4 @@
-/** Computes the status of an EtcdDefrag from what became of each member. */
+/** Computes the status of an EtcdDefrag from the outcome for each member. */
 
 import { bytes } from '../../../api/bytes.ts';
 import type { EtcdDefragMember, EtcdDefragStatus } from '../../../api/generated/etcddefrag.gen.ts';
@@ -11,13 +11,13 @@ export type Phase = NonNullable<EtcdDefragStatus['phase']>;
 
 const time = (now: Instant): string => new Date(now).toISOString();
 
-/** A member reports its sizes itself, and the API server refuses a number that is larger than a size can be. */
+/** Clamps a size reported by a member, because the API server rejects numbers that are out of range. */
 export const size = (reported: bigint): number => Math.min(Number(reported), Number.MAX_SAFE_INTEGER);
 
 export const isAtWork = ({ outcome, reason }: EtcdDefragMember): boolean =>
   outcome === 'Pending' && reason === 'InProgress';
 
-/** The status with this phase and condition. All else stays as it was. */
+/** The current status with the given phase and Ready condition. */
 export const statusWith = (
   { status, generation }: ObservedDefrag,
   now: Instant,
@@ -32,9 +32,9 @@ export const statusWith = (
 
 const summary = (members: readonly EtcdDefragMember[]): string => {
   const done = members.filter(({ outcome }) => outcome === 'Defragmented');
-  if (done.length === 0) return 'no member was defragmented: status.members has the reasons';
+  if (done.length === 0) return 'no member was defragmented: see status.members for the reasons';
   const freed = done.reduce((sum, { reclaimedBytes = 0 }) => sum + reclaimedBytes, 0);
-  const others = done.length === members.length ? '' : '; status.members has the reason for each of the others';
+  const others = done.length === members.length ? '' : '; see status.members for the others';
   return `${done.length} of ${members.length} members were defragmented, which freed ${bytes(BigInt(freed))}${others}`;
 };
 
@@ -46,11 +46,11 @@ const ready = (members: readonly EtcdDefragMember[]): ConditionValue => {
     : {
         status: 'False',
         reason: 'Defragmenting',
-        message: `${at === undefined ? 'the runtime looks for the next member' : `the runtime defragments ${at}`}; ${done} of ${members.length} members are done`,
+        message: `${at === undefined ? 'selecting the next member' : `defragmenting ${at}`}; ${done} of ${members.length} members are done`,
       };
 };
 
-/** The status while the run goes on, or at its end if no member is left. */
+/** The status of a run in progress, or its final status if no member is pending. */
 export const progress = (
   defrag: ObservedDefrag,
   now: Instant,
@@ -90,8 +90,8 @@ export const defragmented = (
 });
 
 /**
- * The status of a run that ends early. The member at work gets `reason`, and the runtime does not touch those after it: what has
- * failed at one member may fail at the next one, too.
+ * The status of a run that ends early. The current member gets `reason` and the remaining ones are skipped, because
+ * they might fail in the same way.
  */
 export const failed = (defrag: ObservedDefrag, now: Instant, reason: string, message: string): EtcdDefragStatus => ({
   ...statusWith(defrag, now, 'Failed', { status: 'False', reason: 'DefragFailed', message }),

@@ -7,7 +7,7 @@ import type { Step } from '../cluster/steps.ts';
 import { restoring } from '../restore/restoring.fixture.ts';
 import { defragment } from './run.ts';
 
-// The stories of test/scenarios/defragmentation.txt show all other decisions.
+// All other decisions are covered by test/scenarios/defragmentation.txt.
 it('a defragmentation waits while a restore prepares data that will replace these databases', () => {
   const observed = parseObserved(
     [

@@ -1,6 +1,6 @@
 /**
- * Carries out an EtcdDefrag. Its status records each member before the runtime defragments it, and what became of it. So another
- * process of the runtime can continue the run.
+ * Executes an EtcdDefrag. Its status records each member before defragmentation and the outcome afterwards, so that the
+ * run survives a controller restart.
  */
 
 import { bytes } from '../../../api/bytes.ts';
@@ -15,7 +15,7 @@ import { defragmented, isAtWork, progress, size, skipped } from './progress.ts';
 import { isWorthIt } from './threshold.ts';
 import { goesFirst } from './waiting.ts';
 
-/** The EtcdDefrag that is carried out: the one that has begun, or else the oldest. */
+/** The EtcdDefrag to execute: the running one, or else the oldest. */
 export const nextDefrag = (defrags: readonly ObservedDefrag[]): ObservedDefrag | undefined =>
   defrags.toSorted(
     (a, b) =>
@@ -31,7 +31,7 @@ const beginning = (s: Listed, all: readonly Measured[]): readonly EtcdDefragMemb
     outcome: 'Pending',
   }));
 
-/** Skips the members that are not worth it, up to the next one to defragment. One write records all of this. */
+/** Skips members below the threshold up to the next one to defragment, and records all of that in one write. */
 const choose = (s: Listed, defrag: ObservedDefrag, all: readonly Measured[]): Step => {
   const { now } = s.observed;
   const members = new Map((defrag.status.members ?? beginning(s, all)).map((one) => [one.name, one]));
@@ -41,7 +41,7 @@ const choose = (s: Listed, defrag: ObservedDefrag, all: readonly Measured[]): St
       members.set(member.name, skipped(member, now, 'MemberGone'));
     }
   }
-  // In the order of today, because the leader may have changed since the run began.
+  // Use the current order, because the leader may have changed since the run started.
   for (const { slot, space } of all) {
     const member = members.get(slot.member.name);
     if (member?.outcome !== 'Pending') continue;
@@ -73,7 +73,7 @@ const work = (
   const target = all.find(({ slot }) => slot.member.name === member.name);
   if (target === undefined) return record(skipped(member, now, 'MemberGone'));
   const { slot, space } = target;
-  // Nothing else makes the file of a member smaller. So a process of the runtime has defragmented it, and died before it could record that.
+  // Only defragmentation shrinks the database file, so the controller must have crashed before recording it.
   if (size(space.size) < (member.dbSizeBefore ?? 0)) return record(defragmented(member, now, space.size));
   if (slot.pod === undefined || slot.memberID === undefined) return undefined;
   const successor = all.find((other) => other.slot !== slot)?.slot.memberID;
@@ -82,7 +82,7 @@ const work = (
       do: 'MoveLeader',
       from: slot.memberID,
       to: successor,
-      why: `${member.name} is to be defragmented, and does not answer meanwhile`,
+      why: `${member.name} is about to be defragmented and will not respond during that time`,
     };
   }
   return {
@@ -91,13 +91,13 @@ const work = (
     target: member.name,
     pod: named(slot.pod),
     inUse: space.inUse,
-    why: `EtcdDefrag ${defrag.name} asks for it, and ${bytes(space.size - space.inUse)} of its file of ${bytes(space.size)} are free`,
+    why: `requested by EtcdDefrag ${defrag.name}, and ${bytes(space.size - space.inUse)} of its ${bytes(space.size)} database file are free`,
   };
 };
 
 const hasToWait = (s: Listed): boolean =>
   goesFirst(s.quorum.status, s.observed.snapshotting) !== undefined ||
-  // The data of the members differs, and the one that is wrong will be replaced.
+  // The members' data differs, and the corrupt member will be replaced.
   alarmsIn(s).some(({ alarm }) => alarm === 'CORRUPT');
 
 export const defragment: Rule<Listed> = {

@@ -1,4 +1,6 @@
-/** Decides whether a member has enough free space for a defragmentation, during which it does not answer. */
+/**
+ * Decides whether a member has enough reclaimable space to justify a defragmentation, during which it does not respond.
+ */
 import type { EtcdDefragRule } from '../../../api/generated/etcddefrag.gen.ts';
 import { amountOf } from '../../../api/quantity.ts';
 import type { Space } from '../cluster/alarms.ts';
@@ -6,7 +8,7 @@ import type { Space } from '../cluster/alarms.ts';
 const FREE_SPACE_ABOVE = '200Mi';
 const MIN_RECLAIM = '32Mi';
 
-/** The API server has checked that these are quantities. If one is not, no member reaches it. */
+/** The API server has validated these quantities. An invalid one becomes a threshold that no member reaches. */
 const bytesOf = (quantity: string | number): number => amountOf(quantity) ?? Number.POSITIVE_INFINITY;
 
 const isAboveShare = (share: string | undefined, { size, quota }: Space): boolean =>

@@ -27,14 +27,14 @@ const quorum = (status: EtcdQuorumStatus = {}, replicas = 3): DefragSeen['quorum
   status,
 });
 
-describe('an EtcdDefrag that waits', () => {
-  it('tells for what, and is not written again while that stays the same', () => {
+describe('a pending EtcdDefrag', () => {
+  it('reports what it is waiting for, and is not rewritten while that is unchanged', () => {
     const cases: [Partial<DefragSeen>, RegExp][] = [
       [{ quorum: undefined }, /^Pending ClusterNotFound: /],
       [{ quorum: quorum({}, 0) }, /^Pending ClusterPaused: /],
-      [{ first: 'older' }, /^Pending DefragWaiting: EtcdDefrag older has to end first$/],
-      [{ snapshotting: 'nightly' }, /^Pending DefragWaiting: EtcdSnapshot nightly has to end first$/],
-      [{}, /^Pending DefragWaiting: it begins when every member serves/],
+      [{ first: 'older' }, /^Pending DefragWaiting: EtcdDefrag older has to finish first$/],
+      [{ snapshotting: 'nightly' }, /^Pending DefragWaiting: EtcdSnapshot nightly has to finish first$/],
+      [{}, /^Pending DefragWaiting: it will start when all members are serving/],
     ];
     for (const [of, words] of cases) {
       const status = waitingStatus(observed({}, of));
@@ -43,15 +43,15 @@ describe('an EtcdDefrag that waits', () => {
     }
   });
 
-  it('tells which other change of the cluster comes first', () => {
+  it('names the cluster operation that has to finish first', () => {
     const during = (status: EtcdQuorumStatus): string => said(waitingStatus(observed({}, { quorum: quorum(status) })));
     const operation = { id: 'op', kind: 'AddMember', target: 'demo-3', step: 'begun', since: startedAt };
-    assert.match(during({ operation }), /AddMember of demo-3 has to end first/);
-    assert.match(during({ restoring: restoring() }), /EtcdRestore back has to end first/);
+    assert.match(during({ operation }), /AddMember of demo-3 has to finish first/);
+    assert.match(during({ restoring: restoring() }), /EtcdRestore back has to finish first/);
   });
 });
 
-describe('an EtcdDefrag that has begun', () => {
+describe('a running EtcdDefrag', () => {
   const running: EtcdDefragStatus = {
     phase: 'Running',
     startedAt,
@@ -62,14 +62,14 @@ describe('an EtcdDefrag that has begun', () => {
     ],
   };
 
-  it('fails when it takes too long, so that later ones can begin', () => {
+  it('fails when it takes too long, so that later ones can start', () => {
     const end = dueAt(running, undefined);
     assert.equal(end, START + MAX_RUN_MS);
     assert.equal(waitingStatus(observed(running, { now: START + MAX_RUN_MS - 1 })), undefined);
     const status = waitingStatus(observed(running, { now: START + MAX_RUN_MS }));
     assert.match(
       said(status),
-      /^Failed DefragFailed: .* within 2 hours, since it waited for demo-2\. .*another EtcdDefrag$/,
+      /^Failed DefragFailed: .* within 2 hours because it waited for demo-2\. .*another EtcdDefrag$/,
     );
     assert.deepEqual(
       status?.members?.map(({ outcome, reason }) => `${outcome} ${reason}`),
@@ -78,7 +78,7 @@ describe('an EtcdDefrag that has begun', () => {
   });
 });
 
-it('an EtcdDefrag is deleted after its time only once it has ended', () => {
+it("an EtcdDefrag's TTL applies only once it has finished", () => {
   const ended: EtcdDefragStatus = { phase: 'Complete', startedAt, completedAt: startedAt };
   assert.equal(dueAt(ended, 60), START + 60_000);
   assert.equal(dueAt(ended, undefined), undefined);

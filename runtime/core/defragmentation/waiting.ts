@@ -1,4 +1,4 @@
-/** Tells why an EtcdDefrag has not begun, ends one that takes too long, and knows when one is to be deleted. */
+/** Reports why an EtcdDefrag has not started, fails one that takes too long, and computes when one expires. */
 import type { EtcdDefragStatus } from '../../../api/generated/etcddefrag.gen.ts';
 import type { EtcdQuorumSpec, EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
 import type { Reason } from '../../../api/reasons.ts';
@@ -7,8 +7,8 @@ import type { ObservedDefrag } from '../cluster/observed.ts';
 import { failed, isAtWork, statusWith } from './progress.ts';
 
 /**
- * Nine members with the longest defragmentation take 90 minutes. A run that waits for longer would keep all later ones of this
- * cluster waiting.
+ * Nine members at the maximum defragmentation time take 90 minutes. Without a limit, a stuck run would block all later
+ * ones for this cluster.
  */
 export const MAX_RUN_MS = 7_200_000;
 
@@ -16,42 +16,43 @@ export type DefragSeen = {
   readonly now: Instant;
   readonly defrag: ObservedDefrag;
   readonly quorum: { readonly spec: EtcdQuorumSpec; readonly status: EtcdQuorumStatus } | undefined;
-  /** The EtcdDefrag of this cluster that the runtime carries out first, if it is another one. */
+  /** Another EtcdDefrag of this cluster that runs first, if any. */
   readonly first: string | undefined;
-  /** The EtcdSnapshot that is being taken of this cluster. */
+  /** The EtcdSnapshot that is currently being taken of this cluster. */
   readonly snapshotting: string | undefined;
 };
 
 export const isOver = ({ phase }: Pick<EtcdDefragStatus, 'phase'>): boolean =>
   phase === 'Complete' || phase === 'Failed';
 
-/** What has to end before a defragmentation goes on. */
+/** What has to finish before a defragmentation can continue. */
 export const goesFirst = (
   { operation, restoring }: Pick<EtcdQuorumStatus, 'operation' | 'restoring'>,
   snapshotting: string | undefined,
 ): string | undefined => {
-  // At its end, a defragmentation closes the database. etcd would wait there for the end of the snapshot, and answer no client.
+  // A defragmentation ends by closing the database, where etcd would block all clients until the snapshot finishes.
   if (snapshotting !== undefined) return `EtcdSnapshot ${snapshotting}`;
   if (operation !== undefined) return `${operation.kind} of ${operation.target ?? 'a member'}`;
-  // A restore replaces these databases by small ones.
+  // A restore replaces these databases with compact ones anyway.
   return restoring === undefined ? undefined : `EtcdRestore ${restoring.restore}`;
 };
 
 const hindrance = ({ quorum, first, snapshotting }: DefragSeen): { reason: Reason; message: string } => {
   const waits = (message: string): { reason: Reason; message: string } => ({ reason: 'DefragWaiting', message });
-  if (quorum === undefined) return { reason: 'ClusterNotFound', message: 'this namespace has no such EtcdCluster' };
+  if (quorum === undefined)
+    return { reason: 'ClusterNotFound', message: 'the EtcdCluster does not exist in this namespace' };
   const { spec, status } = quorum;
   if (spec.replicas === 0) {
     return {
       reason: 'ClusterPaused',
-      message: 'the cluster is paused: raise replicas, then the defragmentation begins',
+      message: 'the cluster is paused: increase replicas to start the defragmentation',
     };
   }
   const other = first === undefined ? goesFirst(status, snapshotting) : `EtcdDefrag ${first}`;
   return waits(
     other === undefined
-      ? 'it begins when every member serves and no other change is under way: see the EtcdCluster'
-      : `${other} has to end first`,
+      ? 'it will start when all members are serving and no other change is in progress: see the EtcdCluster'
+      : `${other} has to finish first`,
   );
 };
 
@@ -62,11 +63,14 @@ const tooLong = ({ now, defrag }: DefragSeen): EtcdDefragStatus => {
     defrag,
     now,
     'DeadlineExceeded',
-    `the defragmentation did not end within ${MAX_RUN_MS / 3_600_000} hours, since ${where}. Look at the conditions of the EtcdCluster; when every member serves, make another EtcdDefrag`,
+    `the defragmentation did not finish within ${MAX_RUN_MS / 3_600_000} hours because ${where}. Check the conditions of the EtcdCluster; once all members are serving, create another EtcdDefrag`,
   );
 };
 
-/** The status to write, or undefined if the present one is right. While the run goes on, the rule of the cluster writes it. */
+/**
+ * The status to write, or undefined if no write is needed. While the run is in progress, the planner's rule writes the
+ * status.
+ */
 export const waitingStatus = (observed: DefragSeen): EtcdDefragStatus | undefined => {
   const { now, defrag } = observed;
   const { status } = defrag;
@@ -81,7 +85,7 @@ export const waitingStatus = (observed: DefragSeen): EtcdDefragStatus | undefine
 const endsAt = ({ startedAt }: EtcdDefragStatus): Instant =>
   (startedAt === undefined ? 0 : Date.parse(startedAt)) + MAX_RUN_MS;
 
-/** When the EtcdDefrag needs the next pass, if nothing changes: at the end of its longest time, or to be deleted. */
+/** When to requeue the EtcdDefrag if nothing changes: at its deadline, or when its TTL expires. */
 export const dueAt = (status: EtcdDefragStatus, ttlSeconds: number | undefined): Instant | undefined => {
   if (status.phase === 'Running') return endsAt(status);
   return isOver(status) && status.completedAt !== undefined && ttlSeconds !== undefined

@@ -19,8 +19,8 @@ const cluster = (
 });
 const begun: Pick<EtcdCluster, 'status'> = {};
 
-describe('the clusters of a policy', () => {
-  test('are counted by what each status says about this policy', () => {
+describe("a policy's clusters", () => {
+  test('are counted from their statuses', () => {
     const clusters = [
       cluster({ matched: ['gold', 'baseline'], violations: { gold: 'spec.tls missing' } }, 'False'),
       cluster({ matched: ['gold'], violations: { baseline: 'x' }, waiting: { gold: 'resources' } }, 'False'),
@@ -31,16 +31,16 @@ describe('the clusters of a policy', () => {
     assert.deepEqual(countClusters(policy('silver'), clusters, now), { matched: 0, violating: 0, waiting: 0 });
   });
 
-  test('do not include those that have only a name of JavaScript in common with it', () => {
+  test('are not miscounted if the policy is named after an Object.prototype property', () => {
     const clusters = [cluster({ violations: {}, waiting: {} })];
     assert.deepEqual(countClusters(policy('constructor'), clusters, now), { matched: 0, violating: 0, waiting: 0 });
   });
 
-  test('are none if there are no clusters at all', () => {
+  test('are zero if there are no clusters', () => {
     assert.deepEqual(countClusters(policy('gold'), [], now), { matched: 0, violating: 0, waiting: 0 });
   });
 
-  test('are unknown, not zero, while no cluster was compared with the policies', () => {
+  test('are unknown, not zero, until a cluster has been evaluated against the policies', () => {
     assert.equal(countClusters(policy('gold'), [begun, cluster({}, 'Unknown')], now), undefined);
   });
 
@@ -50,7 +50,7 @@ describe('the clusters of a policy', () => {
     assert.deepEqual(countClusters(policy('gold', 60_000), clusters, now), { matched: 0, violating: 0, waiting: 0 });
   });
 
-  test('are counted although a user has made one that Crossplane never looks at', () => {
+  test('are counted even if Crossplane never reconciles one of them', () => {
     const clusters = [begun, cluster({ matched: ['gold'], violations: { gold: 'x' } }, 'False')];
     assert.deepEqual(countClusters(policy('gold'), clusters, now), { matched: 1, violating: 1, waiting: 0 });
   });

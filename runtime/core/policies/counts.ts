@@ -1,20 +1,21 @@
-/** Counts the EtcdClusters that an EtcdPolicy concerns, from what the functions wrote into their statuses. */
+/** Counts the EtcdClusters that an EtcdPolicy applies to, based on the status that the composition functions wrote. */
 import type { EtcdCluster } from '../../../api/generated/etcdcluster.gen.ts';
 import type { EtcdPolicy, EtcdPolicyStatus } from '../../../api/generated/etcdpolicy.gen.ts';
 import type { Instant } from '../cluster/fact.ts';
 
 export type PolicyCounts = Required<EtcdPolicyStatus>;
 
-/** After this time Crossplane has compared the existing clusters with a new policy. */
+/** Time allowed for Crossplane to evaluate the existing clusters against a new policy. */
 const COMPARED_AFTER_MS = 60_000;
 
-/** Whether the functions could read the policies when they last worked on this cluster. */
+/** Whether the functions could read the policies when they last ran for this cluster. */
 const isCompared = ({ status }: Pick<EtcdCluster, 'status'>): boolean =>
   status?.conditions?.some(({ type, status: value }) => type === 'PolicyCompliant' && value !== 'Unknown') === true;
 
 /**
- * Undefined if the statuses cannot tell the numbers yet. A zero would then look as if a new policy could be enforced without harm.
- * A single cluster without a result is left out. Otherwise a user could stop the count with a claim that Crossplane must not touch.
+ * Returns undefined while the counts are not known yet, because zeros would suggest that a new policy is safe to
+ * enforce. Individual clusters without a result are skipped, so that a user cannot block the count with an EtcdCluster
+ * that Crossplane does not reconcile.
  */
 export const countClusters = (
   { metadata }: Pick<EtcdPolicy, 'metadata'>,

@@ -78,7 +78,7 @@ const decided = (observed: Observed): { rule: string; step: Step } => {
 };
 const step = (change: Change = {}, notation?: string): Step => decided(setup(change, notation)).step;
 
-/** Adds the new volume and the Pod that fills it. */
+/** Adds the new volume and its seed Pod to demo-0. */
 const beside =
   (seed?: 'running' | { report: string } | { trouble: string }) =>
   (member: ObservedMember): Partial<ObservedMember> => {
@@ -135,20 +135,20 @@ const report = JSON.stringify({
   clusterID: 'c1',
 });
 
-describe('a restore in place', () => {
-  it('begins on a new volume beside a member, with revisions above those of the cluster', () => {
+describe('an in-place restore', () => {
+  it("starts on an additional volume of a member, with revisions above the cluster's", () => {
     const begun = step();
     assert.equal(begun.do, 'BeginRestoreInPlace');
     assert.equal(begun.do === 'BeginRestoreInPlace' ? begun.bump : 0n, REVISION_BUMP + 57n);
   });
 
-  it('does not begin if the consent names another cluster, if another restore comes first, or if nothing can be restored', () => {
+  it('does not start if it names another cluster, has already finished, or cannot restore anything yet', () => {
     const cases: [string, Change][] = [
       ['another cluster', { restores: [asked({ clusterID: 'c0' })] }],
-      ['ended before', { restores: [asked({ phase: 'Failed' })] }],
+      ['already finished', { restores: [asked({ phase: 'Failed' })] }],
       ['being deleted', { restores: [asked({ deleting: true })] }],
       [
-        'ended, as only the record knows',
+        'finished according to the EtcdQuorum only',
         {
           status: {
             pastRestores: [
@@ -164,8 +164,11 @@ describe('a restore in place', () => {
         { restores: [asked({ source: { is: 'unknown', reason: 'SnapshotNotComplete', why: '', never: false } })] },
       ],
       ['paused', { replicas: 0 }],
-      ['claim not read', { etcdCluster: { known: false, why: 'Timeout' } }],
-      ['claim goes', { etcdCluster: known({ exists: true, uid: 'u', deleting: true, clusterID: 'c1' }) }],
+      ['EtcdCluster unreadable', { etcdCluster: { known: false, why: 'Timeout' } }],
+      [
+        'EtcdCluster being deleted',
+        { etcdCluster: known({ exists: true, uid: 'u', deleting: true, clusterID: 'c1' }) },
+      ],
       ['no image', { agentImage: undefined }],
     ];
     for (const [what, change] of cases) {
@@ -174,7 +177,7 @@ describe('a restore in place', () => {
     }
   });
 
-  it('takes the oldest EtcdRestore first, and at the same age the first by name', () => {
+  it('picks the oldest EtcdRestore and breaks ties by name', () => {
     const restores = [
       asked({ name: 'b', uid: 'rb' }),
       asked({ name: 'a', uid: 'ra' }),
@@ -184,12 +187,12 @@ describe('a restore in place', () => {
     assert.equal(begun.do === 'BeginRestoreInPlace' ? begun.restore.name : '', 'a');
   });
 
-  it('does not keep other rules from their work while the snapshot is restored', () => {
+  it('does not block other rules while the snapshot is being restored', () => {
     const { rule } = decided(setup({ status: { restoring: restoring() }, member: beside('running') }));
     assert.ok(!['restore in place', 'prepare restore', 'strays'].includes(rule), rule);
   });
 
-  it('records what etcd found in the data, then replaces the data once no other operation runs', () => {
+  it('records the verification result, then replaces the data once no other operation is running', () => {
     const found = step({ status: { restoring: restoring() }, member: beside({ report }) });
     assert.equal(found.do, 'RecordVerified');
     assert.deepEqual(found.do === 'RecordVerified' ? [found.verified.keys, found.verified.revision] : [], [3n, 20n]);
@@ -208,7 +211,7 @@ describe('a restore in place', () => {
     assert.equal(answer.do, 'GiveUpRestore');
   });
 
-  it('ends if another try would fail too, and tries again if the store may come back', () => {
+  it('fails on permanent errors and retries transient ones', () => {
     const failing = (trouble: string, restores = [asked()]): Step =>
       step({ restores, status: { restoring: restoring() }, member: beside({ trouble }), now: Date.UTC(2026, 0, 2) });
     const damaged = failing('fetch ended with 1: SnapshotDamaged: it was altered');
@@ -217,30 +220,30 @@ describe('a restore in place', () => {
     const locked = failing('check ended with 1: AuthCredentialsRejected: root had another password');
     assert.equal(locked.do === 'GiveUpRestore' ? locked.reason : locked.do, 'AuthCredentialsRejected');
     const sealed = 'fetch ended with 1: SnapshotKeyMissing: it is encrypted with key 1f';
-    assert.equal(failing(sealed).do, 'GiveUpRestore', 'the spec names no Secret and cannot change');
+    assert.equal(failing(sealed).do, 'GiveUpRestore', 'the spec is immutable and names no Secret');
     const source = {
       is: 'known',
       uri: 'pvc://backups/last.db',
       location: { kind: 'pvc', claimName: 'backups', encryption: { keySecretRef: { name: 'keys' } } },
     } as const;
-    assert.equal(failing(sealed, [asked({ source })]).do, 'DeletePods', 'a person can add the key to the Secret');
+    assert.equal(failing(sealed, [asked({ source })]).do, 'DeletePods', 'the user can add the key to the Secret');
     const plain = 'fetch ended with 1: SnapshotNotEncrypted: it is not encrypted';
     const given = failing(plain, [asked({ source })]);
     assert.equal(
       given.do === 'GiveUpRestore' ? given.reason : given.do,
       'SnapshotNotEncrypted',
-      'no Secret mends that',
+      'no Secret can fix that',
     );
   });
 
-  it('ends if the cluster may have used the new revisions meanwhile', () => {
+  it('fails if the cluster may have reached the bumped revisions in the meantime', () => {
     const far = RUNNING.replaceAll('@57', '@900000000');
     const change = { status: { restoring: restoring({ verified }) }, member: beside({ report }) };
     const answer = step(change, far);
     assert.equal(answer.do === 'GiveUpRestore' ? answer.reason : answer.do, 'RestoreFailed');
   });
 
-  /** Sets the state of the node of some Pods. Without Pods, that of the node with the new volume. */
+  /** Sets the node state of the Pods selected by `of` and, if `home` is given, that of the new volume's node. */
   const onNode =
     (host: ObservedNode, of: (pod: string) => boolean, seed?: Parameters<typeof beside>[0], home?: ObservedNode) =>
     (member: ObservedMember): Partial<ObservedMember> => {
@@ -258,7 +261,7 @@ describe('a restore in place', () => {
   const isFiller = (name: string): boolean => name.endsWith('-seed');
   const silent = { is: 'notReady', since: 0 } as const;
 
-  it('begins again on another node a minute after the node with the new volume went away, verified or not', () => {
+  it("restarts on another node a minute after the new volume's node is lost, whether or not the data was verified", () => {
     for (const [status, seed] of [
       [{ restoring: restoring() }, 'running'],
       [{ restoring: restoring({ verified }) }, { report }],
@@ -277,7 +280,7 @@ describe('a restore in place', () => {
     assert.equal(gone.do, 'PrepareElsewhere', 'the Pod is gone, and no node can mount the volume');
   });
 
-  it('keeps a volume that can move to another node once Kubernetes has given up the Pod', () => {
+  it('keeps a volume that can move to another node once Kubernetes has removed the Pod', () => {
     const status = { restoring: restoring() };
     const member = onNode({ is: 'outOfService' }, isFiller, 'running', { is: 'ready' });
     assert.notEqual(step({ status, member, now: 10_000_000 }).do, 'PrepareElsewhere');
@@ -290,7 +293,7 @@ describe('a restore in place', () => {
     assert.equal(step({ status, member: beside({ report }) }).do, 'BeginCutOver');
   });
 
-  it('does not stop a cluster with a silent member until Kubernetes calls its Pod not ready', () => {
+  it('does not stop a cluster with an unreachable member until Kubernetes reports its Pod as not ready', () => {
     const withSilentPod = (ready: boolean): Change => ({
       status: { restoring: restoring({ verified }) },
       member: (one) => {
@@ -300,10 +303,10 @@ describe('a restore in place', () => {
       },
     });
     assert.notEqual(step(withSilentPod(true)).do, 'BeginCutOver');
-    assert.equal(step(withSilentPod(false)).do, 'BeginCutOver', 'a restore may be the cure for this member');
+    assert.equal(step(withSilentPod(false)).do, 'BeginCutOver', 'a restore may be what fixes this member');
   });
 
-  it('goes back if the node of a member goes away while that member ends', () => {
+  it("rolls back if a member's node is lost while that member is terminating", () => {
     const member = (one: ObservedMember): Partial<ObservedMember> => {
       const all = { ...one, ...onNode(silent, (name) => name === 'demo-1-bbbbb')(one) };
       return { ...all, pods: all.pods.map((pod) => ({ ...pod, deleting: true, voterRole: false })) };
@@ -313,7 +316,7 @@ describe('a restore in place', () => {
     assert.equal(answer.do === 'GiveUpRestore' ? answer.reason : answer.do, 'NodeLost');
   });
 
-  it('ends without waiting for Pods and volumes on a lost node', () => {
+  it('finishes without waiting for Pods and volumes on a lost node', () => {
     const left = (one: ObservedMember): Partial<ObservedMember> => {
       const all = { ...one, ...onNode(silent, isFiller, 'running')(one) };
       const going = <T extends { name: string }>(thing: T): T =>
@@ -342,11 +345,11 @@ describe('a restore in place', () => {
     assert.deepEqual(
       stopped,
       ['demo-0-aaaaa', 'demo-1-bbbbb'],
-      'the leader has no majority without them, and can be asked',
+      'the leader has no quorum without them but can still be queried',
     );
   });
 
-  it('records the last revision when etcd can take no more writes, and only then stops the last member', () => {
+  it('records the last revision once etcd can accept no more writes, and only then stops the last member', () => {
     const alone = (member: ObservedMember): Partial<ObservedMember> => {
       const all = { ...member, ...beside()(member) };
       return { ...all, pods: member.name === 'demo-2' ? all.pods.map((pod) => ({ ...pod, voterRole: false })) : [] };
@@ -361,7 +364,7 @@ describe('a restore in place', () => {
     assert.equal(stopped.do, 'StopReplaced');
   });
 
-  it('tells what to do if a Pod does not end, and that deleting the EtcdRestore ends the restore', () => {
+  it('explains what to do if a Pod does not terminate, including deleting the EtcdRestore', () => {
     const ending = (member: ObservedMember): Partial<ObservedMember> => {
       const all = { ...member, ...beside()(member) };
       return { ...all, pods: member.name === 'demo-1' ? all.pods.map((pod) => ({ ...pod, deleting: true })) : [] };
@@ -372,7 +375,7 @@ describe('a restore in place', () => {
     assert.match(answer.do === 'Wait' ? answer.message : '', /out-of-service.*delete EtcdRestore back/);
   });
 
-  it('goes back from every step if the EtcdRestore is gone', () => {
+  it('rolls back from every step if the EtcdRestore is deleted', () => {
     for (const status of [
       { restoring: restoring() },
       { restoring: restoring({ verified }) },
@@ -385,7 +388,7 @@ describe('a restore in place', () => {
     }
   });
 
-  it('ends if a recovery of lost quorum begins', () => {
+  it('fails if a quorum recovery starts', () => {
     const operation = {
       id: 'x',
       kind: 'RecoverQuorum',
@@ -399,13 +402,13 @@ describe('a restore in place', () => {
   });
 });
 
-describe('the veto on a restore in place', () => {
+describe('the in-place restore invariants', () => {
   const vetoed = (change: Change, wrong: Step): string =>
-    brokenInvariant(classify(setup(change)), wrong) ?? assert.fail(`${wrong.do} is let through`);
+    brokenInvariant(classify(setup(change)), wrong) ?? assert.fail(`${wrong.do} was not blocked`);
   const ready: Change = { status: { restoring: restoring({ verified }) }, member: beside({ report }) };
   const cutOver: Step = { do: 'BeginCutOver', target: 'demo-0', incarnation: 'zzzzz' };
 
-  it('keeps the cluster open to clients if the data is not verified or is gone, or without consent', () => {
+  it('block the cutover if the data is unverified or missing, or the restore is unconfirmed', () => {
     assert.equal(brokenInvariant(classify(setup(ready)), cutOver), undefined);
     assert.match(vetoed({ ...ready, status: { restoring: restoring() } }, cutOver), /nothing was verified/);
     assert.match(vetoed({ ...ready, restores: [] }, cutOver), /no EtcdRestore has consent/);
@@ -418,7 +421,7 @@ describe('the veto on a restore in place', () => {
     assert.match(vetoed({ ...ready, member: unreachable }, cutOver), /could not be proven to have ended/);
   });
 
-  it('starts the restored member only alone, and accepts it only with higher revisions', () => {
+  it('start the restored member only after all others are gone, and accept it only with higher revisions', () => {
     const starting: Change = { ...ready, status: { ...ready.status, ...overtaking('starting') } };
     assert.match(vetoed(starting, { do: 'StartRestored' }), /is still there/);
     assert.match(
@@ -435,7 +438,7 @@ describe('the veto on a restore in place', () => {
     );
   });
 
-  it('protects other volumes when a restore is given up, and volumes to which an EtcdRestore refers', () => {
+  it('protect other volumes when a restore is abandoned, and volumes that an EtcdRestore refers to', () => {
     const giveUp = (name: string, uid: string): Step => ({
       do: 'GiveUpRestore',
       reason: 'RestoreFailed',

@@ -1,10 +1,10 @@
 /**
  * Replaces the data of a running cluster with a snapshot.
  *
- * First the runtime restores the snapshot onto a new volume beside a member, and opens it there. The cluster keeps serving
- * meanwhile. Only when that data is verified does the runtime close the cluster to clients, stop its members and start the
- * restored one. Until the restored member answers, the cluster can go back to its own data: the old members have lost their
- * Pods, but no volume.
+ * The controller first restores the snapshot to an additional volume of one member and opens it there, while the
+ * cluster keeps serving. Only after that verification does it close the cluster to clients, stop the members and start
+ * the restored one. Until the restored member responds, the restore can be rolled back, because the old members have
+ * lost their Pods but not their volumes.
  */
 import { fitsQuota } from '../../../api/default-quota.ts';
 import { incarnationName } from '../../../api/names.ts';
@@ -21,12 +21,14 @@ import { seedFailure } from './seed-failures.ts';
 import { beginAgain, filled, nextToDelete, type SeedWords, started } from './seeded.ts';
 import { bumpOver, isBeyond, isSeedPod, REVISION_BUMP, seedPodName } from './seeding.ts';
 
-/** How long the restored member may take to start. etcd has opened this data before, so a longer start means that it hangs. */
+/**
+ * Startup timeout for the restored member. etcd has opened this data before, so a slower start means that it is hung.
+ */
 const STARTING_MS = 300_000;
-/** Revisions that the cluster may still use between the verification and the last write. */
+/** How many revisions the cluster may still use between verification and its last write. */
 const HEADROOM = REVISION_BUMP / 2n;
 
-/** Failures that another try would only repeat. All others may pass, such as those of the connection to the store. */
+/** Permanent failures. All others, such as connection errors to the store, are retried. */
 const FINAL: readonly Reason[] = [
   'SnapshotDamaged',
   'SnapshotTooNew',
@@ -39,16 +41,16 @@ const FINAL: readonly Reason[] = [
 ];
 
 /**
- * A missing key is final if the spec names no Secret, since the spec cannot change. Otherwise a person can add the key to the
- * Secret.
+ * A missing key is permanent if the spec names no Secret, because the spec is immutable. Otherwise the user can add the
+ * key to the Secret.
  */
 const isFinal = (reason: Reason, source: RestoreSource): boolean =>
   FINAL.includes(reason) ||
   (reason === 'SnapshotKeyMissing' && (source.is === 'unknown' || source.location.encryption === undefined));
 
 /**
- * The slot of the target. It treats the prepared Pods and volumes as the member's own, since the restored member starts on
- * them.
+ * The target's slot, with the prepared Pods and volumes treated as the member's own because the restored member starts
+ * on them.
  */
 const targetOf = (s: ClusterState, { target }: Restoring): Slot | undefined => {
   const slot = s.slots.find(({ member }) => member.name === target);
@@ -64,7 +66,7 @@ const targetOf = (s: ClusterState, { target }: Restoring): Slot | undefined => {
   };
 };
 
-/** The Pods and volumes that this restore has made. */
+/** The Pods and volumes created by this restore. */
 const made = ({ member: { name, pods, volumes } }: Slot, { incarnation }: Restoring) => {
   const own = [incarnationName(name, incarnation), seedPodName(name, incarnation)];
   return {
@@ -73,11 +75,11 @@ const made = ({ member: { name, pods, volumes } }: Slot, { incarnation }: Restor
   };
 };
 
-/** The highest revision. Revisions are bigints, and Math.max takes only numbers. */
+/** The maximum of the revisions. Math.max does not accept bigints. */
 export const highest = (revisions: readonly bigint[]): bigint =>
   revisions.toSorted((a, b) => (a < b ? 1 : -1))[0] ?? 0n;
 
-/** The highest revision that the present data is known to have. */
+/** The highest known revision of the current data. */
 const reached = (s: ClusterState): bigint =>
   highest(
     s.slots.flatMap(({ member }) => [
@@ -92,11 +94,13 @@ const reached = (s: ClusterState): bigint =>
 
 type End = { readonly reason: Reason; readonly why: string; readonly unwanted?: boolean };
 
-/** Every Pod that could take a write. Leaves out Pods that fill a volume on a lost node: they have no clients. */
+/** All Pods that could accept a write. Seed Pods on a lost node are excluded, because they have no clients. */
 const membersPods = (s: ClusterState): readonly ObservedPod[] =>
   allPods(s).filter((pod) => !(isSeedPod(pod) && isLeftBehind(pod)));
 
-/** Deletes first the Pods of the restore, then its volumes, and its record last. Undefined while they are being deleted. */
+/**
+ * Deletes the restore's Pods, then its volumes, and finally its record. Returns undefined while a deletion is pending.
+ */
 const giveUp = (s: ClusterState, of: Restoring, { reason, why, unwanted = false }: End): Step | undefined => {
   const slot = targetOf(s, of);
   const left = slot === undefined ? { pods: [], volumes: [] } : made(slot, of);
@@ -114,7 +118,7 @@ const endOf = (s: ClusterState, of: Restoring): End | undefined => {
   if (s.quorum?.status.operation?.kind === 'RecoverQuorum') {
     return {
       reason: 'QuorumLost',
-      why: 'quorum was lost, and the runtime recovers the cluster, as the claim consents',
+      why: 'quorum was lost, and the recovery confirmed in spec.recovery is in progress',
     };
   }
   const slot = s.slots.find(({ member }) => member.name === of.target);
@@ -125,19 +129,19 @@ const endOf = (s: ClusterState, of: Restoring): End | undefined => {
 
 const wordsOf = ({ uri, target, restore }: Restoring): SeedWords => ({
   reason: 'Restoring',
-  filling: `the runtime restores ${uri} onto a new volume of ${target} and opens it there`,
-  starting: `${target} starts on the data of EtcdRestore ${restore}`,
+  filling: `restoring ${uri} to a new volume of ${target} and verifying it there`,
+  starting: `${target} is starting with the data of EtcdRestore ${restore}`,
 });
 
 /**
- * Closes the cluster to clients, then stops all members but one, which is the leader if it is known. The last member has no
- * majority, so it takes no write. It still answers, so the runtime can record the last revision before it stops this member
- * too.
+ * Closes the cluster to clients, then stops all members except one, preferably the leader. The last member has no
+ * quorum and accepts no writes, but it still responds, so the controller can record the final revision before stopping
+ * it too.
  */
 const stopping = (s: ClusterState, of: Restoring, since: number): Step => {
   const pods = membersPods(s);
   const open = pods.filter(({ voterRole, deleting }) => voterRole && !deleting);
-  const why = `EtcdRestore ${of.restore} replaces the data of this cluster`;
+  const why = `EtcdRestore ${of.restore} is replacing this cluster's data`;
   if (open.length > 0) return { do: 'CloseToClients', why, pods: open.map(named) };
   if (pods.length === 0) return { do: 'StartRestored' };
   const running = pods.filter(({ deleting }) => !deleting);
@@ -149,17 +153,17 @@ const stopping = (s: ClusterState, of: Restoring, since: number): Step => {
   const ending = pods.filter((pod) => pod !== last);
   const lost = ending.filter(isLeftBehind);
   if (lost.length > 0) {
-    // Go back to the cluster's own data, which is complete. An unavailable node may not tell for a long time whether its Pod
-    // has ended.
-    const words = `${placesOf(lost)} may still run, since that node is unavailable: make another EtcdRestore when it is back`;
+    // Roll back to the cluster's own data, which is intact, because it may take a long time to learn whether a Pod on
+    // an unavailable node has terminated.
+    const words = `${placesOf(lost)} may still be running because that node is unavailable: create another EtcdRestore once it is back`;
     return giveUp(s, of, { reason: 'NodeLost', why: words }) ?? wait('Restoring', words, RETRY_MS);
   }
   if (ending.length > 0) {
     return s.observed.now - since < STUCK_AFTER_MS
-      ? wait('Restoring', `waiting for the end of ${placesOf(ending)}`, RETRY_MS)
+      ? wait('Restoring', `waiting for these Pods to terminate: ${placesOf(ending)}`, RETRY_MS)
       : wait(
           'RestoreBlocked',
-          `these Pods may still run and take writes: ${placesOf(ending)}. Bring the node back; or make sure that it is off, then "kubectl taint nodes NODE node.kubernetes.io/out-of-service=nodeshutdown:NoExecute"; or delete EtcdRestore ${of.restore}, then the cluster continues with its own data`,
+          `these Pods may still be running and accepting writes: ${placesOf(ending)}. Bring the node back; or make sure that it is powered off, then run "kubectl taint nodes NODE node.kubernetes.io/out-of-service=nodeshutdown:NoExecute"; or delete EtcdRestore ${of.restore} to continue with the cluster's current data`,
           RETRY_MS,
         );
   }
@@ -174,9 +178,9 @@ const starting = (s: ClusterState, of: Restoring): Step => {
   const own = made(slot, of);
   const old = membersPods(s).filter((pod) => !own.pods.includes(pod));
   const running = old.filter(({ deleting }) => !deleting);
-  const why = `EtcdRestore ${of.restore} replaces the data of this cluster`;
+  const why = `EtcdRestore ${of.restore} is replacing this cluster's data`;
   if (running.length > 0) return { do: 'StopReplaced', why, pods: running.map(named) };
-  if (old.length > 0) return wait('Restoring', `waiting for the end of ${placesOf(old)}`, RETRY_MS);
+  if (old.length > 0) return wait('Restoring', `waiting for these Pods to terminate: ${placesOf(old)}`, RETRY_MS);
   const back = (words: string, reason: Reason = 'RestoreFailed'): Step =>
     giveUp(s, of, { reason, why: words }) ?? wait('Restoring', words, RETRY_MS);
   const next = started(
@@ -184,13 +188,13 @@ const starting = (s: ClusterState, of: Restoring): Step => {
     { slot, incarnation: of.incarnation },
     wordsOf(of),
     back(`the volume with the restored data of ${of.target} was lost`, 'VolumeLost'),
-    beginAgain(s, (why) => back(`${why}; ${of.target} was starting there on the restored data`, 'NodeLost')),
+    beginAgain(s, (why) => back(`${why}; ${of.target} was starting there with the restored data`, 'NodeLost')),
   );
   if (!('do' in next)) {
     const isRestored = isBeyond(BigInt(of.revisionBefore ?? '0'), { answered: next.revision, bump: BigInt(of.bump) });
     return next.clusterId === of.clusterID || !isRestored
       ? back(
-          `${of.target} answers as cluster ${next.clusterId} at revision ${next.revision}, which is not the restored data`,
+          `${of.target} reports cluster ${next.clusterId} at revision ${next.revision}, which is not the restored data`,
           'ForeignData',
         )
       : { do: 'CompleteRestoreInPlace', clusterID: next.clusterId, revision: next.revision };
@@ -200,14 +204,11 @@ const starting = (s: ClusterState, of: Restoring): Step => {
   const { container } = slot.pod ?? {};
   const last = container?.lastExit?.message.trim().split('\n').at(-1);
   return back(
-    `${of.target} did not serve the restored data within ${STARTING_MS / 60_000} minutes${last === undefined ? '' : `; the last output of etcd: ${last}`}`,
+    `${of.target} did not serve the restored data within ${STARTING_MS / 60_000} minutes${last === undefined ? '' : `; last etcd output: ${last}`}`,
   );
 };
 
-/**
- * Comes before the rules for certificates and passwords. Otherwise a bad certificate could keep the cluster from going back to
- * its data.
- */
+/** Runs before the certificate and password rules, so that a bad certificate cannot prevent a rollback. */
 export const restoreInPlace: Rule<Recorded> = {
   answer: (s) => {
     const { restoring, operation } = s.quorum.status;
@@ -219,7 +220,7 @@ export const restoreInPlace: Rule<Recorded> = {
             do: 'AskHuman',
             reason: 'OperationUnknown',
             message:
-              'status.operation of the EtcdQuorum is a restore in place, but status.restoring is gone: report this',
+              'status.operation of the EtcdQuorum is an in-place restore, but status.restoring is missing: report this as a bug',
           }
         : undefined;
     }
@@ -228,7 +229,9 @@ export const restoreInPlace: Rule<Recorded> = {
       const step = giveUp(s, restoring, end);
       return (
         step ??
-        (isSwitching ? wait(end.reason, `${end.why}; the cluster goes back to its own data`, RETRY_MS) : undefined)
+        (isSwitching
+          ? wait(end.reason, `${end.why}; the cluster is returning to its previous data`, RETRY_MS)
+          : undefined)
       );
     }
     if (!isSwitching) return undefined;
@@ -240,7 +243,7 @@ const begin = (s: Listed): Step | undefined => {
   const restore = nextRestore(s);
   const { etcdCluster, namespaceTerminating } = s.observed;
   if (restore === undefined || restore.source.is === 'unknown') return undefined;
-  // Do not begin a restore if the claim or the namespace is being deleted.
+  // Do not start a restore while the EtcdCluster or the namespace is being deleted.
   if (!etcdCluster.known || !etcdCluster.value.exists || etcdCluster.value.deleting || !namespaceTerminating.known)
     return undefined;
   const slot = s.occupied.find((one) => !one.member.deleting && !isRefused(one) && refusedSpec([one]) === undefined);
@@ -256,12 +259,13 @@ const begin = (s: Listed): Step | undefined => {
 };
 
 /**
- * Prepares the snapshot again on another node. Nothing is lost with the first volume, since the store still has the snapshot.
+ * Prepares the snapshot again on another node. Losing the first volume is harmless, because the snapshot is still in
+ * the store.
  */
 const elsewhere = (s: ClusterState, { target }: Restoring) =>
   beginAgain(s, (why) => ({ do: 'PrepareElsewhere', target, why, bump: bumpOver(reached(s), 0n) }));
 
-/** Whether the prepared volume is on an unavailable node. The cluster must not stop for data that it cannot reach. */
+/** Whether the prepared volume is on an unavailable node, in which case the cluster must not be stopped for it. */
 const preparedLoss = (s: ClusterState, of: Restoring): NodeLoss | undefined => {
   const { pods, volumes } = targetOf(s, of)?.prepared ?? { pods: [], volumes: [] };
   return fillingLoss(s, pods[0], volumes[0]);
@@ -295,7 +299,7 @@ const filling = (s: ClusterState, of: Restoring): Step | undefined => {
           bump: BigInt(of.bump),
         };
   const next = filled(s, { slot, incarnation: of.incarnation }, wordsOf(of), make, elsewhere(s, of));
-  // Do not return a wait: the cluster serves meanwhile, and this rule would keep all later rules from their work.
+  // Do not return a Wait, which would block all later rules while the cluster is still serving.
   if ('do' in next) return next.do === 'Wait' || next.do === 'AskHuman' ? undefined : next;
   if (next.opened === undefined) {
     return giveUp(s, of, { reason: 'RestoreFailed', why: 'the data was restored, but etcd did not open it' });
@@ -307,7 +311,8 @@ const filling = (s: ClusterState, of: Restoring): Step | undefined => {
 };
 
 /**
- * Prepares a restore while the cluster serves. The restored data takes over once it is verified and no other operation runs.
+ * Prepares a restore while the cluster serves, and starts the cutover once the data is verified and no other operation
+ * is running.
  */
 export const prepareRestore: Rule<Listed> = {
   answer: (s) => {
@@ -318,7 +323,7 @@ export const prepareRestore: Rule<Listed> = {
     if (restoring.clusterID !== clusterID) {
       return giveUp(s, restoring, {
         reason: 'RestoreRefused',
-        why: `the cluster is now ${clusterID}, but the EtcdRestore consents only to giving up ${restoring.clusterID}`,
+        why: `the cluster ID is now ${clusterID}, but the EtcdRestore only confirms replacing ${restoring.clusterID}`,
       });
     }
     if (restoring.verified === undefined) return filling(s, restoring);
@@ -329,7 +334,8 @@ export const prepareRestore: Rule<Listed> = {
     if (volume === undefined || volume.deleting) {
       return giveUp(s, restoring, { reason: 'VolumeLost', why: 'the volume with the restored data was lost' });
     }
-    // The function lifts a derived quota that is too small for the snapshot. Started before that, the member would refuse writes.
+    // Wait for the composition function to raise a derived quota that is too small for the snapshot, or the restored
+    // member would reject writes.
     const { derivedQuota, options } = targetOf(s, restoring)?.member.spec ?? {};
     if (derivedQuota === true && !fitsQuota(restoring.verified.sizeBytes, options?.quotaBackendBytes ?? 0)) {
       return undefined;
@@ -339,22 +345,23 @@ export const prepareRestore: Rule<Listed> = {
       const step = elsewhere(s, restoring)(loss);
       return step.do === 'Wait' ? undefined : step;
     }
-    // Wait while a member is on an unavailable node. The runtime could not tell whether it has stopped, and the cluster would
-    // stay down.
+    // Wait while a member is on an unavailable node, because the controller could not confirm that it has stopped and
+    // the cluster would stay down.
     if (membersPods(s).some(({ host }) => isAway(host))) return undefined;
-    // Kubernetes needs most of a minute to notice a lost node. Until then its Pods stay ready, and only their silence shows it.
+    // Kubernetes takes most of a minute to notice a lost node. Until then its Pods stay ready, and the only sign is
+    // that they do not respond.
     if (s.occupied.some(({ pod }) => pod?.ready === true && !pod.etcd.known)) return undefined;
     if (reached(s) + HEADROOM > BigInt(restoring.verified.revision) + BigInt(restoring.bump)) {
       return giveUp(s, restoring, {
         reason: 'RestoreFailed',
-        why: 'too much was written since the snapshot was verified, so its revisions would not be the highest: make another EtcdRestore',
+        why: 'too much was written since the snapshot was verified, so the restored revisions might not be the highest: create another EtcdRestore',
       });
     }
     return { do: 'BeginCutOver', target: restoring.target, incarnation: restoring.incarnation };
   },
 };
 
-/** Fails a verified restore instead of stopping the cluster for it. Waiting would hold up the repairs that come after this rule. */
+/** Fails a verified restore instead of starting the cutover. Waiting would block the repair rules that follow. */
 export const refuseCutOver = (s: ClusterState, reason: Reason, why: string): Step => {
   const restoring = s.quorum?.status.restoring;
   return (restoring === undefined ? undefined : giveUp(s, restoring, { reason, why })) ?? wait(reason, why, RETRY_MS);

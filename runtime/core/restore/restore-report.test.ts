@@ -44,7 +44,7 @@ const said = (of: RestoreObserved): string => {
 const message = (of: RestoreObserved): string => restoreStatus(of)?.conditions?.[0]?.message ?? '';
 
 describe('the status of an EtcdRestore', () => {
-  test('tells what the restore waits for', () => {
+  test('reports what the restore is waiting for', () => {
     const adding = { id: 'x', kind: 'AddMember', target: 'demo-2', step: 'begun', since: at };
     const cases: [RestoreObserved, string][] = [
       [observed({}, { quorum: undefined }), 'Pending False ClusterNotFound'],
@@ -76,22 +76,22 @@ describe('the status of an EtcdRestore', () => {
     for (const [of, words] of cases) assert.equal(said(of), words);
   });
 
-  test('tells which node is unavailable, before and after the snapshot was verified', () => {
+  test('names the unavailable node, before and after the snapshot is verified', () => {
     const one = { seedNode: 'n2', members: ['demo-1-bbbbb on node n2'] };
     const filling = observed({ restoring: restoring() }, { away: one });
     assert.equal(said(filling), 'Verifying False NodeLost');
-    assert.match(message(filling), /node n2.* begins again on another node/);
+    assert.match(message(filling), /node n2.* restarts on another node/);
     const waiting = observed({ restoring: restoring({ verified }) }, { away: { ...one, seedNode: undefined } });
     assert.equal(said(waiting), 'Verifying False NodeLost');
-    assert.match(message(waiting), /the snapshot is good.*demo-1-bbbbb on node n2.*out-of-service/);
+    assert.match(message(waiting), /the snapshot is valid.*demo-1-bbbbb on node n2.*out-of-service/);
   });
 
-  test('names the cluster ID that a valid consent needs, and recognises a restore that is over', () => {
-    assert.match(message(observed({ clusterID: 'c2' })), /gives up cluster c1, but the running cluster is c2/);
+  test('names the required cluster ID, and recognises a cluster that was already replaced', () => {
+    assert.match(message(observed({ clusterID: 'c2' })), /spec\.clusterID is c1, but the running cluster is c2/);
     const before = { ...past, restoreUID: 'r0' };
     assert.match(
       message(observed({ clusterID: 'c2', pastRestores: [before] })),
-      /an earlier restore has replaced already/,
+      /an earlier restore has already replaced/,
     );
   });
 
@@ -107,7 +107,7 @@ describe('the status of an EtcdRestore', () => {
     assert.equal(said(observed({ clusterID: 'c2' }, { status })), 'Complete True RestoreComplete');
   });
 
-  test('changes after the end only if a volume goes', () => {
+  test('changes after completion only if a volume is deleted', () => {
     const of = observed({ clusterID: 'c2', pastRestores: [past] });
     const status = restoreStatus(of);
     assert.ok(status);
@@ -116,7 +116,7 @@ describe('the status of an EtcdRestore', () => {
     assert.deepEqual(restoreStatus({ ...of, status, volumes: [] })?.before?.volumes, []);
   });
 
-  test('calls all data lost if the snapshot is of another cluster', () => {
+  test('reports all data as lost if the snapshot is from another cluster', () => {
     const foreign = { ...past, verified: { ...verified, clusterID: 'c9' } };
     assert.match(lostOf(foreign) ?? '', /all data of cluster c1, up to revision 57; the snapshot is of cluster c9/);
     assert.equal(lostOf({ ...past, revisionBefore: '20' }), 'nothing');

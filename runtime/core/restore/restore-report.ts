@@ -1,6 +1,6 @@
 /**
- * Computes the status of an EtcdRestore from the status of the EtcdQuorum. Nothing is decided here: the rules of the cluster
- * decide about a restore, and record the result in the EtcdQuorum.
+ * Derives the status of an EtcdRestore from that of the EtcdQuorum. All decisions about a restore are made by the
+ * planner, which records them in the EtcdQuorum.
  */
 
 import { equalJson } from '../../../api/equal-json.ts';
@@ -18,16 +18,16 @@ export type RestoreObserved = {
   readonly now: Instant;
   readonly uid: string;
   readonly generation: number;
-  /** The cluster whose data the EtcdRestore consents to give up. */
+  /** The ID of the cluster whose data the user has agreed to replace. */
   readonly clusterID: string;
   readonly status: EtcdRestoreStatus;
   readonly source: RestoreSource;
   readonly quorum: { readonly spec: EtcdQuorumSpec; readonly status: EtcdQuorumStatus } | undefined;
-  /** The Pod that fills the new volume. */
+  /** The seed Pod that fills the new volume. */
   readonly seed: ObservedSeed | undefined;
-  /** Unavailable nodes: that of the Pod above, and Pods of the cluster on such nodes. */
+  /** The seed Pod's node if it is unavailable, and the member Pods that are on unavailable nodes. */
   readonly away?: { readonly seedNode: string | undefined; readonly members: readonly string[] };
-  /** Volumes with data of the cluster that is given up, sorted by name. */
+  /** The volumes with the replaced cluster's data, sorted by name. */
   readonly volumes: readonly string[];
   readonly agentImage: string | undefined;
 };
@@ -38,7 +38,7 @@ type Said = {
   readonly message: string;
 };
 
-/** Which data is not in the restored cluster. Undefined if the revisions are not known. */
+/** Describes the data that is missing from the restored cluster, or undefined if the revisions are unknown. */
 export const lostOf = ({ lostClusterID, revisionBefore, verified }: EtcdQuorumPastRestore): string | undefined => {
   if (revisionBefore === undefined || verified === undefined) return undefined;
   const [before, snapshot] = [BigInt(revisionBefore), BigInt(verified.revision)];
@@ -51,7 +51,7 @@ export const lostOf = ({ lostClusterID, revisionBefore, verified }: EtcdQuorumPa
 const complete = (uri: string | undefined): Said => ({
   phase: 'Complete',
   reason: 'RestoreComplete',
-  message: `every member serves the data of ${uri ?? 'the snapshot'}; to delete the volumes with the replaced data, delete this EtcdRestore`,
+  message: `all members are serving the data of ${uri ?? 'the snapshot'}; to delete the volumes with the replaced data, delete this EtcdRestore`,
 });
 
 const ofPast = (past: EtcdQuorumPastRestore, { quorum }: RestoreObserved): Said => {
@@ -59,7 +59,7 @@ const ofPast = (past: EtcdQuorumPastRestore, { quorum }: RestoreObserved): Said 
     return {
       phase: 'Failed',
       reason: (past.reason ?? 'RestoreFailed') as Reason,
-      message: `${past.message ?? 'the runtime gave the restore up'}; the cluster keeps its own data`,
+      message: `${past.message ?? 'the restore was abandoned'}; the cluster keeps its current data`,
     };
   }
   const { spec, status } = quorum ?? {};
@@ -73,7 +73,7 @@ const ofPast = (past: EtcdQuorumPastRestore, { quorum }: RestoreObserved): Said 
     : {
         phase: 'Joining',
         reason: 'Restoring',
-        message: `the cluster serves the data of ${past.uri}; members join until there are ${spec?.replicas}`,
+        message: `the cluster is serving the data of ${past.uri}; scaling up to ${spec?.replicas} members`,
       };
 };
 
@@ -82,7 +82,7 @@ const verifying = (of: Restoring, { seed, quorum, away }: RestoreObserved): Said
     return {
       phase: 'Verifying',
       reason: 'NodeLost',
-      message: `node ${away.seedNode}, on which the runtime prepares ${of.uri}, is unavailable: if it does not return soon, the runtime begins again on another node; the cluster is untouched`,
+      message: `node ${away.seedNode}, on which ${of.uri} is being restored, is unavailable: unless it returns soon, the restore restarts on another node; the cluster is untouched`,
     };
   }
   if (of.verified === undefined) {
@@ -92,7 +92,7 @@ const verifying = (of: Restoring, { seed, quorum, away }: RestoreObserved): Said
       reason: trouble === undefined ? 'RestoreVerifying' : seedFailure(trouble),
       message:
         trouble ??
-        `the runtime restores ${of.uri} onto a new volume of ${of.target} and opens it there; the cluster serves its own data meanwhile`,
+        `restoring ${of.uri} to a new volume of ${of.target} and verifying it there; the cluster keeps serving its current data`,
     };
   }
   const unproven =
@@ -100,17 +100,17 @@ const verifying = (of: Restoring, { seed, quorum, away }: RestoreObserved): Said
       ? undefined
       : {
           reason: 'NodeLost' as const,
-          why: `the restore waits, since these Pods are on unavailable nodes, and the runtime could not tell whether they have stopped: ${away?.members.join(', ')}. Bring the node back; or make sure that it is off, then "kubectl taint nodes NODE node.kubernetes.io/out-of-service=nodeshutdown:NoExecute"`,
+          why: `the restore is waiting because these Pods are on unavailable nodes, where the operator could not confirm that they have stopped: ${away?.members.join(', ')}. Bring the node back; or make sure that it is powered off, then run "kubectl taint nodes NODE node.kubernetes.io/out-of-service=nodeshutdown:NoExecute"`,
         };
   const { reason, why } = (quorum === undefined ? undefined : hindranceNow(quorum)) ??
     unproven ?? {
       reason: 'RestoreVerifying' as const,
-      why: 'it replaces the data of the cluster in a few seconds',
+      why: "it will replace the cluster's data in a few seconds",
     };
   return {
     phase: 'Verifying',
     reason,
-    message: `the snapshot is good, with ${of.verified.keys} keys at revision ${of.verified.revision}; ${why}`,
+    message: `the snapshot is valid, with ${of.verified.keys} keys at revision ${of.verified.revision}; ${why}`,
   };
 };
 
@@ -120,7 +120,7 @@ const ofCurrent = (of: Restoring, observed: RestoreObserved): Said => {
     return {
       phase: isSwitching ? 'Switching' : 'Verifying',
       reason: (of.failedReason ?? 'RestoreFailed') as Reason,
-      message: `${of.failed}; the runtime deletes the Pods and the volume that it made for this restore`,
+      message: `${of.failed}; deleting the Pods and the volume created for this restore`,
     };
   }
   if (!isSwitching) return verifying(of, observed);
@@ -130,8 +130,8 @@ const ofCurrent = (of: Restoring, observed: RestoreObserved): Said => {
     reason: 'Restoring',
     message:
       step === 'starting'
-        ? `${of.target} starts on the restored data`
-        : 'the runtime has closed the cluster to clients and stops its members; it keeps their volumes',
+        ? `${of.target} is starting with the restored data`
+        : 'the cluster is closed to clients and its members are being stopped; their volumes are kept',
   };
 };
 
@@ -140,11 +140,11 @@ const saidOf = (observed: RestoreObserved): Said => {
   const past = pastRestores.findLast(({ restoreUID }) => restoreUID === observed.uid);
   if (past !== undefined) return ofPast(past, observed);
   if (restoring?.restoreUID === observed.uid) return ofCurrent(restoring, observed);
-  // The EtcdQuorum with the record was deleted. This status still has the result: the restore was complete.
+  // The EtcdQuorum and its record were deleted, but this status still shows that the restore completed.
   if (observed.status.after !== undefined) return complete(observed.status.uri);
   const hindrance = hindranceTo(observed, observed.quorum, observed.agentImage);
   if (hindrance === undefined) {
-    return { phase: 'Pending', reason: 'RestoreWaiting', message: 'the restore begins in a few seconds' };
+    return { phase: 'Pending', reason: 'RestoreWaiting', message: 'the restore will start in a few seconds' };
   }
   const { reason, why, never } = hindrance;
   return never
@@ -154,7 +154,7 @@ const saidOf = (observed: RestoreObserved): Said => {
 
 const isOver = (phase: EtcdRestoreStatus['phase']): boolean => phase === 'Complete' || phase === 'Failed';
 
-/** The fields that the EtcdQuorum still records. Fields that it no longer records keep their last value. */
+/** The status fields that the EtcdQuorum still has a record of. The others keep their last value. */
 const facts = (observed: RestoreObserved): Partial<EtcdRestoreStatus> => {
   const { restoring, pastRestores = [] } = observed.quorum?.status ?? {};
   const past = pastRestores.findLast(({ restoreUID }) => restoreUID === observed.uid);
@@ -189,7 +189,7 @@ const facts = (observed: RestoreObserved): Partial<EtcdRestoreStatus> => {
 export const restoreStatus = (observed: RestoreObserved): EtcdRestoreStatus | undefined => {
   const before = observed.status;
   if (isOver(before.phase)) {
-    // After the end of a restore, only the list of volumes that are left may still change.
+    // Once a restore has finished, only the list of remaining volumes can change.
     const kept = before.before?.volumes;
     return kept === undefined || equalJson(kept, observed.volumes)
       ? undefined

@@ -31,16 +31,16 @@ describe('the source of an EtcdRestore that names an EtcdSnapshot', () => {
     return source.is === 'known' ? source.location.encryption?.keySecretRef.name : source.why;
   };
 
-  it('uses the keys with which it was stored, or those that the EtcdRestore names', () => {
+  it("uses the snapshot's encryption keys unless the EtcdRestore names others", () => {
     assert.equal(keysOf(stored('then')), 'then');
     assert.equal(keysOf(stored('then'), 'now'), 'now', 'the Secret that encrypted the snapshot may be gone');
-    assert.equal(keysOf(stored(), 'now'), 'now', 'the agent finds out whether the snapshot is encrypted');
+    assert.equal(keysOf(stored(), 'now'), 'now', 'the agent detects whether the snapshot is encrypted');
     assert.equal(keysOf(stored()), undefined);
   });
 });
 
 describe('the source of an EtcdRestore that names two stores', () => {
-  it('is refused for ever, since its spec cannot change', () => {
+  it('is rejected permanently, because the spec is immutable', () => {
     const source = {
       pvc: { claimName: 'backups', subPath: 'a' },
       s3: { endpoint: 'https://s3', bucket: 'b', key: 'a' },
@@ -51,20 +51,20 @@ describe('the source of an EtcdRestore that names two stores', () => {
   });
 });
 
-describe('a restore in place', () => {
-  it('waits for the end of a takeover, since old members would go on with the replaced data', () => {
+describe('an in-place restore', () => {
+  it('waits for a takeover to finish, because the old members would keep serving the replaced data', () => {
     const { quorum } = parseObserved('formed c1\nwant 3\nslot 0');
     assert.ok(quorum);
     const takingOver = { clusterID: 'c1', since: '2030-01-01T00:00:00Z', size: 1 };
     const hindrance = (oldMembers: { id: string; name: string }[]) =>
       hindranceNow({ ...quorum, status: { ...quorum.status, takingOver: { ...takingOver, oldMembers } } });
-    assert.match(hindrance([{ id: 'a1', name: 'mydb-0' }])?.why ?? '', /the takeover has to end first/);
+    assert.match(hindrance([{ id: 'a1', name: 'mydb-0' }])?.why ?? '', /the takeover has to finish first/);
     assert.equal(hindrance([]), undefined);
   });
 });
 
-describe('a cluster that is to begin with a snapshot', () => {
-  it('asks a person if its source names no store', () => {
+describe('a cluster that bootstraps from a snapshot', () => {
+  it('requires manual action if its source specifies no store', () => {
     const observed = parseObserved('want 3\nslot 0');
     assert.ok(observed.quorum);
     const quorum = { ...observed.quorum, spec: { ...observed.quorum.spec, restore: { source: {} } } };
@@ -75,7 +75,7 @@ describe('a cluster that is to begin with a snapshot', () => {
     assert.match(step.message, /^spec\.bootstrap\.restore\.source must have exactly one of s3 and pvc/);
   });
 
-  /** What follows when the restored member answers, if the snapshot was taken at the revision `taken`. */
+  /** The next step when the restored member reports the given revision, for a snapshot taken at revision `taken`. */
   const after = (taken: string, answered: string): Step | undefined => {
     const observed = parseObserved(`want 3
 slot 0 begun=aaaaa | pod aaaaa running ready locked | answers c2/a1@${answered} leader=a1 | volume aaaaa`);
@@ -102,12 +102,12 @@ slot 0 begun=aaaaa | pod aaaaa running ready locked | answers c2/a1@${answered} 
     return formFromSnapshot.answer(s);
   };
 
-  it('begins also with the snapshot of an empty cluster, to which etcdutl adds less than to any other', () => {
+  it('accepts the snapshot of an empty cluster, for which etcdutl yields a lower revision', () => {
     assert.equal(after('1', '1000000000')?.do, 'CompleteRestore');
     assert.equal(after('42', '1000000042')?.do, 'CompleteRestore');
   });
 
-  it('asks a person if the member answers at a revision that clients may have seen', () => {
+  it('requires manual action if the member reports a revision that clients may have seen', () => {
     for (const answered of ['42', '999999999']) assert.equal(after('42', answered)?.do, 'AskHuman', answered);
     assert.equal(after('2000000000', '1000000007')?.do, 'AskHuman');
   });

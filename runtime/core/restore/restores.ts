@@ -1,4 +1,4 @@
-/** Decides which EtcdRestore comes next, and tells why another one has to wait. */
+/** Selects the next EtcdRestore and explains why others have to wait. */
 
 import type { EtcdQuorumRestoring, EtcdQuorumSpec, EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
 import type { EtcdRestoreSpec } from '../../../api/generated/etcdrestore.gen.ts';
@@ -12,7 +12,7 @@ import { locationName, readLocation } from '../store/stores.ts';
 
 export type Restoring = EtcdQuorumRestoring;
 
-/** Where the snapshot is that an EtcdRestore names, or why that is not known. */
+/** The location of the snapshot that an EtcdRestore refers to, or why it is unknown. */
 export const sourceOf = (
   { source }: Pick<EtcdRestoreSpec, 'source'>,
   snapshot: EtcdSnapshot | undefined,
@@ -31,49 +31,49 @@ export const sourceOf = (
     never,
   });
   if (snapshot === undefined) return unknown('does not exist', false);
-  if (snapshot.status?.phase === 'Failed') return unknown('has failed: there is nothing to restore', true);
+  if (snapshot.status?.phase === 'Failed') return unknown('has failed, so there is nothing to restore', true);
   const found = knownSnapshot(snapshot);
   if (found === undefined) return unknown('is not complete yet', false);
   const { location, uri, sha256 } = found;
-  // The EtcdRestore may name another Secret with keys, since the one that encrypted the snapshot may be gone.
+  // The EtcdRestore may name a different key Secret, because the one that encrypted the snapshot may be gone.
   return { is: 'known', location: encryption === undefined ? location : { ...location, encryption }, uri, sha256 };
 };
 
 export type Hindrance = {
   readonly reason: Reason;
   readonly why: string;
-  /** True if this restore can never begin. */
+  /** True if this restore can never start. */
   readonly never: boolean;
 };
 
 const waits = (reason: Reason, why: string): Hindrance => ({ reason, why, never: false });
 const refused = (why: string): Hindrance => ({ reason: 'RestoreRefused', why, never: true });
 
-/** Why a restore cannot begin, or undefined if it can. */
+/** Why a restore cannot start, or undefined if it can. */
 export const hindranceTo = (
   restore: Pick<ObservedRestore, 'uid' | 'clusterID' | 'source'>,
   quorum: { readonly spec: EtcdQuorumSpec; readonly status: EtcdQuorumStatus } | undefined,
   agentImage: string | undefined,
 ): Hindrance | undefined => {
-  if (quorum === undefined) return waits('ClusterNotFound', 'this namespace has no such EtcdCluster');
+  if (quorum === undefined) return waits('ClusterNotFound', 'the EtcdCluster does not exist in this namespace');
   const { spec, status } = quorum;
   const { clusterID, restoring, pastRestores = [] } = status;
   if (clusterID === undefined) {
     return waits(
       'RestoreWaiting',
-      'the cluster has not formed yet; to begin a new cluster with a snapshot, set spec.bootstrap.restore in its claim',
+      'the cluster has not bootstrapped yet; to create a new cluster from a snapshot, set spec.bootstrap.restore in the EtcdCluster',
     );
   }
   if (restore.clusterID !== clusterID) {
     const done = pastRestores.some((one) => one.outcome === 'Complete' && one.lostClusterID === restore.clusterID);
     return refused(
       done
-        ? `spec.clusterID gives up cluster ${restore.clusterID}, which an earlier restore has replaced already; the running cluster is ${clusterID}`
-        : `spec.clusterID gives up cluster ${restore.clusterID}, but the running cluster is ${clusterID}: to replace its data, make another EtcdRestore with that ID`,
+        ? `spec.clusterID is ${restore.clusterID}, which an earlier restore has already replaced; the running cluster is ${clusterID}`
+        : `spec.clusterID is ${restore.clusterID}, but the running cluster is ${clusterID}: to replace its data, create another EtcdRestore with that ID`,
     );
   }
   if (spec.medium === 'Memory') {
-    return refused('a cluster in memory has no volume to restore onto: make a new claim with bootstrap.restore');
+    return refused('an in-memory cluster has no volume to restore to: create a new EtcdCluster with bootstrap.restore');
   }
   if (restore.source.is === 'unknown') {
     const { reason, why, never } = restore.source;
@@ -81,12 +81,12 @@ export const hindranceTo = (
   }
   if (agentImage === undefined) return waits(agentImageUnknown.reason, agentImageUnknown.message);
   if (restoring !== undefined && restoring.restoreUID !== restore.uid) {
-    return waits('RestoreWaiting', `EtcdRestore ${restoring.restore} has to end first`);
+    return waits('RestoreWaiting', `EtcdRestore ${restoring.restore} has to finish first`);
   }
   return hindranceNow(quorum);
 };
 
-/** Why a restore cannot begin now, or a verified one cannot replace the data now. */
+/** Why a restore cannot start, or a verified one cannot replace the data, at the moment. */
 export const hindranceNow = ({
   spec,
   status,
@@ -96,25 +96,25 @@ export const hindranceNow = ({
 }): Hindrance | undefined => {
   const { operation, phase, restoring, takingOver } = status;
   if (spec.replicas === 0)
-    return waits('ClusterPaused', 'the cluster is paused: raise replicas, then the restore goes on');
+    return waits('ClusterPaused', 'the cluster is paused: increase replicas to continue the restore');
   if (phase === 'QuorumLost') {
     return waits(
       'QuorumLost',
-      'quorum is lost: set spec.recovery of the EtcdCluster instead; its condition Available says how',
+      'quorum is lost: set spec.recovery in the EtcdCluster instead, as described in its Available condition',
     );
   }
-  // The old members would go on with the replaced data, beside the restored cluster.
+  // The old members would keep serving the replaced data alongside the restored cluster.
   if (takingOver !== undefined && takingOver.oldMembers.length > 0) {
-    return waits('RestoreWaiting', 'the takeover has to end first: members of the old cluster are still there');
+    return waits('RestoreWaiting', 'the takeover has to finish first, because old members still exist');
   }
   return operation === undefined || operation.id === restoring?.id
     ? undefined
-    : waits('RestoreWaiting', `${operation.kind} of ${operation.target ?? 'a member'} has to end first`);
+    : waits('RestoreWaiting', `${operation.kind} of ${operation.target ?? 'a member'} has to finish first`);
 };
 
 const isOver = ({ phase }: ObservedRestore): boolean => phase === 'Complete' || phase === 'Failed';
 
-/** The next restore: the oldest one that can begin. */
+/** The oldest restore that can start. */
 export const nextRestore = (s: ClusterState): ObservedRestore | undefined => {
   const past = s.quorum?.status.pastRestores ?? [];
   return (s.observed.restores ?? [])
@@ -123,12 +123,13 @@ export const nextRestore = (s: ClusterState): ObservedRestore | undefined => {
     .toSorted((a, b) => a.createdAt - b.createdAt || (a.name < b.name ? -1 : 1))[0];
 };
 
-/** Whether the EtcdRestore of the present restore still exists. This looks only at the caches. */
+/** Whether the EtcdRestore for the current restore still exists, according to the cache. */
 export const isWanted = ({ restores = [] }: Observed, { restoreUID }: Restoring): boolean =>
   restores.some(({ uid, deleting }) => uid === restoreUID && !deleting);
 
 /**
- * Whether an EtcdRestore still refers to the data that it replaced. Its volumes stay until a person deletes that EtcdRestore.
+ * Whether an EtcdRestore still refers to the cluster that it replaced, whose volumes are kept until the user deletes
+ * that EtcdRestore.
  */
 export const isKept = ({ restores = [] }: Pick<Observed, 'restores'>, clusterID: string | undefined): boolean =>
   restores.some((one) => one.clusterID === clusterID && one.phase !== 'Failed');

@@ -1,7 +1,7 @@
 import type { Restoring } from './restores.ts';
 import { REVISION_BUMP } from './seeding.ts';
 
-/** What the EtcdQuorum `demo` records of its restore in place by the EtcdRestore `back`. */
+/** The record in the EtcdQuorum `demo` of an in-place restore requested by the EtcdRestore `back`. */
 export const restoring = (change: Partial<Restoring> = {}): Restoring => ({
   id: 'op1',
   restore: 'back',

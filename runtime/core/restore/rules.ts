@@ -1,7 +1,7 @@
 /**
- * Forms a new cluster from a snapshot. It begins with one member: the runtime fills and checks its volume before etcd starts on
- * it. All others join as learners and get the data from etcd. If the runtime filled each volume, a half-filled member would
- * vote with other data under the same cluster ID. etcd would not notice that.
+ * Bootstraps a new cluster from a snapshot. The controller seeds and verifies the volume of one member before etcd
+ * starts, and the others join as learners and replicate from it. If every volume were seeded, a partially restored
+ * member could vote with different data under the same cluster ID, which etcd would not detect.
  */
 import { incarnationName, seedOf } from '../../../api/names.ts';
 import { foreignSaid } from '../bootstrap/foreign-members.ts';
@@ -37,7 +37,11 @@ const begin = (s: ClusterState, location: StoreLocation): Step => {
   const { etcdCluster, namespaceTerminating } = s.observed;
   const attempt = s.quorum?.status.bootstrap;
   if (attempt !== undefined && attempt.abandoned === undefined) {
-    return { do: 'AbandonAttempt', reason: 'BootstrapRestarted', why: 'the claim now names a snapshot to begin with' };
+    return {
+      do: 'AbandonAttempt',
+      reason: 'BootstrapRestarted',
+      why: 'the spec now names a snapshot to bootstrap from',
+    };
   }
   const exists = bootstrapped(s, attempt);
   if (exists !== undefined) return exists;
@@ -47,10 +51,10 @@ const begin = (s: ClusterState, location: StoreLocation): Step => {
   }
   const served = allPods(s).find(({ verifiedContainer }) => verifiedContainer !== undefined);
   if (served !== undefined) {
-    return wait('ClusterUnreachable', `${served.name} has served this cluster and does not answer`, RETRY_MS);
+    return wait('ClusterUnreachable', `${served.name} has served this cluster and does not respond`, RETRY_MS);
   }
-  // An earlier restore may have left Pods on an unavailable node. Do not wait for their end: they never had clients or
-  // peers.
+  // An earlier restore may have left Pods on an unavailable node. They never had clients or peers, so there is no need
+  // to wait for them to terminate.
   const unreachable = allPods(s).filter(isLeftBehind);
   const clear = clearing(
     s,
@@ -59,32 +63,30 @@ const begin = (s: ClusterState, location: StoreLocation): Step => {
     allVolumes(s).filter(({ name, deleting }) => !deleting || !unreachable.some((pod) => fills(pod, name))),
   );
   if (clear !== undefined) return clear;
-  if (s.quorum?.spec.replicas === 0) return wait('Paused', 'replicas is 0: raise it, then the restore begins');
+  if (s.quorum?.spec.replicas === 0) return wait('Paused', 'replicas is 0: increase it to start the restore');
   if (!etcdCluster.value.exists) return wait('Creating', 'the EtcdCluster does not exist');
   const slot = s.slots.find(({ member }) => !member.deleting);
-  if (slot === undefined) return wait('Creating', 'waiting for Crossplane to make the EtcdMembers', RETRY_MS);
+  if (slot === undefined) return wait('Creating', 'waiting for Crossplane to create the EtcdMembers', RETRY_MS);
   return refusedSpec([slot]) ?? { do: 'BeginRestore', target: slot.member.name, uri: locationName(location) };
 };
 
-/**
- * Deletes first the Pods, then the volumes, and the record last. Until then the record tells that they belong to this restore.
- */
+/** Deletes the Pods, then the volumes, and finally the record that identifies them as belonging to this restore. */
 const giveUp = ({ slot: { member }, step }: Restore, why: string): Step => {
   const { pods, volumes, done } = nextToDelete(member.pods, member.volumes);
   return step === 'abandoned' && !done && pods.length + volumes.length === 0
-    ? wait('Restoring', `${why}; waiting until Pod and volume of ${member.name} are gone`, RETRY_MS)
+    ? wait('Restoring', `${why}; waiting for the Pod and volume of ${member.name} to be deleted`, RETRY_MS)
     : { do: 'AbandonRestore', why, pods, volumes, done };
 };
 
 const wordsOf = ({ slot: { member } }: Restore, location: StoreLocation): SeedWords => ({
   reason: 'Restoring',
-  filling: `the runtime restores ${locationName(location)} onto the volume of ${member.name}`,
-  starting: `${member.name} starts on the restored data`,
+  filling: `restoring ${locationName(location)} to the volume of ${member.name}`,
+  starting: `${member.name} is starting with the restored data`,
   failing:
-    'if the source itself is wrong, correct spec.bootstrap.restore.source: it can change until the cluster has formed',
+    'if the source is wrong, correct spec.bootstrap.restore.source, which can be changed until the cluster has bootstrapped',
 });
 
-/** What the claim has changed since the restore began, if that stops or spoils it. */
+/** Describes a spec change since the restore started that blocks or invalidates it. */
 const changeOf = (
   s: ClusterState,
   { slot, incarnation, step }: Restore,
@@ -92,22 +94,24 @@ const changeOf = (
 ): string | undefined => {
   const { member } = slot;
   if (s.quorum?.status.operation?.recovery?.source !== locationName(location))
-    return 'the claim names another snapshot';
-  if (isOtherVolume(slot)) return `the claim changed the storage of ${member.name}`;
+    return 'the spec now names another snapshot';
+  if (isOtherVolume(slot)) return `the storage spec of ${member.name} has changed`;
   const filling = member.pods.find(({ name }) => name === seedPodName(member.name, incarnation));
   const { trouble, madeFrom } = filling?.seed ?? {};
-  // A Pod that makes progress may go on. Only one that cannot needs the corrected claim.
+  // A Pod that is making progress may continue. Only a stuck one needs the corrected spec.
   const isStuck = step === 'filling' && (trouble ?? filling?.unschedulable) !== undefined;
   return isStuck && madeFrom !== undefined && madeFrom !== restoreRecord(location, member.restartHash)
-    ? 'the claim changed what the restore needs'
+    ? 'settings that the restore depends on have changed'
     : undefined;
 };
 
-/** Makes the member's Pod again from the corrected claim if etcd cannot start in it. The restored data stays on the volume. */
+/**
+ * Recreates the member's Pod from the corrected spec if etcd cannot start in it. The restored data stays on the volume.
+ */
 const corrected = ({ slot: { member, pod } }: Restore): Step | undefined =>
   pod === undefined || pod.deleting || pod.container.state === 'running' || pod.restartHash === member.restartHash
     ? undefined
-    : { do: 'DeletePods', reason: 'Restarting', why: `the claim changed what ${member.name} runs`, pods: [named(pod)] };
+    : { do: 'DeletePods', reason: 'Restarting', why: `the Pod spec of ${member.name} has changed`, pods: [named(pod)] };
 
 const onLoss = (s: ClusterState, of: Restore) => beginAgain(s, (why) => giveUp(of, why));
 
@@ -130,7 +134,7 @@ const starting = (s: ClusterState, of: Restore, location: StoreLocation): Step =
     return {
       do: 'AskHuman',
       reason: 'ForeignData',
-      message: `${slot.pod?.name} answers at revision ${next.revision}, but clients may have seen revisions up to ${revision}, and restored data begins at ${REVISION_BUMP}: keep Pods and volumes and report this`,
+      message: `${slot.pod?.name} reports revision ${next.revision}, but clients may have seen revisions up to ${revision}, and restored data starts at ${REVISION_BUMP}: keep the Pods and volumes, and report this as a bug`,
     };
   }
   return { do: 'CompleteRestore', clusterID: next.clusterId, revision: next.revision };
@@ -146,7 +150,7 @@ export const formFromSnapshot: Rule<Unbootstrapped> = {
     if (source === undefined && !isBegun) return undefined;
     const location = source === undefined ? undefined : readLocation(source);
     if (location?.kind === 'unclear') {
-      const message = `spec.bootstrap.restore.source ${location.why}: correct it, then the restore begins`;
+      const message = `spec.bootstrap.restore.source ${location.why}: correct it to start the restore`;
       return { do: 'AskHuman', reason: 'RestoreRefused', message };
     }
     if (!isBegun && location !== undefined) return begin(s, location);
@@ -162,11 +166,11 @@ export const formFromSnapshot: Rule<Unbootstrapped> = {
           !deleting && !own.includes(name) && name !== seedPodName(of.slot.member.name, of.incarnation),
       );
     if (of.slot.member.deleting) return giveUp(of, `EtcdMember ${of.slot.member.name} was deleted`);
-    if (of.step === 'abandoned') return giveUp(of, 'an earlier try of this restore was given up');
+    if (of.step === 'abandoned') return giveUp(of, 'an earlier attempt of this restore was abandoned');
     if (other !== undefined) return giveUp(of, `${other.name} does not belong to this restore`);
     const foreign = foreignSaid(s);
     if (foreign !== undefined) return giveUp(of, foreign);
-    if (location === undefined) return giveUp(of, 'the claim no longer names a snapshot');
+    if (location === undefined) return giveUp(of, 'the spec no longer names a snapshot');
     const change = changeOf(s, of, location);
     if (change !== undefined) return giveUp(of, change);
     return of.step === 'filling' ? filling(s, of, location) : starting(s, of, location);

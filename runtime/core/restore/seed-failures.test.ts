@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { seedFailure } from './seed-failures.ts';
 
-describe('why a volume could not be filled', () => {
-  test('comes from the first word of the message of the agent, so each cause has its own reason', () => {
+describe('the reason for a seed failure', () => {
+  test("is derived from the prefix of the agent's message", () => {
     for (const [words, reason] of [
       ['fetch ended with 1: NotFound: restore s3://b/k: there is no such object', 'SnapshotMissing'],
       ['fetch ended with 1: BucketMissing: restore s3://b/k: The bucket is not there', 'StoreMissing'],

@@ -1,7 +1,7 @@
-/** Finds the reason why a Pod could not fill a volume, from the termination message of that Pod. */
+/** Derives the reason for a seed Pod's failure from its termination message. */
 import type { Reason } from '../../../api/reasons.ts';
 
-/** The agent begins each message with one of these words. The first words come from the store. */
+/** Maps the prefix of an agent message to a reason. The first entries are store errors. */
 const SAID: Readonly<Record<string, Reason>> = {
   NotFound: 'SnapshotMissing',
   BucketMissing: 'StoreMissing',
@@ -19,21 +19,21 @@ const SAID: Readonly<Record<string, Reason>> = {
   AuthCredentialsRejected: 'AuthCredentialsRejected',
   AuthRequiredNotConfigured: 'AuthRequiredNotConfigured',
   VolumeTooSmall: 'VolumeFull',
-  // The new volume is full. It cannot be the store, since the agent only reads from that.
+  // This must be the new volume, because the agent only reads from the store.
   ENOSPC: 'VolumeFull',
 };
 
-/** The message has the form `step ended with 1: Word: …`. */
+/** The message has the form `STEP ended with 1: Reason: …`. */
 const word = (trouble: string): string | undefined => /^\S+ ended with \d+: ([A-Za-z]+): /.exec(trouble)?.[1];
 
 export const seedFailure = (trouble: string | undefined): Reason => {
   if (trouble === undefined) return 'SeedingFailed';
   const said = SAID[word(trouble) ?? ''];
   if (said !== undefined) return said;
-  // These steps run etcd's own programs with the memory limit from the claim, so a person can raise it. The agent's limit is
+  // These steps run etcd's binaries with the memory limit from the spec, which the user can raise. The agent's limit is
   // fixed.
   if (/^(unpack|opened|survivor|restore) ended with \d+: OOMKilled: /.test(trouble)) return 'OutOfMemory';
-  // Messages of the kubelet and the scheduler if a Secret or a volume claim does not exist.
+  // Messages from the kubelet and the scheduler about a missing Secret or PersistentVolumeClaim.
   if (/secret "[^"]+" not found|couldn't find key .* in Secret/.test(trouble)) return 'SecretMissing';
   return /persistentvolumeclaim "[^"]+" not found/.test(trouble) ? 'StoreMissing' : 'SeedingFailed';
 };

@@ -1,4 +1,4 @@
-/** Starts a member whose volume the runtime fills first, from a survivor or from a stored snapshot. */
+/** Seeds a member's volume from a survivor or a stored snapshot, and then starts the member. */
 
 import { incarnationName } from '../../../api/names.ts';
 import { present } from '../../../api/present.ts';
@@ -15,32 +15,34 @@ import { seedFailure } from './seed-failures.ts';
 import { type SeedReport, seedPodName, seedReport } from './seeding.ts';
 
 /**
- * How long a failed Pod stays before the next try. A person can read its logs, and a short fault of a disk or store delays
- * little.
+ * How long a failed seed Pod is kept before a retry. This lets the user read its logs, without adding much delay after
+ * a transient disk or store error.
  */
 const SEED_AGAIN_MS = 30_000;
-/** The same for a wrong snapshot. Another try hardly helps then, and stores charge for each read. */
+/** The retry delay for a bad snapshot, where a retry rarely helps and stores charge for every read. */
 const DAMAGED_AGAIN_MS = 600_000;
 const WRONG: readonly Reason[] = ['SnapshotDamaged', 'SnapshotNotEncrypted'];
 
 export type Seeded = { readonly slot: Slot; readonly incarnation: string };
 
-/** The messages while a volume is filled and its member starts. */
+/** The messages to report while the volume is seeded and its member starts. */
 export type SeedWords = {
   readonly reason: Reason;
   readonly filling: string;
   readonly starting: string;
-  /** What a person can do if it fails. */
+  /** What the user can do if seeding fails. */
   readonly failing?: string;
 };
 
 const seedOf = ({ slot: { member }, incarnation }: Seeded) =>
   member.pods.find(({ name }) => name === seedPodName(member.name, incarnation));
 
-/** Decides the next step if a node becomes unavailable while a volume is filled there, or while its member starts there. */
+/**
+ * Chooses the next step if a node becomes unavailable while a volume is being seeded or its member is starting there.
+ */
 export type OnLoss = (loss: NodeLoss) => Step;
 
-/** Takes `step` once the node has been unavailable for long enough, and waits until then. */
+/** Waits until the node has been unavailable for long enough, and then takes `step`. */
 export const beginAgain =
   (s: ClusterState, step: (why: string) => Step): OnLoss =>
   ({ at, why, says, node }) =>
@@ -49,11 +51,11 @@ export const beginAgain =
 export type Remains = {
   readonly pods: readonly ObjectName[];
   readonly volumes: readonly ObjectName[];
-  /** True if all are gone, except those whose node is unavailable. */
+  /** True if all are gone, except those on an unavailable node. */
   readonly done: boolean;
 };
 
-/** What to delete next after something was given up: first the Pods, then the volumes. */
+/** What to delete next when cleaning up an abandoned attempt: Pods first, then volumes. */
 export const nextToDelete = (pods: readonly ObservedPod[], volumes: readonly ObservedVolume[]): Remains => {
   const left = pods.filter((pod) => !isLeftBehind(pod));
   const gone = volumes.length === 0 || (left.length < pods.length && volumes.every(({ deleting }) => deleting));
@@ -65,8 +67,7 @@ export const nextToDelete = (pods: readonly ObservedPod[], volumes: readonly Obs
 };
 
 /**
- * Returns the report of the Pod that has filled the volume, or the next step until there is one. The step `make` makes that
- * Pod.
+ * Returns the seed Pod's report once it has succeeded, and the next step until then. The given step creates that Pod.
  */
 export const filled = (
   s: ClusterState,
@@ -80,10 +81,10 @@ export const filled = (
   const { member } = of.slot;
   const own = incarnationName(member.name, of.incarnation);
   const volume = member.volumes.find(({ name }) => name === own);
-  // Check the node even if the Pod has finished: the filled volume may be on that node.
+  // Check the node even if the Pod has finished, because the seeded volume may be local to it.
   const loss = fillingLoss(s, seed, volume);
   if (loss !== undefined) return onLoss(loss);
-  if (seed.deleting) return wait(words.reason, `waiting for the end of ${seed.name}`, RETRY_MS);
+  if (seed.deleting) return wait(words.reason, `waiting for ${seed.name} to terminate`, RETRY_MS);
   const report = seed.seed?.report === undefined ? undefined : seedReport(seed.seed.report);
   if (seed.seed?.state === 'succeeded' && report !== undefined) return report;
   const trouble = seed.seed?.trouble ?? seed.unschedulable;
@@ -91,7 +92,7 @@ export const filled = (
   if (isTerminal(seed)) {
     const reason = seedFailure(trouble);
     const requeueAfterMs = WRONG.includes(reason) ? DAMAGED_AGAIN_MS : SEED_AGAIN_MS;
-    const why = `Pod ${seed.name}: ${trouble ?? 'the Pod ended without a report'}${way}`;
+    const why = `Pod ${seed.name}: ${trouble ?? 'terminated without a report'}${way}`;
     return s.observed.now - seed.createdAt < requeueAfterMs
       ? wait(reason, why, RETRY_MS)
       : { do: 'DeletePods', reason, why, pods: [named(seed)] };
@@ -102,9 +103,9 @@ export const filled = (
 };
 
 /**
- * Returns the member's answer once it runs on the filled data and leads its cluster. Until then, returns the next step, which
- * is `lost` if its volume is gone. A member in memory has no volume: its own Pod fills its data from `fill`, and loses it when
- * it ends.
+ * Returns the member's etcd status once it runs on the seeded data and is the leader. Until then it returns the next
+ * step, which is `lost` if the volume is gone. An in-memory member has no volume, so its own Pod restores the data from
+ * `fill` and loses it on termination.
  */
 export const started = (
   s: ClusterState,
@@ -123,11 +124,11 @@ export const started = (
   if (loss !== undefined) return onLoss(loss);
   if (seed !== undefined) {
     return seed.deleting
-      ? wait(words.reason, `waiting for the end of ${seed.name}`, RETRY_MS)
+      ? wait(words.reason, `waiting for ${seed.name} to terminate`, RETRY_MS)
       : {
           do: 'DeletePods',
           reason: words.reason,
-          why: 'the Pod that prepared the data has finished',
+          why: 'the seed Pod has finished',
           pods: [named(seed)],
         };
   }
@@ -146,12 +147,12 @@ export const started = (
       places: [placement(slot, incarnation, config, false, slot.memory ? fill : undefined)],
     };
   }
-  if (pod.deleting) return wait(words.reason, `waiting for the end of ${pod.name}`, RETRY_MS);
+  if (pod.deleting) return wait(words.reason, `waiting for ${pod.name} to terminate`, RETRY_MS);
   if (isTerminal(pod)) {
     return {
       do: 'DeletePods',
       reason: 'Restarting',
-      why: 'etcd ended, so the runtime makes its Pod again on the same volume',
+      why: 'etcd exited, so its Pod is being recreated on the same volume',
       pods: [named(pod)],
     };
   }

@@ -32,22 +32,22 @@ const podFrom = (location: LocationOf<'s3'>, medium: Seeding['spec']['storage'][
   return { ...spec, all: [...(spec?.initContainers ?? []), ...(spec?.containers ?? [])] };
 };
 
-test('restored data is beyond what clients have seen, also if the snapshot has no key', () => {
+test('restored revisions are above those that clients have seen, even if the snapshot has no keys', () => {
   assert.equal(isBeyond(21n, { answered: 1_021n, bump: 1_000n }), true);
-  // etcd 3.6.16: a snapshot at revision 1 without a key, restored with --bump-revision=1000000003, serves at 1000000003.
+  // With etcd 3.6.16, an empty snapshot at revision 1 restored with --bump-revision=1000000003 serves at 1000000003.
   assert.equal(isBeyond(4n, { answered: 1_000_000_003n, bump: 1_000_000_003n }), true);
-  assert.equal(isBeyond(4n, { answered: 3n, bump: 1_000n }), false, 'this is other data');
+  assert.equal(isBeyond(4n, { answered: 3n, bump: 1_000n }), false, 'this is not the restored data');
   assert.equal(isBeyond(2_000n, { answered: 1_021n, bump: 1_000n }), false);
 });
 
-describe('the Pod that restores a snapshot', () => {
-  test('runs no image of the claim if it has a ServiceAccount', () => {
+describe('the seed Pod for a snapshot', () => {
+  test('runs no image from the spec if it has a ServiceAccount', () => {
     const { all, ...pod } = podFrom({ ...bucket, serviceAccountName: 'backup' });
     assert.deepEqual([pod.serviceAccountName, pod.automountServiceAccountToken], ['backup', false]);
     assert.deepEqual([...new Set(all.map(({ image }) => image))], ['agent:1', 'mirror.example.org/etcd:v3.6.17']);
   });
 
-  test('runs the image of the claim without an account, and gives it no Secret', () => {
+  test('runs the image from the spec if it has no ServiceAccount, and exposes no Secret to it', () => {
     const { all, ...pod } = podFrom({ ...bucket, ...secrets, encryption: { keySecretRef: { name: 'keys' } } });
     assert.equal(pod.serviceAccountName, undefined);
     const claimed = all.filter(({ image }) => image === CLAIMED);
@@ -64,7 +64,7 @@ describe('the Pod that restores a snapshot', () => {
     }
   });
 
-  test('has no account for a member in memory, whose own Pod could not fetch the snapshot with it', () => {
+  test('has no ServiceAccount for an in-memory member, whose own Pod must download the snapshot without one', () => {
     const pod = podFrom({ ...bucket, serviceAccountName: 'backup' }, 'Memory');
     assert.equal(pod.serviceAccountName, undefined);
   });

@@ -1,6 +1,7 @@
 /**
- * Builds the Pod that fills the volume of a new incarnation before its member starts. The Pod restores a stored snapshot under
- * the new name. From the data of a survivor it makes a snapshot first. It never writes to the source.
+ * Builds the seed Pod, which fills the volume of a new incarnation before its member starts. The Pod restores a
+ * snapshot under the new member name, after first taking one if the source is a survivor. It never writes to the
+ * source.
  */
 
 import type { Container, Pod, ResourceRequirements, Volume, VolumeMount } from 'kubernetes-types/core/v1.js';
@@ -29,29 +30,30 @@ import type { StoreLocation } from '../store/location.ts';
 import { storeAccess, storeOf } from '../store/stores.ts';
 
 /**
- * How to start the agent from the runtime's image. Snapshots stream through it, and each buffer is garbage at once. V8 collects
- * garbage when it reaches some multiple of the semi-space. A small semi-space therefore needs less memory, and is faster, as it
- * fits into the processor's caches.
+ * The command that starts the agent in the controller's image. Snapshots stream through it in short-lived buffers, and
+ * V8 collects garbage at a multiple of the semi-space size. A small semi-space therefore uses less memory, and is
+ * faster because it fits into the CPU caches.
  */
 export const AGENT = ['/usr/local/bin/node', '--max-semi-space-size=2', '/opt/etcd-operator/lib/agent.mjs'] as const;
 
 /**
- * How much is added to the revision of restored data. Clients may have seen the revisions of lost writes. If etcd used these
- * revisions again, watchers would miss events, and caches would keep data that no longer exists. No cluster loses this many
- * revisions.
+ * The amount added to the revision of restored data. Clients may have seen the revisions of lost writes, and if etcd
+ * reused them, watchers would miss events and caches would keep stale data. The value is far above the number of
+ * revisions that a cluster normally loses.
  */
 export const REVISION_BUMP = 1_000_000_000n;
 
 /**
- * How much to add to data that ends at `revision`, if the lost cluster is known to have reached `known`. An old snapshot of a
- * busy cluster may lack more revisions than {@link REVISION_BUMP}.
+ * The bump for data that ends at `revision`, given that the lost cluster reached `known`. An old snapshot of a busy
+ * cluster may be more than {@link REVISION_BUMP} revisions behind.
  */
 export const bumpOver = (known: bigint | undefined, revision: bigint): bigint =>
   REVISION_BUMP + (known !== undefined && known > revision ? known - revision : 0n);
 
 /**
- * Whether restored data answers at a revision that no client has `seen`. Do not add the revision of the snapshot to the bump: etcdutl adds
- * the bump to the highest revision that a key in the database has. An empty cluster has revision 1 but no key, and could never be restored.
+ * Whether the restored data has a revision that no client has seen. The snapshot's revision must not be added to the
+ * bump here, because etcdutl adds the bump to the highest revision of any key. An empty cluster is at revision 1 but
+ * has no keys, and could then never be restored.
  */
 export const isBeyond = (observed: bigint, { answered, bump }: { readonly answered: bigint; readonly bump: bigint }) =>
   answered >= bump && answered > observed;
@@ -60,14 +62,14 @@ export type Seeding = {
   readonly namespace: string;
   readonly member: string;
   readonly spec: EtcdMemberSpec;
-  /** Token of the incarnation whose volume is filled. */
+  /** Token of the incarnation whose volume is seeded. */
   readonly token: string;
-  /** etcd's initial-cluster-token for the new cluster. It has to be new, since etcd derives the cluster ID from it. */
+  /** etcd's initial-cluster-token for the new cluster. It must be new, because etcd derives the cluster ID from it. */
   readonly clusterToken: string;
   readonly source: SeedSource;
   /** See {@link bumpOver}. */
   readonly bump: bigint;
-  /** Secret with root's password, if etcd asks for passwords. */
+  /** The Secret with the root password, if authentication is enabled. */
   readonly credentials: string | undefined;
   readonly agentImage: string;
   readonly installation: Installation;
@@ -76,30 +78,34 @@ export type Seeding = {
   readonly madeFrom?: string | undefined;
 };
 
-/** Shows whether a claim has changed since the Pod was made that restores its snapshot. It has names of Secrets, not their content. */
+/**
+ * A fingerprint for detecting spec changes since the seed Pod was created. It contains Secret names, but no Secret
+ * data.
+ */
 export const restoreRecord = (location: StoreLocation, restartHash: string): string =>
   JSON.stringify([location, restartHash]);
 
-/** The environment variable that tells the agent what to restore, as JSON. It has no secrets. */
+/** The environment variable that passes the restore request to the agent as JSON. It contains no secrets. */
 export const RESTORE_ORDER = 'ETCD_OPERATOR_RESTORE';
 
 export const seedPodName = (member: string, token: string): string => seedOf(incarnationName(member, token));
 
-/** Whether a Pod only fills a volume. Such a Pod has no clients and no peers, so it takes no write and no vote. */
+/** Whether this is a seed Pod, which has no clients or peers and therefore neither accepts writes nor votes. */
 export const isSeedPod = ({ name }: { readonly name: string }): boolean => name.endsWith(SEED_ENDING);
 
-/** Folder for all intermediate files. It is on the new volume, beside the data directory. */
+/** Directory for intermediate files, next to the data directory on the new volume. */
 const WORK = `${DATA_MOUNT}/recovery`;
 const SOURCE_MOUNT = '/source';
 const SOURCE_VOLUME = 'source';
 
 const AGENT_RESOURCES = {
   requests: { cpu: '50m', memory: '64Mi' },
-  // Measured: 170 MiB with a database of any size, encrypted or not, since buffers wait for garbage collection.
+  // The agent peaks at about 170 MiB for any database size, encrypted or not, because of buffers awaiting garbage
+  // collection.
   limits: { memory: '512Mi' },
 } as const;
 
-/** A ResourceQuota on `limits.cpu` refuses a Pod in which any container lacks that limit, so the agent gets the one of etcd. */
+/** A ResourceQuota on `limits.cpu` rejects a Pod if any container lacks that limit, so the agent inherits etcd's. */
 const agentResourcesFor = ({ template }: EtcdMemberSpec): ResourceRequirements => {
   const cpu = template.spec.containers.find(({ name }) => name === CONTAINER)?.resources?.limits?.cpu;
   if (cpu === undefined) return AGENT_RESOURCES;
@@ -122,7 +128,7 @@ const rootLogin = (credentials: string): NonNullable<Container['env']> => [
   { name: 'ETCD_PASSWORD', valueFrom: { secretKeyRef: { name: credentials, key: 'password' } } },
 ];
 
-/** Also gives the agent root's former passwords, since the data may be older than the present password. */
+/** Also passes the former root passwords to the agent, because the data may predate the current one. */
 const formerRootLogin = (credentials: string): NonNullable<Container['env']> => [
   ...rootLogin(credentials),
   {
@@ -132,8 +138,8 @@ const formerRootLogin = (credentials: string): NonNullable<Container['env']> => 
 ];
 
 /**
- * Sets the member's own quota. With the default quota, a larger database would raise an alarm, and the restored data would keep
- * it.
+ * Applies the member's own quota. With the default quota, a larger database would raise an alarm that would persist in
+ * the restored data.
  */
 const quotaOption = ({ options }: EtcdMemberSpec): readonly string[] =>
   options?.quotaBackendBytes === undefined ? [] : [`--quota-backend-bytes=${options.quotaBackendBytes}`];
@@ -143,7 +149,7 @@ const fromSurvivor = (
   source: Extract<SeedSource, { from: 'survivor' }>,
   { agent, server }: Builders,
 ): Filled => {
-  // Only the mount is read-only. If the volume itself were attached read-only, its file system could not replay its journal.
+  // Only the mount is read-only, because a volume that is attached read-only could not replay its file system journal.
   const old = { name: SOURCE_VOLUME, mountPath: SOURCE_MOUNT, readOnly: true };
   const save = agent('save', ['--endpoint', PRIVATE_CLIENT, '--work', WORK, '--cluster-id', source.clusterID], [DATA]);
   const copy = { name: source.volume, dataDirectory: `${WORK}/copy` };
@@ -151,8 +157,8 @@ const fromSurvivor = (
     steps: [
       agent('copy', ['--from', `${SOURCE_MOUNT}/${source.volume}`, '--work', WORK], [old, DATA]),
       {
-        // This etcd runs on the copy, beside the steps that follow. --force-new-cluster removes all other members from its
-        // data, so it must never meet them: it listens only inside this Pod, and ends with it.
+        // This etcd runs on the copy, as a sidecar to the following steps. --force-new-cluster removes all other
+        // members from its data, so it must never reach them: it listens only inside this Pod and stops with it.
         ...server('survivor', privateEtcdCommand(copy, '--force-new-cluster', ...quotaOption(spec))),
         restartPolicy: 'Always',
       },
@@ -163,8 +169,8 @@ const fromSurvivor = (
 };
 
 /**
- * Opens the snapshot in an etcd of its own. It keeps the original revisions, so that its hash and number of keys can be
- * compared with those from the time of the snapshot.
+ * Opens the snapshot in a temporary etcd. The original revisions are kept, so that the hash and key count can be
+ * compared with those recorded when the snapshot was taken.
  */
 const openedData = (
   { spec, credentials }: Pick<Seeding, 'spec'> & Partial<Pick<Seeding, 'credentials'>>,
@@ -212,7 +218,7 @@ type Builders = { readonly agent: Agent; readonly server: Server };
 const builders = (
   { spec, agentImage }: Pick<Seeding, 'spec' | 'agentImage'>,
   agentResources: ResourceRequirements,
-  /** Absent: the image that the members run, which the claim can choose. */
+  /** Defaults to the members' image, which the spec can override. */
   trustedImage?: string,
 ): Builders => {
   const etcd = spec.template.spec.containers.find((container) => container.name === CONTAINER);
@@ -245,7 +251,9 @@ const builders = (
 
 type Restored = Pick<Seeding, 'namespace' | 'member' | 'spec' | 'token' | 'clusterToken' | 'bump'>;
 
-/** etcd's own program, of the version that is to start on what it makes in `work`. */
+/**
+ * The etcdutl command that restores the snapshot in `work`, run with the etcd version that will start on the result.
+ */
 const restoring = (
   { namespace, member, spec, token, clusterToken, bump }: Restored,
   work: string,
@@ -261,8 +269,8 @@ const restoring = (
 };
 
 /**
- * The account by which the store recognises the Pod. None for a member in memory: its own Pod, which has no account, has to
- * fetch the same snapshot again. So that must fail here, while it does no harm.
+ * The ServiceAccount with which the Pod authenticates to the store. An in-memory member gets none, because its own Pod
+ * has to download the snapshot again without one, and it is better to fail here, where that does no harm.
  */
 const accountOf = ({ source, spec }: Seeding): string | undefined =>
   source.from === 'snapshot' && spec.volumeClaimTemplate !== undefined
@@ -289,7 +297,7 @@ export const seedPod = (of: Seeding): Pod => {
       labels: {
         ...metadata.labels,
         ...clusterLabels(spec.clusterName),
-        // Another name than "etcd", which the Services and /scale select: this Pod must not count as a member.
+        // The Services and the scale subresource select the name "etcd", and this Pod must not count as a member.
         'app.kubernetes.io/name': 'etcd-seed',
         [LABELS.member]: member,
         [LABELS.role]: SEED_ROLE,
@@ -301,10 +309,9 @@ export const seedPod = (of: Seeding): Pod => {
       ...(of.clusterUID === undefined ? {} : { ownerReferences: [controlledBy(spec.clusterName, of.clusterUID)] }),
     },
     spec: {
-      // The cloud's webhook mounts the token for the store. The Kubernetes token is not needed.
+      // The cloud provider's webhook mounts the token for the store, so the Kubernetes token is not needed.
       ...present({ serviceAccountName }),
-      // After a failure, another Pod begins with the first step. A restarted step would fail: etcdutl refuses a directory that
-      // exists.
+      // A failure is retried in a new Pod from the first step, because etcdutl rejects an existing directory.
       restartPolicy: 'Never',
       automountServiceAccountToken: false,
       enableServiceLinks: false,
@@ -321,8 +328,7 @@ export const seedPod = (of: Seeding): Pod => {
       containers: [agent('report', ['--work', WORK, '--to', `${DATA_MOUNT}/${name}`], [DATA])],
       volumes: [
         ...filled.volumes,
-        // A member in memory keeps nothing from this Pod: its own Pod restores the data again. This Pod only tests that it
-        // works.
+        // For an in-memory member this Pod is only a dry run, and the member's own Pod restores the data again.
         spec.volumeClaimTemplate === undefined
           ? { name: DATA_VOLUME, emptyDir: {} }
           : { name: DATA_VOLUME, persistentVolumeClaim: { claimName: name } },
@@ -336,8 +342,8 @@ const MEMORY_WORK = '/recovery';
 const MEMORY_WORK_VOLUME = 'recovery';
 
 /**
- * Steps that run before etcd in the Pod of a member in memory. They work on the node's disk, which keeps its data when the node
- * restarts. There they record that the data was put in place. Without this record, a restart would restore the old data again
+ * The init containers that restore an in-memory member. They work on the node's disk, which survives a reboot, and
+ * record there that the data has been put in place. Without that record, a reboot would restore the old data again
  * under the identity of a member that has voted since.
  */
 export const memoryFill = (
@@ -346,7 +352,7 @@ export const memoryFill = (
   const { spec, member, token, location, sha256 } = of;
   const work = { name: MEMORY_WORK_VOLUME, mountPath: MEMORY_WORK };
   const etcd = spec.template.spec.containers.find(({ name }) => name === CONTAINER);
-  // Data that a step writes into memory counts towards its memory limit, so the agent gets the limit of etcd.
+  // Data written to the tmpfs counts towards the writing container's memory limit, so the agent gets etcd's limit.
   const { agent, server } = builders(of, etcd?.resources ?? AGENT_RESOURCES);
   const fetched = fromSnapshot(of, { from: 'snapshot', location, sha256 }, { agent, server }, MEMORY_WORK, work);
   const to = `${DATA_MOUNT}/${incarnationName(member, token)}`;
@@ -360,16 +366,16 @@ export const memoryFill = (
   };
 };
 
-/** What the agent found and saved. A Pod that has filled its volume ends with this as its termination message. */
+/** The agent's result, which a successful seed Pod writes as its termination message. */
 export type SeedReport = {
-  /** Revision of the data. For a survivor it includes all writes in its log. */
+  /** The revision of the data. For a survivor, this includes all writes in its write-ahead log. */
   readonly revision: bigint;
   /** SHA-256 of the snapshot, as verified when it was saved. */
   readonly sha256: string;
   readonly snapshotBytes: number;
-  /** When a stored snapshot was taken, RFC 3339. */
+  /** When a stored snapshot was taken, in RFC 3339 format. */
   readonly takenAt?: string;
-  /** What etcd found in the data, if it has opened it. */
+  /** What etcd found in the data, if it was opened. */
   readonly opened?:
     | {
         readonly keys: bigint;
@@ -382,7 +388,7 @@ export type SeedReport = {
 
 const textOf = (value: unknown): string | undefined => (typeof value === 'string' ? value : undefined);
 
-/** Reads the report of the agent. Undefined if the message is not one. */
+/** Parses the agent's report, or returns undefined if the message is not a valid report. */
 export const seedReport = (message: string): SeedReport | undefined => {
   let said: unknown;
   try {

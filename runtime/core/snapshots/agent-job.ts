@@ -1,6 +1,6 @@
 /**
- * The common part of the Jobs that take and prove snapshots. Kubernetes deletes each Job with its EtcdSnapshot. The Pods follow
- * the restricted Pod security standard and have no rights in Kubernetes.
+ * The common part of the snapshot and restore test Jobs. Each Job is garbage-collected with its EtcdSnapshot. The Pods
+ * comply with the restricted Pod Security Standard and have no Kubernetes API permissions.
  */
 
 import type { Job } from 'kubernetes-types/batch/v1.js';
@@ -8,34 +8,34 @@ import type { Container, PodSpec } from 'kubernetes-types/core/v1.js';
 import { API_VERSION, GROUP, LABELS } from '../../../api/names.ts';
 import { present } from '../../../api/present.ts';
 
-/** On the Job and its Pod: name of the EtcdSnapshot. No Service of the cluster selects this label. */
+/** Label on the Job and its Pod with the name of the EtcdSnapshot. No Service of the cluster selects it. */
 export const SNAPSHOT_LABEL = `${GROUP}/snapshot`;
-/** On the Job: name of the EtcdCluster, under a key of its own for the same reason. */
+/** Label on the Job with the name of the EtcdCluster. It has a separate key so that no Service selects it either. */
 export const SNAPSHOT_OF_LABEL = LABELS.snapshotOf;
 
-/** Exit code of the agent for a failure that another try would only repeat. */
+/** The agent's exit code for a permanent failure. */
 export const HOPELESS = 3;
 
-/** Last limit for a Job that hangs. The agent has shorter deadlines of its own, for example for a stalled stream. */
+/** A backstop for a hung Job. The agent has shorter timeouts of its own, for example for a stalled stream. */
 export const MAX_SECONDS = 4 * 3_600;
 
 export type AgentJobOf = {
   /** Name of the Job. */
   readonly name: string;
   readonly snapshot: { readonly namespace: string; readonly name: string; readonly uid: string };
-  /** Name of the EtcdCluster that the snapshot is of. */
+  /** Name of the snapshot's EtcdCluster. */
   readonly cluster: string;
   /** Value of the label app.kubernetes.io/name. */
   readonly appName: string;
   readonly annotations?: Readonly<Record<string, string>>;
   readonly triesAfterTheFirst: number;
-  /** How long the Job stays after it has ended. */
+  /** The Job's `ttlSecondsAfterFinished`. */
   readonly keptSeconds: number;
-  /** Containers whose exit code tells whether another try could help. */
+  /** The containers whose exit code can mark a failure as permanent. */
   readonly judges: readonly string[];
   /**
-   * Account by which the store recognises the Pod. All containers of the Pod have its identity, so none may run an image from a
-   * claim.
+   * The ServiceAccount with which the Pod authenticates to the store. All containers share its identity, so none may
+   * run an image from the EtcdCluster spec.
    */
   readonly serviceAccountName: string | undefined;
   readonly pod: Pick<
@@ -50,7 +50,7 @@ export type AgentJobOf = {
   >;
 };
 
-/** The user ID is that of the runtime's image. */
+/** The user ID matches that of the controller's image. */
 export const RESTRICTED_POD: PodSpec['securityContext'] & object = {
   runAsNonRoot: true,
   runAsUser: 65532,
@@ -60,7 +60,7 @@ export const RESTRICTED_POD: PodSpec['securityContext'] & object = {
   seccompProfile: { type: 'RuntimeDefault' },
 };
 
-/** For each container of such a Job. */
+/** The security context for every container of these Jobs. */
 export const RESTRICTED_CONTAINER: Container['securityContext'] & object = {
   allowPrivilegeEscalation: false,
   readOnlyRootFilesystem: true,
@@ -103,17 +103,19 @@ export const agentJob = (of: AgentJobOf): Job => {
             action: 'FailJob',
             onExitCodes: { containerName, operator: 'In', values: [HOPELESS] },
           })),
-          // A drain that evicts the Pod does not count as a failed try.
+          // An eviction by a drain does not count as a failed attempt.
           { action: 'Ignore', onPodConditions: [{ type: 'DisruptionTarget', status: 'True' }] },
         ],
-        // The types ask for both kinds of condition in each rule, but the API server refuses a rule with both.
+        // The generated types require both kinds of condition in each rule, but the API server rejects a rule with
+        // both.
       } as NonNullable<Job['spec']>['podFailurePolicy'] & object,
       template: {
         metadata: { labels },
         spec: {
-          // After a failure, another Pod begins again with the first step.
+          // A failure is retried in a new Pod from the first step.
           restartPolicy: 'Never',
-          // The cloud's webhook mounts the token for the store. The Kubernetes token is not needed, also with an account.
+          // The cloud provider's webhook mounts the token for the store, so the Kubernetes token is not needed even
+          // with a ServiceAccount.
           automountServiceAccountToken: false,
           ...present({ serviceAccountName: of.serviceAccountName }),
           enableServiceLinks: false,

@@ -1,6 +1,6 @@
 /**
- * Builds the Pod through which `kubectl etcd snapshot download` reads a stored snapshot. The Pod has the login of the store and the
- * keys for decryption, so neither reaches the machine of the person.
+ * Builds the Pod through which `kubectl etcd snapshot download` reads a stored snapshot. The Pod holds the store
+ * credentials and decryption keys, so that neither reaches the user's machine.
  */
 import type { Container, Pod, PodSpec } from 'kubernetes-types/core/v1.js';
 import type { EtcdSnapshot } from '../../../api/generated/etcdsnapshot.gen.ts';
@@ -12,18 +12,18 @@ import type { StoreAccess } from '../store/location.ts';
 import { storeAccess } from '../store/stores.ts';
 import { MAX_SECONDS, RESTRICTED_CONTAINER, RESTRICTED_POD } from './agent-job.ts';
 
-/** The order for the agent, as JSON in its environment. It has no secrets. */
+/** The request for the agent, passed as JSON in its environment. It contains no secrets. */
 export type SendOrder = Pick<KnownSnapshot, 'location' | 'sha256'>;
 export const SEND_ORDER = 'ETCD_OPERATOR_SEND';
 
-/** What the person runs in the Pod. */
+/** The container and command that the plugin executes. */
 export const SENDING = { container: 'send', command: [...AGENT, 'send'] } as const;
 
 const container = (image: string, { location, sha256 }: SendOrder, store: StoreAccess): Container => ({
   name: SENDING.container,
   image,
   imagePullPolicy: 'IfNotPresent',
-  // Only waits. If this process sent the data, the node would keep it as the log of the container.
+  // The main process only sleeps, because data written to its stdout would be stored on the node as the container log.
   command: [AGENT[0], '--eval', 'setInterval(() => {}, 60_000)'],
   env: [{ name: SEND_ORDER, value: JSON.stringify({ location, sha256 }) }, ...store.env],
   resources: { requests: { cpu: '50m', memory: '96Mi' }, limits: { memory: '512Mi' } },
@@ -31,7 +31,10 @@ const container = (image: string, { location, sha256 }: SendOrder, store: StoreA
   volumeMounts: [...store.mounts],
 });
 
-/** Undefined unless the snapshot is complete. `member` is the Pod of a member, which tells on which nodes this one may run. */
+/**
+ * Returns undefined unless the snapshot is complete. `member` is a member's Pod spec, which provides the scheduling
+ * constraints.
+ */
 export const downloadPod = (
   snapshot: EtcdSnapshot,
   name: string,

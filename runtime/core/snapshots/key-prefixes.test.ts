@@ -16,7 +16,7 @@ const sizes = (...keys: readonly Written[]): [string, number][] =>
   measured(...keys).prefixes.map(({ prefix, sizeBytes }) => [prefix, sizeBytes]);
 
 describe('the largest prefixes', () => {
-  it('have two parts of a path, with the number of keys and writes', () => {
+  it('have two path segments, with the number of keys and writes', () => {
     assert.deepEqual(
       measured(['/registry/pods/shop/a', 50], ['/registry/pods/web/b', 10, 7], ['/registry/leases/x/y', 40, 900]),
       {
@@ -29,7 +29,7 @@ describe('the largest prefixes', () => {
     );
   });
 
-  it('have more parts if nearly all bytes have the same two', () => {
+  it('have more segments if nearly all bytes share the first two', () => {
     assert.deepEqual(sizes(['app/v1/users/1', 50], ['app/v1/users/2', 10], ['app/v1/carts/1', 35], ['app/v2/x', 5]), [
       ['app/v1/users/', 60],
       ['app/v1/carts/', 35],
@@ -37,8 +37,9 @@ describe('the largest prefixes', () => {
     ]);
   });
 
-  it('have fewer parts if the keys have fewer', () => {
-    // In order, /config.d/x comes before /config/x, and /config/b/1 comes between keys that are directly in /config/.
+  it('have fewer segments if the keys do', () => {
+    // In key order, /config.d/x comes before /config/x, and /config/b/1 falls between keys that are directly in
+    // /config/.
     assert.deepEqual(
       sizes(['/config/a', 40], ['/config/c', 5], ['/config/b/1', 30], ['/config.d/x', 20], ['plain', 4], ['/x', 1]),
       [
@@ -50,7 +51,7 @@ describe('the largest prefixes', () => {
     );
   });
 
-  it('are at most ten, however many prefixes a client makes, and every key counts', () => {
+  it('are limited to ten however many prefixes exist, while the total covers every key', () => {
     const many = Array.from({ length: 5_000 }, (_, i): Written => [`/${i}/x/y`, i === 4_321 ? 500 : 1]);
     const { sizeBytes, prefixes } = measured(...many);
     assert.equal(sizeBytes, 5_499);
@@ -68,14 +69,14 @@ describe('the largest prefixes', () => {
     assert.ok(prefixes.every(({ prefix }) => !prefix.includes('\u001b')));
   });
 
-  it('are not searched in all of a key that has a megabyte, since many of them would fill the memory', () => {
+  it('are taken only from the start of a very long key, to bound memory use', () => {
     assert.deepEqual(sizes([`/a/${'x'.repeat(1_000_000)}/b`, 1], ['/a/b/c', 1]), [
       ['/a/', 1],
       ['/a/b/', 1],
     ]);
   });
 
-  it('of an empty database are none', () => {
+  it('are empty for an empty database', () => {
     assert.deepEqual(measured(), { sizeBytes: 0, prefixes: [] });
   });
 });

@@ -1,6 +1,6 @@
 /**
- * Finds out which prefixes of keys take the most space. The keys come in order, so the keys of a prefix come one after another. Only
- * the largest prefixes are kept, since a client can make millions of them.
+ * Finds the key prefixes that use the most space. Keys arrive sorted, so those with the same prefix are adjacent. Only
+ * the largest prefixes are kept, because clients can create millions of them.
  */
 import type { EtcdSnapshotStatus } from '../../../api/generated/etcdsnapshot.gen.ts';
 import { plainText } from '../../../api/plain-text.ts';
@@ -11,13 +11,13 @@ type Prefix = Space['prefixes'][number];
 type Group = Prefix & { below: readonly Group[] };
 
 const SHOWN = 10;
-/** Kept in each group, so that there are enough to show if this group has nearly all bytes. */
+/** Subgroups kept per group, so that there are enough to show if one group holds nearly all bytes. */
 const KEPT = 20;
 const DEEPEST = 4;
-/** `/registry/pods/` has two parts. */
+/** The default number of path segments in a prefix. `/registry/pods/` has two. */
 const PARTS = 2;
 const NEARLY_ALL = 0.8;
-/** The agent reports all prefixes in a termination message, for which Kubernetes has 4096 bytes. */
+/** The agent reports all prefixes in a termination message, which Kubernetes limits to 4096 bytes. */
 const MAX_LENGTH = 80;
 
 const emptyGroup = (prefix: string): Group => ({ prefix, sizeBytes: 0, keys: 0, writes: 0, below: [] });
@@ -26,12 +26,12 @@ const largestOf = <T extends Prefix>(groups: readonly T[], most: number): readon
   groups.toSorted((a, b) => b.sizeBytes - a.sizeBytes).slice(0, most);
 
 /**
- * Only so many bytes of a key are searched for its prefixes. A key can have more than a megabyte, and many such prefixes would need more
- * memory than the agent has. The proof would then fail.
+ * Only this many bytes of a key are searched for prefixes. A key can exceed a megabyte, and many prefixes of that size
+ * would exhaust the agent's memory and fail the restore test.
  */
 const SEARCHED = 1_000;
 
-/** `/registry/` and `/registry/pods/` for `/registry/pods/shop/web`. A slash at the beginning separates nothing. */
+/** Returns `/registry/` and `/registry/pods/` for `/registry/pods/shop`. A leading slash is not a separator. */
 const prefixesOf = (key: string): string[] => {
   const prefixes: string[] = [];
   let slash = key.indexOf('/', 1);
@@ -42,7 +42,7 @@ const prefixesOf = (key: string): string[] => {
   return prefixes;
 };
 
-/** The keys of the group that belong to none of the groups below it. */
+/** The group's keys that belong to none of its subgroups. */
 const restOf = ({ below, ...rest }: Group): Prefix => {
   for (const { sizeBytes, keys, writes } of below) {
     rest.sizeBytes -= sizeBytes;
@@ -60,7 +60,7 @@ const divided = (group: Group, parts: number, sizeBytes: number): readonly Prefi
 };
 
 export type KeyPrefixes = {
-  /** Must get the keys in the order of their bytes. */
+  /** Keys must be added in bytewise order. */
   add(key: EtcdKeySize): void;
   /** Must be called once, after the last key. */
   largest(): Space;
@@ -68,7 +68,7 @@ export type KeyPrefixes = {
 
 export const createKeyPrefixes = (): KeyPrefixes => {
   const all = emptyGroup('');
-  /** The prefixes of the last key, from the shortest to the longest. */
+  /** The prefixes of the last key, from shortest to longest. */
   const open: Group[] = [];
   const closeLast = (): void => {
     const closed = open.pop();
@@ -79,7 +79,7 @@ export const createKeyPrefixes = (): KeyPrefixes => {
   };
   return {
     add: ({ key, sizeBytes, version }) => {
-      // Each byte becomes one character, so a key that is no valid text keeps its place in the order.
+      // Latin-1 maps each byte to one character, which preserves the order of keys that are not valid UTF-8.
       const prefixes = prefixesOf(Buffer.from(key.subarray(0, SEARCHED)).toString('latin1'));
       while (open.length > 0 && open.at(-1)?.prefix !== prefixes[open.length - 1]) closeLast();
       open.push(...prefixes.slice(open.length).map(emptyGroup));

@@ -34,10 +34,10 @@ const copying = snapshot('Started', 'SnapshotRunning', 'the snapshot is being ta
 const stepOf = (change: Partial<LastSnapshotObserved>) => planLastSnapshot(observed(change)).step.do;
 const toldOf = (change: Partial<LastSnapshotObserved>) => planLastSnapshot(observed(change)).event;
 
-describe('a cluster that runs', () => {
+describe('a running cluster', () => {
   const running = { deletion: undefined, held: false } as const;
 
-  test('is held for a last snapshot if it has backups and loses its data with its EtcdCluster', () => {
+  test('gets the finalizer if it has backups and its data would be deleted with the EtcdCluster', () => {
     assert.equal(stepOf(running), 'Hold');
     assert.equal(stepOf({ ...running, held: true }), 'Nothing');
     assert.equal(stepOf({ ...running, losesData: false }), 'Nothing');
@@ -45,7 +45,7 @@ describe('a cluster that runs', () => {
     assert.equal(stepOf({ ...running, members: 'unformed' }), 'Nothing');
   });
 
-  test('loses its data if that is in memory, or if no volume stays', () => {
+  test('loses its data if it is in memory or no volume is retained', () => {
     assert.equal(losesData({ medium: 'Memory', retention: 'Delete' }), true);
     assert.equal(losesData({ medium: 'Memory', retention: 'Retain' }), true);
     assert.equal(losesData({ medium: '', retention: 'Delete' }), true);
@@ -67,11 +67,11 @@ describe('a deleted cluster', () => {
     assert.equal(toldOf({ snapshot: stored })?.reason, 'LastSnapshotTaken');
   });
 
-  test('does not begin another snapshot once its EtcdCluster is no longer held', () => {
+  test('does not start another snapshot once the finalizer is removed', () => {
     assert.equal(stepOf({ held: false }), 'Nothing');
   });
 
-  test('goes at once if a person asks for that, or if there is nothing to save', () => {
+  test('is released immediately if the user skips the snapshot or there is nothing to save', () => {
     for (const change of [
       { declined: true },
       { losesData: false },
@@ -83,7 +83,7 @@ describe('a deleted cluster', () => {
     }
   });
 
-  test('goes at once if no member can be read any more, and an Event says why there is no last snapshot', () => {
+  test('is released immediately if no snapshot can be taken, with an Event that explains why', () => {
     const foreground = {
       deletion: 'foreground',
       destination: undefined,
@@ -98,7 +98,7 @@ describe('a deleted cluster', () => {
     assert.match(toldOf({ members: 'paused' })?.message ?? '', /replicas is 0/);
   });
 
-  test('waits ten minutes for a store that refuses, so that a person can correct it', () => {
+  test('waits ten minutes after a store error, so that the user can fix it', () => {
     const { step, event } = planLastSnapshot(observed({ snapshot: refused }));
     assert.deepEqual(step, { do: 'Wait', recheckMs: 10 * MINUTE - 1_000 });
     assert.equal(event?.type, 'Warning');
@@ -111,13 +111,13 @@ describe('a deleted cluster', () => {
     assert.match(toldOf(late)?.message ?? '', /the store answers 403/);
   });
 
-  test('waits ten minutes for a quorum, and an hour for a snapshot that is being copied', () => {
+  test('waits ten minutes for quorum, and an hour for a running snapshot', () => {
     const at = (minutes: number, change: Partial<LastSnapshotObserved>) =>
       stepOf({ now: BEGUN + minutes * MINUTE, ...change });
     const waiting = snapshot('Pending', 'NoSnapshotSource', 'no member of EtcdCluster demo serves');
     assert.equal(at(9, { snapshot: waiting }), 'Wait');
     assert.equal(at(10, { snapshot: waiting }), 'Release');
-    assert.equal(at(99, {}), 'Begin', 'the runtime was away when the EtcdCluster was deleted');
+    assert.equal(at(99, {}), 'Begin', 'the controller was down when the EtcdCluster was deleted');
     assert.equal(at(59, { snapshot: copying }), 'Wait');
     assert.equal(at(60, { snapshot: copying }), 'Release');
   });

@@ -1,6 +1,7 @@
 /**
- * Decides on the last snapshot of a cluster whose data is deleted together with its EtcdCluster. A finalizer keeps the EtcdCluster, and
- * so its members, until the snapshot is stored. It is set while the cluster runs, because Kubernetes accepts none after the deletion.
+ * Plans the last snapshot of a cluster whose data is deleted with its EtcdCluster. A finalizer keeps the EtcdCluster,
+ * and therefore its members, until the snapshot is stored. It is added while the cluster runs, because Kubernetes
+ * accepts no new finalizers after deletion.
  */
 
 import { ageMs } from '../../../api/age.ts';
@@ -19,14 +20,14 @@ export type LastSnapshotObserved = {
   readonly held: boolean;
   /** How the EtcdCluster is being deleted, or undefined if it is not. */
   readonly deletion: 'background' | 'foreground' | 'orphan' | undefined;
-  /** A person has set the annotation `skip-last-snapshot`. */
+  /** Whether the user has set the `skip-last-snapshot` annotation. */
   readonly declined: boolean;
   readonly namespaceTerminating: boolean;
-  /** Where the backups of the EtcdCluster are stored. Undefined if it has none. */
+  /** Where the EtcdCluster's backups are stored, or undefined if it has none. */
   readonly destination: EtcdSnapshotSpec['destination'] | undefined;
-  /** See {@link losesData}. Undefined if no EtcdMember is left that could tell. */
+  /** See {@link losesData}. Undefined if no EtcdMember is left to determine it from. */
   readonly losesData: boolean | undefined;
-  /** `formed` also if the EtcdQuorum is missing, so that no data is given up because of a lost record. */
+  /** A missing EtcdQuorum counts as `formed`, so that a lost record does not cause data to be discarded. */
   readonly members: 'formed' | 'paused' | 'unformed';
   readonly snapshot: { readonly createdAt: Instant; readonly status: EtcdSnapshotStatus } | undefined;
 };
@@ -34,21 +35,23 @@ export type LastSnapshotObserved = {
 export type LastSnapshotStep =
   | { readonly do: 'Nothing' }
   | { readonly do: 'Wait'; readonly recheckMs: number }
-  /** Sets the finalizer. */
+  /** Adds the finalizer. */
   | { readonly do: 'Hold' }
   | { readonly do: 'Begin'; readonly name: string; readonly destination: EtcdSnapshotSpec['destination'] }
-  /** Removes the finalizer. Kubernetes then deletes the EtcdCluster and all that belongs to it. */
+  /** Removes the finalizer, after which Kubernetes deletes the EtcdCluster and everything that it owns. */
   | { readonly do: 'Release' };
 
 export type LastSnapshotDecision = {
   readonly step: LastSnapshotStep;
-  /** An Event of the EtcdCluster. Its conditions no longer change: Crossplane does not reconcile a deleted EtcdCluster. */
+  /**
+   * An Event for the EtcdCluster. Conditions cannot be used, because Crossplane no longer updates them after deletion.
+   */
   readonly event?: { readonly type: 'Normal' | 'Warning'; readonly reason: Reason; readonly message: string };
 };
 
-/** How long a snapshot may wait for a quorum, or for a person to correct its store. Without a limit, a deletion could hang for ever. */
+/** How long to wait for quorum or for the user to fix the store. Without a limit, a deletion could hang forever. */
 const PATIENCE_MS = 600_000;
-/** The same while data is being copied. */
+/** The corresponding limit while the snapshot is running. */
 const MAX_COPY_MS = 3_600_000;
 
 /** Whether the data of a member is lost when its EtcdCluster is deleted. */
@@ -63,7 +66,7 @@ const without = (why: string): LastSnapshotDecision => ({
   event: {
     type: 'Warning',
     reason: 'LastSnapshotMissing',
-    message: `the members are deleted without a last snapshot: ${why}`,
+    message: `deleting the members without a last snapshot: ${why}`,
   },
 });
 
@@ -72,8 +75,8 @@ const whileHeld = (observed: LastSnapshotObserved): LastSnapshotDecision => {
   const name = lastSnapshotName(cluster, observed.uid);
   const skip = `To delete the members now: kubectl annotate etcdcluster ${cluster} ${ANNOTATIONS.skipLastSnapshot}=`;
   if (snapshot === undefined) {
-    if (destination === undefined) return without('the EtcdCluster has no EtcdSnapshotSchedule, which names the store');
-    const message = `the data is deleted with this EtcdCluster, so its members run until EtcdSnapshot ${name} is stored. ${skip}`;
+    if (destination === undefined) return without('the EtcdCluster has no EtcdSnapshotSchedule to take the store from');
+    const message = `the data is deleted with this EtcdCluster, so its members keep running until EtcdSnapshot ${name} is stored. ${skip}`;
     return {
       step: { do: 'Begin', name, destination },
       event: { type: 'Normal', reason: 'LastSnapshotRunning', message },
@@ -82,16 +85,16 @@ const whileHeld = (observed: LastSnapshotObserved): LastSnapshotDecision => {
   const { phase, conditions = [] } = snapshot.status;
   const ready = conditions.find(({ type }) => type === 'Ready');
   if (phase === 'Complete') {
-    const message = `EtcdSnapshot ${name} has the data of the deleted EtcdCluster; ${ready?.message}`;
+    const message = `EtcdSnapshot ${name} contains the data of the deleted EtcdCluster; ${ready?.message}`;
     return { step: { do: 'Release' }, event: { type: 'Normal', reason: 'LastSnapshotTaken', message } };
   }
   const end = snapshot.createdAt + (ready?.reason === 'SnapshotRunning' ? MAX_COPY_MS : PATIENCE_MS);
-  if (now >= end) return without(ready?.message ?? `EtcdSnapshot ${name} was not begun`);
+  if (now >= end) return without(ready?.message ?? `EtcdSnapshot ${name} did not start`);
   const step = { do: 'Wait', recheckMs: end - now } as const;
   if (phase !== 'Failed') return { step };
   const message =
-    `the last snapshot has failed: ${ready?.message}. The members run until ${new Date(end).toISOString()}, and are then deleted ` +
-    `without it. To try again, remove the cause and delete EtcdSnapshot ${name}. ${skip}`;
+    `the last snapshot failed: ${ready?.message}. The members keep running until ${new Date(end).toISOString()} and are then deleted ` +
+    `without it. To retry, fix the cause and delete EtcdSnapshot ${name}. ${skip}`;
   return { step, event: { type: 'Warning', reason: 'LastSnapshotFailed', message } };
 };
 
@@ -102,13 +105,13 @@ export const planLastSnapshot = (observed: LastSnapshotObserved): LastSnapshotDe
     return { step: { do: !held && hasData && observed.destination !== undefined ? 'Hold' : 'Nothing' } };
   }
   if (!held) return { step: { do: 'Nothing' } };
-  // In a namespace that is being deleted, Kubernetes accepts neither a snapshot nor an Event.
+  // Kubernetes accepts neither a snapshot nor an Event in a terminating namespace.
   if (observed.declined || deletion === 'orphan' || observed.namespaceTerminating) return { step: { do: 'Release' } };
-  // The other objects of the cluster may be gone already, so this must not depend on them.
+  // The cluster's other objects may already be gone, so this must not depend on them.
   if (deletion === 'foreground' && observed.losesData !== false) {
-    return without('the EtcdCluster was deleted in the foreground, and Kubernetes then ends the members at once');
+    return without('the EtcdCluster was deleted in the foreground, so Kubernetes terminates the members immediately');
   }
   if (!hasData) return { step: { do: 'Release' } };
-  if (members === 'paused') return without('replicas is 0, so no member runs');
+  if (members === 'paused') return without('replicas is 0, so no member is running');
   return whileHeld(observed);
 };

@@ -27,8 +27,8 @@ const of: ProofJobOf = {
 };
 const podOf = (change: Partial<ProofJobOf> = {}) => proofJob({ ...of, ...change }).spec?.template;
 
-describe('the Job of a proof', () => {
-  test('has a Pod that no Service of the cluster selects, and that follows the restricted Pod security standard', () => {
+describe('the restore test Job', () => {
+  test('has a Pod that no Service of the cluster selects and that meets the restricted Pod Security Standard', () => {
     const template = podOf();
     const labels = template?.metadata?.labels ?? {};
     assert.ok(Object.entries(memberSelector('orders')).every(([key, value]) => labels[key] !== value));
@@ -48,7 +48,7 @@ describe('the Job of a proof', () => {
     }
   });
 
-  test('gives access to the store only to the step that fetches', () => {
+  test('gives only the fetch step access to the store', () => {
     const pod = podOf({ source: { kind: 'pvc', claimName: 'backups', subPath: 'k.db' } })?.spec;
     const [fetch, ...others] = [...(pod?.initContainers ?? []), ...(pod?.containers ?? [])];
     assert.ok(fetch?.volumeMounts?.some(({ name, readOnly }) => name === 'store' && readOnly === true));
@@ -61,7 +61,7 @@ describe('the Job of a proof', () => {
     }
   });
 
-  test('runs no image of the claim if it has a ServiceAccount', () => {
+  test('runs no image from the spec if it has a ServiceAccount', () => {
     const source = {
       kind: 's3',
       endpoint: 'https://s3',
@@ -82,7 +82,7 @@ describe('the Job of a proof', () => {
     assert.ok(!words.some((word) => word.startsWith('--bump-revision')));
   });
 
-  test('works on a volume that goes with the Pod and has room for the snapshot twice', () => {
+  test('uses an ephemeral volume with space for two copies of the snapshot', () => {
     const [volume] = podOf({ sizeBytes: 3n << 30n })?.spec?.volumes ?? [];
     const etcdCluster = volume?.ephemeral?.volumeClaimTemplate?.spec;
     assert.deepEqual([etcdCluster?.resources?.requests?.storage, etcdCluster?.storageClassName], ['7Gi', 'fast']);
@@ -92,14 +92,14 @@ describe('the Job of a proof', () => {
     assert.equal(proofVolumeGiB((384n << 20n) + 1n), 2n);
   });
 
-  test('runs the version of etcd from which the snapshot was taken, from the repository of the members', () => {
+  test("runs the etcd version that took the snapshot, from the members' image repository", () => {
     assert.equal(etcdImage(of.placement, '3.5.35'), 'registry.example.org/etcd:v3.5.35');
     assert.equal(etcdImage({ inMemory: false }, '3.5.35'), 'quay.io/coreos/etcd:v3.5.35');
     const pinned = 'registry.example.org/etcd@sha256:abc';
     assert.equal(etcdImage({ inMemory: false, image: pinned, imageVersion: '3.6.17' }, '3.5.35'), pinned);
   });
 
-  test('has a valid name for every valid name of a snapshot', () => {
+  test('has a valid name for every valid snapshot name', () => {
     assert.ok(proofJobName('x'.repeat(58)).length <= 63);
   });
 });

@@ -1,6 +1,7 @@
 /**
- * Builds the Job that proves one snapshot. Its steps fetch the snapshot, restore it with `etcdutl`, and compare its data
- * with the manifest. For that they start an etcd that only this Pod can reach. All files are on a volume that goes with the Pod.
+ * Builds the Job for the restore test (proof) of one snapshot. It downloads the snapshot, restores it with `etcdutl`,
+ * starts an etcd that only this Pod can reach, and compares the data with the manifest. All files are on an ephemeral
+ * volume.
  */
 
 import type { Job } from 'kubernetes-types/batch/v1.js';
@@ -14,21 +15,21 @@ import type { StoreLocation } from '../store/location.ts';
 import { storeAccess } from '../store/stores.ts';
 import { agentJob, RESTRICTED_CONTAINER } from './agent-job.ts';
 
-/** The order for the agent, as JSON in its environment. It has no secrets. */
+/** The request for the agent, passed as JSON in its environment. It contains no secrets. */
 export type ProofOrder = {
-  /** The place of the stored snapshot, with its exact key. */
+  /** The location of the stored snapshot, with its exact key. */
   readonly source: StoreLocation;
   readonly snapshotUID: string;
   /**
-   * SHA-256 from the status of the EtcdSnapshot. The manifest alone proves nothing, since it may have been replaced with its
-   * database.
+   * The SHA-256 from the EtcdSnapshot's status. The manifest alone is not enough, because it may have been replaced
+   * together with the database.
    */
   readonly sha256: string;
 };
 
 export const PROOF_ORDER = 'ETCD_OPERATOR_PROOF';
 
-/** Names of the containers. By these names the runtime finds the failed step in the status of the Pod. */
+/** Container names, which the controller uses to find the failed step in the Pod status. */
 export const FETCH = 'fetch';
 export const RESTORE = 'restore';
 export const SERVE = 'etcd';
@@ -39,44 +40,45 @@ const MOUNT = '/proof';
 const WORK = `${MOUNT}/work`;
 const RESTORED = { name: 'proof', dataDirectory: `${WORK}/restored` };
 const CLUSTER_TOKEN = '--initial-cluster-token=proof';
-/** The key that signs the agent's token for root. See {@link proofJob}. */
+/** The file with the key that signs the agent's root token. See {@link proofJob}. */
 export const TOKEN_KEY = 'token.key';
 const SERVING = privateEtcdCommand(
   RESTORED,
   CLUSTER_TOKEN,
   `--auth-token=jwt,priv-key=${WORK}/${TOKEN_KEY},sign-method=HS256`,
-  // No quota, since a database above the quota would look like a bad snapshot.
+  // Disable the quota, because a database above it would look like a bad snapshot.
   '--quota-backend-bytes=-1',
-  // Faster without fsync. The data is thrown away, so it need not survive a crash.
+  // Skip fsync for speed, because the data is discarded afterwards.
   '--unsafe-no-fsync',
   '--log-level=warn',
 );
 
 const TRIES_AFTER_THE_FIRST = 2;
-/**
- * Kubernetes deletes the Job after this time. Normally the runtime deletes it earlier, as soon as it has recorded the result.
- */
+/** The Job's TTL. The controller normally deletes the Job earlier, as soon as it has recorded the result. */
 const KEPT_SECONDS = 3_600;
 
 const GIB = 1n << 30n;
-/** Room for what etcd adds to the two copies: its log, which it allocates in advance, and the pages of the first few writes. */
+/**
+ * Space for what etcd adds to the two copies: its preallocated write-ahead log and the pages of the first few writes.
+ */
 const SPARE = 256n << 20n;
 
 /**
- * Size of the volume. It needs room for the snapshot, the restored data and the log of etcd. Some storage only has whole GiB.
+ * The volume size for the snapshot, the restored data and the write-ahead log, rounded up because some storage
+ * allocates only whole GiB.
  */
 export const proofVolumeGiB = (snapshotBytes: bigint): bigint => (2n * snapshotBytes + SPARE + GIB - 1n) / GIB;
 
-/** Name of the Job. It is valid for snapshot names of up to 58 characters. */
+/** The Job's name, which is valid for snapshot names of up to 58 characters. */
 export const proofJobName = (snapshot: string): string => `${snapshot}-test`;
 
-/** Settings of the cluster's members that the Pod of the proof needs too, since it runs the same etcd. */
+/** Member settings that the restore test's Pod needs too, because it runs the same etcd. */
 export type ProofPlacement = Pick<PodSpec, 'nodeSelector' | 'tolerations' | 'imagePullSecrets'> & {
   /** The members' image with its tag. Undefined if no member is left. */
   readonly image?: string | undefined;
   readonly imageVersion?: string | undefined;
   readonly storageClassName?: string | undefined;
-  /** Members in memory have no StorageClass that the proof could use. */
+  /** In-memory members have no StorageClass that the restore test could use. */
   readonly inMemory: boolean;
   readonly memoryLimit?: string | undefined;
 };
@@ -86,19 +88,19 @@ export type ProofJobOf = {
   readonly name: string;
   readonly uid: string;
   readonly cluster: string;
-  /** The value of the annotation that asks for this proof. */
+  /** The value of the annotation that requested this restore test. */
   readonly request: string;
   readonly source: StoreLocation;
   readonly sha256: string;
   readonly sizeBytes: bigint;
-  /** The version of etcd from which the snapshot was taken. The proof opens it with the same version. */
+  /** The etcd version that took the snapshot, which is also used to open it. */
   readonly etcdVersion: string;
   readonly placement: ProofPlacement;
   readonly agentImage: string;
   readonly installation: Installation;
 };
 
-/** The members' image with another version as its tag. The node can pull it, since it comes from the same repository. */
+/** The members' image with the tag of another version. It is from the same repository, so the node can pull it. */
 export const etcdImage = ({ image, imageVersion }: ProofPlacement, version: string): string => {
   if (image === undefined) return `${DEFAULT_IMAGE_REPOSITORY}:v${version}`;
   const tag = `:v${imageVersion}`;
@@ -123,8 +125,8 @@ const volume = ({ placement, sizeBytes }: ProofJobOf): Volume => {
 };
 
 /**
- * The data may ask for passwords from the time of the snapshot, which the runtime may not know any more. So the first step
- * makes a random key, and this etcd accepts tokens that are signed with it. The agent signs a token for root.
+ * The snapshot may require passwords that the controller no longer has. The first step therefore generates a random
+ * key, the temporary etcd accepts JWTs signed with it, and the agent signs one for root.
  */
 export const proofJob = (of: ProofJobOf): Job => {
   const store = storeAccess(of.source, true, of.installation);
@@ -180,7 +182,7 @@ export const proofJob = (of: ProofJobOf): Job => {
           env: [{ name: PROOF_ORDER, value: JSON.stringify(order) }, ...store.env],
           volumeMounts: [work, ...store.mounts],
         },
-        // Keep the original revisions: the hash in the manifest depends on them.
+        // Keep the original revisions, because the hash in the manifest depends on them.
         etcd(RESTORE, restoreCommand({ ...RESTORED, snapshot: `${WORK}/snapshot.db` }, CLUSTER_TOKEN)),
         { ...etcd(SERVE, SERVING), restartPolicy: 'Always' },
       ],

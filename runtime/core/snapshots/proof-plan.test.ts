@@ -55,8 +55,8 @@ const ended = (report: ProofReport): ObservedProofJob =>
 const failing = (reason: string): ObservedProofJob => ended({ done: false, reason, message: 'words' });
 const proven = (status: EtcdSnapshotStatus | undefined) => status?.conditions?.find(({ type }) => type === 'Proven');
 
-describe('the proof of an EtcdSnapshot', () => {
-  test('begins only if the annotation asks for it', () => {
+describe('the restore test of an EtcdSnapshot', () => {
+  test('starts only if the annotation requests it', () => {
     assert.deepEqual(planProof(observation()).step, { do: 'CreateJob', request: 'now' });
     for (const change of [
       { request: undefined },
@@ -75,7 +75,7 @@ describe('the proof of an EtcdSnapshot', () => {
       request: 'now',
       result: 'Passed',
       reason: 'ProofPassed',
-      message: 'restored by etcd 3.6.16 and equal to its manifest: sha256, revision, keys, hashKv',
+      message: 'restored with etcd 3.6.16 and matches its manifest: sha256, revision, keys, hashKv',
       startTime: '2026-11-30T12:09:00.000Z',
       time: '2026-11-30T12:10:00.000Z',
       etcdVersion: '3.6.16',
@@ -87,7 +87,7 @@ describe('the proof of an EtcdSnapshot', () => {
     assert.equal(proven(status)?.status, 'True');
     assert.ok(
       status?.conditions?.some(({ type }) => type === 'Ready'),
-      'it is as complete as it was',
+      'the Ready condition is kept',
     );
     const after = observation({ status: status ?? {} });
     assert.deepEqual(planProof({ ...after, job: ended(passed) }).step, { do: 'DeleteJob', uid: 'j1' });
@@ -120,7 +120,7 @@ describe('the proof of an EtcdSnapshot', () => {
     assert.match(lost.status?.proof?.message ?? '', /DeadlineExceeded/);
   });
 
-  test('ignores data that the retention has deleted, and waits while the retention may delete it', () => {
+  test('ignores data that retention has deleted, and waits while retention may be deleting it', () => {
     const observed = { job: failing('NotFound') };
     assert.deepEqual(planProof(observation({ ...observed, retention: 'removed it' })), {
       step: { do: 'Nothing' },
@@ -129,10 +129,10 @@ describe('the proof of an EtcdSnapshot', () => {
     const maybe = planProof(observation({ ...observed, retention: 'may run' }));
     assert.deepEqual([maybe.step.do, maybe.status], ['Wait', undefined]);
     const damaged = planProof(observation({ job: failing('SnapshotDamaged'), retention: 'may run' }));
-    assert.equal(damaged.status?.proof?.result, 'Failed', 'retention damages nothing');
+    assert.equal(damaged.status?.proof?.result, 'Failed', 'retention cannot explain a damaged snapshot');
   });
 
-  test('fails as soon as etcd ends on the data again and again', () => {
+  test('fails as soon as etcd crash-loops on the data', () => {
     const { status } = planProof(observation({ job: job({ ended: 'exit code 2: panic: page 7 already freed' }) }));
     assert.deepEqual([status?.proof?.result, status?.proof?.reason], ['Failed', 'SnapshotUnrestorable']);
     assert.match(status?.proof?.message ?? '', /page 7 already freed/);
@@ -144,7 +144,7 @@ describe('the proof of an EtcdSnapshot', () => {
     assert.equal(planProof(observation({ job: job({ deleting: true }) })).step.do, 'Wait');
   });
 
-  test('waits for the proof of another snapshot of the cluster, and for a runtime that knows its image', () => {
+  test("waits for the cluster's other restore tests, and for the agent image to be known", () => {
     for (const [change, reason] of [
       [{ busyWith: 'nightly-1' }, 'ProofWaiting'],
       [{ agentImage: undefined }, 'AgentImageUnknown'],
@@ -155,7 +155,7 @@ describe('the proof of an EtcdSnapshot', () => {
     }
   });
 
-  test('tells after a while why its Pod does not start, and writes the status only if it changes', () => {
+  test('reports after a delay why its Pod does not start, and writes the status only on changes', () => {
     const waiting = { waiting: 'ImagePullBackOff: no such image' };
     const late = planProof(observation({ job: job(waiting) })).status;
     assert.deepEqual([proven(late)?.reason, proven(late)?.message], ['ProofWaiting', waiting.waiting]);
@@ -165,11 +165,11 @@ describe('the proof of an EtcdSnapshot', () => {
     const retried = job({ report: known({ done: false, reason: 'Unreachable', message: 'no route' }) });
     assert.match(
       proven(planProof(observation({ job: retried })).status)?.message ?? '',
-      /the previous try failed: no route/,
+      /the previous attempt failed: no route/,
     );
   });
 
-  test('leaves the condition of the last proof, or none, if the annotation is removed', () => {
+  test('reverts to the condition of the last test, if any, when the annotation is removed', () => {
     const running = planProof(observation({ job: job() })).status ?? {};
     assert.equal(planProof(observation({ status: running, request: undefined, job: job() })).step.do, 'DeleteJob');
     const called = planProof(observation({ status: running, request: undefined })).status;

@@ -1,6 +1,7 @@
 /**
- * Decides the next step for the proof of one EtcdSnapshot, and its condition. An annotation asks for a proof, and the proof is
- * done once the status has the value of that annotation. So a Job may be lost at any time, and another one repeats its work.
+ * Plans the restore test (proof) of one EtcdSnapshot and computes its Proven condition. An annotation requests a test,
+ * which is done once the status contains that annotation's value. A Job can therefore be lost at any time and simply be
+ * recreated.
  */
 
 import { equalJson } from '../../../api/equal-json.ts';
@@ -34,14 +35,14 @@ export type ObservedProofJob = {
   readonly uid: string;
   readonly deleting: boolean;
   readonly createdAt: Instant;
-  /** The value of the annotation for which this Job was made. */
+  /** The value of the annotation that this Job was created for. */
   readonly request: string;
   readonly state: 'running' | 'complete' | 'failed';
-  /** Why the Job failed, in the words of Kubernetes. */
+  /** The failure message from the Job's status. */
   readonly message: string | undefined;
   readonly report: Fact<ProofReport>;
   readonly waiting: string | undefined;
-  /** The last output of the etcd that runs on the restored data. Undefined until this etcd has ended more than once. */
+  /** The last output of the etcd that runs on the restored data. Undefined until it has exited more than once. */
   readonly ended: string | undefined;
 };
 
@@ -50,15 +51,16 @@ export type ProofObserved = {
   readonly generation: number;
   readonly deleting: boolean;
   readonly status: EtcdSnapshotStatus;
-  /** Value of the annotation that asks for a proof. Undefined if there is none. */
+  /** The value of the annotation that requests a restore test, if any. */
   readonly request: string | undefined;
   readonly job: ObservedProofJob | undefined;
   /**
-   * Whether the retention of the schedule has deleted the stored data. `may run`: the Job of a later snapshot runs now and may
-   * delete it. `removed it`: the retention has reported that, and the EtcdSnapshot will be deleted too.
+   * Whether the schedule's retention has deleted the stored data. With `may run`, the Job of a later snapshot is
+   * running and may delete it. With `removed it`, the deletion has been reported and the EtcdSnapshot will be deleted
+   * too.
    */
   readonly retention: 'rests' | 'may run' | 'removed it';
-  /** Another snapshot of this cluster whose proof runs. */
+  /** Another snapshot of this cluster whose restore test is running. */
   readonly busyWith: string | undefined;
   readonly agentImage: string | undefined;
 };
@@ -73,7 +75,7 @@ export type ProofDecision = { readonly step: ProofStep; readonly status: EtcdSna
 
 const RECHECK_MS = 3_000;
 const BUSY_MS = 5_000;
-/** How long a Pod may wait for its volume and image before the condition tells why. */
+/** How long a Pod may wait for its volume and image before the condition reports the cause. */
 const STARTS_WITHIN_MS = 20_000;
 const PROVEN = 'Proven';
 
@@ -84,7 +86,7 @@ const verdicts: Record<string, Verdict> = {
   SnapshotDamaged: { result: 'Failed', reason: 'SnapshotDamaged' },
   Different: { result: 'Failed', reason: 'SnapshotDiffers' },
   Unrestorable: { result: 'Failed', reason: 'SnapshotUnrestorable' },
-  // The EtcdSnapshot says that it was stored encrypted.
+  // According to the EtcdSnapshot, it was stored encrypted.
   SnapshotNotEncrypted: { result: 'Failed', reason: 'SnapshotDamaged' },
   SnapshotKeyMissing: { result: 'Blocked', reason: 'SnapshotKeyMissing' },
   SnapshotKeyUnusable: { result: 'Blocked', reason: 'SnapshotKeyUnusable' },
@@ -95,7 +97,7 @@ const verdicts: Record<string, Verdict> = {
   Unavailable: { result: 'Blocked', reason: 'StoreUnreachable' },
   Refused: { result: 'Blocked', reason: 'StoreRefused' },
 };
-/** An unknown failure does not count against the snapshot: the proof is only blocked. */
+/** An unknown error does not count against the snapshot and only blocks the test. */
 const verdictOn = (reason: string): Verdict => verdicts[reason] ?? { result: 'Blocked', reason: 'ProofBlocked' };
 
 const withProven = (
@@ -134,23 +136,23 @@ const concluded = (observed: ProofObserved, job: ObservedProofJob, report: Proof
         ...base,
         result: 'Passed',
         reason: 'ProofPassed' satisfies Reason,
-        message: `restored by etcd ${report.etcdVersion} and equal to its manifest: ${report.compared.join(', ')}${report.remark === undefined ? '' : `; ${report.remark}`}`,
+        message: `restored with etcd ${report.etcdVersion} and matches its manifest: ${report.compared.join(', ')}${report.remark === undefined ? '' : `; ${report.remark}`}`,
         etcdVersion: report.etcdVersion,
         revision: report.revision,
         ...present({ keys: report.keys, hash: report.hash, space: report.space }),
         compared: [...report.compared],
       }
     : { ...base, ...verdictOn(report.reason), message: report.message.slice(0, 1_000) };
-  // Record the result before the Job is deleted, since the result would be lost with it.
+  // Record the result before deleting the Job, which holds the only copy of it.
   return { step: { do: 'Wait', recheckMs: 0 }, status: withProven(observed, saidOf(proof), { proof }) };
 };
 
 const underway = (observed: ProofObserved, job: ObservedProofJob): ProofDecision => {
   const retried =
-    job.report.known && !job.report.value.done ? `; the previous try failed: ${job.report.value.message}` : '';
+    job.report.known && !job.report.value.done ? `; the previous attempt failed: ${job.report.value.message}` : '';
   const said: ConditionValue =
     job.waiting === undefined || observed.now - job.createdAt < STARTS_WITHIN_MS
-      ? { status: 'Unknown', reason: 'ProofRunning', message: `the runtime restores the snapshot to test it${retried}` }
+      ? { status: 'Unknown', reason: 'ProofRunning', message: `the restore test is running${retried}` }
       : { status: 'Unknown', reason: 'ProofWaiting', message: job.waiting };
   return { step: { do: 'Wait', recheckMs: RECHECK_MS }, status: withProven(observed, said) };
 };
@@ -167,7 +169,7 @@ export const planProof = (observed: ProofObserved): ProofDecision => {
 
   if (job !== undefined) {
     if (job.deleting) return { step: { do: 'Wait', recheckMs: 1_000 }, status: undefined };
-    // The result is recorded, or the annotation has changed since.
+    // The result has been recorded, or the annotation has changed.
     if (answered || job.request !== request) return { step: { do: 'DeleteJob', uid: job.uid }, status: undefined };
     if (job.state === 'running') {
       return job.ended === undefined
@@ -175,12 +177,12 @@ export const planProof = (observed: ProofObserved): ProofDecision => {
         : concluded(observed, job, {
             done: false,
             reason: 'Unrestorable',
-            message: `etcd ends on the restored data: ${job.ended}`,
+            message: `etcd crashes on the restored data: ${job.ended}`,
           });
     }
     if (job.report.known) {
       const report = job.report.value;
-      // Missing data is no failure if the retention has deleted it.
+      // Missing data is not a failure if retention has deleted it.
       const missing = !report.done && verdictOn(report.reason).reason === 'SnapshotMissing';
       if (missing && observed.retention === 'removed it') return { step: { do: 'Nothing' }, status: undefined };
       if (missing && observed.retention === 'may run')
@@ -191,22 +193,22 @@ export const planProof = (observed: ProofObserved): ProofDecision => {
       ? concluded(observed, job, {
           done: false,
           reason: 'Unknown',
-          message: `${job.message ?? 'the Job of the proof failed'}; ${job.report.why}`,
+          message: `${job.message ?? 'the restore test Job failed'}; ${job.report.why}`,
         })
-      : // The Job was successful, but its result is lost with its Pod. Another Job repeats the proof.
+      : // The Job succeeded, but its result was lost with its Pod, so a new Job repeats the test.
         { step: { do: 'DeleteJob', uid: job.uid }, status: undefined };
   }
   if (answered) {
-    // If a person removes the annotation during a proof, go back to the condition of the last proof. Otherwise it would say
-    // "running" for ever.
+    // If the annotation is removed during a test, revert to the previous result so that the condition does not stay at
+    // ProofRunning forever.
     return {
       step: { do: 'Nothing' },
       status: withProven(observed, status.proof === undefined ? undefined : saidOf(status.proof)),
     };
   }
   if (observed.agentImage === undefined) return waits(observed, agentImageUnknown.reason, agentImageUnknown.message);
-  // Only one proof at a time for each cluster, since each needs as much disk and memory as a member.
+  // Run one test at a time per cluster, because each needs as much disk and memory as a member.
   if (observed.busyWith !== undefined)
-    return waits(observed, 'ProofWaiting', `the proof of ${observed.busyWith} has to end first`);
+    return waits(observed, 'ProofWaiting', `the restore test of ${observed.busyWith} has to finish first`);
   return { step: { do: 'CreateJob', request }, status: undefined };
 };

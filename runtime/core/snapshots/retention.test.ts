@@ -25,19 +25,29 @@ describe('retention', () => {
   const hourly = Array.from({ length: 24 * 30 }, (_, hour) => one(hour));
 
   const table: [string, readonly StoredSnapshot[], RetentionRules, number[]][] = [
-    ['keeps everything where no rule is given', [one(1), one(2)], {}, [1, 2]],
+    ['keeps everything if no rule is set', [one(1), one(2)], {}, [1, 2]],
     ['keeps the last few', hourly, { keepLast: 3 }, [0, 1, 2]],
     ['keeps the newest of each of the last days', hourly, { keepDaily: 3 }, [0, 13, 37]],
     ['keeps the newest of each of the last ISO weeks', hourly, { keepWeekly: 3 }, [0, 13, 13 + 7 * 24]],
-    ['keeps what any of them keeps', hourly, { keepLast: 2, keepDaily: 2 }, [0, 1, 13]],
-    ['counts days that have a snapshot, so that a pause costs none', [one(0), one(24 * 9)], { keepDaily: 2 }, [0, 216]],
-    ['drops what is too old, whatever keeps it', hourly, { keepLast: 5, maxAgeMs: 2 * HOUR }, [0, 1, 2]],
+    ['keeps the union of all keep rules', hourly, { keepLast: 2, keepDaily: 2 }, [0, 1, 13]],
+    [
+      'counts only days that have a snapshot, so that a pause deletes nothing',
+      [one(0), one(24 * 9)],
+      { keepDaily: 2 },
+      [0, 216],
+    ],
+    [
+      'drops snapshots that are too old, even if a keep rule selects them',
+      hourly,
+      { keepLast: 5, maxAgeMs: 2 * HOUR },
+      [0, 1, 2],
+    ],
     ['drops the oldest beyond a total size', hourly, { keepLast: 5, maxTotalBytes: 300n }, [0, 1, 2]],
     ['keeps the newest however old it is', [one(900)], { maxAgeMs: HOUR }, [900]],
     ['keeps the newest however large it is', [one(1, { sizeBytes: 10n ** 12n })], { maxTotalBytes: 1n }, [1]],
-    ['keeps the newest even where nothing is to be kept', [one(1), one(2)], { keepLast: 0 }, [1]],
-    ['counts no snapshot whose database is gone', [one(0, { whole: false }), one(1)], { keepLast: 1 }, [1]],
-    ['calls nothing old because a clock was set back', [one(-48), one(-30)], { maxAgeMs: HOUR }, [-48, -30]],
+    ['keeps the newest even with keepLast: 0', [one(1), one(2)], { keepLast: 0 }, [1]],
+    ['does not count a snapshot whose database is missing', [one(0, { whole: false }), one(1)], { keepLast: 1 }, [1]],
+    ['does not expire snapshots because the clock was set back', [one(-48), one(-30)], { maxAgeMs: HOUR }, [-48, -30]],
   ];
   for (const [what, stored, rules, expected] of table) {
     test(what, () => {
@@ -72,7 +82,7 @@ describe('retention', () => {
     maxTotalBytes: optional(fc.bigInt({ min: 0n, max: 5_000n })),
   });
 
-  test('never deletes snapshots of another schedule, of another cluster or of a person', () => {
+  test('never deletes manual snapshots or those of another schedule or cluster', () => {
     fc.assert(
       fc.property(snapshots, rules, (stored, by) => {
         for (const { schedule, clusterUID } of retained(stored, of, by, now).remove) {
@@ -94,7 +104,7 @@ describe('retention', () => {
     );
   });
 
-  test('gives the same answer in any order, and deletes nothing more the second time', () => {
+  test('is independent of input order and idempotent', () => {
     fc.assert(
       fc.property(snapshots, rules, (stored, by) => {
         const { keep, remove } = retained(stored, of, by, now);
@@ -109,7 +119,7 @@ describe('retention', () => {
     stored
       .filter(({ schedule, clusterUID, whole }) => schedule === of.schedule && clusterUID === of.clusterUID && whole)
       .toSorted((a, b) => b.takenAt - a.takenAt || (a.key < b.key ? 1 : -1));
-  /** Finds days and weeks from the text of the date, and not by the arithmetic that is tested. */
+  /** Derives days and weeks from the formatted date, independently of the arithmetic under test. */
   const dayName = ({ takenAt }: StoredSnapshot): string => new Date(takenAt).toISOString().slice(0, 10);
   const weekName = ({ takenAt }: StoredSnapshot): string => {
     const monday = new Date(takenAt);
@@ -119,7 +129,7 @@ describe('retention', () => {
   const firstOfEach = (newestFirst: readonly StoredSnapshot[], name: (one: StoredSnapshot) => string, count: number) =>
     newestFirst.filter((one, at) => newestFirst.findIndex((other) => name(other) === name(one)) === at).slice(0, count);
 
-  test('keeps what the keep rules ask for, and nothing else', () => {
+  test('keeps exactly what the keep rules select', () => {
     fc.assert(
       fc.property(snapshots, rules, (stored, { maxAgeMs: _, maxTotalBytes: __, ...by }) => {
         const newestFirst = ownWhole(stored);
@@ -139,7 +149,7 @@ describe('retention', () => {
     );
   });
 
-  test('keeps only the newest snapshot beyond the limits of age and size, and deletes no more than the limits ask for', () => {
+  test('lets only the newest snapshot exceed the age and size limits, and deletes no more than they require', () => {
     fc.assert(
       fc.property(snapshots, rules, (stored, by) => {
         const { keep } = retained(stored, of, by, now);
@@ -152,14 +162,14 @@ describe('retention', () => {
         const young = retained(stored, of, keepers, now).keep.filter(
           (one) => one === newest || now - one.takenAt <= maxAgeMs,
         );
-        assert.deepEqual(keep, young.slice(0, keep.length), 'the newest stay, the oldest go');
+        assert.deepEqual(keep, young.slice(0, keep.length), 'the oldest are deleted first');
         const next = young[keep.length];
         if (next !== undefined) assert.ok(maxTotalBytes !== undefined && total + next.sizeBytes > maxTotalBytes);
       }),
     );
   });
 
-  test('after a jump of the clock, deletes snapshots that are too old by it, but never the newest', () => {
+  test('expires snapshots by the new time after a clock jump, but never the newest', () => {
     fc.assert(
       fc.property(
         snapshots,
@@ -175,7 +185,7 @@ describe('retention', () => {
     );
   });
 
-  test('ignores jumps of the clock if there is no limit of age', () => {
+  test('ignores clock jumps if there is no age limit', () => {
     fc.assert(
       fc.property(snapshots, rules, fc.integer({ min: -400 * DAY, max: 400 * DAY }), (stored, by, jump) => {
         const before = retained(stored, of, { ...by, maxAgeMs: undefined }, now);

@@ -1,31 +1,31 @@
 /**
- * Decides which stored snapshots of a schedule to delete. It uses only the manifests, never names or the clock of the store. It
- * never deletes snapshots of another schedule or of another cluster.
+ * Decides which of a schedule's stored snapshots to delete. It relies only on manifests, not on object names or the
+ * store's clock, and never deletes snapshots of another schedule or cluster.
  */
 
 export type StoredSnapshot = {
   /** Key of the database. */
   readonly key: string;
   readonly clusterUID: string;
-  /** Name of the schedule that made it. Undefined if a person made it. */
+  /** Name of the schedule that created it, or undefined for a manual snapshot. */
   readonly schedule: string | undefined;
   /** Milliseconds since the epoch, from the manifest. */
   readonly takenAt: number;
   readonly sizeBytes: bigint;
-  /** False if the database is missing, or has another size than the manifest says. */
+  /** False if the database is missing or its size differs from the manifest. */
   readonly whole: boolean;
 };
 
 export type RetentionRules = {
   /** How many of the newest snapshots to keep. */
   readonly keepLast?: number | undefined;
-  /** For how many days (UTC) to keep the newest snapshot of the day. Days without a snapshot do not count. */
+  /** Number of days (UTC) for which the newest snapshot is kept. Days without a snapshot do not count. */
   readonly keepDaily?: number | undefined;
-  /** For how many ISO weeks (UTC) to keep the newest snapshot of the week. */
+  /** Number of ISO weeks (UTC) for which the newest snapshot is kept. */
   readonly keepWeekly?: number | undefined;
-  /** Milliseconds. Older snapshots are deleted even if another rule keeps them. */
+  /** Older snapshots are deleted even if another rule would keep them. */
   readonly maxAgeMs?: number | undefined;
-  /** Largest total size of all kept snapshots. The oldest are deleted first. */
+  /** Maximum total size of the kept snapshots. The oldest are deleted first. */
   readonly maxTotalBytes?: bigint | undefined;
 };
 
@@ -34,7 +34,7 @@ export type Retained = { readonly keep: readonly StoredSnapshot[]; readonly remo
 const DAY_MS = 86_400_000;
 
 const dayOf = ({ takenAt }: StoredSnapshot): number => Math.floor(takenAt / DAY_MS);
-/** ISO weeks begin on Monday; the epoch was a Thursday. */
+/** ISO weeks start on Monday, and the epoch was a Thursday. */
 const weekOf = (one: StoredSnapshot): number => Math.floor((dayOf(one) + 3) / 7);
 
 /** The newest snapshot of each group, for the `count` latest groups. */
@@ -54,9 +54,9 @@ const newestOfEach = (
 const newerFirst = (a: StoredSnapshot, b: StoredSnapshot): number => b.takenAt - a.takenAt || (a.key < b.key ? 1 : -1);
 
 /**
- * Snapshots of another schedule or cluster are in neither list, so they stay. The newest complete snapshot always stays, since
- * no rule is worth the loss of the last backup. A manifest without its database is deleted, unless there is no complete
- * snapshot at all.
+ * Snapshots of another schedule or cluster are in neither list and are left alone. The newest complete snapshot is
+ * always kept, so that no rule can delete the last backup. A manifest without its database is deleted, unless there is
+ * no complete snapshot at all.
  */
 export const retained = (
   stored: readonly StoredSnapshot[],
@@ -87,9 +87,9 @@ export const retained = (
   let full = false;
   for (const one of others) {
     if (!wanted.has(one)) continue;
-    // A clock that was set back makes ages negative. Such a snapshot counts as new.
+    // If the clock was set back, the age is negative and the snapshot counts as new.
     if (maxAgeMs !== undefined && now - one.takenAt > maxAgeMs) continue;
-    // Once a snapshot does not fit, delete all older ones too, even small ones. Otherwise the kept snapshots would have gaps.
+    // Once a snapshot does not fit, delete all older ones too, even small ones, so that the history has no gaps.
     full ||= maxTotalBytes !== undefined && total + one.sizeBytes > maxTotalBytes;
     if (full) continue;
     total += one.sizeBytes;

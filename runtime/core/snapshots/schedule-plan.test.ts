@@ -46,7 +46,7 @@ const said = (change: Partial<ScheduleObserved>, type: string): string | undefin
   planSchedule(observed(change)).status?.conditions?.find((one) => one.type === type)?.reason;
 
 describe('a schedule', () => {
-  test('begins a snapshot at its time, with a name that comes from the time', () => {
+  test('starts a snapshot at the scheduled time and names it after that time', () => {
     assert.deepEqual(planSchedule(observed()).step, {
       do: 'Begin',
       name: `nightly-${at('12:00:00') / 1_000}`,
@@ -65,7 +65,7 @@ describe('a schedule', () => {
     assert.equal(stepOf({ status: {}, cluster: 'silent' }), 'Wait');
   });
 
-  test('begins the first snapshot only once, and it stays due until the status records it', () => {
+  test('starts the first snapshot only once, and keeps it due until the status records it', () => {
     const first = snapshot(`nightly-${at('08:00:00') / 1_000}`, 'Complete', '08:00:05');
     const { step, status } = planSchedule(observed({ status: {}, snapshots: [first] }));
     assert.equal(step.do, 'Wait');
@@ -74,17 +74,17 @@ describe('a schedule', () => {
     assert.equal(stepOf({ status: status ?? {}, snapshots: [first] }), 'Begin');
   });
 
-  test('that was deleted and made again uses the snapshots of the former one, and takes none at once', () => {
+  test("that was recreated adopts its predecessor's snapshots instead of taking one immediately", () => {
     const others = [snapshot('nightly-1', 'Complete', '12:05:00'), snapshot('nightly-2', 'Complete', '09:00:00')];
     assert.equal(stepOf({ status: {}, snapshots: others }), 'Wait');
     assert.equal(
       stepOf({ status: {}, snapshots: others.slice(1) }),
       'Begin',
-      'a time of the schedule has passed since the last snapshot',
+      'a scheduled time has passed since the last snapshot',
     );
   });
 
-  test('records a snapshot that an earlier pass has made but not recorded, and makes no second one', () => {
+  test('records a snapshot that an earlier reconcile created but did not record, without creating another', () => {
     const made = snapshot(`nightly-${at('12:00:00') / 1_000}`, undefined, '12:00:01');
     const { step, status } = planSchedule(
       observed({ snapshots: [made], spec: { ...observed().spec, concurrencyPolicy: 'Allow' } }),
@@ -93,23 +93,23 @@ describe('a schedule', () => {
     assert.equal(status?.lastScheduleTime, '2026-11-30T12:00:00.000Z');
   });
 
-  test('waits for its next time after it has begun a snapshot', () => {
+  test('waits for the next scheduled time after starting a snapshot', () => {
     const { step } = planSchedule(observed({ status: { lastScheduleTime: '2026-11-30T12:00:00.000Z' } }));
     assert.deepEqual(step, { do: 'Wait', recheckMs: 50 * 60_000 });
   });
 
-  test('takes a snapshot for the last missed time, but for no earlier one, and not after the deadline', () => {
+  test('catches up only on the last missed run, and only within the starting deadline', () => {
     assert.equal(stepOf({ status: { lastScheduleTime: '2026-11-30T03:00:00.000Z' } }), 'Begin');
     assert.equal(stepOf({ spec: { ...observed().spec, startingDeadlineSeconds: 60 } }), 'Wait');
   });
 
-  test('begins no snapshot while another one runs, unless concurrencyPolicy allows it', () => {
+  test('starts no snapshot while another is running, unless concurrencyPolicy allows it', () => {
     const running = [snapshot('nightly-1', 'Started', '11:00:00')];
     assert.equal(stepOf({ snapshots: running }), 'Wait');
     assert.equal(stepOf({ snapshots: running, spec: { ...observed().spec, concurrencyPolicy: 'Allow' } }), 'Begin');
   });
 
-  test('tells why it takes no snapshots', () => {
+  test('reports why it takes no snapshots', () => {
     assert.equal(stepOf({ spec: { ...observed().spec, suspend: true } }), 'Wait');
     assert.equal(said({ spec: { ...observed().spec, suspend: true } }, 'Active'), 'ScheduleSuspended');
     assert.equal(said({ times: { invalid: 'field 2' } }, 'Active'), 'ScheduleInvalid');
@@ -122,7 +122,7 @@ describe('a schedule', () => {
     assert.equal(said({ cluster: 'silent' }, 'Active'), 'Scheduled');
   });
 
-  test('is healthy if its last good snapshot is recent and no later one has failed', () => {
+  test('is healthy if its last successful snapshot is recent and no later one has failed', () => {
     const good = snapshot('nightly-2', 'Complete', '12:00:00');
     const done = { status: { lastScheduleTime: '2026-11-30T12:00:00.000Z' } };
     assert.equal(said({ ...done, snapshots: [good] }, 'BackupHealthy'), 'BackupFresh');
@@ -141,7 +141,7 @@ describe('a schedule', () => {
     assert.equal(said({ ...done, snapshots: [old], cluster: 'paused' }, 'BackupHealthy'), 'BackupFresh');
   });
 
-  test('is unhealthy after ten minutes without a snapshot, and tells the cause', () => {
+  test('is unhealthy after ten minutes without a snapshot, and reports the cause', () => {
     const stuck: ScheduledSnapshot = {
       ...snapshot('nightly-1', 'Started', '08:00:01'),
       status: {
@@ -173,7 +173,7 @@ describe('a schedule', () => {
     assert.equal(healthAt('08:30:00', { cluster: 'paused' })?.status, 'Unknown', 'a paused cluster needs none');
   });
 
-  test('counts missed times, not hours, so a weekend without a scheduled backup is fine', () => {
+  test('counts missed runs, not hours, so a weekend without a scheduled backup is fine', () => {
     const friday = { ...snapshot('n', 'Complete', '00:00:00') };
     const status = { ...friday.status, completionTime: '2026-11-27T03:00:10.000Z' };
     const weekdays = {
@@ -191,7 +191,7 @@ describe('a schedule', () => {
     );
   });
 
-  test('gets another pass after its first ten minutes, even if its next time is far away', () => {
+  test('is requeued after its first ten minutes, even if the next run is much later', () => {
     const { step } = planSchedule(
       observed({
         now: at('08:02:00'),
@@ -202,7 +202,7 @@ describe('a schedule', () => {
     assert.deepEqual(step, { do: 'Wait', recheckMs: 8 * 60_000 });
   });
 
-  test('deletes only EtcdSnapshots whose data the retention has deleted, and old failed ones', () => {
+  test('deletes only old failed EtcdSnapshots and those whose data retention has deleted', () => {
     const failures = Array.from({ length: 7 }, (_, n) => snapshot(`f${n}`, 'Failed', `0${n}:00:00`));
     const { step } = planSchedule(
       observed({
@@ -214,7 +214,7 @@ describe('a schedule', () => {
     assert.deepEqual(step.do === 'Forget' ? step.snapshots.map(({ name }) => name).sort() : [], ['f0', 'f1', 'old']);
   });
 
-  test('reads all ages and sizes that the schema allows', () => {
+  test('parses all ages and sizes that the schema allows', () => {
     assert.deepEqual(retentionRules({ keepLast: 3, maxAge: '90d', maxTotalSize: '10Gi' }), {
       keepLast: 3,
       keepDaily: undefined,
@@ -229,7 +229,7 @@ describe('a schedule', () => {
 
 type Proof = NonNullable<EtcdSnapshotStatus['proof']>;
 
-describe('the proofs of a schedule', () => {
+describe("a schedule's restore tests", () => {
   const every = (n: number) => ({ ...observed().spec, proof: { every: n } });
   const asked = (one: ScheduledSnapshot, proof?: Partial<Proof>): ScheduledSnapshot => ({
     ...one,
@@ -258,15 +258,15 @@ describe('the proofs of a schedule', () => {
   const good = (name: string, created: string) => snapshot(name, 'Complete', created);
   const rested = { lastScheduleTime: '2026-11-30T12:00:00.000Z' };
 
-  test('cover the first snapshot and every n-th after it', () => {
-    assert.equal(begins({ spec: observed().spec }), false, 'the spec asks for no proofs');
+  test('cover the first snapshot and every nth after it', () => {
+    assert.equal(begins({ spec: observed().spec }), false, 'the spec requests no restore tests');
     assert.equal(begins({ spec: every(3) }), true);
     assert.equal(
       begins({ spec: every(3), snapshots: [asked(good('a', '10:00:00'))] }),
       false,
-      'the first is being proven',
+      'the first snapshot is being tested',
     );
-    // Runs pass after pass. The status carries the count from one pass to the next.
+    // Reconcile repeatedly, with the status carrying the count from one reconcile to the next.
     let status: ScheduleObserved['status'] = {};
     let snapshots: ScheduledSnapshot[] = [];
     const proven: number[] = [];
@@ -280,14 +280,14 @@ describe('the proofs of a schedule', () => {
       status = planSchedule(observed({ ...common, status, snapshots: [...snapshots, made] })).status ?? {};
       const time = new Date(now + 60_000).toISOString();
       if (step.prove) proven.push(n);
-      // The retention leaves only two EtcdSnapshots.
+      // Retention leaves only two EtcdSnapshots.
       snapshots = [...snapshots.slice(-1), step.prove ? asked(made, { time }) : made];
       status = planSchedule(observed({ ...common, now: now + 90_000, status, snapshots })).status ?? {};
     }
     assert.deepEqual(proven, [0, 3, 6, 9]);
   });
 
-  test('are asked for until one passes, and again if the snapshot to prove has failed', () => {
+  test('are requested until one passes, and again if the snapshot to be tested has failed', () => {
     const waiting = { spec: every(10), status: { snapshotsSinceProof: 1 } };
     const times = { last: at('12:00:00'), before: at('11:00:00'), next: at('13:00:00') };
     for (const result of ['Failed', 'Blocked'] as const) {
@@ -299,11 +299,11 @@ describe('the proofs of a schedule', () => {
     assert.equal(
       begins({ spec: every(1), snapshots: [asked(good('a', '11:00:00'))] }),
       true,
-      'every snapshot is proven',
+      'every snapshot is tested',
     );
   });
 
-  test('make the backups unhealthy if the last proof has failed, until a later one passes', () => {
+  test('make the backups unhealthy from a failed test until a later one passes', () => {
     const bad = asked(good('bad', '11:00:00'), {
       result: 'Failed',
       reason: 'SnapshotDamaged',
@@ -319,7 +319,7 @@ describe('the proofs of a schedule', () => {
     assert.deepEqual(after.status?.lastProof?.result, 'Failed');
     assert.equal(after.status?.lastProvenTime, undefined);
 
-    // The result stays even after the EtcdSnapshot was deleted.
+    // The result is kept even after the EtcdSnapshot is deleted.
     const gone = healthOf({ status: after.status ?? {}, snapshots: [good('newer', '12:00:00')] });
     assert.equal((gone.health ?? after.health)?.reason, 'ProofFailed');
 
@@ -331,7 +331,7 @@ describe('the proofs of a schedule', () => {
     assert.equal(healed.status?.lastProvenTime, '2026-11-30T12:05:00.000Z');
   });
 
-  test('that were blocked are reported after everything that is worse', () => {
+  test('that were blocked are reported after more severe problems', () => {
     const blocked = asked(good('a', '12:00:00'), {
       result: 'Blocked',
       reason: 'StoreUnreachable',
@@ -346,7 +346,7 @@ describe('the proofs of a schedule', () => {
     assert.match(health?.message ?? '', /also ProofBlocked: a: StoreUnreachable: no route/);
   });
 
-  test('are overdue after twice the allowed number of snapshots, even if EtcdSnapshots were deleted meanwhile', () => {
+  test('are overdue after twice the configured number of snapshots, even if EtcdSnapshots were deleted in between', () => {
     const change = { spec: every(2), snapshots: [good('a', '12:00:00')] };
     const healthBy = (snapshotsSinceProof: number) =>
       said({ ...change, status: { ...rested, snapshotsSinceProof } }, 'BackupHealthy');
@@ -355,7 +355,7 @@ describe('the proofs of a schedule', () => {
     assert.equal(
       said({ ...change, spec: observed().spec, status: { ...rested, snapshotsSinceProof: 50 } }, 'BackupHealthy'),
       'BackupFresh',
-      'the spec no longer asks for proofs',
+      'the spec no longer requests restore tests',
     );
   });
 });
@@ -369,14 +369,14 @@ describe('BackupHealthy is not True', () => {
     return `${found?.status} ${found?.reason}`;
   };
 
-  test('if the last snapshot is of a former cluster of this name', () => {
+  test('if the last snapshot is from an earlier cluster with this name', () => {
     const taken = snapshot('a', 'Complete', '12:00:05');
     const snapshots = [{ ...taken, status: { ...taken.status, clusterID: 'c1' } }];
     assert.equal(health({ snapshots, clusterID: 'c1' }), 'True BackupFresh');
     assert.equal(health({ snapshots, clusterID: 'c2' }), 'Unknown BackupPending');
   });
 
-  test('if a suspended schedule has missed two times while the cluster ran', () => {
+  test('if a suspended schedule has missed two runs while the cluster was running', () => {
     const spec = { ...observed().spec, suspend: true };
     const snapshots = [snapshot('a', 'Complete', '09:00:05')];
     assert.equal(health({ spec, snapshots }), 'Unknown ScheduleSuspended');

@@ -1,6 +1,6 @@
 /**
- * Decides the next step for one EtcdSnapshotSchedule, and its status. A calendar outside of this file computes the times of the
- * schedule.
+ * Plans the next step for one EtcdSnapshotSchedule and computes its status. The caller evaluates the cron expression
+ * and passes in the scheduled times.
  */
 
 import { ageMs } from '../../../api/age.ts';
@@ -24,7 +24,7 @@ export type ScheduledSnapshot = {
   readonly uid: string;
   readonly createdAt: Instant;
   readonly deleting: boolean;
-  /** Whether it has the annotation that asks for a proof. */
+  /** Whether it has the annotation that requests a restore test. */
   readonly asked: boolean;
   readonly status: EtcdSnapshotStatus;
 };
@@ -38,21 +38,21 @@ export type ScheduleObserved = {
   readonly spec: EtcdSnapshotScheduleSpec;
   readonly status: EtcdSnapshotScheduleStatus;
   readonly times: Times;
-  /** The state of the cluster. No snapshot is begun for a paused or deleted cluster. */
+  /** The state of the cluster. No snapshot is started for a paused or deleted cluster. */
   readonly cluster: 'serves' | 'silent' | 'paused' | 'absent';
-  /** etcd's cluster ID. It changes with a restore, a recovery, and when the EtcdCluster is created again. */
+  /** etcd's cluster ID, which changes after a restore or recovery, and when the EtcdCluster is recreated. */
   readonly clusterID?: string | undefined;
-  /** The EtcdSnapshots that this schedule has made, in any order. */
+  /** The EtcdSnapshots created by this schedule, in any order. */
   readonly snapshots: readonly ScheduledSnapshot[];
-  /** Names of EtcdSnapshots whose stored data the last retention has deleted. */
+  /** Names of the EtcdSnapshots whose stored data was deleted by the last retention run. */
   readonly removed: readonly string[];
 };
 
 export type ScheduleStep =
   | { readonly do: 'Wait'; readonly recheckMs: number | undefined }
-  /** Makes an EtcdSnapshot. Its name comes from the time, so that two passes or two processes make only one. */
+  /** Creates an EtcdSnapshot. Its name is derived from the scheduled time, so that creation is idempotent. */
   | { readonly do: 'Begin'; readonly name: string; readonly due: Instant; readonly prove: boolean }
-  /** Deletes EtcdSnapshots whose stored data is gone, and all but the last few that failed. */
+  /** Deletes EtcdSnapshots whose stored data is gone, and all but the last few failed ones. */
   | { readonly do: 'Forget'; readonly snapshots: readonly { readonly name: string; readonly uid: string }[] };
 
 export type ScheduleDecision = {
@@ -61,19 +61,19 @@ export type ScheduleDecision = {
 };
 
 const STARTING_DEADLINE_SECONDS = 3_600;
-/** How many failed EtcdSnapshots stay for people to read. */
+/** How many failed EtcdSnapshots are kept for inspection. */
 const FAILURES_KEPT = 5;
 const BUSY_MS = 10_000;
-/** The longest wait between two passes. Timers of Node.js end at 24 days, and a monthly schedule has to wait longer. */
+/** The maximum requeue delay. Node.js timers overflow after about 24 days, which a monthly schedule would exceed. */
 const MAX_REST_MS = 3_600_000;
-/** How long a new schedule may have no snapshot before the condition reports that. A new cluster takes a while to form. */
+/** How long a new schedule may have no snapshot before that is reported, which allows a new cluster to bootstrap. */
 const FIRST_WITHIN_MS = 600_000;
-/** Proofs are overdue if this many times the allowed number of snapshots were begun since the last one. */
+/** A restore test is overdue after this multiple of `proof.every` snapshots without one. */
 const LATE_AFTER = 2;
 
 const UNIT_BYTES = { '': 1n, Ki: 1n << 10n, Mi: 1n << 20n, Gi: 1n << 30n, Ti: 1n << 40n } as const;
 
-/** Reads the rules from the spec. The schema has checked their form. */
+/** Parses the retention rules, whose format the schema has already validated. */
 export const retentionRules = (retention: EtcdSnapshotScheduleSpec['retention']): RetentionRules => {
   const { keepLast, keepDaily, keepWeekly, maxAge, maxTotalSize } = retention ?? {};
   const size = /^(\d+)(Ki|Mi|Gi|Ti|)$/.exec(maxTotalSize ?? '');
@@ -97,18 +97,17 @@ const laterFirst = (a: ScheduledSnapshot, b: ScheduledSnapshot): number =>
 
 const time = (instant: Instant): string => new Date(instant).toISOString();
 
-/** The time for which a snapshot is due now, or undefined if none is due. */
+/** The scheduled time of the snapshot that is due now, if any. */
 const dueNow = (observed: ScheduleObserved): Instant | undefined => {
   const { times, now, spec, status, snapshots } = observed;
   if ('invalid' in times) return undefined;
   const { last } = times;
   const recorded = status.lastScheduleTime === undefined ? undefined : Date.parse(status.lastScheduleTime);
-  // Take the first snapshot at once, so that a new cluster need not wait until night for a backup. It stays due until the
-  // status records it.
+  // Take the first snapshot immediately, so that a new cluster has a backup before its first scheduled run. It stays
+  // due until the status records it.
   const first = scheduledName(observed.name, observed.createdAt);
   if (recorded === undefined && snapshots.every(({ name }) => name === first)) return observed.createdAt;
-  // A schedule that was deleted and made again has no record. Use the snapshots of the former one, so that it does not take
-  // another at once.
+  // A recreated schedule has no status, so use its predecessor's snapshots to avoid taking another one immediately.
   const begun = recorded ?? Math.max(...snapshots.map(({ createdAt }) => createdAt));
   if (last === undefined || last <= begun) return undefined;
   const patience = (spec.startingDeadlineSeconds ?? STARTING_DEADLINE_SECONDS) * 1_000;
@@ -117,7 +116,9 @@ const dueNow = (observed: ScheduleObserved): Instant | undefined => {
 
 type LastProof = NonNullable<EtcdSnapshotScheduleStatus['lastProof']>;
 
-/** The proof that ended last. The EtcdSnapshot may be gone by now, so the status of the schedule keeps the result. */
+/**
+ * The most recent restore test. The schedule's status keeps the result, because the EtcdSnapshot may have been deleted.
+ */
 const lastProofOf = ({ status, snapshots }: ScheduleObserved): LastProof | undefined => {
   const ended = snapshots.flatMap(({ name, status: { proof } }): LastProof[] =>
     proof === undefined
@@ -138,23 +139,23 @@ const lastProofOf = ({ status, snapshots }: ScheduleObserved): LastProof | undef
   return newest;
 };
 
-/** Whether to ask for a proof of the snapshot that begins now. */
+/** Whether to request a restore test for the snapshot that is being started. */
 const asksForProof = (observed: ScheduleObserved): boolean => {
   const every = observed.spec.proof?.every;
   if (every === undefined) return false;
   const asked = observed.snapshots.filter((one) => one.asked).toSorted(laterFirst);
   const last = lastProofOf(observed);
-  // Ask for proofs until one passes. A blocked proof has shown nothing, and after a failed proof people need a snapshot that is
-  // good.
+  // Keep requesting tests until one passes, because a blocked test shows nothing, and after a failed one the user needs
+  // a known-good snapshot.
   if (last !== undefined && last.result !== 'Passed') return true;
-  // The last snapshot that should have been proven has failed, so prove this one instead.
+  // The last snapshot that was due for a test has failed, so test this one instead.
   if (asked[0]?.status.phase === 'Failed') return true;
   if (every === 1) return true;
   if (last === undefined) return asked.length === 0;
   return ((observed.status.snapshotsSinceProof ?? 0) + 1) % every === 0;
 };
 
-/** Everything that is wrong with the backups, the worst first. */
+/** All problems with the backups, most severe first. */
 const troublesOf = (observed: ScheduleObserved, newest: ScheduledSnapshot | undefined): readonly ConditionValue[] => {
   const { times, now, snapshots, spec, status } = observed;
   const troubles: ConditionValue[] = [];
@@ -172,12 +173,13 @@ const troublesOf = (observed: ScheduleObserved, newest: ScheduledSnapshot | unde
   }
 
   const isIdle = spec.suspend === true || observed.cluster === 'paused';
-  // Report an invalid schedule here too. Without its times, the last good snapshot would count as recent for ever.
+  // Report an invalid schedule here too, because without scheduled times the last snapshot would count as recent
+  // forever.
   if (!isIdle && 'invalid' in times) trouble('ScheduleInvalid', times.invalid);
   if (newest === undefined) {
     const [running] = snapshots.filter(isRunning).toSorted(laterFirst);
     const doing = running?.status.conditions?.find(({ type }) => type === 'Ready');
-    // If a person has deleted all EtcdSnapshots, snapshots were taken all the same. Then wait for the next one.
+    // If the user has deleted all EtcdSnapshots, snapshots were still taken, so wait for the next one.
     const none = latest === undefined && status.lastSuccessfulTime === undefined;
     if (!isIdle && none && now - observed.createdAt >= FIRST_WITHIN_MS) {
       const words = doing === undefined ? '' : `; ${running?.name}: ${doing.reason}: ${doing.message ?? ''}`;
@@ -186,17 +188,18 @@ const troublesOf = (observed: ScheduleObserved, newest: ScheduledSnapshot | unde
   } else if (!isIdle && !('invalid' in times) && times.before !== undefined && takenAt(newest) < times.before) {
     trouble(
       'BackupOverdue',
-      `the last good snapshot is ${newest.name}, taken at ${newest.status.completionTime}; the schedule has missed at least two times since`,
+      `the last successful snapshot is ${newest.name}, taken at ${newest.status.completionTime}; at least two scheduled runs have been missed since`,
     );
   }
 
   if (proof?.result === 'Blocked') trouble('ProofBlocked', found);
   const since = status.snapshotsSinceProof ?? 0;
   if (spec.proof !== undefined && since > LATE_AFTER * spec.proof.every) {
-    const when = proof === undefined ? 'none has ended yet' : `the last was of ${proof.snapshot} at ${proof.time}`;
+    const when =
+      proof === undefined ? 'none has finished yet' : `the last one tested ${proof.snapshot} at ${proof.time}`;
     trouble(
       'ProofOverdue',
-      `the schedule asks for a proof of one in ${spec.proof.every} snapshots, but ${since} were begun without a proof: ${when}`,
+      `the schedule requests a restore test for one in ${spec.proof.every} snapshots, but ${since} were started without one: ${when}`,
     );
   }
   return troubles;
@@ -209,20 +212,20 @@ const healthOf = (observed: ScheduleObserved, newest: ScheduledSnapshot | undefi
     return { ...worst, message: [worst.message, ...more].join('; also ') };
   }
   if (newest === undefined) {
-    return { status: 'Unknown', reason: 'BackupPending', message: 'the runtime has not taken a snapshot yet' };
+    return { status: 'Unknown', reason: 'BackupPending', message: 'no snapshot has been taken yet' };
   }
   const { clusterID = newest.status.clusterID, times, spec, cluster } = observed;
   if (newest.status.clusterID !== undefined && newest.status.clusterID !== clusterID) {
-    const message = `the last good snapshot, ${newest.name}, is of cluster ${newest.status.clusterID}; none of cluster ${clusterID} has been taken yet`;
+    const message = `the last successful snapshot, ${newest.name}, is from cluster ${newest.status.clusterID}; no snapshot of cluster ${clusterID} has been taken yet`;
     return { status: 'Unknown', reason: 'BackupPending', message };
   }
-  // The user has suspended the schedule, so this is no fault. But the data may have changed since, unless the cluster is paused.
+  // Suspending the schedule is not an error, but the data may have changed since unless the cluster is paused.
   if (spec.suspend === true && cluster !== 'paused' && ('invalid' in times || takenAt(newest) < (times.before ?? 0))) {
-    const message = `spec.suspend is true; the last good snapshot is ${newest.name}, taken at ${newest.status.completionTime}`;
+    const message = `spec.suspend is true; the last successful snapshot is ${newest.name}, taken at ${newest.status.completionTime}`;
     return { status: 'Unknown', reason: 'ScheduleSuspended', message };
   }
   const proof = lastProofOf(observed);
-  const proven = proof === undefined ? '' : `; ${proof.snapshot} was proven at ${proof.time}`;
+  const proven = proof === undefined ? '' : `; ${proof.snapshot} passed a restore test at ${proof.time}`;
   return {
     status: 'True',
     reason: 'BackupFresh',
@@ -234,7 +237,11 @@ const activityOf = ({ spec, times, cluster }: ScheduleObserved): ConditionValue 
   if ('invalid' in times) return { status: 'False', reason: 'ScheduleInvalid', message: times.invalid };
   if (spec.suspend === true) return { status: 'False', reason: 'ScheduleSuspended', message: 'spec.suspend is true' };
   if (cluster === 'absent') {
-    return { status: 'False', reason: 'ClusterNotFound', message: `there is no EtcdCluster ${spec.clusterRef.name}` };
+    return {
+      status: 'False',
+      reason: 'ClusterNotFound',
+      message: `EtcdCluster ${spec.clusterRef.name} does not exist`,
+    };
   }
   if (cluster === 'paused') {
     return { status: 'False', reason: 'ClusterPaused', message: `EtcdCluster ${spec.clusterRef.name} is paused` };
@@ -242,13 +249,13 @@ const activityOf = ({ spec, times, cluster }: ScheduleObserved): ConditionValue 
   return { status: 'True', reason: 'Scheduled', message: `${spec.schedule} (${spec.timeZone ?? 'UTC'})` };
 };
 
-/** The condition Ready, which `crossplane resource trace` shows. */
+/** The Ready condition, which `crossplane resource trace` shows. */
 const readinessOf = (activity: ConditionValue, health: ConditionValue): ConditionValue =>
   activity.status === 'True' ? health : activity;
 
 /**
- * Counts the snapshots that were begun since the last proof. It adds to the count of the last pass, since EtcdSnapshots may
- * have been deleted meanwhile.
+ * Counts the snapshots started since the last restore test. The count is kept incrementally, because EtcdSnapshots may
+ * have been deleted in between.
  */
 const sinceProof = (
   observed: ScheduleObserved,
@@ -304,7 +311,7 @@ export const planSchedule = (observed: ScheduleObserved): ScheduleDecision => {
 
   const next =
     'invalid' in times || times.next === undefined ? undefined : Math.min(MAX_REST_MS, Math.max(100, times.next - now));
-  // Come back ten minutes after the schedule was made, to check for the first snapshot. No event would start a pass then.
+  // Requeue ten minutes after creation to check for the first snapshot, because no watch event would do so.
   const first = observed.createdAt + FIRST_WITHIN_MS - now;
   const rest: ScheduleDecision = {
     step: { do: 'Wait', recheckMs: first > 0 ? Math.min(first, next ?? first) : next },
@@ -316,9 +323,9 @@ export const planSchedule = (observed: ScheduleObserved): ScheduleDecision => {
   const due = dueNow(observed);
   if (due === undefined) return rest;
   const name = scheduledName(observed.name, due);
-  // An earlier pass has made this snapshot, but could not record it.
+  // An earlier reconcile created this snapshot but failed to record it.
   if (snapshots.some((one) => one.name === name)) return { step: rest.step, status: statusOf(observed, due, name) };
-  // The cluster does not serve now. The snapshot stays due until the starting deadline has passed.
+  // The cluster is not serving. The snapshot stays due until the starting deadline has passed.
   if (observed.cluster === 'silent') return { ...rest, step: { do: 'Wait', recheckMs: BUSY_MS } };
   const busy = snapshots.some(isRunning);
   if (busy && spec.concurrencyPolicy !== 'Allow') return { ...rest, step: { do: 'Wait', recheckMs: BUSY_MS } };

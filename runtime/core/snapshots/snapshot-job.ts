@@ -1,4 +1,4 @@
-/** Builds the Job that takes one snapshot. It has one container, which runs the agent from the runtime's image. */
+/** Builds the Job that takes one snapshot. Its only container runs the agent from the controller's image. */
 
 import type { Job } from 'kubernetes-types/batch/v1.js';
 import type { EnvVar, Volume, VolumeMount } from 'kubernetes-types/core/v1.js';
@@ -12,34 +12,34 @@ import { storeAccess } from '../store/stores.ts';
 import { agentJob, RESTRICTED_CONTAINER } from './agent-job.ts';
 import type { MemberAccess, ObservedSource } from './snapshot-plan.ts';
 
-/** On an EtcdSnapshot: name of the EtcdSnapshotSchedule that made it. */
+/** Label on an EtcdSnapshot with the name of the EtcdSnapshotSchedule that created it. */
 export const SCHEDULE_LABEL = `${GROUP}/snapshot-schedule`;
 
 export const AGENT_PORT = 8080;
 
-/** Folder with `server/ca.crt`, `client/tls.crt` and `client/tls.key`. Files that the cluster does not use are absent. */
+/** Directory with `server/ca.crt`, `client/tls.crt` and `client/tls.key`, as far as the cluster uses them. */
 export const MEMBER_TLS_MOUNT = '/etc/etcd-operator/members';
 export const ROOT_PASSWORD_VARIABLE = 'ETCD_PASSWORD';
 const TRIES_AFTER_THE_FIRST = 3;
 /**
- * How long the ended Job stays, so that a runtime that was down still finds the result. Later, another Job finds the stored
- * snapshot.
+ * How long a finished Job is kept, so that the controller still finds the result after downtime. After that, a new Job
+ * finds the stored snapshot.
  */
 const KEPT_SECONDS = 600;
 
-/** The order for the agent, as JSON in its environment. It has no secrets. */
+/** The request for the agent, passed as JSON in its environment. It contains no secrets. */
 export type SnapshotAgentOrder = {
   readonly snapshot: { readonly name: string; readonly uid: string };
   readonly cluster: {
     readonly namespace: string;
     readonly name: string;
     readonly uid: string;
-    /** etcd's cluster ID. The agent takes no snapshot from a member with another one. */
+    /** etcd's cluster ID. The agent skips members that report a different one. */
     readonly clusterID: string;
   };
   readonly members: readonly ObservedSource[];
   readonly destination: StoreLocation;
-  /** The schedule that asked for this snapshot, with its retention. */
+  /** The schedule that requested this snapshot, with its retention rules. */
   readonly schedule?: { readonly name: string; readonly retention: EtcdSnapshotScheduleSpec['retention'] };
 };
 
@@ -111,7 +111,7 @@ export const snapshotJob = (of: SnapshotJobOf): Job => {
     judges: ['snapshot'],
     serviceAccountName: store.serviceAccountName,
     pod: {
-      // Let Kubernetes give up the Pod one minute after its node stops answering. By default it waits five.
+      // Evict the Pod one minute after its node becomes unreachable, instead of the default five.
       tolerations: ['not-ready', 'unreachable'].map((taint) => ({
         key: `node.kubernetes.io/${taint}`,
         operator: 'Exists',
@@ -128,7 +128,7 @@ export const snapshotJob = (of: SnapshotJobOf): Job => {
           env,
           ports: [{ name: 'progress', containerPort: AGENT_PORT, protocol: 'TCP' }],
           resources: { requests: { cpu: '50m', memory: '128Mi' }, limits: { memory: '512Mi' } },
-          // The agent writes its report here. After a crash, Kubernetes puts the end of the log here instead.
+          // The agent writes its report as the termination message. After a crash, the end of the log is used instead.
           terminationMessagePolicy: 'FallbackToLogsOnError',
           securityContext: RESTRICTED_CONTAINER,
           ...(mounts.length === 0 ? {} : { volumeMounts: mounts }),

@@ -62,7 +62,7 @@ const reasonOf = (observed: SnapshotObserved): string | undefined =>
   planSnapshot(observed).status?.conditions?.[0]?.reason;
 
 describe('an EtcdSnapshot', () => {
-  test('gets a Job that knows the serving members', () => {
+  test('gets a Job with the serving members as sources', () => {
     assert.deepEqual(planSnapshot(observation()).step, {
       do: 'CreateJob',
       destination: { kind: 's3', endpoint: 'http://s3', bucket: 'b', credentialsSecretRef: { name: 's' } },
@@ -73,13 +73,13 @@ describe('an EtcdSnapshot', () => {
     });
   });
 
-  test('fails if its destination names no store, since its spec cannot change', () => {
+  test('fails if its destination specifies no store, because its spec is immutable', () => {
     const { status } = planSnapshot(observation({ spec: { ...observation().spec, destination: {} } }));
     assert.equal(status?.phase, 'Failed');
     assert.match(status.conditions?.[0]?.message ?? '', /^spec\.destination must have exactly one of s3 and pvc/);
   });
 
-  test('tells what it waits for while it cannot be taken', () => {
+  test('reports what it is waiting for', () => {
     const waiting: [Partial<SnapshotObserved>, string][] = [
       [{ cluster: undefined }, 'ClusterNotFound'],
       [{ cluster: { ...cluster, deleting: true } }, 'ClusterNotFound'],
@@ -95,7 +95,7 @@ describe('an EtcdSnapshot', () => {
     }
   });
 
-  test('is complete only with a manifest, and shows what that says', () => {
+  test('is complete only with a manifest, whose values it reports', () => {
     const { step, status } = planSnapshot(
       observation({
         job: job({ state: 'complete', report: known(stored) }),
@@ -124,13 +124,13 @@ describe('an EtcdSnapshot', () => {
     assert.equal(status?.conditions?.[0]?.status, 'True');
   });
 
-  test('gets another Job if the first was successful but its report is lost', () => {
+  test('gets a new Job if the first one succeeded but its report was lost', () => {
     const { step, status } = planSnapshot(observation({ job: job({ state: 'complete' }) }));
     assert.deepEqual(step, { do: 'DeleteJob', uid: 'j1' });
     assert.equal(status?.phase, undefined);
   });
 
-  test('gets another Job if a person has deleted the first, and that Job finds the stored snapshot', () => {
+  test('gets a new Job if the first one was deleted', () => {
     assert.equal(planSnapshot(observation({ status: { phase: 'Started' } })).step.do, 'CreateJob');
     assert.equal(planSnapshot(observation({ job: job({ deleting: true }) })).step.do, 'Wait');
   });
@@ -165,16 +165,16 @@ describe('an EtcdSnapshot', () => {
     const told = planSnapshot(
       observation({ job: job(), progress: { bytes: 3_000n, expected: 9_000n, bytesPerSecond: 700n } }),
     );
-    assert.equal(told.status?.progress?.bytesPerSecond, 700, 'the speed of the agent counts, not the age of the Job');
+    assert.equal(told.status?.progress?.bytesPerSecond, 700, "the agent's speed takes precedence over the Job's age");
     const again = job({ report: known({ done: false, reason: 'Unreachable', message: 'no route' }) });
     assert.match(
       planSnapshot(observation({ job: again })).status?.conditions?.[0]?.message ?? '',
-      /the previous try failed: no route/,
+      /the previous attempt failed: no route/,
     );
     assert.equal(reasonOf(observation({ job: job({ waiting: 'ImagePullBackOff: x' }) })), 'SnapshotJobWaiting');
   });
 
-  test('writes its progress only every three seconds, however many passes there are', () => {
+  test('writes its progress at most every three seconds, however often it is reconciled', () => {
     const first = observation({ job: job(), progress: { bytes: 1n, expected: 9n } });
     const status = planSnapshot(first).status ?? {};
     const after = (ms: number) =>
@@ -183,14 +183,14 @@ describe('an EtcdSnapshot', () => {
     assert.equal(after(3_000)?.progress?.bytes, 2);
   });
 
-  test('is taken again on another node if its node does not answer, since Kubernetes would wait for that node', () => {
+  test('is retried on another node if its node is unreachable, because Kubernetes would wait for that node', () => {
     const { step, status } = planSnapshot(observation({ job: job({ lost: 'n2' }) }));
     assert.deepEqual(step, { do: 'DeleteJob', uid: 'j1' });
     assert.match(status?.conditions?.[0]?.message ?? '', /n2/);
     assert.equal(status?.phase, 'Started');
   });
 
-  test('does not change after it is complete or failed, whatever happens to Job and cluster', () => {
+  test('does not change once it is complete or failed, whatever happens to the Job or cluster', () => {
     for (const phase of ['Complete', 'Failed'] as const) {
       for (const change of [{}, { job: job() }, { cluster: undefined }]) {
         assert.deepEqual(planSnapshot(observation({ status: { phase }, ...change })), {

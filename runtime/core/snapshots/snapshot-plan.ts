@@ -1,6 +1,7 @@
 /**
- * Decides the next step for one EtcdSnapshot, and its status. A Job does the work, and can be made again at any time. It stores
- * the snapshot under a key with the UID of the EtcdSnapshot. So a second Job finds a snapshot that the first one has finished.
+ * Plans the next step for one EtcdSnapshot and computes its status. The work is done by a Job that can be recreated at
+ * any time, because the storage key contains the EtcdSnapshot's UID and a second Job finds a snapshot that the first
+ * one completed.
  */
 
 import { equalJson } from '../../../api/equal-json.ts';
@@ -14,14 +15,14 @@ import type { StoreLocation } from '../store/location.ts';
 import type { SnapshotManifest } from '../store/manifest.ts';
 import { readLocation } from '../store/stores.ts';
 
-/** The report of the agent, from the termination message of its container. */
+/** The agent's report, from its container's termination message. */
 export type AgentReport =
   | {
       readonly done: true;
       readonly uri: string;
       readonly key: string;
       readonly manifest: SnapshotManifest;
-      /** What the retention of the schedule has deleted. Undefined without a schedule. */
+      /** What the schedule's retention has deleted. Undefined without a schedule. */
       readonly retention?: NonNullable<EtcdSnapshotStatus['retention']>;
     }
   | { readonly done: false; readonly reason: string; readonly message: string };
@@ -31,14 +32,14 @@ export type ObservedJob = {
   readonly deleting: boolean;
   readonly createdAt: Instant;
   readonly state: 'running' | 'complete' | 'failed';
-  /** Why the Job failed, in the words of Kubernetes. */
+  /** The failure message from the Job's status. */
   readonly message: string | undefined;
-  /** The report of the newest Pod that has ended. Unknown if that Pod no longer exists. */
+  /** The report of the newest terminated Pod. Unknown if that Pod no longer exists. */
   readonly report: Fact<AgentReport>;
   /** Why its Pod does not start: image, volume or scheduling. */
   readonly waiting: string | undefined;
   /**
-   * A node that does not answer, with a Pod of this Job that should end. The Job makes no other Pod until that node answers.
+   * An unreachable node with a terminating Pod of this Job. The Job creates no replacement Pod until that node is back.
    */
   readonly lost: string | undefined;
 };
@@ -46,29 +47,29 @@ export type ObservedJob = {
 export type SnapshotProgress = {
   readonly bytes: bigint;
   readonly expected: bigint;
-  /** Speed of the present try. Undefined with an older agent. */
+  /** Throughput of the current attempt. Older agents do not report it. */
   readonly bytesPerSecond?: bigint | undefined;
 };
 
 export type ObservedSource = { readonly member: string; readonly url: string };
 
-/** Names of the Secrets that a client of the members needs. The content of the Secrets is not here. */
+/** Names of the Secrets that a client of the members needs. */
 export type MemberAccess = {
   /** The Secret with ca.crt. Undefined if clients connect without TLS. */
   readonly caSecret?: string;
-  /** The Secret with tls.crt and tls.key, which the runtime shows to members. */
+  /** The Secret with tls.crt and tls.key, which the controller presents to members. */
   readonly clientSecret?: string;
-  /** The Secret with root's password. Undefined if etcd asks for none. */
+  /** The Secret with the root password. Undefined if authentication is disabled. */
   readonly rootSecret?: string;
 };
 
 export type ObservedCluster = {
   readonly clusterUID: string;
-  /** etcd's cluster ID. Undefined before the cluster has formed. */
+  /** etcd's cluster ID. Undefined until the cluster has bootstrapped. */
   readonly clusterID: string | undefined;
   readonly paused: boolean;
   readonly deleting: boolean;
-  /** Members that are open to clients now. */
+  /** The members that are currently open to clients. */
   readonly sources: readonly ObservedSource[];
   readonly access: MemberAccess;
 };
@@ -83,9 +84,9 @@ export type SnapshotObserved = {
   readonly status: EtcdSnapshotStatus;
   readonly cluster: ObservedCluster | undefined;
   readonly job: ObservedJob | undefined;
-  /** The agent reports this while it runs. */
+  /** Reported by the agent while it runs. */
   readonly progress: SnapshotProgress | undefined;
-  /** The image with the agent. Undefined if the runtime does not know it. */
+  /** The image that contains the agent, if known. */
   readonly agentImage: string | undefined;
 };
 
@@ -100,8 +101,8 @@ export type SnapshotStep =
       readonly access: MemberAccess;
     }
   /**
-   * Deletes a Job whose Pod cannot end, or whose result is lost with its Pod. Another Job then finds the snapshot that this one
-   * has stored, or aborts its upload.
+   * Deletes a Job whose Pod cannot terminate, or whose result was lost with its Pod. The next Job then finds the stored
+   * snapshot or aborts the incomplete upload.
    */
   | { readonly do: 'DeleteJob'; readonly uid: string }
   | { readonly do: 'Nothing' };
@@ -113,7 +114,7 @@ export type SnapshotDecision = {
 };
 
 const RECHECK_MS = 5_000;
-/** How often the status shows new progress. Only people read it, and each write goes to every watcher. */
+/** How often progress is written to the status. It is only informational, and every write is sent to all watchers. */
 const PROGRESS_MS = 3_000;
 
 const FINAL = new Set(['Complete', 'Failed']);
@@ -154,7 +155,7 @@ const pending = (observed: SnapshotObserved, reason: Reason, message: string): S
   status: withCondition(observed, { status: 'False', reason, message }, { phase: 'Pending' }),
 });
 
-/** Each write starts another pass, in which the agent tells a higher number. So recent progress stays as it is. */
+/** Every write triggers another reconcile that would see a higher byte count, so recent progress is left unchanged. */
 const newProgress = (
   { progress, status, now }: SnapshotObserved,
   began: Instant,
@@ -219,7 +220,7 @@ const running = (observed: SnapshotObserved, job: ObservedJob): SnapshotDecision
     startTime: observed.status.startTime ?? new Date(began).toISOString(),
   };
   if (job.lost !== undefined) {
-    const message = `node ${job.lost}, on which the snapshot was being taken, does not answer: the runtime begins again on another node`;
+    const message = `node ${job.lost}, on which the snapshot was being taken, is unreachable: retrying on another node`;
     return {
       step: { do: 'DeleteJob', uid: job.uid },
       status: withCondition(observed, { status: 'False', reason: 'SnapshotRunning', message }, base),
@@ -232,7 +233,7 @@ const running = (observed: SnapshotObserved, job: ObservedJob): SnapshotDecision
     };
   }
   const retried =
-    job.report.known && !job.report.value.done ? `; the previous try failed: ${job.report.value.message}` : '';
+    job.report.known && !job.report.value.done ? `; the previous attempt failed: ${job.report.value.message}` : '';
   return {
     step: { do: 'Wait', recheckMs: PROGRESS_MS },
     status: withCondition(
@@ -248,7 +249,7 @@ const running = (observed: SnapshotObserved, job: ObservedJob): SnapshotDecision
 
 export const planSnapshot = (observed: SnapshotObserved): SnapshotDecision => {
   const { status, job, cluster } = observed;
-  // A result is final: an EtcdSnapshot is never taken twice. The stored snapshot also stays when the EtcdSnapshot is deleted.
+  // The result is final, so an EtcdSnapshot is never taken twice. Deleting it leaves the stored snapshot in place.
   if (observed.deleting || FINAL.has(status.phase ?? '')) return { step: { do: 'Nothing' }, status: undefined };
 
   if (job !== undefined && !job.deleting) {
@@ -256,7 +257,7 @@ export const planSnapshot = (observed: SnapshotObserved): SnapshotDecision => {
     if (!job.report.known) {
       return job.state === 'failed'
         ? failed(observed, 'SnapshotFailed', `${job.message ?? 'its Job failed'}; ${job.report.why}`)
-        : // The Job was successful, but its report is lost. Another Job finds the stored snapshot and reports it, without taking it again.
+        : // The Job succeeded, but its report was lost. A new Job finds and reports the stored snapshot.
           {
             step: { do: 'DeleteJob', uid: job.uid },
             status: withCondition(
@@ -264,7 +265,7 @@ export const planSnapshot = (observed: SnapshotObserved): SnapshotDecision => {
               {
                 status: 'False',
                 reason: 'SnapshotRunning',
-                message: `another Job looks for the stored snapshot: ${job.report.why}`,
+                message: `starting a new Job to find the stored snapshot: ${job.report.why}`,
               },
               {},
             ),
@@ -279,16 +280,20 @@ export const planSnapshot = (observed: SnapshotObserved): SnapshotDecision => {
   const destination = readLocation(observed.spec.destination);
   if (destination.kind === 'unclear') return failed(observed, 'SnapshotFailed', `spec.destination ${destination.why}`);
   if (cluster === undefined || cluster.deleting) {
-    return pending(observed, 'ClusterNotFound', `there is no EtcdCluster ${clusterRef.name} in this namespace`);
+    return pending(observed, 'ClusterNotFound', `EtcdCluster ${clusterRef.name} does not exist in this namespace`);
   }
   if (cluster.paused) {
-    return pending(observed, 'ClusterPaused', `EtcdCluster ${clusterRef.name} is paused (replicas 0): no member runs`);
+    return pending(
+      observed,
+      'ClusterPaused',
+      `EtcdCluster ${clusterRef.name} is paused (replicas 0), so no member is running`,
+    );
   }
   if (cluster.clusterID === undefined) {
-    return pending(observed, 'NoSnapshotSource', `EtcdCluster ${clusterRef.name} has not formed yet`);
+    return pending(observed, 'NoSnapshotSource', `EtcdCluster ${clusterRef.name} has not bootstrapped yet`);
   }
   if (cluster.sources.length === 0) {
-    return pending(observed, 'NoSnapshotSource', `no member of EtcdCluster ${clusterRef.name} serves`);
+    return pending(observed, 'NoSnapshotSource', `no member of EtcdCluster ${clusterRef.name} is serving`);
   }
   if (observed.agentImage === undefined) return pending(observed, agentImageUnknown.reason, agentImageUnknown.message);
   if (job !== undefined) return { step: { do: 'Wait', recheckMs: 1_000 }, status: undefined };

@@ -36,7 +36,7 @@ describe('the member that a snapshot is taken from', () => {
     assert.equal(chosen([leader, { member: 'b', status: unknown('gone') }]), 'a');
   });
 
-  test('never lacks writes, has no alarm for corrupt data and belongs to this cluster; each refusal has a cause', () => {
+  test('is never a learner, leaderless, corrupt or from another cluster, and each rejection is explained', () => {
     const unfit: Candidate[] = [
       { member: 'a', status: known(status('1', { isLearner: true })) },
       { member: 'b', status: known(status('2', { leaderId: undefined })) },
@@ -45,13 +45,13 @@ describe('the member that a snapshot is taken from', () => {
       { member: 'e', status: unknown('Unreachable: no route') },
     ];
     const said = chosen(unfit);
-    for (const words of ['a: it is a learner', 'b: it knows no leader', 'CORRUPT', 'not c', 'no route']) {
+    for (const words of ['a: it is a learner', 'b: it has no leader', 'CORRUPT', 'not c', 'no route']) {
       assert.ok(said.includes(words), `${words} in: ${said}`);
     }
-    assert.equal(chosen([]), 'none: no member is known');
+    assert.equal(chosen([]), 'none: no members found');
   });
 
-  test('may have an alarm for a full quota, since reading needs no space', () => {
+  test('may have a NOSPACE alarm, because reading needs no space', () => {
     assert.equal(chosen([{ member: 'a', status: known(status('2', { errors: ['memberID:2 alarm:NOSPACE'] })) }]), 'a');
   });
 });

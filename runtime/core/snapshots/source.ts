@@ -10,20 +10,20 @@ export type Candidate = {
 
 export type Choice =
   | { readonly member: string; readonly status: EtcdMemberStatus }
-  /** Why each member was refused, on one line. */
+  /** Why each member was rejected, on one line. */
   | { readonly none: string };
 
 const objection = (status: EtcdMemberStatus, clusterID: string): string | undefined => {
   if (status.clusterId !== clusterID) return `it serves cluster ${status.clusterId}, not ${clusterID}`;
   if (status.isLearner) return 'it is a learner, so it may lack the latest writes';
-  if (status.leaderId === undefined) return 'it knows no leader, so it may lack the latest writes';
+  if (status.leaderId === undefined) return 'it has no leader, so it may lack the latest writes';
   const corrupt = status.errors.find((error) => error.includes('CORRUPT'));
   return corrupt === undefined ? undefined : `it reports ${corrupt}`;
 };
 
 /**
- * Prefers followers to the leader, since reading a whole database slows a member down. Among followers, takes the one with the
- * highest applied index. Never takes a member that may lack writes, or one with a CORRUPT alarm.
+ * Chooses the follower with the highest applied index, and the leader only as a fallback, because reading the whole
+ * database slows a member down. Members that may lack writes or have a CORRUPT alarm are never chosen.
  */
 export const chooseSource = (candidates: readonly Candidate[], clusterID: string): Choice => {
   const able: { member: string; status: EtcdMemberStatus }[] = [];
@@ -45,5 +45,5 @@ export const chooseSource = (candidates: readonly Candidate[], clusterID: string
           ? -1
           : 1),
   );
-  return best ?? { none: refused.length === 0 ? 'no member is known' : refused.join('; ') };
+  return best ?? { none: refused.length === 0 ? 'no members found' : refused.join('; ') };
 };

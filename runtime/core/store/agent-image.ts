@@ -1,10 +1,11 @@
 /**
- * The fault for all work that needs a Pod with the agent, if the runtime does not know its own image. The agent runs from that
- * image.
+ * The error for any work that needs an agent Pod while the controller's own image, which contains the agent, is
+ * unknown.
  */
 import type { Reason } from '../../../api/reasons.ts';
 
 export const agentImageUnknown = {
   reason: 'AgentImageUnknown',
-  message: 'this runtime does not know its own image: start it with --agent-image, then this work goes on by itself',
+  message:
+    "the controller's image is unknown: start the controller with --agent-image, and this will continue automatically",
 } as const satisfies { readonly reason: Reason; readonly message: string };

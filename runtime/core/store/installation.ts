@@ -1,13 +1,13 @@
-/** What the person who installed the runtime has decided about Pods that reach a store. No claim can change it. */
+/** Installation-wide settings for Pods that access a store, which no EtcdCluster can override. */
 import { DEFAULT_IMAGE_REPOSITORY } from '../../../api/names.ts';
 
 export type Installation = {
   /**
-   * Repository of etcd's image for Pods with a ServiceAccount. Clouds and service meshes give the identity of the account to
-   * every container of a Pod, so such a Pod must not run an image that a claim has chosen.
+   * The etcd image repository for Pods with a ServiceAccount. Cloud providers and service meshes give the account's
+   * identity to every container in a Pod, so such a Pod must not run an image chosen in an EtcdCluster.
    */
   readonly etcdRepository: string;
-  /** Whether the agent may log in to a store by the cloud identity of its node. */
+  /** Whether the agent may authenticate to a store with its node's cloud identity. */
   readonly nodeIdentity: boolean;
 };
 
@@ -16,6 +16,6 @@ export const DEFAULT_INSTALLATION: Installation = {
   nodeIdentity: false,
 };
 
-/** The image of etcd for a Pod with a ServiceAccount. */
+/** The etcd image for a Pod with a ServiceAccount. */
 export const trustedEtcdImage = ({ etcdRepository }: Installation, version: string): string =>
   `${etcdRepository}:v${version}`;

@@ -26,7 +26,7 @@ const complete = {
 } as const;
 
 describe('a stored snapshot', () => {
-  test('has the exact place where it was stored, while its destination has only a prefix', () => {
+  test('has an exact location, whereas its destination has only a prefix', () => {
     assert.deepEqual(knownSnapshot(snapshot('nightly', complete)), {
       name: 'nightly',
       uri: complete.artifact.uri,
@@ -48,7 +48,7 @@ describe('a stored snapshot', () => {
     });
   });
 
-  test('cannot be restored if it is incomplete, has no revision, or is outside of its destination', () => {
+  test('cannot be restored if it is incomplete, has no revision, or is outside its destination', () => {
     const { revision: _, ...unnumbered } = complete;
     for (const status of [
       undefined,
@@ -62,7 +62,7 @@ describe('a stored snapshot', () => {
     }
   });
 
-  test('with the highest revision comes first, and at the same revision the newest one', () => {
+  test('is sorted by descending revision, then newest first', () => {
     const of = (name: string, revision: string, startTime: string) =>
       knownSnapshot(snapshot(name, { ...complete, revision, startTime })) ?? assert.fail(name);
     const sorted = [

@@ -1,13 +1,13 @@
-/** Finds stored snapshots from which a cluster can be restored, by their EtcdSnapshots. */
+/** Derives restorable snapshots from their EtcdSnapshot objects. */
 import type { EtcdSnapshot } from '../../../api/generated/etcdsnapshot.gen.ts';
 import type { StoreFields, StoreLocation } from './location.ts';
 import { readLocation, storeOf } from './stores.ts';
 
 export type KnownSnapshot = {
   readonly name: string;
-  /** The form for people: `s3://bucket/key` or `pvc://claim/path`. */
+  /** The display form: `s3://bucket/key` or `pvc://CLAIM_NAME/path`. */
   readonly uri: string;
-  /** With its exact key or path. */
+  /** Includes the exact key or path. */
   readonly location: StoreLocation;
   /** The snapshot has all data up to this revision. */
   readonly revision: bigint;
@@ -16,22 +16,22 @@ export type KnownSnapshot = {
   /** etcd's cluster ID. */
   readonly clusterID: string | undefined;
   readonly etcdVersion: string | undefined;
-  /** Of the stored bytes, lower-case hexadecimal. */
+  /** SHA-256 of the stored bytes, in lower-case hexadecimal. */
   readonly sha256: string | undefined;
 };
 
-/** A stored snapshot as the claim names it. */
+/** A stored snapshot as referenced in the spec. */
 export type StoredSource = {
   readonly location: StoreLocation;
   readonly uri: string;
-  /** Name of its EtcdSnapshot. This and the fields below are undefined if the claim names the place instead. */
+  /** Name of its EtcdSnapshot. This and the following fields are undefined if the spec gives a location instead. */
   readonly name?: string;
   readonly revision?: bigint;
   readonly takenAt?: string;
   readonly sha256?: string;
 };
 
-/** The exact place of a stored snapshot. The destination of an EtcdSnapshot has only the prefix of the key. */
+/** The exact location of a stored snapshot. An EtcdSnapshot's destination contains only the key prefix. */
 const exactly = (destination: StoreFields, stored: string): StoreLocation | undefined => {
   const location = readLocation(destination);
   if (location.kind === 'unclear') return undefined;
@@ -41,8 +41,7 @@ const exactly = (destination: StoreFields, stored: string): StoreLocation | unde
 };
 
 /**
- * The stored snapshot of an EtcdSnapshot. Undefined if the EtcdSnapshot is not complete: then the store may have only a part of
- * it.
+ * The stored snapshot of an EtcdSnapshot. Undefined unless it is complete, because the store may hold only part of it.
  */
 export const knownSnapshot = ({ metadata, spec, status }: EtcdSnapshot): KnownSnapshot | undefined => {
   const { artifact, revision, startTime, completionTime, clusterID, etcdVersion } = status ?? {};
@@ -63,7 +62,7 @@ export const knownSnapshot = ({ metadata, spec, status }: EtcdSnapshot): KnownSn
   };
 };
 
-/** The highest revision first, and at the same revision the newest snapshot. */
+/** Sorts by descending revision, then newest first. */
 export const byRevision = (a: KnownSnapshot, b: KnownSnapshot): number =>
   a.revision === b.revision
     ? (b.takenAt ?? '').localeCompare(a.takenAt ?? '') || (a.name < b.name ? -1 : 1)

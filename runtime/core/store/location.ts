@@ -1,9 +1,9 @@
-/** The types for places of snapshots, and for the facts that each kind of store must provide. */
+/** Types for snapshot locations, and the interface that each kind of store implements. */
 import type { EnvVar, Volume, VolumeMount } from 'kubernetes-types/core/v1.js';
 import type { EtcdSnapshotSpec } from '../../../api/generated/etcdsnapshot.gen.ts';
 import type { StoreKind, Stores } from '../../../api/stores.ts';
 
-/** The fields of the API. Their type also allows no store, or several at once. `readLocation` in `stores.ts` refuses that. */
+/** The API fields. Their type also allows zero or several stores, which `readLocation` in `stores.ts` rejects. */
 export type StoreFields = EtcdSnapshotSpec['destination'];
 type Encryption = Pick<StoreFields, 'encryption'>;
 
@@ -14,7 +14,7 @@ export type LocationOf<K extends StoreKind> = {
 /** One store, with a prefix for new snapshots or with the exact key of a stored one. */
 export type StoreLocation = LocationOf<StoreKind>;
 
-/** What a Pod needs to reach a store. */
+/** What a Pod needs to access a store. */
 export type StoreAccess = {
   readonly serviceAccountName?: string | undefined;
   readonly env: readonly EnvVar[];
@@ -22,9 +22,9 @@ export type StoreAccess = {
   readonly volumes: readonly Volume[];
 };
 
-/** Everything that the core has to know about a store. Each kind has a module that provides it. */
+/** The core's view of a store, implemented by one module per kind. */
 export type Store = {
-  /** The form for people: `s3://bucket` or `pvc://claim`. For an object, a slash and its key follow. */
+  /** The display form: `s3://bucket` or `pvc://CLAIM_NAME`. An object's URI appends a slash and its key. */
   readonly uri: string;
   readonly key: string | undefined;
   /** The same store with another key. */

@@ -22,15 +22,15 @@ const manifest: SnapshotManifest = {
   takenAt: '2026-11-30T12:00:00.000Z',
 };
 
-/** Fields that some manifests lack: older ones, those of snapshots without a schedule, and if etcd did not give a value. */
+/** Fields that are absent from older manifests or manual snapshots, or if etcd did not provide a value. */
 const OPTIONAL = ['hashKv', 'schedule', 'keys'];
 
 describe('a manifest', () => {
-  test('is read as it was written, also with revisions above 2^53', () => {
+  test('round-trips, even with revisions above 2^53', () => {
     assert.deepEqual(parseManifest(manifestText(manifest)), manifest);
   });
 
-  test('is refused if a field is missing', () => {
+  test('is rejected if a field is missing', () => {
     for (const field of Object.keys(manifest).filter((one) => !OPTIONAL.includes(one))) {
       const { [field as keyof SnapshotManifest]: _, ...rest } = manifest;
       assert.throws(() => parseManifest(JSON.stringify(rest)), new RegExp(field), field);
@@ -40,7 +40,7 @@ describe('a manifest', () => {
     assert.throws(() => parseManifest(JSON.stringify({ ...manifest, keys: 3 })), /keys/);
   });
 
-  test('is refused if a store gives it numbers or names that no snapshot has', () => {
+  test('is rejected if it contains implausible numbers or names', () => {
     for (const odd of [
       { sizeBytes: '9'.repeat(14) },
       { revision: '9'.repeat(20) },
@@ -57,9 +57,9 @@ describe('a manifest', () => {
     assert.equal(parseManifest(JSON.stringify({ ...manifest, revision: '9223372036854775807' })).revision.length, 19);
   });
 
-  test('is refused with the cause if it is cut short, of another kind or of a newer format', () => {
+  test('is rejected with the cause if it is truncated, not a manifest, or in a newer format', () => {
     assert.throws(() => parseManifest(manifestText(manifest).slice(0, 80)), ManifestUnreadable);
-    assert.throws(() => parseManifest('[]'), /no usable format/);
+    assert.throws(() => parseManifest('[]'), /missing or invalid format/);
     assert.throws(() => parseManifest(JSON.stringify({ ...manifest, format: 2 })), /a newer operator wrote it/);
   });
 });
@@ -67,7 +67,7 @@ describe('a manifest', () => {
 describe('the key of a snapshot', () => {
   const of = { namespace: 'shop', cluster: 'orders', snapshot: 'nightly', snapshotUID: manifest.snapshotUID };
 
-  test('begins with the prefix, with or without a slash at its end', () => {
+  test('starts with the prefix, with or without a trailing slash', () => {
     const key = 'backups/etcd/shop/orders/nightly-5d8f7c5e.db';
     for (const prefix of ['backups/etcd', 'backups/etcd/', '/backups/etcd']) assert.equal(artifactKey(prefix, of), key);
     assert.equal(artifactKey(undefined, of), 'shop/orders/nightly-5d8f7c5e.db');

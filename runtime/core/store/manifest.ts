@@ -1,19 +1,19 @@
 /**
- * Reads and writes the manifest of a stored snapshot. The agent writes this small object last, after the whole database. The
- * operator never uses a database without a manifest, since its upload may not have finished.
+ * Reads and writes the manifest of a stored snapshot. The agent writes this small object after the whole database, so a
+ * database without a manifest may be an incomplete upload.
  */
 
-/** Byte counts and revisions are decimal strings: JSON has no integers beyond 2^53. */
+/** Byte counts and revisions are decimal strings, because JavaScript numbers lose precision above 2^53. */
 export type SnapshotManifest = {
   readonly format: 1;
   /** UID of the EtcdSnapshot. No other EtcdSnapshot may overwrite or finish this stored snapshot. */
   readonly snapshotUID: string;
   readonly snapshot: string;
-  /** Name of the EtcdSnapshotSchedule. Absent if a person made the EtcdSnapshot. */
+  /** Name of the EtcdSnapshotSchedule. Absent for a manual snapshot. */
   readonly schedule?: string;
   readonly namespace: string;
   readonly cluster: string;
-  /** UID of the EtcdCluster. It tells this cluster from a later one with the same name. */
+  /** UID of the EtcdCluster, which distinguishes it from a later one with the same name. */
   readonly clusterUID: string;
   /** etcd's cluster ID, lower-case hexadecimal. */
   readonly clusterID: string;
@@ -21,19 +21,19 @@ export type SnapshotManifest = {
   readonly member: string;
   readonly memberID: string;
   readonly etcdVersion: string;
-  /** The snapshot has all data up to this revision. It may also have writes that came while it was taken. */
+  /** The snapshot has all data up to this revision, and possibly writes that arrived while it was being taken. */
   readonly revision: string;
   readonly sizeBytes: string;
   /** SHA-256 of the stored bytes, lower-case hexadecimal. */
   readonly sha256: string;
-  /** The key with which the stored bytes are encrypted. Absent if they are not encrypted. */
+  /** The key with which the stored bytes are encrypted, if any. */
   readonly encryption?: { readonly keyID: string };
   /**
-   * etcd's own hash of all keys at {@link revision}. A proof compares it with the hash of the restored data. Absent if etcd did
-   * not give it, or if the database is large.
+   * etcd's hash of all keys at {@link revision}, which a restore test compares with that of the restored data. Absent
+   * if etcd did not provide it or the database is large.
    */
   readonly hashKv?: { readonly hash: number; readonly compactRevision: string };
-  /** Number of keys at {@link revision}, decimal. Absent from older manifests, or if etcd did not give it. */
+  /** Number of keys at {@link revision}, in decimal. Absent from older manifests, or if etcd did not provide it. */
   readonly keys?: string;
   /** RFC 3339. */
   readonly takenAt: string;
@@ -41,17 +41,17 @@ export type SnapshotManifest = {
 
 const MANIFEST = '.manifest.json';
 export const manifestKey = (artifactKey: string): string => `${artifactKey}${MANIFEST}`;
-/** The key of the database that belongs to the manifest under `key`. Undefined if `key` is not that of a manifest. */
+/** The database key for the manifest at `key`, or undefined if `key` is not a manifest key. */
 export const keyOfManifest = (key: string): string | undefined =>
   key.endsWith(MANIFEST) ? key.slice(0, -MANIFEST.length) : undefined;
 
 /**
- * The file name to which an encrypted database is bound, so that no other database can replace it. The folders do not count,
- * since they change when a bucket is copied.
+ * The file name to which an encrypted database is bound, so that it cannot be swapped for another. Directories are
+ * excluded, because they change when a bucket is copied.
  */
 export const fileNameOf = (key: string): string => key.slice(key.lastIndexOf('/') + 1);
 
-/** The folder with all snapshots of one cluster. */
+/** The directory that holds all snapshots of one cluster. */
 export const artifactFolder = (
   prefix: string | undefined,
   of: { readonly namespace: string; readonly cluster: string },
@@ -60,7 +60,10 @@ export const artifactFolder = (
   return `${folder}${of.namespace}/${of.cluster}/`;
 };
 
-/** The full key of the database. It has a part of the UID, so a later EtcdSnapshot with the same name gets another key. */
+/**
+ * The full key of the database. It includes part of the UID, so a later EtcdSnapshot with the same name gets a
+ * different key.
+ */
 export const artifactKey = (
   prefix: string | undefined,
   of: { readonly namespace: string; readonly cluster: string; readonly snapshot: string; readonly snapshotUID: string },
@@ -69,13 +72,13 @@ export const artifactKey = (
 export const manifestText = (manifest: SnapshotManifest): string => `${JSON.stringify(manifest, undefined, 2)}\n`;
 
 type Check = (value: unknown) => boolean;
-/** Names, versions and UIDs. A status contains some of them. */
+/** Validates names, versions and UIDs, some of which are copied into a status. */
 const text: Check = (value) => typeof value === 'string' && /^[\x20-\x7e]{1,300}$/.test(value);
-/** etcd's numbers have 64 bits. */
+/** etcd's numbers are 64-bit. */
 const decimal: Check = (value) => typeof value === 'string' && /^\d{1,19}$/.test(value);
 /**
- * Less than ten TiB, far above what etcd can serve. The runtime asks for a volume of twice this size for a proof, and the API
- * server refuses a status with a larger number than it can hold.
+ * Limits the size to under ten TiB, far above what etcd can serve. A restore test requests a volume of twice this size,
+ * and the API server rejects a status with a number that is out of range.
  */
 const size: Check = (value) => typeof value === 'string' && /^\d{1,13}$/.test(value);
 const identity: Check = (value) => typeof value === 'string' && /^[0-9a-f]{1,16}$/.test(value);
@@ -104,7 +107,7 @@ const FIELDS: { readonly [field in keyof Required<SnapshotManifest>]: Check } = 
       'hash' in value &&
       Number.isInteger(value.hash) &&
       'compactRevision' in value &&
-      // etcd gives -1 if the database was never compacted.
+      // etcd reports -1 if the database was never compacted.
       (decimal(value.compactRevision) || value.compactRevision === '-1')),
   keys: (value) => value === undefined || decimal(value),
   takenAt: (value) => typeof value === 'string' && !Number.isNaN(Date.parse(value)),
@@ -114,9 +117,7 @@ export class ManifestUnreadable extends Error {
   override readonly name = 'ManifestUnreadable';
 }
 
-/**
- * Throws {@link ManifestUnreadable} if a field is missing or wrong, since a snapshot with such a manifest cannot be trusted.
- */
+/** Throws {@link ManifestUnreadable} if a field is missing or invalid, because such a snapshot cannot be trusted. */
 export const parseManifest = (source: string): SnapshotManifest => {
   let value: unknown;
   try {
@@ -132,6 +133,6 @@ export const parseManifest = (source: string): SnapshotManifest => {
     );
   }
   const wrong = Object.entries(FIELDS).find(([field, check]) => !check(manifest[field]));
-  if (wrong !== undefined) throw new ManifestUnreadable(`the manifest has no usable ${wrong[0]}`);
+  if (wrong !== undefined) throw new ManifestUnreadable(`the manifest has a missing or invalid ${wrong[0]}`);
   return manifest as unknown as SnapshotManifest;
 };

@@ -1,4 +1,4 @@
-/** Snapshots as files on the volume of a PersistentVolumeClaim. */
+/** Stores snapshots as files on a PersistentVolumeClaim. */
 import type { LocationOf, Store } from './location.ts';
 
 export const STORE_MOUNT = '/snapshots';
@@ -11,8 +11,8 @@ export const pvc = (location: LocationOf<'pvc'>): Store => {
     withKey: (key) => ({ ...location, subPath: key }),
     access: {
       env: [],
-      // Mount the whole volume, and not the key as a subPath: a file cannot be mounted as a folder. The agent makes the folders
-      // of a key.
+      // Mount the whole volume instead of using the key as a subPath, because a file cannot be mounted as a directory.
+      // The agent creates the directories for a key.
       mounts: [{ name: 'store', mountPath: STORE_MOUNT }],
       volumes: [{ name: 'store', persistentVolumeClaim: { claimName } }],
     },

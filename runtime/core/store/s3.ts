@@ -1,15 +1,15 @@
-/** Snapshots in a bucket of an S3-compatible server. */
+/** Stores snapshots in a bucket on an S3-compatible server. */
 import type { EnvVar } from 'kubernetes-types/core/v1.js';
 import { present } from '../../../api/present.ts';
 import type { LocationOf, Store } from './location.ts';
 
 const CA_MOUNT = '/etc/etcd-operator/store-ca';
-/** The file with the authorities that may sign the server's certificate, in addition to the well-known ones. */
+/** The file with additional CAs to trust for the server's certificate. */
 export const STORE_CA = `${CA_MOUNT}/ca.crt`;
 
 /**
- * Without these variables the SDK asks the node for its cloud identity when it finds no credentials. That identity may read the
- * buckets of other tenants. A configuration file could also send the SDK there.
+ * Without these variables, the SDK falls back to the node's cloud identity when it finds no credentials, and that
+ * identity may have access to other tenants' buckets. A configuration file could have the same effect.
  */
 export const WITHOUT_NODE_IDENTITY: readonly EnvVar[] = [
   { name: 'AWS_EC2_METADATA_DISABLED', value: 'true' },
@@ -43,8 +43,8 @@ export const s3 = (location: LocationOf<'s3'>): Store => {
         ...(ca === undefined ? [] : [{ name: 'NODE_EXTRA_CA_CERTS', value: STORE_CA }]),
       ],
       mounts: ca === undefined ? [] : [{ name: 'store-ca', mountPath: CA_MOUNT, readOnly: true }],
-      // Optional, so that the Pod starts without the Secret, and the agent reports which one is missing. Otherwise only an
-      // event would tell.
+      // The Secret is optional so that the Pod starts and the agent can report that it is missing. Otherwise only an
+      // Event would show the cause.
       volumes:
         ca === undefined
           ? []

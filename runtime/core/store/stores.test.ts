@@ -14,8 +14,8 @@ const read = (fields: StoreFields) => {
   return location;
 };
 
-describe('the place of a snapshot', () => {
-  test('is one store of one kind, and gives back the fields from which it was read', () => {
+describe('a snapshot location', () => {
+  test('has exactly one store and converts back to the API fields', () => {
     assert.deepEqual(read({ s3: bucket }), { kind: 's3', ...bucket });
     for (const fields of [{ s3: bucket }, { pvc: volume }, { s3: bucket, encryption }, { pvc: volume, encryption }]) {
       assert.deepEqual(fieldsOf(read(fields)), fields);
@@ -24,9 +24,9 @@ describe('the place of a snapshot', () => {
     assert.equal(locationName(read({ pvc: volume })), 'pvc://backups/etcd/x.db');
   });
 
-  test('is unclear if the fields name no store or two, and tells what to do', () => {
+  test('is unclear if the fields specify zero or two stores, and explains the fix', () => {
     for (const fields of [{}, { encryption }, { s3: bucket, pvc: volume }]) {
-      const why = 'must have exactly one of s3 and pvc; add the one that is meant, or take the others out';
+      const why = 'must have exactly one of s3 and pvc; set the one you want and remove the others';
       assert.deepEqual(readLocation(fields), { kind: 'unclear', why });
       assert.equal(nameIn(fields), undefined);
     }
@@ -40,7 +40,7 @@ describe('a Pod', () => {
     assert.deepEqual(mounted(true), [{ name: 'store', mountPath: '/snapshots', readOnly: true }]);
   });
 
-  test('gets the Secrets that the location names, and the account by which the store recognises it', () => {
+  test('gets the Secrets and the ServiceAccount that the location names', () => {
     const secrets = { credentialsSecretRef: { name: 's3' }, caBundleSecretRef: { name: 'ca' } };
     const s3 = { ...bucket, ...secrets, serviceAccountName: 'backup' };
     const { env, volumes, serviceAccountName } = storeAccess(read({ s3, encryption }), true, { nodeIdentity: true });

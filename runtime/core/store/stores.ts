@@ -1,6 +1,7 @@
 /**
- * The kinds of stores, and functions for all of them. To add a kind, add its fields to `scripts/store-schema.ts` and run `npm
- * run generate`. The compiler then reports the table below and every other place that has to know the kind.
+ * The supported kinds of store, and functions common to all of them. To add a kind, add its fields to
+ * `scripts/store-schema.ts` and run `npm run generate`. The compiler then flags the table below and all other code that
+ * must handle it.
  */
 import { present } from '../../../api/present.ts';
 import type { StoreKind } from '../../../api/stores.ts';
@@ -13,51 +14,51 @@ const STORES: { readonly [Kind in StoreKind]: (location: LocationOf<Kind>) => St
 
 export const storeOf = <Kind extends StoreKind>(location: LocationOf<Kind>): Store => STORES[location.kind](location);
 
-/** The answer if the fields name no store, or several. */
+/** The result if the fields specify zero or several stores. */
 export type Unclear = {
   readonly kind: 'unclear';
-  /** The problem. In a message it follows the name of the field. */
+  /** The problem, worded to follow the field name in a message. */
   readonly why: string;
 };
 
 /**
- * Finds the store that the fields of the API name. The API server refuses new objects with unclear fields, but does not check
- * objects that it stored earlier. A newer definition may also have a kind of store that this runtime does not know.
+ * Determines the store from the API fields. The API server rejects new objects with ambiguous fields but does not
+ * revalidate stored ones, and a newer CRD may have a kind of store that this controller does not support.
  */
 export const readLocation = (fields: StoreFields): StoreLocation | Unclear => {
   const kinds = Object.keys(STORES) as StoreKind[];
   const [kind, ...others] = kinds.filter((one) => fields[one] !== undefined);
   if (kind === undefined || others.length > 0) {
-    const why = `must have exactly one of ${kinds.join(' and ')}; add the one that is meant, or take the others out`;
+    const why = `must have exactly one of ${kinds.join(' and ')}; set the one you want and remove the others`;
     return { kind: 'unclear', why };
   }
   return { kind, ...fields[kind], ...present({ encryption: fields.encryption }) } as StoreLocation;
 };
 
-/** The opposite of {@link readLocation}: the fields of the API for this store. */
+/** The inverse of {@link readLocation}. */
 export const fieldsOf = ({ kind, encryption, ...place }: StoreLocation): StoreFields => ({
   [kind]: place,
   ...present({ encryption }),
 });
 
-/** The form of a place for people: `s3://bucket/key` or `pvc://claim/path`. */
+/** The display form of a location: `s3://bucket/key` or `pvc://CLAIM_NAME/path`. */
 export const locationName = (location: StoreLocation): string => {
   const { uri, key = '' } = storeOf(location);
   return `${uri}/${key}`;
 };
 
-/** The {@link locationName} of fields of the API. Undefined if they are unclear. */
+/** The {@link locationName} for API fields, or undefined if they do not specify exactly one store. */
 export const nameIn = (fields: StoreFields): string | undefined => {
   const location = readLocation(fields);
   return location.kind === 'unclear' ? undefined : locationName(location);
 };
 
-/** Folder with the keys for encryption. Each entry of the Secret is a file. */
+/** Directory with the encryption keys, one file per Secret entry. */
 export const KEYS_MOUNT = '/etc/etcd-operator/snapshot-keys';
 /** The entry with the key for new snapshots. */
 export const CURRENT_KEY = 'key';
 
-/** What a Pod needs to reach the store, with the keys for encryption. */
+/** What a Pod needs to access the store, including the encryption keys. */
 export const storeAccess = (
   location: StoreLocation,
   readOnly: boolean,

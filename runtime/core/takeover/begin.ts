@@ -1,6 +1,6 @@
 /**
- * Takes over an etcd cluster that runs already. This file has only the beginning: the check of that cluster, and the consent of a
- * person. The rule `scale` then lets the new members join, and `removeOldMembers` lets the old ones leave.
+ * Starts the takeover of an existing etcd cluster by checking that cluster and obtaining the user's confirmation. The
+ * `scale` rule then adds the new members, and `removeOldMembers` removes the old ones.
  */
 import type { EtcdMember } from '../../ports/etcd.ts';
 import { hasConsent, hasOldMembers, mayHaveOldMembers, oldService } from '../cluster/old-members.ts';
@@ -24,22 +24,22 @@ const ask = (reason: 'TakeoverBlocked' | 'TakeoverConsent', message: string): St
   message,
 });
 
-/** Answers once the new members have left again, because a person took the consent back. */
+/** Applies once the new members have been removed again because the user withdrew the confirmation. */
 const givenBack = (s: Recorded, clusterID: string): Step | undefined => {
   if (hasConsent(s) || !hasOldMembers(s) || s.occupied.length > 0 || s.quorum.status.operation !== undefined)
     return undefined;
-  // The question ends the plan. Without this line, the Pod of a removed learner would stay, and fail for ever.
+  // AskHuman ends planning, so clean up first, or the Pod of a removed learner would keep failing forever.
   const cleaning = isListed(s) ? deleteLeftovers.answer(s) : undefined;
-  const message = `the members of cluster ${clusterID} run on as before the takeover. To take them over after all, set spec.takeover.clusterID to "${clusterID}"`;
+  const message = `the members of cluster ${clusterID} are running as they did before the takeover. To take them over after all, set spec.takeover.clusterID to "${clusterID}"`;
   return cleaning ?? ask('TakeoverConsent', message);
 };
 
-/** Whether one of this operator's members is in the cluster that the Service leads to. */
+/** Whether one of this operator's members has joined the cluster behind the Service. */
 const hasJoined = (s: Recorded): boolean => s.occupied.some(({ entry }) => entry.known && entry.value !== undefined);
 
 /**
- * Records the takeover again if the EtcdQuorum was deleted, and its record with it. Without the record, the old members would be
- * strangers in this cluster, or a second cluster would be formed.
+ * Records the takeover again if its record was deleted with the EtcdQuorum. Otherwise the old members would be treated
+ * as unknown members, or a second cluster would be bootstrapped.
  */
 const recordAgain = (s: Recorded): Step | undefined => {
   const { membership } = s.observed;
@@ -50,7 +50,10 @@ const recordAgain = (s: Recorded): Step | undefined => {
   return old.length === 0 ? undefined : beginning(clusterID, old);
 };
 
-/** Whether a deleted EtcdCluster had taken that cluster over already. The rule `bringBack` continues on its volumes. */
+/**
+ * Whether a deleted EtcdCluster had already taken that cluster over, in which case the `bringBack` rule resumes from
+ * its volumes.
+ */
 const comesBack = ({ quorum: { spec, status }, observed: { retained } }: Recorded): boolean =>
   status.returning !== undefined ||
   (retained?.known === true &&
@@ -69,10 +72,10 @@ export const takeOver: Rule<Recorded> = {
     }
     if (hasJoined(s) && s.observed.membership.known) {
       const { clusterId } = s.observed.membership.value;
-      const message = `a new member has joined cluster ${clusterId} already. To go on, set spec.takeover.clusterID to "${clusterId}"`;
+      const message = `a new member has already joined cluster ${clusterId}. To continue, set spec.takeover.clusterID to "${clusterId}"`;
       return ask('TakeoverConsent', message);
     }
-    // The rule formCluster deletes what an attempt to form a cluster has left.
+    // The formCluster rule cleans up after an earlier bootstrap attempt.
     if (own > 0 && s.observed.membership.known) return undefined;
     if (spec.replicas === 0) return ask('TakeoverBlocked', 'replicas is 0: set it to the number of new members');
     const checked = check(s);
@@ -81,15 +84,15 @@ export const takeOver: Rule<Recorded> = {
     if (s.clusterID !== undefined && s.clusterID !== clusterID) {
       return ask(
         'TakeoverBlocked',
-        `Service ${oldService(s.quorum, s.observed.cluster)} leads to cluster ${clusterID}, but the data of this EtcdCluster is in cluster ${s.clusterID}`,
+        `Service ${oldService(s.quorum, s.observed.cluster)} points to cluster ${clusterID}, but the data of this EtcdCluster is in cluster ${s.clusterID}`,
       );
     }
     if (spec.takeover.clusterID !== clusterID) {
       const names = members.map(({ name }) => name).join(', ');
-      const given = spec.takeover.clusterID === undefined ? '' : `, and not "${spec.takeover.clusterID}"`;
+      const given = spec.takeover.clusterID === undefined ? '' : ` instead of "${spec.takeover.clusterID}"`;
       return ask(
         'TakeoverConsent',
-        `cluster ${clusterID} can be taken over (etcd ${checked.versions}, members ${names}). To consent, set spec.takeover.clusterID to "${clusterID}"${given}`,
+        `cluster ${clusterID} can be taken over (etcd ${checked.versions}, members ${names}). To confirm, set spec.takeover.clusterID to "${clusterID}"${given}`,
       );
     }
     return beginning(clusterID, members);

@@ -24,7 +24,7 @@ const entry = (id: string, change: Partial<EtcdMember> = {}): EtcdMember => ({
   ...change,
 });
 
-/** What the check says about a cluster of three that could be taken over, but for the given difference. */
+/** The check's result for a healthy three-member cluster with the given changes applied. */
 const said = (change: Partial<Observed>, spec: object = {}): string => {
   const plain = parseObserved('want 3\nslot 0\nslot 1\nslot 2');
   assert.ok(plain.quorum);
@@ -46,7 +46,7 @@ const listing = (...members: readonly EtcdMember[]): Partial<Observed> => ({
   membership: known({ clusterId: 'beef', members: [...members] }),
 });
 
-/** Another operator that renewed its Lease so long ago. */
+/** Another operator that renewed its Lease `ago` milliseconds ago. */
 const operator = (lease: string, ago: number): Partial<Observed> => ({
   oldOperators: known([{ namespace: 'etcd-system', lease, renewedAt: parseObserved('want 3').now - ago }]),
 });
@@ -85,108 +85,120 @@ const sized = (dbSize: bigint): string => {
   return said({ members, ...places(place('a1'), place('b1', { dbSize }), place('c1')) });
 };
 
-describe('the check before a takeover', () => {
+describe('the takeover check', () => {
   const table: readonly (readonly [name: string, text: string, expected: RegExp])[] = [
-    ['finds nothing wrong with three healthy members', said({}), /^ready$/],
+    ['accepts three healthy members', said({}), /^ready$/],
     [
-      'refuses a Service that cannot be read',
+      'rejects a Service that cannot be read',
       said({ oldMembers: unknown('timeout') }),
-      /cannot read .* mydb .*timeout/,
+      /cannot read .* Service mydb: timeout/,
     ],
-    ['refuses a Service without endpoints', said(places()), /set spec\.takeover\.service/],
+    ['rejects a Service without endpoints', said(places()), /set spec\.takeover\.service/],
     [
-      'refuses while the Go operator of this API runs, since it would make members for this claim',
+      'blocks while cozystack/etcd-operator runs, because it would create members for this EtcdCluster',
       said(operator(GO_OPERATOR, 15_000)),
-      /still runs in namespace etcd-system .*to zero/,
+      /still running in namespace etcd-system .*to zero/,
     ],
-    ['does not mind that the Go operator has run', said(operator(GO_OPERATOR, 120_000)), /^ready$/],
-    ['does not wait for a Lease that was renewed in the future', said(operator(GO_OPERATOR, -3_600_000)), /^ready$/],
+    ['ignores a stale Lease of cozystack/etcd-operator', said(operator(GO_OPERATOR, 120_000)), /^ready$/],
+    ['ignores a Lease that was renewed in the future', said(operator(GO_OPERATOR, -3_600_000)), /^ready$/],
     [
-      'refuses while the predecessor runs that made the members',
+      'blocks while the predecessor that created the members runs',
       said({
         ...operator(PREDECESSOR, 0),
         ...places(...ids.map((id) => ({ ...place(id), managedBy: 'etcd-operator' }))),
       }),
-      /still runs/,
+      /still running/,
     ],
-    ['lets the predecessor run for other clusters', said(operator(PREDECESSOR, 0)), /^ready$/],
+    ['allows the predecessor to run for other clusters', said(operator(PREDECESSOR, 0)), /^ready$/],
     [
-      'refuses if it cannot see whether another operator runs',
+      'blocks if it cannot determine whether another operator runs',
       said({ oldOperators: unknown('forbidden') }),
-      /cannot see whether .*forbidden/,
+      /cannot determine whether .*forbidden/,
     ],
     [
-      'refuses members that do not answer',
+      'rejects unreachable members',
       said(places({ name: 'mydb-0', ip: '10.0.0.1', etcd: unknown('refused') })),
-      /no old member answers .*mydb-0: refused/,
+      /no old member responds .*mydb-0: refused/,
     ],
     [
-      'refuses a Service that leads to two clusters',
+      'rejects a Service that points to two clusters',
       said(places(place('a1'), place('b1', { clusterId: 'f00d' }))),
-      /two clusters: mydb-a1 is of beef, mydb-b1 of f00d/,
+      /two clusters: mydb-a1 is in beef, mydb-b1 in f00d/,
     ],
-    ['refuses a cluster without a quorum', said({ membership: unknown('timeout') }), /no quorum: timeout/],
+    ['rejects a cluster without quorum', said({ membership: unknown('timeout') }), /no quorum: timeout/],
     [
-      'refuses a cluster with a learner',
+      'rejects a cluster with a learner',
       said(listing(entry('a1'), entry('b1'), entry('c1', { isLearner: true }))),
       /mydb-c1 is a learner/,
     ],
-    ['refuses a cluster with a member away', said(places(place('a1'), place('b1'))), /mydb-c1 does not answer/],
+    ['rejects a cluster with a missing member', said(places(place('a1'), place('b1'))), /mydb-c1 does not respond/],
     [
-      'refuses a cluster with an alarm',
+      'rejects a cluster with an alarm',
       said(places(place('a1', { errors: ['alarm:NOSPACE'] }), place('b1'), place('c1'))),
       /alarm.*NOSPACE/,
     ],
     [
-      'refuses a version that would have to join newer ones',
+      "rejects a version lower than the old members'",
       said(places(...ids.map((id) => place(id, { version: '3.7.0' })))),
-      /3\.7\.0 runs and the claim asks for 3\.6\.16/,
+      /run etcd 3\.7\.0 and the spec requests 3\.6\.16/,
     ],
     [
-      'refuses a member that tells no version',
+      'rejects a member that reports no version',
       said(places(place('a1', { version: '' }), place('b1'), place('c1'))),
-      /which version/,
+      /does not report its etcd version/,
     ],
     [
-      'refuses a member whose address is no URL',
+      'rejects a member with an invalid peer URL',
       said(listing(entry('a1', { peerURLs: ['mydb-0'] }), entry('b1'), entry('c1'))),
-      /no URL/,
+      /not a valid URL/,
     ],
     [
-      'refuses a member whose address leads each member to itself',
+      'rejects a member with a loopback peer URL',
       said(listing(entry('a1', { peerURLs: ['http://localhost:2380'] }), entry('b1'), entry('c1'))),
       /etcdctl member update/,
     ],
-    ['refuses TLS between new members only', said({}, peerTls), /without TLS .*remove it/],
-    ['refuses TLS between old members only', said(withTls), /with TLS .*same CA/],
+    ['rejects peer TLS on the new members only', said({}, peerTls), /without TLS .*remove it/],
+    ['rejects peer TLS on the old members only', said(withTls), /with TLS .*same CA/],
     [
       'ignores the Lease of another tenant',
       said(operator(GO_OPERATOR, 0), { takeover: { operatorNamespace: 'ours' } }),
       /^ready$/,
     ],
     [
-      'heeds the Lease in the named namespace',
+      'respects the Lease in the named namespace',
       said(operator(GO_OPERATOR, 0), { takeover: { operatorNamespace: 'etcd-system' } }),
-      /still runs/,
+      /still running/,
     ],
-    ['accepts peers of the same CA', meeting(greeted(undefined)), /^ready$/],
-    ['refuses a name without an address', meeting({ nameIsMissing: known(true) }), /does not resolve/],
-    ['refuses if DNS does not answer', meeting({ nameIsMissing: unknown('timeout') }), /does not resolve.*timeout/],
-    ['refuses a peer that cannot be tried', meeting({ greeting: unknown('timeout') }), /cannot try .*timeout/],
-    ['refuses a peer that refuses new members', meeting(greeted('UNKNOWN', true), AUTO), /--peer-trusted-ca-file/],
-    ['refuses a peer of another CA', meeting(greeted('SELF_SIGNED')), /SELF_SIGNED.*peerAutoTLS/],
-    ['accepts auto-TLS if the claim says so', meeting(greeted('SELF_SIGNED'), AUTO), /^ready$/],
-    ['refuses to check less than it could', meeting(greeted(undefined), AUTO), /remove spec.takeover.peerAutoTLS/],
+    ['accepts peers with the same CA', meeting(greeted(undefined)), /^ready$/],
+    ['rejects a peer name that does not resolve', meeting({ nameIsMissing: known(true) }), /does not resolve/],
+    ['blocks if DNS does not respond', meeting({ nameIsMissing: unknown('timeout') }), /does not resolve.*timeout/],
+    ['rejects a peer that cannot be probed', meeting({ greeting: unknown('timeout') }), /cannot test .*timeout/],
+    ['rejects a peer that rejects new members', meeting(greeted('UNKNOWN', true), AUTO), /--peer-trusted-ca-file/],
+    ['rejects a peer with another CA', meeting(greeted('SELF_SIGNED')), /SELF_SIGNED.*peerAutoTLS/],
+    ['accepts auto-TLS if the spec allows it', meeting(greeted('SELF_SIGNED'), AUTO), /^ready$/],
+    [
+      'rejects peerAutoTLS if the certificates can be verified',
+      meeting(greeted(undefined), AUTO),
+      /remove spec.takeover.peerAutoTLS/,
+    ],
     ['accepts root by password', loggingIn('password', PASSWORD), /^ready$/],
     ['accepts root by certificate', loggingIn('certificate', { enabled: true }), /^ready$/],
-    ['refuses without root', loggingIn('none', PASSWORD), /only root may add/],
-    ["refuses to replace root's password", loggingIn('certificate', PASSWORD), /Secret root does not have/],
-    ['refuses to turn passwords off', loggingIn('certificate', { enabled: false }), /have to log in/],
-    ['refuses to turn passwords on', loggingIn('password', PASSWORD, known(false)), /lock their clients out/],
-    ['refuses if it cannot tell about passwords', loggingIn('password', PASSWORD, unknown('timeout')), /cannot tell/],
-    ['refuses JWT', said(places(place('a1', { signsTokens: true }), place('b1'), place('c1'))), /--auth-token=simple/],
-    ['refuses a database above the quota', sized(3n << 30n), /3072 MiB.*quotaBackendBytes/],
-    ['refuses a database above the volume', sized(3n << 29n), /1536 MiB.*storage.size/],
+    ['blocks without root access', loggingIn('none', PASSWORD), /only root may add/],
+    ['refuses to replace the root password', loggingIn('certificate', PASSWORD), /Secret root does not contain/],
+    [
+      'refuses to disable authentication',
+      loggingIn('certificate', { enabled: false }),
+      /require authentication, but the spec does not enable it/,
+    ],
+    ['refuses to enable authentication', loggingIn('password', PASSWORD, known(false)), /lock their clients out/],
+    [
+      'blocks if the authentication status is unknown',
+      loggingIn('password', PASSWORD, unknown('timeout')),
+      /cannot determine whether the old members require/,
+    ],
+    ['rejects JWT', said(places(place('a1', { signsTokens: true }), place('b1'), place('c1'))), /--auth-token=simple/],
+    ['rejects a database larger than the quota', sized(3n << 30n), /3072 MiB.*quotaBackendBytes/],
+    ['rejects a database larger than the volume', sized(3n << 29n), /1536 MiB.*storage.size/],
   ];
   for (const [name, text, expected] of table) it(name, () => assert.match(text, expected));
 });

@@ -1,6 +1,6 @@
 /**
- * Checks whether an etcd cluster that runs already can be taken over. Nothing has been changed by then. Each check stands for a way in
- * which a takeover ruins the old cluster, or gets stuck half-way.
+ * Preflight checks for taking over an existing etcd cluster, which run before anything is changed. Each one guards
+ * against a way in which a takeover could damage the old cluster or get stuck halfway.
  */
 import { compareVersions, needsDowngrade, upgradeRefusal } from '../../../api/upgrade-path.ts';
 import type { EtcdMemberStatus, EtcdMembership } from '../../ports/etcd.ts';
@@ -17,12 +17,12 @@ type Answering = ObservedOldMember & { readonly answer: EtcdMemberStatus };
 
 export type Checked =
   | { readonly is: 'ready'; readonly membership: EtcdMembership; readonly versions: string }
-  /** A person has to change something. */
+  /** The user has to change something. */
   | { readonly is: 'blocked'; readonly why: string };
 
 const blocked = (why: string): Checked => ({ is: 'blocked', why });
 
-/** One version, or the lowest and the highest. Undefined if a member does not tell its version. */
+/** The members' version, or the range from lowest to highest. Undefined if a member reports no version. */
 const rangeOf = (answering: readonly Answering[]): string | undefined => {
   const versions = answering
     .flatMap(({ answer }) => /^\d+\.\d+\.\d+/.exec(answer.version) ?? [])
@@ -33,7 +33,7 @@ const rangeOf = (answering: readonly Answering[]): string | undefined => {
 const versionProblem = (running: string, wanted: string): string | undefined =>
   upgradeRefusal(running, wanted) ??
   (needsDowngrade(running, wanted)
-    ? `etcd ${running} runs and the claim asks for ${wanted}: a lower version cannot join; set spec.version to ${running}`
+    ? `the old members run etcd ${running} and the spec requests ${wanted}, but a lower version cannot join; set spec.version to ${running}`
     : undefined);
 
 const checkCluster = (s: Recorded, answering: readonly Answering[], service: string): Checked => {
@@ -48,14 +48,14 @@ const checkCluster = (s: Recorded, answering: readonly Answering[], service: str
   );
   if (missing !== undefined) {
     return blocked(
-      `old member ${missing.name || missing.id} does not answer, and etcd adds no member while one is away; start it, or make Service ${service} lead to it`,
+      `old member ${missing.name || missing.id} does not respond, and etcd adds no member while one is down; start it, or add it to the endpoints of Service ${service}`,
     );
   }
   const answers = answering.map(({ answer }) => answer);
   const [alarm] = answers.flatMap(({ errors }) => errors);
   if (alarm !== undefined) return blocked(`the old cluster has an alarm, which has to be cleared first: ${alarm}`);
   const versions = rangeOf(answering);
-  if (versions === undefined) return blocked('an old member does not tell which version of etcd it runs');
+  if (versions === undefined) return blocked('an old member does not report its etcd version');
   const problem =
     versionProblem(versions, s.quorum.spec.version) ??
     peerProblem(s, members) ??
@@ -68,12 +68,11 @@ const checkCluster = (s: Recorded, answering: readonly Answering[], service: str
 export const check = (s: Recorded): Checked => {
   const { oldMembers, certificates, cluster, namespace, now } = s.observed;
   const service = oldService(s.quorum, cluster);
-  if (oldMembers?.known !== true)
-    return blocked(`the runtime cannot read where Service ${service} leads: ${oldMembers?.why}`);
+  if (oldMembers?.known !== true) return blocked(`cannot read the endpoints of Service ${service}: ${oldMembers?.why}`);
   const places = oldMembers.value;
   if (places.length === 0) {
     return blocked(
-      `Service ${service} leads to no member; set spec.takeover.service to a Service in this namespace that leads to all old members, or remove spec.takeover to form a new cluster`,
+      `Service ${service} has no endpoints; set spec.takeover.service to a Service in this namespace that points to all old members, or remove spec.takeover to bootstrap a new cluster`,
     );
   }
   const problem =
@@ -84,13 +83,13 @@ export const check = (s: Recorded): Checked => {
   const silent = places.find(({ etcd }) => !etcd.known);
   if (first === undefined) {
     return blocked(
-      `no old member answers behind Service ${service}; ${silent?.name}: ${silent?.etcd.known === false ? silent.etcd.why : ''}. They have to serve at port 2379, with TLS exactly if the claim has spec.tls.client, and then with its CA`,
+      `no old member responds behind Service ${service}; ${silent?.name}: ${silent?.etcd.known === false ? silent.etcd.why : ''}. They must serve on port 2379, using TLS with the CA of spec.tls.client if that is set and plaintext otherwise`,
     );
   }
   const other = answering.find(({ answer }) => answer.clusterId !== first.answer.clusterId);
   if (other !== undefined) {
     return blocked(
-      `Service ${service} leads to members of two clusters: ${first.name} is of ${first.answer.clusterId}, ${other.name} of ${other.answer.clusterId}`,
+      `Service ${service} points to members of two clusters: ${first.name} is in ${first.answer.clusterId}, ${other.name} in ${other.answer.clusterId}`,
     );
   }
   return checkCluster(s, answering, service);

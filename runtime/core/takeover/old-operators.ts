@@ -1,16 +1,19 @@
-/** Finds out whether the operator that made the old members still runs. It would remove new members, or bring old ones back. */
+/**
+ * Detects whether the operator that created the old members is still running, in which case it would remove new members
+ * or recreate old ones.
+ */
 import type { ObservedOldMember } from '../cluster/observed.ts';
 import type { Recorded } from '../cluster/state.ts';
 
-/** The Leases with which the Go operator of this API and its predecessor choose their leader. */
+/** The leader election Leases of cozystack/etcd-operator and of its predecessor. */
 const GO_OPERATOR = 'aa20b3a9.etcd-operator.cozystack.io';
 const PREDECESSOR = '1b04a718.etcd.aenix.io';
 export const OLD_OPERATOR_LEASES = [GO_OPERATOR, PREDECESSOR];
 
-/** Both renew their Lease every two seconds. The rest is for clocks that differ. */
+/** Both renew their Lease every two seconds, and the rest allows for clock skew. */
 const RUNS_WITHIN_MS = 60_000;
 
-/** The predecessor acts only on clusters that it made. Their Services have this label. */
+/** The predecessor manages only the clusters that it created, whose Services have this label. */
 const isOfPredecessor = ({ managedBy }: ObservedOldMember): boolean => managedBy === 'etcd-operator';
 
 export const operatorProblem = (
@@ -18,17 +21,18 @@ export const operatorProblem = (
   oldMembers: readonly ObservedOldMember[],
 ): string | undefined => {
   if (operators?.known !== true) {
-    return `the runtime cannot see whether the operator of the old members still runs: ${operators?.why}`;
+    return `cannot determine whether the operator of the old members is still running: ${operators?.why}`;
   }
-  // Any tenant can make a Lease of such a name in a namespace of their own. So the claim can say which namespace counts.
+  // Any tenant can create a Lease with this name in their own namespace, so the spec can restrict the check to one
+  // namespace.
   const only = quorum.spec.takeover?.operatorNamespace;
   const counted = operators.value.filter(({ namespace }) => only === undefined || namespace === only);
   const running = counted.find(
     ({ lease, renewedAt }) =>
-      // A time far in the future is from no operator that runs now. It would block every takeover for ever.
+      // A time far in the future cannot come from a running operator, and would block every takeover forever.
       Math.abs(now - renewedAt) < RUNS_WITHIN_MS && (lease === GO_OPERATOR || oldMembers.some(isOfPredecessor)),
   );
   return running === undefined
     ? undefined
-    : `an older etcd operator still runs in namespace ${running.namespace} (it renews Lease ${running.lease}) and would work against the takeover; scale its Deployment to zero. If it is not the operator of these members, set spec.takeover.operatorNamespace to the namespace of theirs, or to this one`;
+    : `an older etcd operator is still running in namespace ${running.namespace} (it renews Lease ${running.lease}) and would interfere with the takeover; scale its Deployment to zero. If it does not manage these members, set spec.takeover.operatorNamespace to the namespace of the operator that does, or to this namespace`;
 };

@@ -1,17 +1,20 @@
-/** Checks that the runtime is root in the old cluster, and that the claim would not change how its clients log in. */
+/**
+ * Checks that the controller has root access to the old cluster, and that the spec would not change how its clients
+ * authenticate.
+ */
 import type { EtcdMemberStatus } from '../../ports/etcd.ts';
 import type { Recorded } from '../cluster/state.ts';
 
 const AS_ROOT =
-  "set spec.auth.enabled, and name root's password in spec.auth.rootCredentialsSecretRef. If root has none, set spec.auth.rootWithoutPassword, and give the operator a client certificate with the common name root";
+  'set spec.auth.enabled, and reference the root password in spec.auth.rootCredentialsSecretRef. If root has no password, set spec.auth.rootWithoutPassword and give the operator a client certificate with the common name root';
 
 export const loginProblem = ({ quorum: { spec }, observed: { auth } }: Recorded): string | undefined => {
   if (auth?.accepted !== 'none') return undefined;
   if (spec.tls?.client === undefined) {
-    return 'the old members ask for a password, and the runtime sends none without TLS; give them TLS for clients and set spec.tls.client and spec.auth, or run "etcdctl auth disable"';
+    return 'the old members require a password, and the operator sends none without TLS; enable client TLS on them and set spec.tls.client and spec.auth, or run "etcdctl auth disable"';
   }
   return spec.auth?.rootCredentialsSecretName === undefined || auth.password.known
-    ? `only root may add members, and the old members do not accept the runtime as root; ${AS_ROOT}`
+    ? `only root may add members, and the old members do not accept the operator as root; ${AS_ROOT}`
     : auth.password.why;
 };
 
@@ -21,25 +24,28 @@ export const authProblem = (
 ): string | undefined => {
   if (auth === undefined) return undefined;
   if (!auth.enabled.known) {
-    // etcd 3.4 has no call for this question. If the runtime is not root there, etcd refuses to add the first member.
+    // etcd 3.4 has no AuthStatus call. If the controller is not root there, etcd rejects the first member addition.
     if (versions.startsWith('3.4.')) return undefined;
-    return `the runtime cannot tell whether the old members ask for passwords: ${auth.enabled.why}`;
+    return `cannot determine whether the old members require authentication: ${auth.enabled.why}`;
   }
   const { enabled = false, rootCredentialsSecretName: secret } = spec.auth ?? {};
   if (!auth.enabled.value) {
     return enabled
-      ? 'the old members ask for no passwords, so spec.auth would lock their clients out; remove it until the takeover is over'
+      ? 'the old members do not require authentication, so spec.auth would lock their clients out; remove it until the takeover is complete'
       : undefined;
   }
-  if (!enabled) return `clients of the old members have to log in, and the claim does not say so; ${AS_ROOT}`;
-  // The runtime is root by its certificate. It would replace the password with which clients log in.
+  if (!enabled) return `the old members require authentication, but the spec does not enable it; ${AS_ROOT}`;
+  // The controller is root through its certificate, and would overwrite the password that clients log in with.
   return secret === undefined || auth.accepted === 'password'
     ? undefined
-    : `Secret ${secret} does not have the password of root; correct it. If root has none, set spec.auth.rootWithoutPassword instead`;
+    : `Secret ${secret} does not contain the root password; correct it. If root has no password, set spec.auth.rootWithoutPassword instead`;
 };
 
-/** A login at a member with JWT has no random part in etcd's log. Members with simple tokens make a token of that entry all the same. */
+/**
+ * A login at a member that uses JWT writes no random part to the Raft log, but members that use simple tokens still
+ * derive a token from that entry, which is then guessable.
+ */
 export const tokenProblem = (answers: readonly EtcdMemberStatus[]): string | undefined =>
   answers.some(({ signsTokens }) => signsTokens)
-    ? 'the old members give out JWT. New members would refuse these tokens, and accept others that can be guessed; start the old members with --auth-token=simple'
+    ? 'the old members issue JWTs. New members would reject these tokens and accept guessable ones instead; start the old members with --auth-token=simple'
     : undefined;

@@ -1,4 +1,4 @@
-/** Checks whether the data of the old members fits into the new ones. */
+/** Checks that the old members' data fits within the new members' quota and storage. */
 
 import { ETCD_DEFAULT_QUOTA } from '../../../api/default-quota.ts';
 import type { EtcdMemberSpec } from '../../../api/generated/etcdmember.gen.ts';
@@ -17,17 +17,18 @@ export const roomProblem = (
   { slots: [slot] }: ClusterState,
   answers: readonly EtcdMemberStatus[],
 ): string | undefined => {
-  if (slot === undefined) return 'Crossplane has made no EtcdMember yet, which tells how much room new members have';
+  if (slot === undefined)
+    return "Crossplane has not created an EtcdMember yet, so the new members' capacity is unknown";
   const { spec } = slot.member;
-  // A new member gets the whole file of the leader, with its free pages.
+  // A new member receives the leader's entire database file, including free pages.
   const bytes = Math.max(...answers.map(({ dbSize }) => Number(dbSize)));
-  const has = `the database of the old members has ${Math.ceil(bytes / MIB)} MiB`;
+  const has = `the old members' database is ${Math.ceil(bytes / MIB)} MiB`;
   if (bytes >= (spec.options?.quotaBackendBytes || ETCD_DEFAULT_QUOTA)) {
-    return `${has}, which is above the quota of new members. Their alarm would stop all writes; raise spec.options.quotaBackendBytes`;
+    return `${has}, which exceeds the new members' quota. Their alarm would stop all writes; increase spec.options.quotaBackendBytes`;
   }
   const storage = storageOf(spec);
   const room = amountOf(storage ?? '');
   return room !== undefined && bytes >= room
-    ? `${has}, and new members get ${storage}; raise spec.storage.size`
+    ? `${has}, but new members get ${storage}; increase spec.storage.size`
     : undefined;
 };
