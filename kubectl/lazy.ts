@@ -1,4 +1,4 @@
-/** What only some commands need. The installed program has it in a file of its own, since each start would read it. */
+/** Code that only some commands need. It is bundled into a separate file so that it does not slow down every start. */
 
 export { DatabaseDamaged, verifiedDatabase } from '../runtime/agent/verified-database.ts';
 export { checkAdmission, checkPlacement } from '../runtime/controllers/preflight.ts';

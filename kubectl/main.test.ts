@@ -1,4 +1,4 @@
-/** Runs the program as people get it: one file, outside the repository, with a kubeconfig of its own. */
+/** Runs the plugin as it is distributed: a bundle outside the repository, with its own kubeconfig. */
 import assert from 'node:assert/strict';
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -71,16 +71,16 @@ const run = (args: string, env: NodeJS.ProcessEnv = {}): Promise<Result> =>
   });
 
 describe('kubectl-etcd', () => {
-  it('is one small file that can be run', async () => {
+  it('is one small executable file', async () => {
     const { mode, size } = await stat(program);
     assert.equal(mode & 0o111, 0o111);
-    assert.ok(size < 550_000, `${size} bytes: each start reads them`);
+    assert.ok(size < 550_000, `${size} bytes are loaded on every start`);
     const { code, out } = await run('version --client', { KUBECONFIG: '' });
     assert.equal(code, 0);
     assert.match(out, /^kubectl-etcd {2}v\d/);
   });
 
-  it('lists clusters, the worst first, and prints no control characters from them', async () => {
+  it('lists clusters worst first and strips control characters', async () => {
     const { code, out, err } = await run('status');
     assert.deepEqual([code, err], [3, '']);
     assert.deepEqual(
@@ -91,7 +91,7 @@ describe('kubectl-etcd', () => {
     assert.doesNotMatch(out, /[\u0000-\u0009\u000b-\u001f\u007f-\u009f]/);
   });
 
-  it('has an exit code for each state, which does not depend on the format', async () => {
+  it('has an exit code for each state, regardless of the output format', async () => {
     for (const format of ['text', 'json', 'yaml']) {
       const codes = ['good', 'evil', 'stuck', 'absent'].map(
         async (name) => (await run(`status ${name} -o ${format}`)).code,
@@ -100,7 +100,7 @@ describe('kubectl-etcd', () => {
     }
   });
 
-  it('prints JSON and YAML of one shape, with its version', async () => {
+  it('prints the same versioned object as JSON and YAML', async () => {
     const [json, yaml] = await Promise.all([run('status good -o json'), run('-o yaml status good')]);
     const { at: _, ...found } = JSON.parse(json.out) as Record<string, unknown>;
     const { at: __, ...same } = parse(yaml.out) as Record<string, unknown>;
@@ -111,16 +111,16 @@ describe('kubectl-etcd', () => {
     );
   });
 
-  it('shows the rest if a right is missing, and names that right', async () => {
+  it('shows partial output and names the missing permission', async () => {
     const fault = fake.inject.fault({ plural: 'pods', status: 403, reason: 'Forbidden', times: 9 });
     const { code, out } = await run('status good');
     fault.remove();
     assert.equal(code, 0);
-    assert.match(out, /^good serves clients/);
-    assert.match(out, /you lack the right to list pods in namespace team-a/);
+    assert.match(out, /^good is serving clients/);
+    assert.match(out, /you lack permission to list pods in namespace team-a/);
   });
 
-  it('says what to do about wrong input, and never shows the token', async () => {
+  it('reports invalid input with a hint and never prints the token', async () => {
     const wrong: readonly [string, RegExp][] = [
       ['status nix', /Namespace team-a has no EtcdCluster nix\. It has: evil, good, stuck\./],
       ['status good -A', /Name a cluster or use -A, not both/],
@@ -128,7 +128,7 @@ describe('kubectl-etcd', () => {
       ['stauts', /Did you mean status/],
       ['status --context two', /there is no context "two"\. Choose one with --context: one/],
       ['status --server http://127.0.0.1:1', /The API server cannot be reached/],
-      ['status --kubeconfig nix', /There is no kubeconfig at nix/],
+      ['status --kubeconfig nix', /No kubeconfig found at nix/],
     ];
     for (const [args, says] of wrong) {
       const { code, out, err } = await run(args);
@@ -138,7 +138,7 @@ describe('kubectl-etcd', () => {
     }
   });
 
-  it('passes the arguments after two hyphens to etcdctl, by kubectl with the same connection', async () => {
+  it('passes the arguments after -- to etcdctl, through kubectl with the same connection flags', async () => {
     const { name, namespace } = { name: 'demo-0-a', namespace: 'team-a' };
     fake.state.put(resources.etcdquorums, { metadata: { name: 'good', namespace }, spec: {}, status: {} });
     fake.state.put(resources.pods, {
@@ -153,10 +153,10 @@ describe('kubectl-etcd', () => {
     assert.equal(code, 7);
     assert.match(out, /^--namespace=team-a --context=one exec --container=etcd demo-0-a -- .* get a -w json\n$/);
     const without = await run('ctl good -- get a', { PATH: folder });
-    assert.match(without.err, /This command needs the program kubectl/);
+    assert.match(without.err, /This command requires kubectl/);
   });
 
-  it('reads the rules of the operator from the file beside it, and only to foretell an edit', async () => {
+  it('loads the planner from a separate file, and only to simulate an edit', async () => {
     const kubectl = join(folder, 'kubectl');
     await writeFile(kubectl, '#!/bin/sh\ncat\n', { mode: 0o755 });
     const etcdCluster = {
@@ -170,22 +170,22 @@ describe('kubectl-etcd', () => {
     await rm(kubectl);
     assert.equal(err, '');
     assert.equal(code, 0);
-    assert.match(out, /^This makes a new cluster new with etcd 3\.6\.16 and 3 members/);
+    assert.match(out, /^This creates a new cluster new with etcd 3\.6\.16 and 3 members/);
     assert.doesNotMatch(await readFile(program, 'utf8'), /moveLeaderOffNode/);
   });
 
-  it('completes names of clusters for kubectl, and prints no messages meanwhile', async () => {
+  it('completes cluster names without printing errors', async () => {
     const completer = join(folder, 'kubectl_complete-etcd');
     const PATH = `${dirname(process.execPath)}${delimiter}${process.env.PATH}`;
     const env = { PATH, HOME: folder, KUBECONFIG: join(folder, 'config') };
     const completed = (...words: string[]) => promisify(execFile)(completer, words, { env });
     const found = await completed('status', 'st');
-    assert.deepEqual([found.stdout, found.stderr], ['stuck\tneeds you\n:4\n', '']);
+    assert.deepEqual([found.stdout, found.stderr], ['stuck\tneeds action\n:4\n', '']);
     const { stdout, stderr } = await completed('--server', 'http://127.0.0.1:1', 'status', '');
     assert.deepEqual([stdout, stderr], [':4\n', '']);
   });
 
-  it('without a terminal, prints a watched state only when it changes, and after Ctrl-C ends with the code of the last state', async () => {
+  it("without a terminal, prints a watched state only when it changes, and exits with the last state's code on Ctrl-C", async () => {
     put('watched', 'True', 'False');
     const child = spawn(process.execPath, [program, 'status', 'watched', '--watch'], {
       env: { HOME: folder, KUBECONFIG: join(folder, 'config') },
@@ -195,20 +195,20 @@ describe('kubectl-etcd', () => {
     const until = async (wanted: RegExp): Promise<void> => {
       while (!wanted.test(out)) out += String((await once(child.stdout, 'data'))[0]);
     };
-    await until(/watched serves clients/);
+    await until(/watched is serving clients/);
     const asked = fake.requests.length;
     while (fake.requests.length < asked + 5) await setTimeout(50);
     put('watched', 'False', 'False');
-    await until(/watched serves no clients/);
+    await until(/watched is not serving clients/);
     child.kill('SIGINT');
     const [code] = await once(child, 'close');
     assert.equal(code, 3);
-    assert.equal(out.split('watched serves').length, 3, 'an unchanged state is not printed again');
+    assert.equal(out.split('watched is ').length, 3, 'an unchanged state is not printed again');
   });
 
   it('prints commands that reach the same cluster', async () => {
     const { out } = await run('explain stuck --context one');
-    assert.match(out, /^stuck waits for you\. It serves clients/);
+    assert.match(out, /^stuck needs your action\. It is serving clients/);
     const { out: status } = await run('status stuck --context one');
     assert.match(status, /What you can do: kubectl etcd explain stuck -n team-a --context one\n/);
   });

@@ -1,4 +1,4 @@
-/** The program `kubectl-etcd`, which kubectl runs for `kubectl etcd`. It connects the commands with the process. */
+/** The entry point of `kubectl-etcd`, which kubectl runs for `kubectl etcd`. It wires the commands to the process. */
 import { once } from 'node:events';
 import { readFile } from 'node:fs/promises';
 import { createInterface } from 'node:readline/promises';
@@ -21,10 +21,10 @@ import { type Flags, grammar, runProgram } from './program.ts';
 const { env, stdin, stdout, stderr } = process;
 
 const ended = new AbortController();
-// A command may have made a Pod, and must delete it also when a person closes the terminal.
+// A command may have created a Pod, which it must delete even if the terminal is closed.
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.once(signal, () => ended.abort());
 
-// `kubectl etcd status | head` closes the pipe early. That is no failure.
+// `kubectl etcd status | head` closes the pipe early, which is not an error.
 stdout.on('error', (error: NodeJS.ErrnoException) => {
   if (error.code !== 'EPIPE') throw error;
   process.exit(0);
@@ -32,7 +32,7 @@ stdout.on('error', (error: NodeJS.ErrnoException) => {
 
 const complain = (text: string): void => void stderr.write(`${text}\n`);
 
-/** A word that a shell takes as it is. */
+/** Quotes an argument for the shell if necessary. */
 const quoted = (word: string): string => (/^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`);
 
 const kubectlFor =
@@ -75,7 +75,7 @@ const pause = (ms: number): Promise<void> =>
     if (signal.aborted) done();
   });
 
-/** Without `terminal`, Ctrl-C stays a signal, and ends the program as everywhere else. */
+/** With `terminal: false`, Ctrl-C still raises SIGINT and exits as it does outside a prompt. */
 const ask = async (question: string): Promise<string | undefined> => {
   const lines = createInterface({ input: stdin, output: stderr, terminal: false });
   const closed = once(lines, 'close', { signal: ended.signal }).then(() => undefined);
@@ -93,9 +93,9 @@ const surroundings = (flags: Flags): CommandContext => {
   let connection: Promise<Connection> | undefined;
   return {
     page: {
-      // Some terminals do not tell their width, and say 0.
+      // Some terminals report a width of 0.
       width: (stdout.isTTY === true && stdout.columns) || Number.POSITIVE_INFINITY,
-      // https://no-color.org: any value that is not empty counts.
+      // Any non-empty value disables colours (https://no-color.org).
       colours: stdout.isTTY === true && (env.NO_COLOR ?? '') === '' && env.TERM !== 'dumb',
     },
     output: flags.output,
@@ -118,16 +118,16 @@ const surroundings = (flags: Flags): CommandContext => {
 
 const hint = (error: unknown): string => {
   if (isKubeError(error, 'Unauthorized'))
-    return '\nThe API server does not accept your login. Log in again, as for kubectl.';
+    return '\nThe API server rejected your credentials. Log in again as you would for kubectl.';
   return isKubeError(error, 'Unavailable', 'Timeout')
-    ? '\nThe API server cannot be reached. Check your network, and the context: kubectl config current-context'
+    ? '\nThe API server cannot be reached. Check your network and your context: kubectl config current-context'
     : '';
 };
 
-/** Messages may quote what a server said. */
+/** Sanitizes the message, which may quote a server's response. */
 const saidOf = (error: unknown): string => plainText(error instanceof Error ? error.message : String(error), 2_000);
 
-/** The program `kubectl_complete-etcd` calls this one with this word first. */
+/** The first argument that `kubectl_complete-etcd` passes to this binary. */
 const COMPLETE = '__complete';
 
 const main = async (): Promise<void> => {
@@ -144,11 +144,11 @@ const main = async (): Promise<void> => {
       { out: (text) => void stdout.write(text), err: (text) => void stderr.write(text) },
     );
   } catch (error) {
-    // Ctrl-C while a request is under way.
+    // An error caused by Ctrl-C during a request is not reported.
     if (!ended.signal.aborted) complain(`${saidOf(error)}${hint(error)}`);
     process.exitCode = 1;
   }
 };
 
-// The bundle is a CommonJS file, which cannot wait here.
+// The bundle is CommonJS, which has no top-level await.
 void main();

@@ -43,6 +43,6 @@ test('the etcdctl commands in the full-database runbook are allowed', async () =
   const calls = commandsIn(await readFile(join(root, 'docs/runbooks/database-full.md'), 'utf8'))
     .filter(([name]) => name === 'ctl')
     .map((words) => callOf(words.slice(words.indexOf('--') + 1), words.includes('--write'), 'demo'));
-  assert.equal(calls.length, 3);
+  assert.equal(calls.length, 4);
   for (const call of calls) assert.ok(!('refused' in call), JSON.stringify(call));
 });

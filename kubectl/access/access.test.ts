@@ -27,7 +27,7 @@ const listen = async (t: TestContext, server: Server): Promise<number> => {
   return (server.address() as AddressInfo).port;
 };
 
-/** An API server that answers each request with who has asked. */
+/** An API server that responds to each request with the caller's identity. */
 const apiServer = (t: TestContext): Promise<number> =>
   listen(
     t,
@@ -53,7 +53,7 @@ const folderOf = async (t: TestContext): Promise<string> => {
   return folder;
 };
 
-/** Writes a kubeconfig in YAML whose certificates are in files beside it and in data. */
+/** Writes a YAML kubeconfig with some credentials inline and others in files next to it. */
 const kubeconfig = async (t: TestContext, port: number, cluster: object = {}): Promise<string> => {
   const folder = await folderOf(t);
   await writeFile(join(folder, 'ca.pem'), ca.certificate);
@@ -87,13 +87,13 @@ const whoAsks = async (t: TestContext, config: string): Promise<string | undefin
   return found?.metadata.name;
 };
 
-test('logs in by certificate and token, and checks the server by the name that the kubeconfig gives', async (t) => {
+test('authenticates with a certificate and a token, and verifies the server against tls-server-name', async (t) => {
   const port = await apiServer(t);
   assert.equal(await whoAsks(t, await kubeconfig(t, port)), 'alice|Bearer word|bob');
   await assert.rejects(whoAsks(t, await kubeconfig(t, port, { 'tls-server-name': 'other' })), /Unavailable/);
 });
 
-test('goes through the proxy of the kubeconfig', async (t) => {
+test("uses the kubeconfig's proxy", async (t) => {
   const port = await apiServer(t);
   const asked: string[] = [];
   const proxy = createHttpServer();
@@ -109,21 +109,24 @@ test('goes through the proxy of the kubeconfig', async (t) => {
   const config = await kubeconfig(t, port, { 'proxy-url': `http://127.0.0.1:${proxyPort}` });
   assert.equal(await whoAsks(t, config), 'alice|Bearer word|bob');
   assert.deepEqual(asked, [`127.0.0.1:${port}`]);
-  await assert.rejects(whoAsks(t, await kubeconfig(t, port, { 'proxy-url': 'socks5://x' })), /no http or https proxy/);
+  await assert.rejects(
+    whoAsks(t, await kubeconfig(t, port, { 'proxy-url': 'socks5://x' })),
+    /Use an http or https proxy/,
+  );
 });
 
-test('names a kubeconfig that is no YAML, and does not quote it', async (t) => {
+test('names a kubeconfig that is not valid YAML without quoting its content', async (t) => {
   const path = join(await folderOf(t), 'config');
   await writeFile(path, 'token: "geheim\n  x: [');
-  await assert.rejects(readKubeconfigs(path, {}), { message: `${path} is no valid YAML.` });
+  await assert.rejects(readKubeconfigs(path, {}), { message: `${path} is not valid YAML.` });
 });
 
-test('skips absent files that KUBECONFIG names, but needs one', async (t) => {
+test('skips missing files in KUBECONFIG, but requires at least one', async (t) => {
   const there = await kubeconfig(t, 1);
   const found = await readKubeconfigs(undefined, { KUBECONFIG: `/nix:${there}` });
   assert.deepEqual(
     found.map(({ path }) => path),
     [there],
   );
-  await assert.rejects(readKubeconfigs(undefined, { KUBECONFIG: '/nix:/nax' }), /no kubeconfig at \/nix, \/nax/);
+  await assert.rejects(readKubeconfigs(undefined, { KUBECONFIG: '/nix:/nax' }), /No kubeconfig found at \/nix, \/nax/);
 });

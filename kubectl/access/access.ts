@@ -16,8 +16,8 @@ const parse = async (path: string, source: string): Promise<unknown> => {
     if (source.trimStart().startsWith('{')) return JSON.parse(source);
     return (await import('yaml')).parse(source);
   } catch {
-    // The parser would quote the line, which may be a token.
-    throw new KubeconfigProblem(`${path} is no valid YAML.`);
+    // The parser's error would quote the line, which may contain a token.
+    throw new KubeconfigProblem(`${path} is not valid YAML.`);
   }
 };
 
@@ -32,7 +32,10 @@ const read = async (path: string): Promise<ConfigFile | undefined> => {
   }
 };
 
-/** The kubeconfigs that kubectl would read. None in a Pod without one. Files in KUBECONFIG may be absent, but not that of the flag. */
+/**
+ * Reads the kubeconfigs that kubectl would read. Returns none in a Pod that has no kubeconfig. Files listed in
+ * KUBECONFIG may be missing, but the one given with --kubeconfig must exist.
+ */
 export const readKubeconfigs = async (flag: string | undefined, env: NodeJS.ProcessEnv): Promise<ConfigFile[]> => {
   const named = (env.KUBECONFIG ?? '').split(delimiter).filter((path) => path !== '');
   const paths = flag !== undefined ? [flag] : named.length > 0 ? named : [join(homedir(), '.kube', 'config')];
@@ -40,7 +43,7 @@ export const readKubeconfigs = async (flag: string | undefined, env: NodeJS.Proc
   const isInPod = flag === undefined && named.length === 0 && (env.KUBERNETES_SERVICE_HOST ?? '') !== '';
   if (found.length > 0 || isInPod) return found;
   throw new KubeconfigProblem(
-    `There is no kubeconfig at ${paths.join(', ')}. Name one with --kubeconfig or in the variable KUBECONFIG.`,
+    `No kubeconfig found at ${paths.join(', ')}. Specify one with --kubeconfig or the KUBECONFIG variable.`,
   );
 };
 
@@ -50,19 +53,17 @@ const pemText = async (pem: Pem | undefined): Promise<string | undefined> => {
     return await readFile(pem.file, 'utf8');
   } catch (error) {
     const why = isAbsent(error) ? 'does not exist' : 'cannot be read';
-    throw new KubeconfigProblem(`${pem.file}, which your kubeconfig names, ${why}.`);
+    throw new KubeconfigProblem(`${pem.file}, which your kubeconfig references, ${why}.`);
   }
 };
 
-/** A few requests at once are faster than one after the other. Each further connection costs a TLS handshake. */
+/** A few concurrent requests are faster than sequential ones, but each additional connection costs a TLS handshake. */
 const MAX_CONNECTIONS = 3;
 
 const proxyOf = ({ proxy }: Login, env: NodeJS.ProcessEnv): NodeJS.ProcessEnv | undefined => {
   if (proxy === undefined) return env.HTTPS_PROXY || env.https_proxy ? env : undefined;
   if (/^https?:/.test(proxy)) return { HTTPS_PROXY: proxy, HTTP_PROXY: proxy };
-  throw new KubeconfigProblem(
-    'proxy-url of your kubeconfig is no http or https proxy. No other proxy is supported here.',
-  );
+  throw new KubeconfigProblem('The proxy-url in your kubeconfig is not supported. Use an http or https proxy.');
 };
 
 const credentialsFor = async (login: Login, env: NodeJS.ProcessEnv, canAsk: boolean): Promise<KubeCredentials> => {
@@ -94,14 +95,14 @@ const credentialsFor = async (login: Login, env: NodeJS.ProcessEnv, canAsk: bool
 
 export type Connected = {
   readonly access: KubeAccess;
-  /** The namespace of the flag, otherwise that of the context. */
+  /** The namespace from the flag, or else from the context. */
   readonly namespace: string;
 };
 
 /** In a Pod without a kubeconfig, kubectl uses the Pod's service account. */
 const connectInPod = async ({ namespace, server, as }: AccessFlags, env: NodeJS.ProcessEnv): Promise<Connected> => {
   if (server !== undefined || as !== undefined) {
-    throw new KubeconfigProblem('--server and --as need a kubeconfig. Name one with --kubeconfig.');
+    throw new KubeconfigProblem('--server and --as require a kubeconfig. Specify one with --kubeconfig.');
   }
   const { podAccess } = await import('../../runtime/adapters/kube/kube-access.ts');
   const access = await podAccess(env);
@@ -125,7 +126,7 @@ export const connect = async (flags: AccessFlags, env: NodeJS.ProcessEnv, canAsk
     },
     close: () => void current?.then(({ agent }) => agent.destroy()).catch(() => {}),
   };
-  // A wrong certificate file or a failed login then ends the command with one message.
+  // Load the credentials now, so that a bad certificate file or a failed login produces a single error.
   await access.credentials();
   return { access, namespace: login.namespace };
 };

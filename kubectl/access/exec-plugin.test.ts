@@ -13,20 +13,20 @@ const plugin = (script: string): ExecPlugin => ({
   folder: '/',
 });
 
-describe('a login program', () => {
-  it('is told whether it may ask a person, and its token is used', async () => {
+describe('a credential plugin', () => {
+  it('is informed whether it may prompt, and its token is used', async () => {
     const script = `const { apiVersion, kind, spec } = JSON.parse(process.env.KUBERNETES_EXEC_INFO);
       console.log(JSON.stringify({ apiVersion, kind, status: { token: process.env.WHO + '/' + spec.interactive } }))`;
     assert.deepEqual(await runPlugin(plugin(script), false), { token: 'me/false' });
   });
 
-  it('is named if it fails, with the hint of the kubeconfig and without its output', async () => {
+  it('is named on failure, with its install hint and without its output', async () => {
     const cases: readonly [ExecPlugin, RegExp][] = [
-      [plugin('process.exit(3)'), /ended with 3\. Install it by x\.$/],
-      [plugin('console.log("geheim")'), /has not printed an ExecCredential\.$/],
+      [plugin('process.exit(3)'), /exited with code 3\. Install it by x\.$/],
+      [plugin('console.log("geheim")'), /did not print an ExecCredential\.$/],
       [
         { ...plugin(''), command: '/nix/login' },
-        /\/nix\/login of your kubeconfig cannot be run: ENOENT\. Install it by x\.$/,
+        /\/nix\/login in your kubeconfig could not be run: ENOENT\. Install it by x\.$/,
       ],
     ];
     for (const [one, says] of cases) {

@@ -1,4 +1,4 @@
-/** Runs the program that a kubeconfig names for logging in, such as that of a cloud. */
+/** Runs a kubeconfig's exec credential plugin, such as a cloud provider's. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { type ExecPlugin, KubeconfigProblem } from './kubeconfig.ts';
@@ -7,14 +7,14 @@ export type PluginLogin = { readonly token?: string; readonly certificate?: stri
 
 const text = (value: unknown): string | undefined => (typeof value === 'string' && value !== '' ? value : undefined);
 
-/** `canAsk`: whether there is a terminal at which the plugin may ask a person. */
+/** `canAsk` is whether there is a terminal on which the plugin may prompt. */
 export const runPlugin = async (plugin: ExecPlugin, canAsk: boolean): Promise<PluginLogin> => {
   const { apiVersion, command, args, env, installHint, interactive, cluster } = plugin;
   const asks = interactive && canAsk;
   const info = { apiVersion, kind: 'ExecCredential', spec: { interactive: asks, ...(cluster && { cluster }) } };
   const child = spawn(command, args, {
     env: { ...process.env, ...env, KUBERNETES_EXEC_INFO: JSON.stringify(info) },
-    // The person sees the errors of the plugin. Its output has the credentials, so only this program reads it.
+    // The user sees the plugin's stderr. Its stdout contains the credentials, so it is captured.
     stdio: [asks ? 'inherit' : 'ignore', 'pipe', 'inherit'],
   });
   const chunks: Buffer[] = [];
@@ -24,11 +24,11 @@ export const runPlugin = async (plugin: ExecPlugin, canAsk: boolean): Promise<Pl
   try {
     [code] = await once(child, 'close');
   } catch (error) {
-    const why = error instanceof Error && 'code' in error ? String(error.code) : 'it does not start';
-    throw new KubeconfigProblem(`The login program ${command} of your kubeconfig cannot be run: ${why}.${hint}`);
+    const why = error instanceof Error && 'code' in error ? String(error.code) : 'failed to start';
+    throw new KubeconfigProblem(`The credential plugin ${command} in your kubeconfig could not be run: ${why}.${hint}`);
   }
   if (code !== 0)
-    throw new KubeconfigProblem(`The login program ${command} of your kubeconfig ended with ${code}.${hint}`);
+    throw new KubeconfigProblem(`The credential plugin ${command} in your kubeconfig exited with code ${code}.${hint}`);
   try {
     const { status } = JSON.parse(Buffer.concat(chunks).toString('utf8')) as { status?: Record<string, unknown> };
     const login = {
@@ -38,7 +38,7 @@ export const runPlugin = async (plugin: ExecPlugin, canAsk: boolean): Promise<Pl
     };
     return Object.fromEntries(Object.entries(login).filter(([, value]) => value !== undefined));
   } catch {
-    // The parser would quote the output, which has the credentials.
-    throw new KubeconfigProblem(`The login program ${command} of your kubeconfig has not printed an ExecCredential.`);
+    // The parser's error would quote the output, which contains the credentials.
+    throw new KubeconfigProblem(`The credential plugin ${command} in your kubeconfig did not print an ExecCredential.`);
   }
 };

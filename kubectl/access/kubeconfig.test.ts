@@ -24,7 +24,7 @@ const second = file('b', {
 const login = (flags: AccessFlags = {}, files = [first, second]) => loginOf(files, flags, NOW);
 
 describe('kubeconfigs', () => {
-  it('are merged as by kubectl: the first file that has a name wins', () => {
+  it('are merged as in kubectl: the first file that defines a name wins', () => {
     assert.deepEqual(login(), {
       context: 'prod',
       server: 'https://prod:6443',
@@ -36,7 +36,7 @@ describe('kubeconfigs', () => {
     });
   });
 
-  it('give way to flags', () => {
+  it('are overridden by flags', () => {
     const { server, namespace, insecure, tokenFile } = login({ context: 'test', namespace: 'x' });
     assert.deepEqual([server, namespace, insecure, tokenFile], ['https://test:6443', 'x', true, '/run/token']);
     assert.equal(login({ context: 'test' }).namespace, 'default');
@@ -44,17 +44,17 @@ describe('kubeconfigs', () => {
     assert.equal(login({ user: 'robot' }).token, undefined);
   });
 
-  it('are refused with what to do, and without what is secret', () => {
+  it('are rejected with an actionable error', () => {
     const refusals: readonly [AccessFlags, RegExp][] = [
       [{ context: 'nix' }, /a, b: there is no context "nix"\. Choose one with --context: prod, test\./],
       [{ cluster: 'nix' }, /no server for cluster "nix"/],
       [{ user: 'nix' }, /no user "nix"/],
     ];
     for (const [flags, says] of refusals) assert.throws(() => login(flags), says);
-    assert.throws(() => login({}, [file('empty', {})]), /no context is chosen/);
+    assert.throws(() => login({}, [file('empty', {})]), /no context is selected/);
   });
 
-  it('may name a program for the login', () => {
+  it('may specify a credential plugin', () => {
     const exec = {
       apiVersion: 'client.authentication.k8s.io/v1',
       command: './login',
@@ -66,7 +66,7 @@ describe('kubeconfigs', () => {
     assert.deepEqual(plugin.env, { A: 'b' });
   });
 
-  it('may have a token of an identity provider, which kubectl renews', () => {
+  it('may contain an auth-provider token, which kubectl renews', () => {
     const token = (exp: number): string => `x.${Buffer.from(JSON.stringify({ exp })).toString('base64url')}.y`;
     const withToken = (exp: number): ConfigFile =>
       file('o', {

@@ -1,10 +1,10 @@
 /**
- * Reads kubeconfigs as kubectl does: which files count, how several are merged, and what the flags replace. The library client-node
- * does that too, but it takes longer to load than everything else that this program does.
+ * Interprets kubeconfigs as kubectl does: how several files are merged and what the flags override. The client-node
+ * library does this too, but loading it takes longer than everything else that the plugin does.
  */
 import { present } from '../../api/present.ts';
 
-/** The flags that kubectl has for the same purpose. */
+/** The connection flags shared with kubectl. */
 export type AccessFlags = {
   readonly kubeconfig?: string | undefined;
   readonly context?: string | undefined;
@@ -15,7 +15,7 @@ export type AccessFlags = {
   readonly as?: string | undefined;
 };
 
-/** A file that was read. `folder` is where its relative paths begin. */
+/** A parsed kubeconfig file, with the directory against which its relative paths are resolved. */
 export type ConfigFile = { readonly path: string; readonly folder: string; readonly content: unknown };
 
 export type ExecPlugin = {
@@ -25,17 +25,17 @@ export type ExecPlugin = {
   readonly env: Readonly<Record<string, string>>;
   readonly installHint?: string;
   readonly interactive: boolean;
-  /** The folder from which a relative path of the command begins. */
+  /** The directory against which a relative command path is resolved. */
   readonly folder: string;
-  /** What the plugin may know of the Kubernetes cluster, if it asks for that. */
+  /** The cluster information passed to the plugin if `provideClusterInfo` is set. */
   readonly cluster?: Readonly<Record<string, unknown>>;
 };
 
-/** PEM, or the path of a file with it. */
+/** Inline PEM data, or the path of a PEM file. */
 export type Pem = { readonly pem: string } | { readonly file: string };
 
 export type Login = {
-  /** Name of the context in the kubeconfig. Messages contain it. */
+  /** The name of the kubeconfig context, for error messages. */
   readonly context: string;
   readonly server: string;
   readonly namespace: string;
@@ -52,7 +52,7 @@ export type Login = {
   readonly impersonate?: string;
 };
 
-/** Says what is wrong with a kubeconfig, and what to do. It never quotes a value that may be a secret. */
+/** An invalid kubeconfig. The message is actionable and never quotes a value that may be a secret. */
 export class KubeconfigProblem extends Error {
   override readonly name = 'KubeconfigProblem';
 }
@@ -66,7 +66,7 @@ const items = (value: unknown): readonly unknown[] => (Array.isArray(value) ? va
 
 type Entry = { readonly value: Fields; readonly file: ConfigFile };
 
-/** The first file that has an entry of this name wins, as with kubectl. */
+/** As in kubectl, the first file that defines the name wins. */
 const entry = (files: readonly ConfigFile[], list: string, of: string, name: string): Entry | undefined => {
   for (const file of files) {
     const found = items(fields(file.content)[list]).find((one) => fields(one).name === name);
@@ -78,7 +78,7 @@ const entry = (files: readonly ConfigFile[], list: string, of: string, name: str
 const absolute = ({ folder }: ConfigFile, path: string): string =>
   /^([/\\]|[A-Za-z]:)/.test(path) ? path : `${folder}/${path}`;
 
-/** Data in the kubeconfig wins over a file that it names. */
+/** Inline data takes precedence over a file path. */
 const pem = ({ value, file }: Entry, name: string): Pem | undefined => {
   const data = text(value[`${name}-data`]);
   if (data !== undefined) return { pem: Buffer.from(data, 'base64').toString('utf8') };
@@ -92,7 +92,7 @@ const pluginOf = ({ value, file }: Entry, cluster: Entry): ExecPlugin | undefine
   if (value.exec === undefined || value.exec === null) return undefined;
   const exec = fields(value.exec);
   const command = text(exec.command);
-  if (command === undefined) throw new KubeconfigProblem(`${file.path}: users.exec names no command.`);
+  if (command === undefined) throw new KubeconfigProblem(`${file.path}: users.exec has no command.`);
   const env = items(exec.env).map(fields);
   return {
     apiVersion: text(exec.apiVersion) ?? 'client.authentication.k8s.io/v1',
@@ -116,7 +116,7 @@ const pluginOf = ({ value, file }: Entry, cluster: Entry): ExecPlugin | undefine
   };
 };
 
-/** The former way to log in by OpenID Connect. kubectl renews the token and writes it into the kubeconfig. */
+/** The token of the legacy OIDC auth-provider. kubectl renews it and writes it back to the kubeconfig. */
 const providerToken = ({ value, file }: Entry, now: number): string | undefined => {
   const provider = fields(value['auth-provider']);
   if (provider.name === undefined) return undefined;
@@ -125,11 +125,13 @@ const providerToken = ({ value, file }: Entry, now: number): string | undefined 
   const ends = Number(/"exp"\s*:\s*(\d+)/.exec(Buffer.from(claims ?? '', 'base64url').toString('utf8'))?.[1]);
   if (token !== undefined && ends * 1_000 > now) return token;
   throw new KubeconfigProblem(
-    `${file.path}: the login by auth-provider ${String(provider.name)} has ended. Run "kubectl get namespaces" once: kubectl renews it.`,
+    `${file.path}: the token of auth-provider ${String(provider.name)} has expired. Run "kubectl get namespaces" once so that kubectl renews it.`,
   );
 };
 
-/** The user that flags and kubeconfigs choose. `now` decides whether a token has ended. */
+/**
+ * Resolves the server and credentials that the flags and kubeconfigs select. `now` is used to detect an expired token.
+ */
 export const loginOf = (files: readonly ConfigFile[], flags: AccessFlags, now: number): Login => {
   const current = files
     .map(({ content }) => text(fields(content)['current-context']))
@@ -141,7 +143,7 @@ export const loginOf = (files: readonly ConfigFile[], flags: AccessFlags, now: n
       items(fields(content).contexts).map((one) => String(fields(one).name)),
     );
     throw new KubeconfigProblem(
-      `${where(files)}: ${name === undefined ? 'no context is chosen' : `there is no context "${name}"`}. ${known.length === 0 ? 'The file has none.' : `Choose one with --context: ${[...new Set(known)].join(', ')}.`}`,
+      `${where(files)}: ${name === undefined ? 'no context is selected' : `there is no context "${name}"`}. ${known.length === 0 ? 'No contexts are defined.' : `Choose one with --context: ${[...new Set(known)].join(', ')}.`}`,
     );
   }
   const clusterName = flags.cluster ?? text(context?.value.cluster) ?? '';
@@ -155,7 +157,7 @@ export const loginOf = (files: readonly ConfigFile[], flags: AccessFlags, now: n
   const userName = flags.user ?? text(context?.value.user);
   const user = userName === undefined ? undefined : entry(files, 'users', 'user', userName);
   if (userName !== undefined && user === undefined) {
-    throw new KubeconfigProblem(`${where(files)}: there is no user "${userName}", which context "${name}" names.`);
+    throw new KubeconfigProblem(`${where(files)}: there is no user "${userName}", which context "${name}" references.`);
   }
   return {
     context: name ?? clusterName,
@@ -175,9 +177,7 @@ export const loginOf = (files: readonly ConfigFile[], flags: AccessFlags, now: n
 const credentialsOf = (user: Entry, cluster: Entry, now: number): Partial<Login> => {
   const { value, file } = user;
   if (items(value['as-groups']).length > 0) {
-    throw new KubeconfigProblem(
-      `${file.path}: as-groups is not supported here. Choose a user without it, with --user.`,
-    );
+    throw new KubeconfigProblem(`${file.path}: as-groups is not supported. Use --user to select a user without it.`);
   }
   const tokenFile = text(value.tokenFile);
   const username = text(value.username);

@@ -1,6 +1,6 @@
 /**
- * Runs kubectl, which holds the connection to a command in a Pod. The machine has kubectl, because kubectl has started this
- * program.
+ * Runs kubectl for what the Kubernetes client does not implement, such as exec in a Pod. It is normally installed,
+ * because kubectl launches this plugin.
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -9,23 +9,23 @@ import { type AccessFlags, KubeconfigProblem } from './kubeconfig.ts';
 
 const FLAGS = ['kubeconfig', 'context', 'cluster', 'user', 'server', 'as'] as const satisfies (keyof AccessFlags)[];
 
-const NO_KUBECTL = 'This command needs the program kubectl. Put its folder into your PATH.';
+const NO_KUBECTL = 'This command requires kubectl. Add it to your PATH.';
 
-/** The person's own flags, so that kubectl reaches the same Kubernetes cluster with the same rights. */
+/** Forwards the user's connection flags, so that kubectl uses the same Kubernetes cluster and credentials. */
 export const kubectlArguments = (flags: AccessFlags, namespace: string, args: readonly string[]): string[] => [
   `--namespace=${namespace}`,
   ...FLAGS.flatMap((name) => (flags[name] === undefined ? [] : [`--${name}=${flags[name]}`])),
   ...args,
 ];
 
-/** `readsInput`: whether it gets the standard input of this program. Returns its exit code. */
+/** Runs kubectl and returns its exit code. It inherits stdin only if `readsInput` is set. */
 export const runKubectl = async (
   args: readonly string[],
   readsInput: boolean,
   signal: AbortSignal,
 ): Promise<number> => {
   const child = spawn('kubectl', args, { stdio: [readsInput ? 'inherit' : 'ignore', 'inherit', 'inherit'] });
-  // Ctrl-C reaches both programs, but `kill` only this one.
+  // Ctrl-C signals both processes, but `kill` signals only this one.
   signal.addEventListener('abort', () => child.kill());
   try {
     const [code] = await once(child, 'close');
@@ -35,18 +35,21 @@ export const runKubectl = async (
   }
 };
 
-/** A Pod may send without end. */
+/** Bounds the output, because a Pod may write indefinitely. */
 const MAX_CHARACTERS = 1_000_000;
 const MAX_DURATION_MS = 15_000;
 
-/** What kubectl prints, also if it fails after that. Undefined if it fails before. The person does not see its errors. */
+/**
+ * Returns kubectl's stdout, even if it fails afterwards, or undefined if it fails without output. Its stderr is
+ * discarded.
+ */
 export const readKubectl = async (args: readonly string[], signal: AbortSignal): Promise<string | undefined> => {
   const child = spawn('kubectl', args, {
     stdio: ['ignore', 'pipe', 'ignore'],
     signal: AbortSignal.any([signal, AbortSignal.timeout(MAX_DURATION_MS)]),
   });
   const code = new Promise((resolve) => child.once('close', resolve));
-  // Without a listener, a program that cannot be started would end this one.
+  // Without a listener, a failure to spawn would crash this process.
   child.on('error', () => child.stdout.destroy());
   let said = '';
   try {
@@ -62,7 +65,7 @@ export const readKubectl = async (args: readonly string[], signal: AbortSignal):
   return said === '' && (await code) !== 0 ? undefined : said;
 };
 
-/** Gives kubectl a text to read, and returns what it prints and what it complains about. */
+/** Runs kubectl with `input` on stdin, and returns its stdout and stderr. */
 export const askKubectl = async (
   args: readonly string[],
   input: string,
@@ -70,7 +73,7 @@ export const askKubectl = async (
 ): Promise<{ readonly said: string; readonly complaint: string }> => {
   const child = spawn('kubectl', args, { signal: AbortSignal.any([signal, AbortSignal.timeout(MAX_DURATION_MS)]) });
   const failed = new Promise<never>((_, reject) => child.once('error', reject));
-  // kubectl may end before it has read everything. What it says then counts.
+  // kubectl may exit before reading all input, in which case its own error is the one to report.
   child.stdin.on('error', () => {});
   child.stdin.end(input);
   try {
@@ -78,13 +81,13 @@ export const askKubectl = async (
     return { said, complaint };
   } catch (error) {
     if (error instanceof Error && error.name === 'AbortError') {
-      throw new KubeconfigProblem('The API server did not answer kubectl in time.');
+      throw new KubeconfigProblem('kubectl timed out waiting for the API server.');
     }
     throw new KubeconfigProblem(NO_KUBECTL);
   }
 };
 
-/** The bytes that kubectl prints. Throws at their end if it fails, with what it complains about. */
+/** Streams kubectl's stdout. If kubectl fails, throws its stderr at the end of the stream. */
 export async function* streamKubectl(args: readonly string[], signal: AbortSignal): AsyncGenerator<Uint8Array> {
   const child = spawn('kubectl', args, { stdio: ['ignore', 'pipe', 'pipe'], signal });
   const failure = Promise.all([once(child, 'close'), text(child.stderr)]).then(

@@ -1,4 +1,7 @@
-/** Answers a shell that completes a command. It must be fast and silent: a message would stand in the middle of the person's line. */
+/**
+ * Handles shell completion requests. It must be fast and print no errors, which would appear in the middle of the
+ * user's command line.
+ */
 import { resources } from '../../runtime/ports/kube.ts';
 import { overviewOf } from '../cluster/overview.ts';
 import { WORDS } from '../cluster/status-text.ts';
@@ -14,7 +17,7 @@ import { plain } from '../util/terminal.ts';
 import type { Connection } from './command.ts';
 import { readClaims } from './read.ts';
 
-/** A person would not wait longer for a list. */
+/** Users do not wait longer than this for completions. */
 const DEADLINE_MS = 2_000;
 
 const ask = async (
@@ -45,7 +48,7 @@ const ask = async (
   return items.map(({ name, state }) => ({ word: name, what: WORDS[state] }));
 };
 
-/** `connect` gets the flags that the person has typed so far. */
+/** `connect` receives the flags typed so far. */
 export const complete = async (
   grammar: Grammar,
   words: readonly string[],

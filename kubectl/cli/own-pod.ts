@@ -1,11 +1,11 @@
-/** Runs a command in a Pod, which this program makes for that one command. */
+/** Runs a command in a temporary Pod. */
 import type { Pod } from 'kubernetes-types/core/v1.js';
 import { isKubeError, resources } from '../../runtime/ports/kube.ts';
 import type { CommandContext, Connection } from './command.ts';
 import { Problem } from './problem.ts';
 import { refusal } from './task.ts';
 
-/** An image that has to be pulled may take this long. */
+/** Allows time for an image pull. */
 const START_MS = 60_000;
 const LOOK_EVERY_MS = 200;
 
@@ -22,7 +22,7 @@ const waitingFor = ({ status }: Pod): string => {
   const { waiting, terminated } = status?.containerStatuses?.[0]?.state ?? {};
   const unplaced = status?.conditions?.find(({ reason }) => reason === 'Unschedulable');
   const { reason, message } = waiting ?? terminated ?? unplaced ?? status ?? {};
-  return [reason, message].filter((part) => part !== undefined).join(': ') || 'Kubernetes has not started it';
+  return [reason, message].filter((part) => part !== undefined).join(': ') || 'its container has not been started';
 };
 
 const started = async ({ kube, namespace }: Connection, name: string, ctx: CommandContext): Promise<void> => {
@@ -31,7 +31,7 @@ const started = async ({ kube, namespace }: Connection, name: string, ctx: Comma
     const pod = await kube.get({ resource: resources.pods, namespace, name }, { signal: ctx.signal });
     if (pod?.status?.phase === 'Running') return;
     if (pod === undefined || pod.status?.phase === 'Failed' || ctx.now() > until) {
-      throw new Problem(`Pod ${name}, which this command needs, does not start: ${pod ? waitingFor(pod) : 'deleted'}`);
+      throw new Problem(`The temporary Pod ${name} did not start: ${pod ? waitingFor(pod) : 'it was deleted'}`);
     }
     await ctx.pause(LOOK_EVERY_MS);
   }
@@ -46,7 +46,10 @@ const create = async ({ kube }: Connection, pod: Pod, why: string, signal: Abort
   }
 };
 
-/** Makes a Pod for one command, and deletes it in any case. `why` explains the Pod to a person who may not make it. */
+/**
+ * Creates a Pod for one command and always deletes it afterwards. `why` explains the Pod to a user who lacks permission
+ * to create it.
+ */
 export const runInOwnPod = async <T>(
   ctx: CommandContext,
   pod: Pod,
@@ -60,7 +63,7 @@ export const runInOwnPod = async <T>(
     await started(connection, name, ctx);
     return await run(name);
   } finally {
-    // The Pod has to go after Ctrl-C, too. So Ctrl-C must not end this call.
+    // No abort signal is passed, because the Pod must also be deleted after Ctrl-C.
     await kube.delete({ resource: resources.pods, namespace, name }, { gracePeriodSeconds: 0 });
   }
 };

@@ -1,4 +1,7 @@
-/** Packs texts into an archive. Only `report` needs the library for that, so it gets this by kubectl/lazy.ts. */
+/**
+ * Creates a tar.gz archive of text files. Only `report` needs the tar library, so it loads this through
+ * kubectl/lazy.ts.
+ */
 import { buffer } from 'node:stream/consumers';
 import { gzipSync } from 'node:zlib';
 import { pack } from 'tar-stream';

@@ -1,7 +1,7 @@
-/** Prints objects that a person applies or puts into Git. */
+/** Prints manifests for the user to apply or commit. */
 import type { CommandContext } from './command.ts';
 
-/** As documents of YAML, or as one list in JSON. `kubectl apply -f -` reads both. */
+/** Prints YAML documents or a JSON List, both of which `kubectl apply -f -` accepts. */
 export const printManifests = async ({ print, output }: CommandContext, objects: readonly object[]): Promise<void> => {
   if (output === 'json') {
     print(JSON.stringify({ apiVersion: 'v1', kind: 'List', items: objects }, undefined, 2));

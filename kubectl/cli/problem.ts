@@ -1,4 +1,4 @@
-/** A failure that ends the command. The message says what is wrong and what to do. */
+/** An error that aborts the command. Its message states what is wrong and what to do. */
 export class Problem extends Error {
   override readonly name = 'Problem';
 }

@@ -1,4 +1,7 @@
-/** Reads what decides beside the claim how a cluster is made: the Composition, the policies, and nodes that are being drained. */
+/**
+ * Reads the other inputs that determine how a cluster is rendered and changed: the Composition, the policies and the
+ * cordoned nodes.
+ */
 import type { EtcdCluster } from '../../api/generated/etcdcluster.gen.ts';
 import { type KubeObject, type Resource, resources } from '../../runtime/ports/kube.ts';
 import type { Installed } from '../cluster/forecast.ts';
@@ -20,11 +23,11 @@ export const compositions: Resource<Composition> = {
   namespaced: false,
 };
 
-/** Version of the inputs that the steps of the operator have. */
+/** The apiVersion of the inputs of the operator's pipeline steps. */
 const INPUTS = 'functions.etcd-operator.cozystack.io/v1alpha1';
 const USUAL_STEPS = ['Policy', 'Members', 'Network', 'Tls', 'Backup', 'Status', 'Overrides'];
 
-/** The steps of the Composition as it comes with the operator. The image of a member shows from where the platform team takes it. */
+/** The steps of the default Composition. The image repository is inferred from a member's image. */
 const usualSteps = (image: string | undefined): Installed['steps'] =>
   USUAL_STEPS.map((kind) => ({
     apiVersion: INPUTS,
@@ -36,7 +39,10 @@ const usualSteps = (image: string | undefined): Installed['steps'] =>
 export const stepsOf = ({ spec }: Composition): Installed['steps'] | undefined =>
   spec.pipeline?.flatMap(({ input }) => (input?.apiVersion === INPUTS ? [input] : []));
 
-/** Throws if the policies cannot be read and the cluster is new: unlike a running one, it has no record of what they gave it. */
+/**
+ * Throws if the policies cannot be read and the cluster is new, because unlike a running cluster it has no record of
+ * their defaults.
+ */
 export const readInstalled = async (
   { kube, signal, deadlineMs }: Reader,
   namespace: string,
@@ -44,7 +50,7 @@ export const readInstalled = async (
   image: string | undefined,
 ): Promise<{ readonly installed: Installed; readonly notShown: readonly NotShown[] }> => {
   const options = { signal, deadlineMs };
-  const what = 'what EtcdPolicies give to the cluster';
+  const what = 'the defaults from EtcdPolicies';
   const [found, policies, place] = await Promise.all([
     attempt(
       '',
@@ -66,7 +72,7 @@ export const readInstalled = async (
   const missing = missingIn([policies, place]).slice(0, 1);
   if (missing[0] !== undefined && etcdCluster?.status?.clusterID === undefined) {
     throw new Problem(
-      `It is not known whether the EtcdPolicies accept this new cluster, or which defaults they give it: ${missing[0].why}. Ask an administrator to run this command, or apply the EtcdCluster and check its condition Accepted.`,
+      `Cannot determine whether the EtcdPolicies accept this new cluster or which defaults they set: ${missing[0].why}. Ask an administrator to run this command, or apply the EtcdCluster and check its Accepted condition.`,
     );
   }
   return {
@@ -79,10 +85,10 @@ export const readInstalled = async (
   };
 };
 
-/** Nodes that are being drained. They decide which member leaves first. */
+/** Cordoned nodes determine which member is removed first. */
 export const readCordoned = ({ kube, signal, deadlineMs }: Reader): Promise<Read<ReadonlySet<string>>> =>
   attempt(
-    'whether a node is being drained, since its member would leave first',
+    'whether a node is cordoned, in which case its member would be removed first',
     'list nodes',
     kube
       .list(resources.nodes, { signal, deadlineMs })

@@ -1,4 +1,7 @@
-/** Reads clusters from the API server, a few requests at a time. A right that is missing hides only the part that needs it. */
+/**
+ * Reads clusters from the API server with a few concurrent requests. A missing permission hides only the part that
+ * needs it.
+ */
 import type { Event } from 'kubernetes-types/core/v1.js';
 import { LABELS, PLACEHOLDER_ROLE } from '../../api/names.ts';
 import {
@@ -16,26 +19,26 @@ import { ifKnown, known, type ObservedCauses, type ObservedCluster, type Read } 
 import type { CommandContext, Connection } from './command.ts';
 import { Problem } from './problem.ts';
 
-/** The requests for Pods in trouble are few, and an API server in trouble gets no more than these. */
+/** Limits the event requests for unhealthy Pods, so as not to add load to a struggling API server. */
 const MAX_PODS_ASKED = 3;
 
 export type Reader = { readonly kube: Kube; readonly signal: AbortSignal; readonly deadlineMs: number | undefined };
 
-/** Reads over this connection until the person ends the command. */
+/** Creates a reader for this connection that is cancelled when the user interrupts the command. */
 export const readerOf = ({ kube, deadlineMs }: Connection, { signal }: CommandContext): Reader => ({
   kube,
   signal,
   deadlineMs,
 });
 
-/** A right that is missing hides only this part. */
+/** Turns a failed read, such as a missing permission, into a gap in the output instead of an error. */
 export const attempt = async <T>(what: string, right: string, work: Promise<T>): Promise<Read<T>> => {
   try {
     return known(await work);
   } catch (error) {
-    // Without a connection or a login every request fails, so one clear message is better than seven gaps.
+    // Connection and authentication errors affect every request, so report them once instead of as many gaps.
     if (!isKubeError(error) || ENDS_ALL.includes(error.reason)) throw error;
-    const why = error.reason === 'Forbidden' ? `you lack the right to ${right}` : error.message;
+    const why = error.reason === 'Forbidden' ? `you lack permission to ${right}` : error.message;
     return { known: false, missing: { what, why } };
   }
 };
@@ -44,7 +47,7 @@ const ENDS_ALL: readonly KubeErrorReason[] = ['Unavailable', 'Unauthorized', 'Ca
 
 const inNamespace = (namespace: string): string => `in namespace ${namespace}`;
 
-/** All objects of a kind in a namespace, or in all. */
+/** Lists a resource in one namespace, or in all namespaces. */
 export const readAll = async <T extends KubeObject>(
   { kube, signal, deadlineMs }: Reader,
   resource: Resource<T>,
@@ -54,22 +57,24 @@ export const readAll = async <T extends KubeObject>(
     return (await kube.list(resource, { namespace, signal, deadlineMs })).items;
   } catch (error) {
     if (isKubeError(error, 'NotServed')) {
-      throw new Problem(`This Kubernetes cluster has no ${resource.kind}s: the etcd operator is not installed here.`);
+      throw new Problem(
+        `This Kubernetes cluster does not serve ${resource.kind}s: the etcd operator is not installed.`,
+      );
     }
     if (isKubeError(error, 'Forbidden')) {
       const where = namespace === undefined ? 'in all namespaces' : inNamespace(namespace);
-      const hint = namespace === undefined ? ' Name one namespace that you may see, with -n.' : '';
-      throw new Problem(`You lack the right to list ${resource.plural} ${where}.${hint}`);
+      const hint = namespace === undefined ? ' Use -n to specify a namespace that you can access.' : '';
+      throw new Problem(`You lack permission to list ${resource.plural} ${where}.${hint}`);
     }
     throw error;
   }
 };
 
-/** Clusters of a namespace, or of all. */
+/** Lists the EtcdClusters in one namespace, or in all namespaces. */
 export const readClaims = (reader: Reader, namespace: string | undefined) =>
   readAll(reader, resources.etcdclusters, namespace);
 
-/** Deleted clusters that can still come back. None if the person lacks the right to see volumes. */
+/** Lists deleted clusters with retained volumes. Empty if the user lacks permission to list volumes. */
 export const readDeleted = (
   { kube, signal, deadlineMs }: Reader,
   namespace: string | undefined,
@@ -82,18 +87,18 @@ export const readDeleted = (
       throw error;
     },
   );
-  return attempt('deleted clusters that can come back', 'list persistentvolumeclaims', found);
+  return attempt('deleted clusters with retained volumes', 'list persistentvolumeclaims', found);
 };
 
 const absent = async (reader: Reader, namespace: string, name: string): Promise<Problem> => {
   const deleted = ifKnown(await readDeleted(reader, namespace))?.find((one) => one.name === name);
   if (deleted !== undefined) {
     return new Problem(
-      `EtcdCluster ${name} in namespace ${namespace} was deleted. Its volumes stay ${untilWords(deleted)}: apply the same EtcdCluster again to get its data back. See docs/guides/deletion.md`,
+      `EtcdCluster ${name} in namespace ${namespace} was deleted. Its volumes are retained ${untilWords(deleted)}: apply the same EtcdCluster again to get its data back. See docs/guides/deletion.md`,
     );
   }
   const others = (await readClaims(reader, namespace)).map((etcdCluster) => etcdCluster.metadata.name);
-  const known = others.length === 0 ? 'It has none at all.' : `It has: ${others.slice(0, 20).join(', ')}.`;
+  const known = others.length === 0 ? 'It has no clusters.' : `It has: ${others.slice(0, 20).join(', ')}.`;
   return new Problem(
     `Namespace ${namespace} has no EtcdCluster ${name}. ${known} To see all namespaces: kubectl etcd status -A`,
   );
@@ -123,12 +128,12 @@ export const readCluster = async (
     );
   const labelled = `${LABELS.cluster}=${name}`;
   const [etcdCluster, quorum, members, pods, snapshots, restores] = await Promise.all([
-    get(resources.etcdclusters, 'what the claim asks for'),
-    get(resources.etcdquorums, 'what the operator does'),
+    get(resources.etcdclusters, "the EtcdCluster's spec"),
+    get(resources.etcdquorums, "the operator's state"),
     list(resources.etcdmembers, 'the members', labelled),
     list(resources.pods, 'the nodes of the members', `${labelled},${LABELS.role}!=${PLACEHOLDER_ROLE}`),
     list(resources.etcdsnapshots, 'snapshots'),
-    list(resources.etcdrestores, 'whether a restore is under way'),
+    list(resources.etcdrestores, 'whether a restore is in progress'),
   ]);
   if (!etcdCluster.known && !quorum.known) {
     throw new Problem(`Cluster ${name} cannot be read: ${etcdCluster.missing.why}, and ${quorum.missing.why}.`);
@@ -147,14 +152,14 @@ export const readCluster = async (
   };
 };
 
-/** What `explain` needs in addition. `pods` are those of members in trouble. */
+/** Reads what `explain` needs in addition. `pods` are the Pods of the unhealthy members. */
 export const readCauses = async (
   { kube, signal, deadlineMs }: Reader,
   { namespace, name }: ObservedCluster,
   pods: readonly string[],
 ): Promise<ObservedCauses> => {
   const options = { signal, deadlineMs };
-  // A Pod and its volume have the same name, so one request brings the events of both.
+  // A Pod and its volume have the same name, so one request returns the events of both.
   const about = [name, ...pods.slice(0, MAX_PODS_ASKED)].map(
     async (one): Promise<Event[]> =>
       (await kube.list(resources.events, { namespace, fieldSelector: `involvedObject.name=${one}`, ...options })).items,
@@ -162,12 +167,12 @@ export const readCauses = async (
   const lease = { resource: resources.leases, namespace: SYSTEM_NAMESPACE, name: RUNTIME };
   const [events, runtimeSeenAt] = await Promise.all([
     attempt(
-      'what happened lately',
+      'recent events',
       `list events ${inNamespace(namespace)}`,
       Promise.all(about).then((all) => all.flat()),
     ),
     attempt(
-      'whether the runtime of the operator works',
+      'whether the operator is running',
       `get leases ${inNamespace(SYSTEM_NAMESPACE)}`,
       kube.get(lease, options).then((found) => found?.spec?.renewTime),
     ),
@@ -175,7 +180,7 @@ export const readCauses = async (
   return { events, runtimeSeenAt };
 };
 
-/** Adds the events of all members that Kubernetes stopped, also of Pods that are gone. One request brings those of a namespace. */
+/** Adds the `Killing` events of all member Pods, including deleted ones, with one request for the whole namespace. */
 export const withStops = async (
   { kube, signal, deadlineMs }: Reader,
   { namespace, name }: ObservedCluster,
@@ -190,7 +195,7 @@ export const withStops = async (
     `list events ${inNamespace(namespace)}`,
     kube
       .list(resources.events, { namespace, fieldSelector, signal, deadlineMs })
-      // Those of Pods in trouble may be among the others already.
+      // Avoid duplicates, since the events of unhealthy Pods may have been read already.
       .then(({ items }) => [...events.value.filter(({ reason }) => reason !== 'Killing'), ...items.filter(isMember)]),
   );
 };

@@ -1,4 +1,6 @@
-/** Writes a file for the person. It gets its name only when it is whole, so that half a backup never looks like a whole one. */
+/**
+ * Writes to a temporary file and renames it when complete, so that a partial backup never looks like a complete one.
+ */
 import { existsSync } from 'node:fs';
 import { open, rename, rm, writeFile } from 'node:fs/promises';
 import { resolve } from 'node:path';
@@ -7,9 +9,9 @@ import { Problem } from './problem.ts';
 
 export const save: CommandContext['save'] = async (name, content) => {
   const path = resolve(name);
-  if (existsSync(path)) throw new Problem(`${path} exists already, and stays as it is. Move it away first.`);
+  if (existsSync(path)) throw new Problem(`${path} already exists and was not overwritten. Move or delete it first.`);
   const part = `${path}.${process.pid}.part`;
-  // With `wx`, no link that another user has put there decides which file is written.
+  // `wx` prevents a symlink planted by another user from redirecting the write.
   const file = await open(part, 'wx', 0o600);
   try {
     await writeFile(file, content);

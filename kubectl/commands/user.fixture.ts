@@ -1,4 +1,7 @@
-/** A person who runs one command against a fake API server. What the operator would do happens while the command pauses. */
+/**
+ * Simulates a user who runs one command against a fake API server. The test acts as the operator whenever the command
+ * sleeps.
+ */
 
 import assert from 'node:assert/strict';
 import { buffer } from 'node:stream/consumers';
@@ -20,25 +23,28 @@ export const openPlace = (): Place => {
 };
 
 export type Person = {
-  /** Undefined: there is no terminal. */
+  /** The reply to a prompt. Undefined simulates a non-interactive session. */
   readonly answer?: () => string | Promise<string>;
   readonly output?: Output;
-  /** A list: one call in each pause of the command; after the last one the person presses Ctrl-C. A function: called in every pause. */
+  /**
+   * Runs while the command sleeps. A list is consumed one call per sleep, followed by Ctrl-C. A function runs on every
+   * sleep.
+   */
   readonly meanwhile?: readonly (() => void)[] | (() => Promise<void>);
-  /** What kubectl prints, by its arguments. */
+  /** Returns kubectl's output for the given arguments. */
   readonly kubectl?: (args: string) => string | undefined;
-  /** What kubectl answers to a text that it gets. */
+  /** Returns kubectl's stdout and stderr for the given arguments and stdin. */
   readonly asked?: (args: string, input: string) => { readonly said: string; readonly complaint: string };
-  /** What the file or the standard input has that the person names. */
+  /** The content of the input file or stdin. */
   readonly file?: string;
-  /** The bytes that a command in a Pod sends. */
+  /** The output stream of a command executed in a Pod. */
   readonly sent?: () => AsyncIterable<Uint8Array>;
   readonly now?: () => number;
-  /** Gets the files that the command writes. */
+  /** Receives the files that the command writes. */
   readonly saved?: (name: string, content: Uint8Array) => void;
 };
 
-/** A command that waits for ever must fail its test. */
+/** Makes a command that waits forever fail its test. */
 const MAX_PAUSES = 100;
 
 export const runAs = async (
@@ -89,9 +95,10 @@ export const runAs = async (
       kubectl: (words) => `kubectl ${words}`,
       metrics: () => assert.fail('no metrics are needed'),
       run: () => assert.fail('kubectl is not needed'),
-      stream: () => sent?.() ?? assert.fail('no Pod sends anything'),
+      stream: () => sent?.() ?? assert.fail('no stream is expected'),
       read: async (args) => kubectl?.(args.join(' ')),
-      ask: async (args, input) => asked?.(args.join(' '), input) ?? assert.fail('kubectl is not asked'),
+      ask: async (args, input) =>
+        asked?.(args.join(' '), input) ?? assert.fail('no kubectl call with stdin is expected'),
     }),
   };
   const code = await command.run(ctx, { name, rest, options });

@@ -1,4 +1,4 @@
-/** What a cluster looks like after a step of the operator has succeeded. The steps of one change are taken together. */
+/** Computes the state of a cluster after a step has succeeded. A membership change is applied as a single step. */
 import { incarnationName } from '../../api/names.ts';
 import { known } from '../../runtime/core/cluster/fact.ts';
 import type { Observed, ObservedMember, ObservedPod } from '../../runtime/core/cluster/observed.ts';
@@ -30,13 +30,13 @@ export const leaderIn = (observed: Observed): string =>
     pods.flatMap(({ etcd }) => (etcd.known ? (etcd.value.leaderId ?? []) : [])),
   )[0] ?? '';
 
-/** Another member leads when the leader ends. Which one is up to etcd. */
+/** Elects another leader if the leader stops. The choice is arbitrary, because in reality etcd makes it. */
 const withoutLeader = (observed: Observed, leaving: string): Observed => {
   const next = listed(observed).find(({ id }) => id !== leaving)?.id ?? leaving;
   return leaderIn(observed) === leaving ? eachAnswer(observed, (answer) => ({ ...answer, leaderId: next })) : observed;
 };
 
-/** Makes the Pods of these members anew, on the data that they have. */
+/** Recreates the Pods of the selected members with their existing data. */
 const restarted = (observed: Observed, isMeant: (member: ObservedMember) => boolean): Observed => {
   const led = observed.members
     .filter(isMeant)
@@ -48,7 +48,10 @@ const restarted = (observed: Observed, isMeant: (member: ObservedMember) => bool
   );
 };
 
-/** Five letters, as the runtime draws them. Each member that is added later gets others. */
+/**
+ * A five-character token like the controller's, derived from the simulated time so that each new member gets a
+ * different one.
+ */
 const tokenFor = (observed: Observed): string => (observed.now % 36 ** 5).toString(36).padStart(5, '0');
 
 const added = (observed: Observed, target: string): Observed => {
@@ -96,7 +99,7 @@ const removed = (observed: Observed, target: string, outcome: 'removed' | 'empti
   );
 };
 
-/** The whole change of members that begins with this step. Undefined for a restore or a recovery. */
+/** Applies the whole membership change that this step starts. Undefined for a restore or a recovery. */
 export const changed = (
   observed: Observed,
   { kind, target }: Pick<BeginOperation, 'kind' | 'target'>,
@@ -112,7 +115,7 @@ const recorded = (observed: Observed, authEnabled: boolean): Observed =>
     ? observed
     : { ...observed, quorum: { ...observed.quorum, status: { ...observed.quorum.status, authEnabled } } };
 
-/** Undefined if the step belongs to something that an edit of a healthy cluster does not cause, such as a restore. */
+/** Undefined for steps that an edit of a healthy cluster cannot cause, such as those of a restore. */
 export const carriedOut = (observed: Observed, step: Step): Observed | undefined => {
   switch (step.do) {
     case 'DeletePods': {

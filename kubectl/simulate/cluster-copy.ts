@@ -1,6 +1,6 @@
 /**
- * Makes a copy of a live cluster, as the operator's rules see it, from what the operator has written into its objects. A member that is
- * reported as serving answers as it should. Any other one does not answer.
+ * Builds the planner's view of a live cluster from the status of its objects. Members reported as serving are modelled
+ * as healthy, and all others as unreachable.
  */
 import type { Pod } from 'kubernetes-types/core/v1.js';
 import type { EtcdMember, EtcdMemberSpec } from '../../api/generated/etcdmember.gen.ts';
@@ -20,13 +20,15 @@ import { majority } from '../../runtime/core/cluster/state.ts';
 import { metadataRecord } from '../../runtime/core/pods/template-metadata.ts';
 import type { EtcdMember as ListedMember } from '../../runtime/ports/etcd.ts';
 
-/** The hashes by which the runtime finds outdated Pods. Computing them takes a library, so the caller passes them in. */
+/**
+ * The hashes with which the controller detects outdated Pods. They are injected because computing them needs a library.
+ */
 export type Hashes = {
   readonly templateHash: (spec: EtcdMemberSpec) => string;
   readonly restartHash: (spec: EtcdMemberSpec) => string;
 };
 
-/** What was read of a live cluster. */
+/** The objects read from a live cluster. */
 export type Live = {
   readonly name: string;
   readonly namespace: string;
@@ -34,16 +36,16 @@ export type Live = {
   readonly claimUID: string;
   readonly quorum: EtcdQuorum;
   readonly members: readonly EtcdMember[];
-  /** Undefined if the person may not see them. Then each Pod counts as made from the present template. */
+  /** Undefined if the user cannot read Pods, in which case each is assumed to match the current template. */
   readonly pods: readonly Pod[] | undefined;
-  /** Nodes that take no new Pods, since they are being drained. */
+  /** The names of the cordoned nodes. */
   readonly cordoned: ReadonlySet<string>;
 };
 
 /** The member ID of an incarnation that does not exist yet. */
 export const idOf = (incarnation: string): string => `new-${incarnation}`;
 
-/** A Pod whose etcd serves on the right data, started from the present template. */
+/** A healthy, verified Pod created from the current template. */
 export const servingPod = (
   observed: Observed,
   member: ObservedMember,
@@ -99,7 +101,7 @@ export const servingPod = (
   };
 };
 
-/** The volume that a member gets. Undefined if its data is in memory. */
+/** A member's volume. Undefined for in-memory storage. */
 export const volumeFor = (
   observed: Observed,
   member: ObservedMember,
@@ -127,7 +129,7 @@ export const volumeFor = (
       };
 };
 
-/** The line of a member in etcd's list. */
+/** A member's entry in etcd's member list. */
 export const entryFor = (observed: Observed, member: ObservedMember, incarnation: string, id: string): ListedMember => {
   const name = incarnationName(member.name, incarnation);
   const scheme = member.spec.tls?.peer === undefined ? 'http' : 'https';
@@ -135,7 +137,7 @@ export const entryFor = (observed: Observed, member: ObservedMember, incarnation
   return { id, name, peerURLs: [url], clientURLs: [url], isLearner: false };
 };
 
-/** Without passwords in the claim or in etcd, the rules see none. */
+/** Undefined if authentication is neither configured in the spec nor enabled in etcd. */
 export const authIn = ({ spec, status }: ObservedQuorum): ObservedAuth | undefined =>
   spec.auth === undefined && status.authEnabled !== true
     ? undefined
@@ -146,7 +148,7 @@ export const authIn = ({ spec, status }: ObservedQuorum): ObservedAuth | undefin
         enabled: known(status.authEnabled === true),
       };
 
-/** An EtcdMember that the functions have made, with the Pods and volumes that it has. */
+/** Converts a rendered EtcdMember, keeping the Pods and volumes of `before`. */
 export const memberFrom = (
   { metadata, spec, status = {} }: EtcdMember,
   { claimUID: clusterUID, hashes, now }: { readonly claimUID: string; readonly hashes: Hashes; readonly now: number },
@@ -174,7 +176,7 @@ export const memberFrom = (
 
 const readyOf = ({ status }: EtcdMember) => status?.conditions?.find(({ type }) => type === 'Ready');
 
-/** The Pod of a member as it is now. */
+/** A member's Pod in its current state. */
 const podNow = (
   observed: Observed,
   member: ObservedMember,
@@ -210,7 +212,7 @@ const podNow = (
           ready: false,
           voterRole: false,
           container: { ...serving.container, state },
-          etcd: unknown(ready?.message ?? 'it does not serve'),
+          etcd: unknown(ready?.message ?? 'it is not serving'),
         }),
   };
 };
@@ -223,10 +225,10 @@ const listOf = (observed: Observed, members: readonly ObservedMember[]): readonl
       : [entryFor(observed, member, incarnation, memberID)];
   });
 
-/** Whether a member does not serve now. */
+/** Whether any member is not serving. */
 export const hasIll = ({ members }: Observed): boolean => members.some(({ pods }) => pods.some(({ ready }) => !ready));
 
-/** The same cluster once every member serves again, each with the template that its Pod has now. */
+/** The same cluster once every member is serving again, each with its Pod's current template. */
 export const healed = (observed: Observed): Observed => {
   const clusterId = observed.quorum?.status.clusterID ?? '';
   const leader = observed.members.find(({ name }) => name === observed.quorum?.status.leader) ?? observed.members[0];
@@ -266,7 +268,7 @@ export const copyOf = (live: Live, hashes: Hashes): Observed => {
     members: [],
     foreign: [],
     budget: undefined,
-    membership: unknown('fewer than a majority of the members serve'),
+    membership: unknown('fewer than a majority of the members are serving'),
   };
   const leaderID = members.find(({ metadata }) => metadata.name === status.leader)?.status?.memberID ?? '';
   const copies = members.map((object) => {

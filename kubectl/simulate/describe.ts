@@ -1,4 +1,4 @@
-/** Tells the steps of the operator, and changes of objects, in the words of the answer. */
+/** Converts planner steps and object changes to the form that `plan` reports. */
 import { equalJson } from '../../api/equal-json.ts';
 import type { EtcdMember } from '../../api/generated/etcdmember.gen.ts';
 import { present } from '../../api/present.ts';
@@ -37,8 +37,8 @@ const withPods = (
     }));
 
 /**
- * A step as `plan` reports it. None if it changes nothing that the user sees. `leader` is given if the step before has
- * transferred leadership away from it, which counts as part of its restart.
+ * A step as `plan` reports it, or none if it has no visible effect. `leader` is set if the previous step transferred
+ * leadership away from that member, which counts as part of its restart.
  */
 export const toldOf = (observed: Observed, step: Step, leader: string = leaderIn(observed)): SimulatedStep[] => {
   switch (step.do) {
@@ -72,7 +72,7 @@ export const toldOf = (observed: Observed, step: Step, leader: string = leaderIn
   }
 };
 
-/** The runtime replaces a member in two steps. A person sees one. */
+/** The controller replaces a member in two operations, which are shown as one step. */
 const withoutReturns = (steps: readonly SimulatedStep[]): SimulatedStep[] =>
   steps.filter(
     (step, at) =>
@@ -80,12 +80,12 @@ const withoutReturns = (steps: readonly SimulatedStep[]): SimulatedStep[] =>
       steps.slice(0, at).findLast(({ member }) => member === step.member)?.do !== 'ReplaceMember',
   );
 
-/** All steps, once the last one is known. */
+/** Post-processes the complete list of steps. */
 export const inWhole = (steps: readonly SimulatedStep[]): SimulatedStep[] => withElections(withoutReturns(steps));
 
 const IN_TURN: readonly SimulatedStep['do'][] = ['RestartMember', 'RemoveMember', 'ReplaceMember'];
 
-/** Marks the steps for which it counts who wins an election. */
+/** Marks the steps whose member depends on the outcome of an election. */
 const withElections = (steps: readonly SimulatedStep[]): SimulatedStep[] => {
   const election = steps.findIndex((step) => step.leads === true || step.do === 'StartMember');
   return steps.map(({ leads, ...step }, at) =>
@@ -95,13 +95,13 @@ const withElections = (steps: readonly SimulatedStep[]): SimulatedStep[] => {
   );
 };
 
-/** Without the ways to give data up. They are for a person who has read more than this answer. */
+/** Why the planner is waiting. Recovery options are omitted because they need the warnings that `explain` prints. */
 export const causeOf = (step: Step): Cause | undefined =>
   step.do === 'Settled' || (step.do === 'Wait' && step.reason === 'Paused')
     ? undefined
     : 'message' in step
       ? { reason: step.reason, message: splitMessage(step.message).facts.join('; ') }
-      : { reason: step.do, message: `the operator is busy with ${step.do}, which this program cannot foretell` };
+      : { reason: step.do, message: `the operator is performing ${step.do}, which the plugin cannot simulate` };
 
 export const differences = (before: Objects, after: Objects): SimulatedObject[] => {
   const told = (change: SimulatedObject['change'], object: object): SimulatedObject => ({

@@ -1,2 +1,2 @@
-/** What a cluster has by its claim and its policies, found by the operator's own rules. */
+/** Computes a cluster's effective spec with the operator's own policy code. */
 export { effectiveSpec } from '../../functions/policy/effective.ts';

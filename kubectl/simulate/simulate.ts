@@ -1,6 +1,6 @@
 /**
- * Foretells what an edit of a claim does. It carries the edit out on a copy of the live cluster: the composition functions make the
- * objects, the operator's plan decides each step, and the step succeeds at once. So it says what the operator's own rules say.
+ * Simulates an edit of an EtcdCluster on a copy of the live cluster. The composition functions render the objects, the
+ * operator's own planner chooses each step, and every step succeeds immediately.
  */
 import { equalJson } from '../../api/equal-json.ts';
 import type { EtcdClusterSpec } from '../../api/generated/etcdcluster.gen.ts';
@@ -24,7 +24,7 @@ import { carriedOut, changed } from './apply-step.ts';
 import { authIn, copyOf, type Hashes, hasIll, healed, type Live, memberFrom } from './cluster-copy.ts';
 import { causeOf, differences, inWhole, isMember, type Objects, otherObjects, toldOf } from './describe.ts';
 
-/** The objects that the functions see of the cluster. `others` are those that only the functions use. */
+/** The composed objects that the functions observe. `others` are those that the planner does not use. */
 const objectsIn = ({ quorum, members, cluster, namespace }: Observed, others: Objects): Objects => {
   const head = (kind: string, name: string) => ({
     apiVersion: API_VERSION,
@@ -45,7 +45,7 @@ const objectsIn = ({ quorum, members, cluster, namespace }: Observed, others: Ob
   };
 };
 
-/** Crossplane applies what the functions have made. */
+/** Applies the rendered objects, as Crossplane would. */
 const applied = (observed: Observed, objects: Objects, hashes: Hashes): Observed => {
   const made = objects[QUORUM_KEY] as EtcdQuorum | undefined;
   if (made === undefined || observed.quorum === undefined) return observed;
@@ -61,7 +61,7 @@ const applied = (observed: Observed, objects: Objects, hashes: Hashes): Observed
   return { ...observed, quorum, members, auth: authIn(quorum) };
 };
 
-/** The runtime writes what it has seen. The functions read it at their next call. */
+/** Updates the status as the controller would, for the functions to read on their next run. */
 const reported = (observed: Observed, decision: Decision): Observed => {
   const { slots } = decision.clusterState;
   return {
@@ -77,9 +77,11 @@ const reported = (observed: Observed, decision: Decision): Observed => {
   };
 };
 
-/** More than the rules wait for anything that ends by itself, such as for an EtcdMember that is not needed any more. */
+/**
+ * Simulated time per iteration. It exceeds the planner's short grace periods, such as that for an unneeded EtcdMember.
+ */
 const TURN_MS = 10_000;
-/** Nine members, each replaced and restarted twice, need less. */
+/** Enough for nine members that are each replaced and restarted twice. */
 const MAX_TURNS = 300;
 
 /** What the operator submits in a dry run before it stops each member, in the order of the steps. */
@@ -87,7 +89,7 @@ type Preflights = { readonly successors: readonly Successors[] };
 
 type Course = Pick<Simulated, 'waitsFor' | 'steps' | 'stops'> & Preflights;
 
-/** Lets functions and runtime take turns until neither changes anything. */
+/** Alternates between the functions and the planner until neither changes anything. */
 const played = (from: Observed, others: Objects, renderFrom: (objects: Objects) => Objects, hashes: Hashes): Course => {
   const steps: SimulatedStep[] = [];
   const waitsFor: Cause[] = [];
@@ -113,22 +115,22 @@ const played = (from: Observed, others: Objects, renderFrom: (objects: Objects) 
       waitsFor.push(cause);
       observed = healed(observed);
     } else {
-      // The functions may answer to what the runtime has just written.
+      // Run once more, because the functions may react to the status that was just written.
       const now = JSON.stringify([cause?.reason, objects]);
       if (now === before) return { waitsFor, successors, steps: inWhole(steps), ...present({ stops: cause }) };
       before = now;
     }
   }
-  const message = 'the operator would not come to an end with this change';
+  const message = 'the operator would never finish this change';
   return { waitsFor, successors, steps: inWhole(steps), stops: { reason: 'InvariantBroken', message } };
 };
 
-/** For the claim as it is, this program makes other members than the operator has made. So it would foretell wrong things. */
+/** The plugin renders the current spec differently than the operator did, so a simulation would be wrong. */
 export class Misfit extends Error {
   override readonly name = 'Misfit';
 }
 
-/** Throws {@link Misfit} if the operator that runs differs from this program. */
+/** Throws {@link Misfit} if the running operator renders members differently than the plugin. */
 const checkFit = (live: Live, present: Objects): void => {
   const isBusy = live.quorum.status?.conditions?.some(
     ({ type, status }) => type === 'Progressing' && status === 'True',
@@ -141,7 +143,7 @@ const checkFit = (live: Live, present: Objects): void => {
   if (other !== undefined) throw new Misfit(other.metadata.name);
 };
 
-/** `was` is the claim as it is, and `asked` the claim after the edit. */
+/** `was` is the current spec and `asked` is the spec after the edit. */
 export const simulate = (
   live: Live,
   installed: Installed,
@@ -161,7 +163,7 @@ export const simulate = (
     render(steps, { name, namespace, namespaceLabels, spec }, policies, annotated(objects));
   const copy = copyOf(live, hashes);
   const { operation, ...status } = copy.quorum?.status ?? {};
-  // A change of members that is under way ends before the next one begins.
+  // A membership change in progress finishes before the next one starts.
   const ended =
     operation === undefined || copy.quorum === undefined
       ? copy
@@ -183,7 +185,7 @@ export const simulate = (
   return { ...present({ refusal }), ...course, objects: differences(before.objects, first.objects) };
 };
 
-/** The objects of a new cluster, or why it is not made. */
+/** The objects of a new cluster, or why it would be rejected. */
 export const simulateNew = (
   { steps, policies, namespaceLabels }: Installed,
   name: string,

@@ -1,4 +1,6 @@
-/** Finds out what a shell may complete, from the words so far. The last word is the one that the person types, perhaps empty. */
+/**
+ * Computes shell completions from the words typed so far. The last word is the one being completed, and may be empty.
+ */
 import { ETCDCTL_COMMANDS } from './etcdctl.ts';
 
 export type Flag = {
@@ -9,12 +11,12 @@ export type Flag = {
   readonly choices?: readonly string[] | undefined;
 };
 
-/** What an argument names. `new`: something that does not exist yet, so there is nothing to complete. */
+/** What an argument refers to. `new` is an object that does not exist yet, so there is nothing to complete. */
 export type Named = 'clusters' | 'snapshots' | 'members' | 'new';
 
 export type Grammar = {
   readonly flags: readonly Flag[];
-  /** The first words of commands that have two, and what these commands are for. */
+  /** The command groups, such as `snapshot`, with their descriptions. */
   readonly groups: Readonly<Record<string, string>>;
   readonly commands: readonly {
     readonly name: string;
@@ -25,17 +27,17 @@ export type Grammar = {
   }[];
 };
 
-/** `what` stands beside the word in shells that show it. */
+/** `what` is the description, for shells that display one. */
 export type Candidate = { readonly word: string; readonly what?: string };
 
-/** What only the API server knows. */
+/** Candidates that have to be listed from the API server. */
 export type Asked = Exclude<Named, 'new'> | 'namespaces';
 
 export type Completion = {
   readonly candidates: readonly Candidate[] | Asked | 'files';
-  /** The cluster before this word. Only its snapshots fit. */
+  /** The cluster named earlier on the line, which restricts the snapshot candidates. */
   readonly cluster?: string | undefined;
-  /** The flags so far, by their long names. They say which API server to ask. */
+  /** The flags typed so far, by long name. They select the API server to query. */
   readonly given: Readonly<Record<string, string>>;
 };
 
@@ -74,7 +76,7 @@ const ofValue = (flag: Flag): Completion['candidates'] => {
   return name === 'namespace' ? 'namespaces' : name === 'kubeconfig' ? 'files' : [];
 };
 
-/** Commands of etcdctl have one or two words. */
+/** etcdctl commands have one or two words. */
 const ofEtcdctl = (before: readonly string[]): Candidate[] => {
   const next = ETCDCTL_COMMANDS.map((name) => name.split(' ')).flatMap((words) =>
     before.every((word, at) => words[at] === word) ? (words[before.length] ?? []) : [],
@@ -85,7 +87,7 @@ const ofEtcdctl = (before: readonly string[]): Candidate[] => {
 const beginsWith = (words: readonly string[], begin: readonly string[]): boolean =>
   begin.every((word, at) => words[at] === word);
 
-/** The next word of each command that begins with these. A group is named once. */
+/** The next word of each command that starts with `before`. Each group is listed once. */
 const nextWords = ({ commands, groups }: Grammar, before: readonly string[]): Candidate[] => {
   const found = new Map<string, string>();
   for (const { name, what } of commands) {
@@ -122,14 +124,14 @@ export const completionOf = (grammar: Grammar, words: readonly string[]): Comple
   return { ...rest, candidates: typeof candidates === 'string' ? candidates : beginning(candidates, words) };
 };
 
-/** Not every shell leaves out the words that begin differently. */
+/** Filters by the typed prefix, because not every shell does. */
 export const beginning = (candidates: readonly Candidate[], words: readonly string[]): Candidate[] =>
   candidates.filter(({ word }) => word.startsWith(words.at(-1) ?? ''));
 
-/** Tells kubectl whether the shell may add names of files. */
+/** The completion directives that control whether the shell also completes file names. */
 const DIRECTIVES = { files: ':0', none: ':4' } as const;
 
-/** The answer in the form that kubectl reads. */
+/** Formats candidates in kubectl's completion protocol. */
 export const completionText = (candidates: readonly Candidate[] | 'files'): string =>
   candidates === 'files'
     ? DIRECTIVES.files

@@ -8,8 +8,8 @@ const refusal = (line: string, mayWrite = false): string => {
   return 'refused' in found ? found.refused : '';
 };
 
-describe('a command of etcdctl', () => {
-  it('that reads is passed on as it is', () => {
+describe('an etcdctl command', () => {
+  it('that only reads is passed through unchanged', () => {
     const words = ['get', '/', '--prefix', '-w', 'json'];
     assert.deepEqual(callOf(words, false, 'demo'), {
       args: words,
@@ -26,15 +26,15 @@ describe('a command of etcdctl', () => {
     }
   });
 
-  it('that would interfere with the operator is refused, also with --write, and the right way is named', () => {
+  it('that would interfere with the operator is refused even with --write, and the alternative is suggested', () => {
     const ways: readonly [string, RegExp][] = [
       ['member add x', /kubectl scale etcdcluster demo/],
       ['member remove 1', /kubectl etcd replace/],
-      ['member update 1', /by itself/],
-      ['member promote 1', /by itself/],
+      ['member update 1', /automatically/],
+      ['member promote 1', /automatically/],
       ['move-leader 1', /kubectl etcd lead/],
-      ['defrag --cluster', /by itself/],
-      ['alarm disarm', /by itself/],
+      ['defrag --cluster', /automatically/],
+      ['alarm disarm', /automatically/],
       ['downgrade enable 3.5', /spec\.version/],
       ['auth disable', /spec\.auth\.enabled/],
       ['snapshot restore x', /EtcdRestore/],
@@ -43,28 +43,28 @@ describe('a command of etcdctl', () => {
     for (const [line, way] of ways) assert.match(refusal(line, true), way, line);
   });
 
-  it('cannot be hidden by a short form or a flag in front of it', () => {
+  it('cannot be disguised by an abbreviation or a leading flag', () => {
     for (const line of ['memb rem 1', 'member rem 1', 'defr', '-w json member remove 1', 'member --hex remove 1']) {
-      assert.match(refusal(line, true), /is not known here/, line);
+      assert.match(refusal(line, true), /is not supported/, line);
     }
   });
 
-  it('has no connection and no password of its own', () => {
+  it('may not contain connection flags or passwords', () => {
     for (const flag of ['--user=root:x', '--password x', '--endpoints=y', '--insecure-skip-tls-verify', '-d x']) {
-      assert.match(refusal(`get ${flag} a`), /^Leave out -/, flag);
+      assert.match(refusal(`get ${flag} a`), /^Omit -/, flag);
     }
     assert.equal(refusal('get -- --user'), '', 'this is a key');
     assert.match(refusal('user add app:x', true), /Other processes can read/);
     assert.match(refusal('user add app --new-user-password=x', true), /Other processes can read/);
   });
 
-  it('does not touch the user root, whose password the operator keeps', () => {
+  it('may not modify the root user, which the operator manages', () => {
     for (const line of ['user passwd root', 'user delete root', 'user revoke-role root root', 'role delete root']) {
-      assert.match(refusal(line, true), /^The user root belongs to the operator/, line);
+      assert.match(refusal(line, true), /^The root user is managed by the operator/, line);
     }
   });
 
-  it('reads a new password from its input, since its Pod has no terminal', () => {
+  it('reads a new password from stdin, because its Pod has no terminal', () => {
     const found = call('user add app', true);
     assert.ok('args' in found);
     assert.deepEqual(found.args, ['user', 'add', '--interactive=false', 'app']);
@@ -74,7 +74,7 @@ describe('a command of etcdctl', () => {
   });
 });
 
-it('only the member that the operator leaves to a person can be removed, and only with --write', () => {
+it('only the unknown member that the operator reports can be removed, and only with --write', () => {
   const isAllowed = (line: string, mayWrite: boolean): boolean =>
     !('refused' in callOf(line.split(' '), mayWrite, 'demo', 'f1'));
   assert.ok(isAllowed('member remove f1', true));

@@ -1,22 +1,24 @@
 /**
- * Lists the commands of etcdctl that `kubectl etcd ctl` runs. It refuses those that change what the operator manages. The
- * operator would undo such a change, or no longer know a member. This prevents mistakes, but does not stop a person who wants to
- * do harm.
+ * The etcdctl commands that `kubectl etcd ctl` allows. It refuses those that change what the operator manages, because
+ * the operator would revert the change or lose track of a member. This prevents mistakes and is not a security
+ * boundary.
  */
 
-/** `endless` commands run until a person stops them. */
+/** `endless` commands run until they are interrupted. */
 type Use = 'reads' | 'writes' | 'endless' | { readonly instead: (cluster: string) => string };
 
 const instead = (text: string): Use => ({ instead: (cluster) => text.replaceAll('NAME', cluster) });
 
-const BY_ITSELF = 'The operator does this by itself';
-const PASSWORDS = instead('The claim decides about passwords: set spec.auth.enabled (docs/guides/rotation.md)');
+const BY_ITSELF = 'The operator does this automatically';
+const PASSWORDS = instead(
+  'Authentication is configured in the EtcdCluster: set spec.auth.enabled (docs/guides/tls.md#password-authentication)',
+);
 const VERSION = instead(
-  'Set spec.version of the claim: the operator then begins or cancels the downgrade (docs/guides/scaling-and-updates.md)',
+  'Set spec.version in the EtcdCluster, and the operator starts or cancels the downgrade (docs/guides/upgrading-etcd.md#roll-back)',
 );
 const FULL = `${BY_ITSELF} once enough keys are deleted and their history is compacted (docs/runbooks/database-full.md#writes-are-refused)`;
 
-/** What to do with a command, by its first words. Only listed commands run, because an unknown one may be dangerous. */
+/** How each command is handled. Only listed commands run, because an unknown one may be dangerous. */
 const COMMANDS: Readonly<Record<string, Use>> = {
   get: 'reads',
   version: 'reads',
@@ -58,31 +60,31 @@ const COMMANDS: Readonly<Record<string, Use>> = {
   'auth disable': PASSWORDS,
   'auth enable': PASSWORDS,
   defrag: instead(
-    `${BY_ITSELF} when a database is full. Before that, run kubectl etcd defrag (docs/runbooks/database-full.md)`,
+    `${BY_ITSELF} when a database is full. To defragment earlier, run kubectl etcd defrag (docs/runbooks/database-full.md#defragment)`,
   ),
   'downgrade cancel': VERSION,
   'downgrade enable': VERSION,
   'downgrade validate': VERSION,
-  'member add': instead('Ask for more members: kubectl scale etcdcluster NAME --replicas=N'),
-  'member promote': instead(`${BY_ITSELF} when the new member has all data`),
+  'member add': instead('To add members: kubectl scale etcdcluster NAME --replicas=N'),
+  'member promote': instead(`${BY_ITSELF} once the new member has caught up`),
   'member remove': instead(
-    'To replace a member: kubectl etcd replace MEMBER. To have fewer: kubectl scale etcdcluster NAME --replicas=N',
+    'To replace a member: kubectl etcd replace MEMBER. To scale down: kubectl scale etcdcluster NAME --replicas=N',
   ),
   'member update': instead(`${BY_ITSELF} when the address of a member changes`),
   'move-leader': instead(
     `${BY_ITSELF} before it restarts the leader, and when you cordon its node. At other times: kubectl etcd lead MEMBER`,
   ),
-  'snapshot restore': instead('Make an EtcdRestore (docs/guides/restore.md)'),
+  'snapshot restore': instead('Create an EtcdRestore (docs/guides/restore.md)'),
   'snapshot save': instead(
-    'Run kubectl etcd snapshot take NAME, then kubectl etcd snapshot download SNAPSHOT. Without a quorum: docs/runbooks/quorum-loss.md',
+    'Run kubectl etcd snapshot take NAME, then kubectl etcd snapshot download SNAPSHOT. Without quorum, see docs/runbooks/quorum-loss.md',
   ),
 };
 
-/** Flags that would replace the connection of this program. Other processes could also read a password in them. */
+/** Flags that would override the plugin's connection settings or expose a password to other processes. */
 const CONNECTION =
   /^(-d|--(endpoints|cacert|cert|key|user|password|discovery-srv|discovery-srv-name|insecure-[a-z-]+))(=|$)/;
 
-const ROOT = 'The user root belongs to the operator. Its password is in the Secret that spec.auth of the claim names';
+const ROOT = 'The root user is managed by the operator. Its password is in the Secret that spec.auth references';
 
 export type Call =
   | { readonly refused: string }
@@ -90,51 +92,56 @@ export type Call =
       readonly args: readonly string[];
       readonly isEndless: boolean;
       /**
-       * Whether etcdctl reads its standard input. Other commands must not read it: in a shell loop, they would take the input of
-       * the loop.
+       * Whether etcdctl needs stdin. Other commands must not get it, because in a shell loop they would consume the
+       * loop's input.
        */
       readonly readsInput: boolean;
-      /** Whether the input is a password, which a terminal would show while the person types. */
+      /** Whether the input is a password, which a terminal would echo. */
       readonly readsPassword: boolean;
     };
 
-/** Why this change of users is refused. Undefined if it is allowed. */
+/** Why this change to users or roles is refused. Undefined if it is allowed. */
 const userProblem = (command: string, args: readonly string[]): string | undefined => {
   const [user = ''] = args.filter((arg) => !arg.startsWith('-'));
   if (/^(user (add|delete|passwd|revoke-role)|role (delete|revoke-permission))$/.test(command) && user === 'root') {
     return `${ROOT}.`;
   }
   return command === 'user add' && (user.includes(':') || args.some((arg) => arg.startsWith('--new-user-password')))
-    ? 'Other processes can read a password in a command. Leave it out, and give it on standard input: … user add NAME < FILE'
+    ? 'Other processes can read a password on the command line. Pass it on stdin instead: … user add NAME < FILE'
     : undefined;
 };
 
-/** The commands of etcdctl that this program runs. */
+/** The etcdctl commands that the plugin runs. */
 export const ETCDCTL_COMMANDS: readonly string[] = Object.keys(COMMANDS).filter(
   (name) => typeof COMMANDS[name] === 'string',
 );
 
-/** etcdctl also accepts the beginning of a word, such as `memb rem`. Refuse that here, because the table has only whole words. */
+/**
+ * etcdctl also accepts abbreviations such as `memb rem`. They are refused because the table matches only full words.
+ */
 const unknown = (command: string): string =>
   command === ''
-    ? 'Say what etcdctl is to do, after two hyphens: kubectl etcd ctl NAME -- get / --prefix --keys-only.'
-    : `etcdctl ${command} is not known here. Begin with the whole name of a command, and put flags after it. These are known: ${ETCDCTL_COMMANDS.join(', ')}.`;
+    ? 'Specify an etcdctl command after --, for example: kubectl etcd ctl NAME -- get / --prefix --keys-only.'
+    : `etcdctl ${command} is not supported. Start with the full name of a command and put flags after it. Supported commands: ${ETCDCTL_COMMANDS.join(', ')}.`;
 
 const problem = (command: string, args: readonly string[], mayWrite: boolean, cluster: string): string | undefined => {
   const use = Object.hasOwn(COMMANDS, command) ? COMMANDS[command] : undefined;
   if (use === undefined) return unknown(command);
   if (typeof use === 'object') return `etcdctl ${command} would interfere with the operator. ${use.instead(cluster)}.`;
   const connection = args.find((arg) => CONNECTION.test(arg))?.split('=')[0];
-  if (connection !== undefined) return `Leave out ${connection}: this command connects and logs in by itself.`;
-  if (args.includes('--write')) return 'Put --write before the two hyphens: it is no flag of etcdctl.';
+  if (connection !== undefined) return `Omit ${connection}: this command connects and authenticates automatically.`;
+  if (args.includes('--write')) return 'Put --write before --, because it is not an etcdctl flag.';
   if (use === 'writes' && !mayWrite) return addWrite(command, cluster);
   return userProblem(command, args);
 };
 
 const addWrite = (command: string, cluster: string): string =>
-  `etcdctl ${command} changes the cluster. If you want that, add --write: kubectl etcd ctl ${cluster} --write -- …`;
+  `etcdctl ${command} modifies the cluster. To allow that, add --write: kubectl etcd ctl ${cluster} --write -- …`;
 
-/** `words`: what a person wants etcdctl to do. `removable`: the ID of a member that the operator leaves to a person. */
+/**
+ * Validates the etcdctl arguments in `words`. `removable` is the ID of an unknown member that the operator leaves for
+ * the user to remove.
+ */
 export const callOf = (words: readonly string[], mayWrite: boolean, cluster: string, removable?: string): Call => {
   const [first = '', second = ''] = words;
   const isGroup = Object.keys(COMMANDS).some((name) => name.startsWith(`${first} `));
@@ -148,7 +155,7 @@ export const callOf = (words: readonly string[], mayWrite: boolean, cluster: str
   if (refused !== undefined) return { refused };
   const asksPassword = /^user (add|passwd)$/.test(command) && !rest.includes('--no-password');
   return {
-    // etcdctl asks for a password at a terminal, but its Pod has none.
+    // etcdctl prompts for the password on a terminal by default, but its Pod has none.
     args: asksPassword ? [...words.slice(0, start), '--interactive=false', ...words.slice(start)] : words,
     isEndless: COMMANDS[command] === 'endless',
     readsInput: asksPassword || ['put', 'txn', 'watch'].includes(command),

@@ -1,4 +1,4 @@
-/** Reads a manifest of another operator, and knows which of its fields were not read. */
+/** Reads another operator's manifest and tracks which of its fields were not read. */
 
 type Json = Readonly<Record<string, unknown>>;
 
@@ -8,10 +8,10 @@ export const isList = (value: unknown): value is readonly unknown[] => Array.isA
 export const isText = (value: unknown): value is string => typeof value === 'string';
 export const isNumber = (value: unknown): value is number => typeof value === 'number';
 export const isBoolean = (value: unknown): value is boolean => typeof value === 'boolean';
-/** As in a Pod: `500m`, `1` or `0.5`. */
+/** A resource quantity such as `500m`, `1` or `0.5`. */
 export const isQuantity = (value: unknown): value is string | number => isText(value) || isNumber(value);
 
-/** `{}`, `[]`, an empty text and null mean the same as an absent field. */
+/** `{}`, `[]`, an empty string and null are equivalent to an absent field. */
 const isEmpty = (value: unknown): boolean =>
   value === undefined ||
   value === null ||
@@ -21,11 +21,11 @@ const isEmpty = (value: unknown): boolean =>
 export type Fields = {
   /** The value at a path such as `spec.replicas`. Undefined if it is absent, empty or of another type. */
   take<T>(path: string, is: (value: unknown) => value is T): T | undefined;
-  /** Whether the field is there, even if it is empty. */
+  /** Whether the field is present, even if it is empty. */
   has(path: string): boolean;
   /**
-   * The paths of everything that was not taken, so that no field gets lost in silence. A path ends where nothing below it was ever
-   * asked for.
+   * The paths of all fields that were not taken, so that none is dropped silently. A subtree in which nothing was
+   * requested is reported as one path.
    */
   rest(): readonly string[];
 };

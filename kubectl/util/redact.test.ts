@@ -6,7 +6,7 @@ import { objectWithoutSecrets, textWithoutSecrets } from './redact.ts';
 const KEY = 'MIIEvQIBADANBgkqhkiG9w0BAQEFAASCBKcwggSjAgEAAoIBAQC7VJTUt9Us8cKj';
 const JWT = 'eyJhbGciOiJSUzI1NiJ9.eyJzdWIiOiJhZG1pbiJ9.c2lnbmF0dXJlLW9mLXRoZS10b2tlbg';
 
-/** Each has `hunter2`, a part of KEY or of JWT, which must go. */
+/** Each contains `hunter2` or part of KEY or JWT, which must be redacted. */
 const HOSTILE: readonly string[] = [
   'login failed: password=hunter2',
   'login failed: Password: "hunter2 and hunter2"',
@@ -53,16 +53,16 @@ const HOSTILE: readonly string[] = [
 
 const SECRET = new RegExp(['hunter2', KEY.slice(10, 30), ...JWT.split('.')].join('|'));
 
-describe('what a stranger may read', () => {
+describe('redacted output', () => {
   for (const text of HOSTILE) {
-    it(`has no secret of: ${text.slice(0, 60).replaceAll('\n', ' ')}`, () => {
+    it(`omits the secret in: ${text.slice(0, 60).replaceAll('\n', ' ')}`, () => {
       assert.match(text, SECRET);
       assert.doesNotMatch(textWithoutSecrets(text), SECRET);
       assert.doesNotMatch(stringify(objectWithoutSecrets({ status: { message: text } })), SECRET);
     });
   }
 
-  it('has no secret of an object, wherever it stands', () => {
+  it('omits secrets anywhere in an object', () => {
     const container = {
       env: [
         { name: 'HARMLESS', value: 'hunter2' },
@@ -85,7 +85,7 @@ describe('what a stranger may read', () => {
     assert.match(cut, /kept[\s\S]*kept-too/);
   });
 
-  it('still has what explains a fault', () => {
+  it('keeps diagnostic text', () => {
     for (const text of [
       '{"level":"warn","msg":"slow fdatasync","took":"2.1s","expected-duration":"1s"}',
       'docker-pullable://quay.io/coreos/etcd@sha256:0a1b2c3d4e5f60718293a4b5c6d7e8f90a1b2c3d4e5f60718293a4b5c6d7e8f9',
@@ -110,7 +110,7 @@ describe('what a stranger may read', () => {
     assert.deepEqual(objectWithoutSecrets(reference), reference);
   });
 
-  it('is found soon, whatever an enemy writes', () => {
+  it('is computed quickly for adversarial input', () => {
     const parts = [
       '://',
       'a=',
@@ -131,7 +131,7 @@ describe('what a stranger may read', () => {
     ];
     const began = performance.now();
     for (const part of parts) textWithoutSecrets(part.repeat(400_000 / part.length));
-    // It takes less than a second. A pattern that tries each length again would need minutes.
+    // This takes under a second, whereas catastrophic backtracking would take minutes.
     assert.ok(performance.now() - began < 30_000);
   });
 });

@@ -1,9 +1,9 @@
 /**
- * Cuts out what could be a secret, for an archive that strangers read. It goes by names and by forms, and rather cuts too much: a
- * missing word costs a question, and a password costs a cluster.
+ * Redacts possible secrets from an archive that will be shared. It matches both field names and value formats, and errs
+ * on the side of redacting too much, because a leaked password is far worse than a missing word.
  *
- * Logs and objects may come from an enemy. So no pattern may need much time for any text: each begins at the start of a word, and
- * has a limit for its length.
+ * Logs and objects are untrusted input, so no pattern may backtrack excessively: each is anchored at the start of a
+ * word and has a bounded length.
  */
 import { REASONS } from '../../api/reasons.ts';
 import { isRecord } from './fields.ts';
@@ -12,7 +12,7 @@ const CUT = '[cut]';
 
 const SECRET_WORDS =
   'passw(?:or)?d|passphrase|(?<![a-z])pass(?![a-z])|pwd|secret|token|api[-_]?key|access[-_]?key|private[-_]?key|credential|signature|authorization|cookie|dsn';
-/** Endings of fields that only say where a secret is, such as `secretName`. */
+/** Suffixes of fields that only reference a secret, such as `secretName`. */
 const PLACES = 'names?|refs?|namespace|template|file|path|version|kind|type';
 
 const HAS_SECRET_WORD = new RegExp(SECRET_WORDS, 'i');
@@ -21,57 +21,62 @@ const ENDS_IN_PLACE = new RegExp(`(?:${PLACES})$`, 'i');
 const isPlace = (name: string): boolean => ENDS_IN_PLACE.test(name);
 const isSecret = (name: string): boolean => HAS_SECRET_WORD.test(name) && !isPlace(name);
 
-/** A reason stands before its message, as in `SecretMissing: …`. */
+/** Condition reasons that look like secret names, as in `SecretMissing: …`. */
 const REASON = Object.keys(REASONS).filter(isSecret).join('|');
 
 const NAME = `(?!(?:${REASON}):)(?=[\\w.-]{0,60}?(?:${SECRET_WORDS}))[\\w.-]{1,200}(?<!${PLACES})`;
-/** A JSON text inside another one has backslashes before its quotes. */
+/** JSON nested in a JSON string has backslashes before its quotes. */
 const QUOTE = '\\\\{0,8}["\']';
-/** A list, an object, a text in quotes whose end may be missing, or a word. */
+/** A list, an object, a quoted string that may be unterminated, or a word. */
 const VALUE = `(?:\\[[^\\]\\n]{0,4000}\\]?|\\{[^}\\n]{0,4000}\\}?|(?<open>${QUOTE})(?:.{0,4000}?(?<!\\\\)\\k<open>|.{0,4000})|[^\\s,;&}"']{1,4000})`;
 
-/** Ends at the next two hyphens, since the last line of a key may be missing. */
+/** Stops at the next two hyphens, because the END line may be missing. */
 const PEM = /-----BEGIN ([A-Z0-9 ]{1,40})-----(?:[^-]|-(?!-)){0,20000}(?:-----END [A-Z0-9 ]{1,40}-----)?/g;
 const URL_TEXT = /(?<![a-z0-9+.-])([a-z][a-z0-9+.-]{0,20}:\/\/)([^\s"'<>]+)/gi;
 const HEADER = /(?<!\w)(authorization["'\\]{0,9} ?[:=][ ["'\\]{0,9})[^"'\n]{1,4000}/gi;
 const SCHEME = /(?<!\w)((?:[Bb]earer|Basic) {1,9})[^\s"',]{1,4000}/g;
 const PAIR = new RegExp(`(?<![\\w.-])(${NAME}(?:${QUOTE})?[ \\t]{0,9}[=:][=>]?[ \\t]{0,9})${VALUE}`, 'gi');
-/** Its value is the next word, or the next text in a JSON list. */
+/** A flag whose value is the next word, or the next string in a JSON array. */
 const FLAG = new RegExp(
   `(?<![\\w.-])(?=-)(${NAME}(?:[ \\t]{1,9}|${QUOTE},[ \\t]{0,9}(?=${QUOTE})))(?!-)${VALUE}`,
   'gi',
 );
-/** An environment variable in a manifest that is quoted as a text. */
+/** An environment variable in a manifest that is embedded in text. */
 const VARIABLE = new RegExp(
   `(?<!\\w)(name(?:${QUOTE})?:[ \\t]{0,9}(?:${QUOTE})?[\\w.-]{1,200}(?:${QUOTE})?[,\\s]{1,99}(?:${QUOTE})?value(?:${QUOTE})?:[ \\t]{0,9})${VALUE}`,
   'gi',
 );
-/** A user of etcdctl can have the password behind a colon. Accounts of Kubernetes have colons, too. */
+/** etcdctl accepts `user:password`. Kubernetes `system:` accounts also contain colons and are kept. */
 const LOGIN = /(?<!\w)(user(?: add)?["'\\]{0,9}[ =:,]{1,9}["'\\]{0,9})(?!system:)[^\s"',:]{1,200}:[^\s"',]{1,4000}/gi;
-/** What messages say about a secret, as in "the password is wrong". They explain a fault, so they stay. */
+/** Words that describe a secret, as in "the password is wrong". They help with diagnosis, so they are kept. */
 const STATES = 'missing|wrong|invalid|empty|expired|required|refused|rejected|unknown|not';
-/** As in "the password of root is …". A password may have spaces, so the rest of the line goes. */
+/** Matches "the password of root is …". A password may contain spaces, so the rest of the line is redacted. */
 const SENTENCE = new RegExp(
   `((?:passw(?:or)?d|passphrase|token|secret|(?:api|access|secret) key)s?(?: (?:of|for)(?: \\S{1,99}){1,3}?)? (?:is|was|are|(?:(?:has been|will be) )?(?:set|reset|changed) to):? )(?!(?:${STATES})(?: |[.,;:"]{0,2}(?:\\s|$)))[^\\n]{1,4000}`,
   'gi',
 );
-/** As in "log in with password …". Only quotes, digits or signs tell such a word from the rest of a sentence. */
+/**
+ * Matches "log in with password …". Only quotes, digits or symbols distinguish a password from an ordinary next word.
+ */
 const NEXT_WORD = /((?:password|passphrase) )(?:\\{0,8}["'`][^\n]{1,4000}|(?=\S{0,99}[\d!@#$%^&*_+])\S{1,4000})/gi;
 const WEB_TOKEN = /(?<!\w)eyJ[\w-]{8,}(?:\.[\w-]*){1,4}/g;
 const LONG_WORD = /[\w+/-]{32,}={0,2}/g;
 
-/** A password may have an @, and the digest of an image follows one. What stands behind a question mark may be a signature. */
+/**
+ * Redacts the user info and the query, which may be a signature. A password may contain @, and an image digest follows
+ * one.
+ */
 const urlWithoutSecrets = (rest: string): string => {
   const [, host = rest] = /^.*@(?!sha256:)(.*)$/.exec(rest) ?? [];
   const shown = host.includes('?') ? `${host.slice(0, host.indexOf('?'))}?${CUT}` : host;
   return host === rest ? shown : `${CUT}@${shown}`;
 };
 
-/** Keys and tokens mix digits with small and capital letters. Hashes and names do not. */
+/** Keys and tokens mix digits with lowercase and uppercase letters, whereas hashes and names do not. */
 const isOpaque = (word: string): boolean =>
   word.split(/[-_/+]/).some((part) => /[a-z]/.test(part) && /[A-Z]/.test(part) && /\d/.test(part));
 
-/** The text may have many lines, as a log has. */
+/** Redacts text that may span many lines, such as a log. */
 export const textWithoutSecrets = (text: string): string =>
   text
     .replace(PEM, `[cut: $1]`)
@@ -87,14 +92,17 @@ export const textWithoutSecrets = (text: string): string =>
     .replace(WEB_TOKEN, CUT)
     .replace(LONG_WORD, (word) => (isOpaque(word) ? CUT : word));
 
-/** They repeat the object as one text, or say which program wrote which field. */
+/** Dropped fields: one repeats the whole object as a string, and the other only records field ownership. */
 const LEFT_OUT = new Set(['managedFields', 'kubectl.kubernetes.io/last-applied-configuration']);
 
 /** A flag whose value is the next item of a list. */
 const awaitsSecret = (item: unknown): boolean =>
   typeof item === 'string' && /^--?[\w-]+$/.test(item) && (isSecret(item) || item.endsWith('user'));
 
-/** An object of Kubernetes. Values of variables and headers are always cut, since their names say too little. */
+/**
+ * Redacts a Kubernetes object. The values of environment variables and headers are always redacted, because their names
+ * are not a reliable indicator.
+ */
 export const objectWithoutSecrets = (value: unknown, name = '', isWithin = false): unknown => {
   const isHidden = isSecret(name) || (isWithin && !isPlace(name));
   if (typeof value === 'string') return isHidden ? CUT : textWithoutSecrets(value);

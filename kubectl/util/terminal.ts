@@ -1,12 +1,15 @@
-/** Lays out text for people: colours, tables and long sentences. All text from the cluster must have passed {@link plain}. */
+/**
+ * Terminal layout: colours, tables and word wrapping. All text from the cluster must first be sanitized with
+ * {@link plain}.
+ */
 import { plainText } from '../../api/plain-text.ts';
 
 export type Tone = 'good' | 'warn' | 'bad' | 'dim' | 'bold';
 
 export type Page = {
-  /** Characters in a line. Infinity if the output is no terminal, so that `grep` finds whole sentences. */
+  /** The line width. Infinity if the output is not a terminal, so that `grep` matches whole sentences. */
   readonly width: number;
-  /** Whether escape sequences for colours may be written. A colour never says anything that the words do not. */
+  /** Whether to emit ANSI colours. Colour never conveys anything that the text does not. */
   readonly colours: boolean;
 };
 
@@ -18,8 +21,8 @@ export const paint = (page: Page, tone: Tone | undefined, text: string): string 
 const MAX_LENGTH = 4_000;
 
 /**
- * A copy in which each text is one line without control characters. Otherwise a user who may write an object of the cluster could
- * clear the terminal of its readers, or show them false lines.
+ * Returns a copy in which every string is a single line without control characters. Otherwise anyone who can write one
+ * of the cluster's objects could clear the reader's terminal or forge output lines.
  */
 export const plain = <T>(value: T): T => {
   if (typeof value === 'string') return plainText(value, MAX_LENGTH) as T;
@@ -28,7 +31,7 @@ export const plain = <T>(value: T): T => {
   return Object.fromEntries(Object.entries(value).map(([key, one]) => [plainText(key, MAX_LENGTH), plain(one)])) as T;
 };
 
-/** Breaks a text between words. A word that is longer than a line stays whole, so that it can be copied. */
+/** Wraps text between words. A word longer than a line is not split, so that it can be copied. */
 export const wrap = (text: string, width: number): string[] => {
   const lines: string[] = [];
   let line = '';
@@ -43,7 +46,7 @@ export const wrap = (text: string, width: number): string[] => {
   return [...lines, line];
 };
 
-/** Parts of a page with an empty line between them. An empty part leaves no gap. */
+/** Joins the non-empty sections with blank lines. */
 export const sections = (...parts: readonly (readonly string[])[]): string =>
   parts
     .filter((lines) => lines.length > 0)
@@ -52,7 +55,7 @@ export const sections = (...parts: readonly (readonly string[])[]): string =>
 
 const NARROWEST = 40;
 
-/** A label, and beside it one or more paragraphs. */
+/** A label with one or more paragraphs beside it. */
 export const labelled = (page: Page, label: string, paragraphs: readonly string[], tone?: Tone): string[] => {
   const column = 12;
   const lines = paragraphs.flatMap((text) => wrap(text, Math.max(page.width - column, NARROWEST)));
@@ -66,7 +69,7 @@ export type Cell = string | { readonly text: string; readonly tone: Tone | undef
 
 const textOf = (cell: Cell): string => (typeof cell === 'string' ? cell : cell.text);
 
-/** The last column may be cut to the width of the terminal. All others are shown whole. */
+/** Only the last column is truncated to fit the terminal. */
 export const table = (page: Page, head: readonly string[], rows: readonly (readonly Cell[])[]): string[] => {
   const widths = head.map((title, at) => Math.max(title.length, ...rows.map((row) => textOf(row[at] ?? '').length)));
   const before = widths.slice(0, -1).reduce((sum, width) => sum + width + 2, 0);
@@ -92,15 +95,15 @@ const UNITS = [
   [1_000, 's', 's'],
 ] as const;
 
-/** A duration with one number, such as `14 min`. */
+/** Formats a duration with a single unit, such as `14 min`. */
 export const duration = (ms: number): string => {
-  // Two hours say less than "100 min", and a day less than "30 h".
+  // Switch units only at two of the larger one, because "100 min" is more precise than "1 h".
   const [size, many, one] = UNITS.find(([unit]) => ms >= unit * (unit === 1_000 ? 0 : 2)) ?? UNITS[3];
   const count = Math.max(Math.floor(ms / size), 0);
   return `${count} ${count === 1 ? one : many}`;
 };
 
-/** How long ago something was. Undefined if the time is absent or cannot be read. */
+/** The time elapsed since `time`. Undefined if that is absent or invalid. */
 export const since = (now: number, time: string | undefined): string | undefined => {
   const at = Date.parse(time ?? '');
   return Number.isNaN(at) ? undefined : duration(now - at);
@@ -111,15 +114,15 @@ export const ago = (now: number, time: string | undefined): string | undefined =
   return long === undefined ? undefined : `${long} ago`;
 };
 
-/** How far away a time is: `in 5 min` or `2 h ago`. */
+/** Formats a time relative to now, as `in 5 min` or `2 h ago`. */
 export const distance = (now: number, time: string): string => {
   const left = Date.parse(time) - now;
   return left > 0 ? `in ${duration(left)}` : `${duration(-left)} ago`;
 };
 
 /**
- * Adds to each time in a text how far away it is. The operator writes times in UTC, and a person at night would have to
- * subtract.
+ * Appends the relative time to each timestamp in a text. The operator writes UTC, which is hard to convert during an
+ * incident.
  */
 export const withDistances = (now: number, text: string): string =>
   text.replaceAll(/\b\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d+)?Z/g, (time) =>

@@ -18,7 +18,7 @@ const shown = (tls: object, issued: Read<readonly IssuedCertificate[]>, status: 
 const client = { serverSecretName: 'demo-server-tls', mutual: false };
 const byCertManager = { client: { ...client, source: 'CertManager' } };
 const byPerson = { client: { ...client, source: 'Secret' } };
-const missing = { known: false, missing: { what: 'when', why: 'you lack the right' } } as const;
+const missing = { known: false, missing: { what: 'when', why: 'you lack permission' } } as const;
 
 const issued = (notAfter: string, ready = 'True'): Read<readonly IssuedCertificate[]> =>
   known([
@@ -29,15 +29,18 @@ const issued = (notAfter: string, ready = 'True'): Read<readonly IssuedCertifica
   ]);
 
 describe('the certificates of a cluster', () => {
-  it('say when they end and who renews them', () => {
+  it('show when they expire and who renews them', () => {
     const { code, text } = shown(byCertManager, issued('2026-03-02T00:00:00Z'));
     assert.equal(code, 0);
     assert.match(text, /demo-server-tls +in 60 days +cert-manager/);
     const own = shown(byPerson, known([]), { certificatesExpireAt: '2026-01-03T00:00:00Z' });
-    assert.match(own.text, /demo-server-tls +- +you.*ends in 2 days.*Put a new certificate into the same Secret/s);
+    assert.match(
+      own.text,
+      /demo-server-tls +- +you.*expiry is 2026-01-03T00:00:00Z \(in 2 days\).*Put a new certificate into the same Secret/s,
+    );
   });
 
-  it('have the code 2 if one has ended or could not be renewed', () => {
+  it('exit with 2 if one has expired or could not be renewed', () => {
     assert.equal(shown(byCertManager, issued('2025-12-31T00:00:00Z')).code, 2);
     const denied = shown(byCertManager, issued('2026-03-02T00:00:00Z', 'False'));
     assert.match(denied.text, /demo-server-tls: Denied.*: no issuer/);
@@ -45,10 +48,10 @@ describe('the certificates of a cluster', () => {
     assert.equal(shown(byPerson, known([]), { certificatesExpireAt: '2025-12-31T00:00:00Z' }).code, 2);
   });
 
-  it('are not called good if they cannot be seen. Without cert-manager, a right to see its objects is not missed', () => {
+  it('are not reported as valid if unreadable, and need no cert-manager permissions unless it issues them', () => {
     const { code, text } = shown(byCertManager, missing);
     assert.equal(code, 1);
-    assert.match(text, /Not shown +when: you lack the right/);
+    assert.match(text, /Not shown +when: you lack permission/);
     assert.doesNotMatch(shown(byPerson, missing).text, /Not shown/);
     assert.match(shown({}, missing).text, /demo uses no certificates/);
   });

@@ -1,11 +1,11 @@
-/** Makes what `certs` answers: which certificates a cluster uses, when they end, and who renews them. No Secret is read for that. */
+/** Builds the result of `certs`: a cluster's certificates, when they expire and who renews them. No Secret is read. */
 import type { EtcdQuorumTls } from '../../../api/generated/etcdquorum.gen.ts';
 import { present } from '../../../api/present.ts';
 import { type Cause, causeOf, conditionsOf, type ExitCode } from '../../cluster/health.ts';
 import { ifKnown, missingIn, type NotShown, type ObservedCluster, type Read } from '../../cluster/observed.ts';
 import { OUTPUT_VERSION } from '../../cluster/status.ts';
 
-/** The part of a Certificate of cert-manager that is read here. */
+/** The fields of a cert-manager Certificate that the plugin uses. */
 export type IssuedCertificate = {
   readonly metadata?: { readonly name?: string };
   readonly spec?: { readonly secretName?: string };
@@ -24,9 +24,9 @@ export type IssuedCertificate = {
 export type CertificateInfo = {
   readonly purpose: string;
   readonly secret: string;
-  /** Who has to renew it. */
+  /** Who is responsible for renewing it. */
   readonly renewedBy: 'cert-manager' | 'you';
-  /** Absent if only the certificate in the Secret has it, since this program reads no Secret. */
+  /** Absent without a cert-manager Certificate, because the plugin does not read Secrets. */
   readonly endsAt?: string;
   readonly renewedAt?: string;
   readonly problem?: Cause;
@@ -39,7 +39,7 @@ export type ClusterCertificates = {
   readonly namespace: string;
   readonly at: string;
   readonly items: readonly CertificateInfo[];
-  /** When the first certificate that the members use now ends, by the operator. */
+  /** The earliest expiry among the certificates in use, as reported by the operator. */
   readonly firstEndsAt?: string;
   readonly problem?: Cause;
   readonly notShown: readonly NotShown[];
@@ -51,13 +51,11 @@ const usedIn = ({ client, peer }: EtcdQuorumTls): readonly Used[] => [
   ...(client === undefined
     ? []
     : [
-        { purpose: 'members show it to clients', secret: client.serverSecretName, source: client.source },
-        { purpose: 'the operator shows it to members', secret: client.operatorClientSecretName, source: client.source },
-        { purpose: 'applications show it to members', secret: client.consumerSecretName, source: client.source },
+        { purpose: 'server certificate', secret: client.serverSecretName, source: client.source },
+        { purpose: "operator's client certificate", secret: client.operatorClientSecretName, source: client.source },
+        { purpose: "applications' client certificate", secret: client.consumerSecretName, source: client.source },
       ]),
-  ...(peer === undefined
-    ? []
-    : [{ purpose: 'members show it to each other', secret: peer.secretName, source: peer.source }]),
+  ...(peer === undefined ? [] : [{ purpose: 'peer certificate', secret: peer.secretName, source: peer.source }]),
 ];
 
 const problemOf = ({ status }: IssuedCertificate): Cause | undefined => {
@@ -73,7 +71,7 @@ const infoOf = (issued: readonly IssuedCertificate[], { purpose, secret, source 
     {
       purpose,
       secret,
-      // A person's own Secret may be filled by a Certificate, too.
+      // A user-provided Secret may also be managed by a Certificate.
       renewedBy: source === 'CertManager' || found !== undefined ? 'cert-manager' : 'you',
       ...present({
         endsAt: notAfter,
@@ -103,12 +101,12 @@ export const certificatesOf = (
       firstEndsAt: quorum?.status?.certificatesExpireAt,
       problem: valid?.status === 'False' ? causeOf(valid) : undefined,
     }),
-    // A Kubernetes cluster without cert-manager lacks nothing if a person makes the Secrets.
+    // Unreadable Certificates are not a gap if the user provides the Secrets.
     notShown: missingIn([observed.quorum, ...(isIssued ? [issued] : [])]),
   };
 };
 
-/** 2 if a person should look: a certificate is not valid, was not renewed in time, or has ended. */
+/** 2 if a certificate is invalid, was not renewed in time or has expired. */
 export const certificatesCode = ({ items, firstEndsAt, problem, at, notShown }: ClusterCertificates): ExitCode => {
   const isLate = (time: string | undefined): boolean => time !== undefined && Date.parse(time) <= Date.parse(at);
   const isBad = problem !== undefined && problem.reason !== 'CaChanging';

@@ -1,4 +1,4 @@
-/** Writes for people when the certificates of a cluster end. */
+/** Formats the output of `certs`. */
 
 import { inFull, notShownText } from '../../cluster/status-text.ts';
 import { type Cell, distance, labelled, type Page, sections, table } from '../../util/terminal.ts';
@@ -17,7 +17,7 @@ export const certificatesText = (page: Page, report: ClusterCertificates): strin
         : [`${name} uses no certificates: clients and members connect without TLS. See docs/guides/tls.md`]
       : table(
           page,
-          ['SECRET', 'ENDS', 'RENEWED BY', 'RENEWAL', 'PURPOSE'],
+          ['SECRET', 'EXPIRES', 'RENEWED BY', 'RENEWAL', 'PURPOSE'],
           items.map(({ secret, endsAt, renewedBy, renewedAt, purpose }): Cell[] => [
             secret,
             { text: when(now, endsAt), tone: endsAt !== undefined && Date.parse(endsAt) <= now ? 'bad' : undefined },
@@ -28,12 +28,10 @@ export const certificatesText = (page: Page, report: ClusterCertificates): strin
         ),
     firstEndsAt === undefined
       ? []
-      : labelled(page, 'In use', [
-          `the first certificate that the members use now ends ${distance(now, firstEndsAt)}, at ${firstEndsAt}`,
-        ]),
+      : labelled(page, 'In use', [`the earliest certificate expiry is ${firstEndsAt} (${distance(now, firstEndsAt)})`]),
     isOwn
-      ? labelled(page, 'Yours', [
-          'Put a new certificate into the same Secret before the old one ends. The members take it without a restart.',
+      ? labelled(page, 'To renew', [
+          'Put a new certificate into the same Secret before the old one expires. The members load it without a restart.',
         ])
       : [],
     items.flatMap((one) =>

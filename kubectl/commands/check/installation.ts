@@ -1,9 +1,9 @@
-/** What `check` reads about the Kubernetes cluster and the installation of the operator. */
+/** What `check` reads about the Kubernetes cluster and the operator's installation. */
 import type { StorageClass } from 'kubernetes-types/storage/v1.js';
 import type { Condition } from '../../cluster/health.ts';
 import type { Read } from '../../cluster/observed.ts';
 
-/** A Deployment: who it runs as, and from which image. */
+/** A Deployment's service account, image and replicas. */
 export type ObservedDeployment = {
   readonly namespace: string;
   readonly account: string;
@@ -12,43 +12,45 @@ export type ObservedDeployment = {
   readonly ready: number;
 };
 
-/** What every installation needs. */
+/** The prerequisites of an installation. */
 export type ObservedGround = {
   readonly now: number;
-  /** The version of this program. */
+  /** The plugin's version. */
   readonly client: string;
   readonly kubernetes: Read<string>;
-  /** Groups of the API with their versions, such as `cert-manager.io/v1`. */
+  /** The served API group versions, such as `cert-manager.io/v1`. */
   readonly served: Read<ReadonlySet<string>>;
-  /** Deployments of Crossplane itself. */
+  /** The Deployments of Crossplane itself. */
   readonly crossplane: Read<readonly ObservedDeployment[]>;
   readonly storageClasses: Read<readonly StorageClass[]>;
   /** Undefined if nodes could not be read. */
   readonly zones: number | undefined;
-  /** The DNS domain by the settings of CoreDNS. Undefined inside a known value: there is no CoreDNS where it usually is. */
+  /** The cluster domain in the CoreDNS configuration. Known but undefined if CoreDNS is not in its default location. */
   readonly domain: Read<string | undefined>;
-  /** Whether the person has all rights in the whole cluster. */
+  /** Whether the user has cluster-admin permissions. */
   readonly isAdmin: Read<boolean>;
 };
 
 /** The package with the composition functions. */
 export type ObservedFunction = { readonly package: string; readonly conditions: readonly Condition[] };
 
-/** `to` is a verb with a resource. */
+/** `to` is a verb and a resource, such as `create pods`. */
 export type ObservedPermission = { readonly account: string; readonly to: string; readonly allowed: boolean };
 
-/** What the installation of the operator has brought. */
+/** The installed components of the operator. */
 export type ObservedOperator = {
-  /** Kinds of the operator that the API server does not know. */
+  /** The operator's kinds that the API server does not serve. */
   readonly missingKinds: Read<readonly string[]>;
-  /** The domain that certificates are made for. Undefined inside a known value: there is no Composition for EtcdClusters. */
+  /** The domain that certificates are issued for. Known but undefined if there is no Composition for EtcdClusters. */
   readonly composition: Read<{ readonly clusterDomain: string } | undefined>;
   readonly function: Read<ObservedFunction | undefined>;
   readonly runtime: Read<ObservedDeployment | undefined>;
   readonly runtimeSeenAt: Read<string | undefined>;
-  /** Accounts that may write members, by the admission policy. Undefined inside a known value: the policy is gone. */
+  /**
+   * The accounts that the admission policy allows to write EtcdMembers. Known but undefined if the policy is missing.
+   */
   readonly guardFor: Read<readonly string[] | undefined>;
-  /** Whether Crossplane may make members, and the runtime Pods. */
+  /** Whether Crossplane may create EtcdMembers and the controller may create Pods. */
   readonly rights: Read<readonly ObservedPermission[]>;
   readonly policies: Read<number>;
   /** How many clusters get their certificates from cert-manager. */

@@ -44,7 +44,7 @@ const operator: ObservedOperator = {
   certificateSets: known(0),
 };
 
-const missing = { known: false, missing: { what: '', why: 'you lack the right to look' } } as const;
+const missing = { known: false, missing: { what: '', why: 'you lack permission to list' } } as const;
 
 const without = (result: Check['result'], given: ObservedGround, installed: ObservedOperator | undefined): string[] =>
   checksOf(given, installed).groups.flatMap(({ checks }) =>
@@ -52,16 +52,16 @@ const without = (result: Check['result'], given: ObservedGround, installed: Obse
   );
 
 describe('kubectl etcd check', () => {
-  it('finds nothing wrong with a good installation', () => {
+  it('passes for a correct installation', () => {
     const report = checksOf(ground, operator);
     assert.equal(report.result, 'Good', JSON.stringify(report, undefined, 1));
     assert.match(
       checkText({ width: 100, colours: false }, report),
-      /^The operator is installed well\.\n\nKubernetes\n {2}ok /,
+      /^The operator is installed correctly\.\n\nKubernetes\n {2}ok /,
     );
   });
 
-  it('finds each thing that keeps the operator from working, and says what to do', () => {
+  it('detects each problem that stops the operator from working, and suggests a fix', () => {
     const { value: found } = operator.function as { value: { package: string } };
     const ill = [{ type: 'Installed', status: 'False', reason: 'UnpackFailed', message: 'no such image' }];
     const cases: readonly [string, Partial<ObservedGround>, Partial<ObservedOperator>][] = [
@@ -90,11 +90,11 @@ describe('kubectl etcd check', () => {
       assert.deepEqual(without('Bad', ...given), [name], JSON.stringify([wrong, broken]));
       const report = checksOf(...given);
       assert.equal(CHECK_CODES[report.result], 2);
-      assert.match(checkText({ width: 100, colours: false }, report), /WRONG .*\n(?: +\S.*\n)*? +-> \w/);
+      assert.match(checkText({ width: 100, colours: false }, report), /FAILED .*\n(?: +\S.*\n)*? +-> \w/);
     }
   });
 
-  it('warns of what works, but not well', () => {
+  it('warns about a configuration that works but has drawbacks', () => {
     const early = { ...standard, volumeBindingMode: 'Immediate' };
     const cases: readonly [string, Partial<ObservedGround>, Partial<ObservedOperator>][] = [
       ['binding', { storageClasses: known([early]) }, {}],
@@ -114,25 +114,25 @@ describe('kubectl etcd check', () => {
     assert.deepEqual(without('Warning', { ...ground, storageClasses: known([early]), zones: 1 }, operator), []);
   });
 
-  it('asks for the rights of an admin only before the installation', () => {
+  it('checks for admin permissions only before the installation', () => {
     const tenant = { ...ground, isAdmin: known(false) };
     assert.deepEqual(without('Warning', tenant, undefined), ['your rights']);
     assert.deepEqual(without('Warning', tenant, operator), []);
   });
 
-  it('does not call unknown what a missing right hides good, and still shows the rest', () => {
+  it('reports a check as unknown if a permission is missing, and still shows the rest', () => {
     const report = checksOf({ ...ground, storageClasses: missing }, operator);
     assert.deepEqual([report.result, CHECK_CODES[report.result]], ['Unknown', 1]);
     assert.match(
       checkText({ width: 100, colours: false }, report),
-      /unknown +default class +you lack the right to look/,
+      /unknown +default class +you lack permission to list/,
     );
     assert.deepEqual(without('Unknown', { ...ground, storageClasses: missing }, operator), ['default class']);
-    // Claims that were not counted may need cert-manager, which is not installed.
+    // Clusters that could not be counted may need cert-manager, which is not installed.
     assert.deepEqual(without('Unknown', ground, { ...operator, certificateSets: missing }), ['cert-manager']);
   });
 
-  it('says before an installation only what has to be there', () => {
+  it('checks only the prerequisites before the installation', () => {
     const served = known(new Set(['apiextensions.crossplane.io/v2']));
     const early = checksOf({ ...ground, served }, undefined);
     assert.deepEqual(
@@ -146,7 +146,7 @@ describe('kubectl etcd check', () => {
     assert.deepEqual(without('Warning', elsewhere, undefined), ['account']);
   });
 
-  it('needs the same versions as the Helm chart, the packages and the page about the installation', async () => {
+  it('requires the same versions as the Helm chart, the packages and the installation guide', async () => {
     const read = (path: string) => readFile(join(import.meta.dirname, '../../..', path), 'utf8');
     const { kubernetes, crossplane: needed } = NEEDED;
     assert.ok((await read('deploy/chart/Chart.yaml')).includes(`kubeVersion: '>=${kubernetes}.0-0'`));
@@ -159,7 +159,7 @@ describe('kubectl etcd check', () => {
     assert.ok(page.includes(`| Crossplane | ${needed} or later |`));
   });
 
-  it('compares versions by their numbers', () => {
+  it('compares versions numerically', () => {
     assert.deepEqual(
       ['v2.10.0', '2.3.0', 'v2.2.9', '1.20', 'latest'].map((one) => isOlder(one, '2.3')),
       [false, false, true, true, undefined],

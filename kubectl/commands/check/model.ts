@@ -1,4 +1,7 @@
-/** Makes what `check` answers: whether this Kubernetes cluster can run the operator, and whether the operator is installed well. */
+/**
+ * Builds the result of `check`: whether this Kubernetes cluster can run the operator, and whether it is installed
+ * correctly.
+ */
 import { API_VERSION } from '../../../api/names.ts';
 import { RUNTIME, RUNTIME_PODS, SYSTEM_NAMESPACE } from '../../advice/actions.ts';
 import { runtimeProblem } from '../../advice/explain.ts';
@@ -8,14 +11,14 @@ import { OUTPUT_VERSION } from '../../cluster/status.ts';
 import { isOlder, minorOf, NEEDED, tagOf } from '../version/model.ts';
 import type { ObservedDeployment, ObservedFunction, ObservedGround, ObservedOperator } from './installation.ts';
 
-/** `Warning`: the operator works, but not as well as it could. `Unknown`: a right is missing, or there was no answer. */
+/** `Warning`: the operator works, with drawbacks. `Unknown`: a permission is missing or a request failed. */
 export type Result = 'Good' | 'Warning' | 'Bad' | 'Unknown';
 
 export type Check = {
   readonly name: string;
   readonly result: Result;
   readonly says: string;
-  /** What a person can do about it. */
+  /** The suggested fix. */
   readonly todo?: string;
 };
 
@@ -42,12 +45,12 @@ const check = <T>(name: string, read: Read<T>, judge: (value: T) => Verdict): Ch
   ...(read.known ? judge(read.value) : { result: 'Unknown', says: read.missing.why }),
 });
 
-const INSTALL = 'install the operator again: docs/getting-started/installation.md';
+const INSTALL = 'reinstall the operator: docs/getting-started/installation.md';
 
 const version = (what: string, found: string, needed: string): Verdict => {
   const older = isOlder(found, needed);
   if (older === undefined) {
-    return warning(`${found} does not say which version it is`, `check that ${what} is ${needed} or later`);
+    return warning(`cannot determine the version from ${found}`, `check that ${what} is ${needed} or later`);
   }
   return older ? bad(`${found} is too old`, `upgrade ${what} to ${needed} or later`) : good(found);
 };
@@ -57,9 +60,11 @@ const accountOf = ({ namespace, account }: ObservedDeployment): string =>
 
 const USUAL_ACCOUNT = 'system:serviceaccount:crossplane-system:crossplane';
 const ACCOUNT_TODO =
-  'set crossplane.namespace and crossplane.serviceAccount of the chart: docs/getting-started/installation.md#what-can-differ-in-your-cluster';
+  'set the chart values crossplane.namespace and crossplane.serviceAccount: docs/getting-started/installation.md#what-can-differ-in-your-cluster';
 
-/** Admission policies let only one account of Crossplane write members. Undefined if one of the two is not known. */
+/**
+ * The admission policy allows only one Crossplane account to write EtcdMembers. Undefined if either account is unknown.
+ */
 const accountCheck = (
   crossplane: ObservedDeployment | undefined,
   operator: ObservedOperator | undefined,
@@ -68,17 +73,20 @@ const accountCheck = (
   if (crossplane === undefined || allowed === undefined) return undefined;
   const account = accountOf(crossplane);
   if (allowed.includes(account)) return { name: 'account', ...good(account) };
-  // Before the installation, a value of the chart is enough.
+  // Before the installation this is only a warning, because a chart value fixes it.
   const judge = operator === undefined ? warning : bad;
-  return { name: 'account', ...judge(`Crossplane runs as ${account}, which may not write members`, ACCOUNT_TODO) };
+  return {
+    name: 'account',
+    ...judge(`Crossplane runs as ${account}, which is not allowed to write EtcdMembers`, ACCOUNT_TODO),
+  };
 };
 
 const crossplaneChecks = ({ served, crossplane }: ObservedGround, operator: ObservedOperator | undefined): Check[] => {
   const needed = `${NEEDED.crossplane} or later`;
   const api = check('API', served, (groups) =>
     groups.has('apiextensions.crossplane.io/v2')
-      ? good('Crossplane 2 answers')
-      : bad('this cluster has no Crossplane 2', `install Crossplane ${needed}: https://docs.crossplane.io`),
+      ? good('Crossplane 2 is installed')
+      : bad('Crossplane 2 is not installed', `install Crossplane ${needed}: https://docs.crossplane.io`),
   );
   if (api.result === 'Bad') return [api];
   const account = accountCheck(ifKnown(crossplane)?.[0], operator);
@@ -94,15 +102,15 @@ const crossplaneChecks = ({ served, crossplane }: ObservedGround, operator: Obse
 };
 
 const DEFAULT_CLASS = 'storageclass.kubernetes.io/is-default-class';
-const CHOOSE_CLASS = 'in spec.storage.storageClassName of the claims, or in the defaults of an EtcdPolicy';
+const CHOOSE_CLASS = 'in spec.storage.storageClassName of each EtcdCluster, or in the defaults of an EtcdPolicy';
 
 const binding = (name: string, mode: string | undefined, zones: number | undefined): Verdict => {
-  if (mode === 'WaitForFirstConsumer') return good(`${name} makes volumes where members run`);
+  if (mode === 'WaitForFirstConsumer') return good(`${name} provisions volumes where members are scheduled`);
   return zones === 1
-    ? good(`${name} binds volumes at once, and all nodes are in one zone`)
+    ? good(`${name} binds volumes immediately, and all nodes are in one zone`)
     : warning(
-        `${name} binds volumes at once, perhaps in a zone where the member cannot run`,
-        `name a class with volumeBindingMode: WaitForFirstConsumer ${CHOOSE_CLASS}`,
+        `${name} binds volumes immediately, possibly in a zone where the member cannot run`,
+        `specify a class with volumeBindingMode: WaitForFirstConsumer ${CHOOSE_CLASS}`,
       );
 };
 
@@ -113,14 +121,14 @@ const storageChecks = ({ storageClasses, zones }: ObservedGround): Check[] => {
     if (all.length === 0) {
       return bad('there is no StorageClass', 'install a storage driver, or use storage.medium: Memory');
     }
-    return main === undefined ? warning('no StorageClass is the default', `name one ${CHOOSE_CLASS}`) : good(name);
+    return main === undefined ? warning('there is no default StorageClass', `specify one ${CHOOSE_CLASS}`) : good(name);
   });
   if (main === undefined) return [chosen];
   const growth =
     main.allowVolumeExpansion === true
-      ? good(`volumes of ${name} can grow`)
+      ? good(`${name} allows volume expansion`)
       : warning(
-          `volumes of ${name} cannot grow, so storage.size cannot be raised later`,
+          `${name} does not allow volume expansion, so storage.size cannot be raised later`,
           `set allowVolumeExpansion: true in StorageClass ${name} if its driver supports it`,
         );
   return [chosen, { name: 'binding', ...binding(name, main.volumeBindingMode, zones) }, { name: 'growth', ...growth }];
@@ -131,12 +139,12 @@ const USUAL_DOMAIN = 'cluster.local';
 const domainCheck = ({ domain }: ObservedGround, operator: ObservedOperator | undefined): Check =>
   check('DNS domain', domain, (found) => {
     const set = operator === undefined ? USUAL_DOMAIN : ifKnown(operator.composition)?.clusterDomain;
-    if (found === undefined) return good(`not found in the settings of CoreDNS; ${set ?? USUAL_DOMAIN} is assumed`);
+    if (found === undefined) return good(`not found in the CoreDNS configuration; assuming ${set ?? USUAL_DOMAIN}`);
     return set === undefined || set === found
       ? good(found)
       : warning(
-          `it is ${found}, and certificates are made for ${set}`,
-          `set clusterDomain: ${found} of the chart: docs/getting-started/installation.md#what-can-differ-in-your-cluster`,
+          `the cluster domain is ${found}, but certificates are issued for ${set}`,
+          `set the chart value clusterDomain: ${found}. See docs/getting-started/installation.md#what-can-differ-in-your-cluster`,
         );
   });
 
@@ -145,22 +153,22 @@ const certManagerCheck = ({ served }: ObservedGround, operator: ObservedOperator
   if (isInstalled !== false) return check('cert-manager', served, () => good('installed'));
   return check('cert-manager', operator?.certificateSets ?? known(0), (users) =>
     users === 0
-      ? good('not installed. Only claims with certManager in spec.tls need it')
+      ? good('not installed, and only needed by clusters with certManager in spec.tls')
       : bad(
-          `not installed, but claims with certManager in spec.tls need it: there are ${users}`,
+          `not installed, but needed by clusters with certManager in spec.tls (found ${users})`,
           'install cert-manager',
         ),
   );
 };
 
-/** Only a warning: fewer rights may be enough, and a tool such as Argo CD installs with its own. */
+/** Only a warning, because fewer permissions may suffice and a tool such as Argo CD installs with its own account. */
 const ownRightsCheck = ({ isAdmin }: ObservedGround): Check =>
   check('your rights', isAdmin, (hasAll) =>
     hasAll
-      ? good('you may install the operator')
+      ? good('you have permission to install the operator')
       : warning(
-          'you are no admin of this cluster, and the installation makes CRDs, ClusterRoles and admission policies',
-          'install with an account that has the ClusterRole cluster-admin',
+          'you are not a cluster administrator, and the installation creates CRDs, ClusterRoles and admission policies',
+          'install with an account that has the cluster-admin ClusterRole',
         ),
   );
 
@@ -168,37 +176,44 @@ const ownRightsCheck = ({ isAdmin }: ObservedGround): Check =>
 const fitting = (client: string, image: string, says: string): Verdict =>
   minorOf(tagOf(image)) === minorOf(client)
     ? good(says)
-    : warning(`${says}. This program has another version, ${client}`, 'use the same version of both');
+    : warning(
+        `${says}. The plugin has a different version, ${client}`,
+        'use matching versions of the plugin and the operator',
+      );
 
 const functionVerdict = (client: string, found: ObservedFunction | undefined): Verdict => {
-  if (found === undefined) return bad('there is no Function function-etcd, so no claim is carried out', INSTALL);
+  if (found === undefined)
+    return bad('the Function function-etcd is missing, so EtcdClusters are not reconciled', INSTALL);
   const ill = ['Installed', 'Healthy']
     .map((type) => found.conditions.find((one) => one.type === type) ?? { type, status: 'Unknown', reason: '' })
     .find(({ status }) => status !== 'True');
-  // Beside the Configuration package, the function has no tag that would tell its version.
-  if (ill === undefined && /\/[^/:]+@/.test(found.package)) return good('healthy, named by its digest');
+  // When installed with the Configuration package, the function is referenced by digest and has no version tag.
+  if (ill === undefined && /\/[^/:]+@/.test(found.package)) return good('healthy, pinned by digest');
   if (ill === undefined) return fitting(client, found.package, `healthy, ${tagOf(found.package)}`);
   const why = [ill.reason, ill.message ?? ''].filter((part) => part !== '').join(': ');
   return bad(
-    `not ${ill.type.toLowerCase()}, so no claim is carried out${why === '' ? '' : `. ${why}`}`,
-    'see what Crossplane says: kubectl describe function.pkg -l app.kubernetes.io/part-of=etcd-operator',
+    `not ${ill.type.toLowerCase()}, so EtcdClusters are not reconciled${why === '' ? '' : `. ${why}`}`,
+    'check its status: kubectl describe function.pkg -l app.kubernetes.io/part-of=etcd-operator',
   );
 };
 
 const runtimeVerdict = (client: string, found: ObservedDeployment | undefined): Verdict => {
   if (found === undefined) {
-    return bad(`namespace ${SYSTEM_NAMESPACE} has no runtime, so nothing repairs members`, INSTALL);
+    return bad(
+      `the controller Deployment is missing from namespace ${SYSTEM_NAMESPACE}, so members are not repaired`,
+      INSTALL,
+    );
   }
   const { ready, wanted, image } = found;
   const says = `${ready} of ${wanted} Pods are ready, ${tagOf(image)}`;
   if (ready > 0 && ready >= wanted) return fitting(client, image, says);
   if (wanted === 0) {
     return bad(
-      'it is scaled to 0 Pods, so nothing repairs members',
-      `start it: kubectl scale deployment/${RUNTIME} --replicas=2 -n ${SYSTEM_NAMESPACE}`,
+      'scaled to 0 replicas, so members are not repaired',
+      `scale it up: kubectl scale deployment/${RUNTIME} --replicas=2 -n ${SYSTEM_NAMESPACE}`,
     );
   }
-  const todo = `see why: kubectl describe pods -n ${SYSTEM_NAMESPACE}`;
+  const todo = `check the Pods: kubectl describe pods -n ${SYSTEM_NAMESPACE}`;
   return ready === 0 ? bad(says, todo) : warning(says, todo);
 };
 
@@ -207,37 +222,41 @@ const operatorChecks = ({ now, client, served }: ObservedGround, operator: Obser
     return [
       {
         name: 'installed',
-        ...bad('the operator is not installed here', 'install it: docs/getting-started/installation.md'),
+        ...bad('the operator is not installed', 'install it: docs/getting-started/installation.md'),
       },
     ];
   }
   return [
     check('definitions', operator.missingKinds, (missing) =>
       missing.length === 0
-        ? good(`the API server knows all kinds of ${API_VERSION}`)
-        : bad(`the API server does not know ${missing.join(', ')}`, INSTALL),
+        ? good(`the API server serves all kinds of ${API_VERSION}`)
+        : bad(`the API server does not serve ${missing.join(', ')}`, INSTALL),
     ),
     check('composition', operator.composition, (found) =>
-      found === undefined ? bad('no Composition makes EtcdClusters', INSTALL) : good('makes EtcdClusters'),
+      found === undefined
+        ? bad('there is no Composition for EtcdClusters', INSTALL)
+        : good('installed for EtcdClusters'),
     ),
     check('function', operator.function, (found) => functionVerdict(client, found)),
     check('runtime', operator.runtime, (found) => runtimeVerdict(client, found)),
     check('lease', operator.runtimeSeenAt, (seenAt) => {
       const problem = runtimeProblem(now, seenAt);
-      if (seenAt !== undefined && problem === undefined) return good('a Pod of the runtime holds it');
-      const todo = `read what the runtime says: kubectl logs ${RUNTIME_PODS} --tail=50 -n ${SYSTEM_NAMESPACE}`;
-      return bad(problem ?? 'no Pod of the runtime has ever taken it', todo);
+      if (seenAt !== undefined && problem === undefined) return good('held by a controller Pod');
+      const todo = `check the operator logs: kubectl logs ${RUNTIME_PODS} --tail=50 -n ${SYSTEM_NAMESPACE}`;
+      return bad(problem ?? 'never acquired by a controller Pod', todo);
     }),
     check('rights', operator.rights, (rights) => {
-      const lacking = rights.filter(({ allowed }) => !allowed).map(({ account, to }) => `${account} may not ${to}`);
+      const lacking = rights
+        .filter(({ allowed }) => !allowed)
+        .map(({ account, to }) => `${account} lacks permission to ${to}`);
       return lacking.length === 0
-        ? good('Crossplane may make members, and the runtime their Pods')
+        ? good('Crossplane can create EtcdMembers, and the controller can create Pods')
         : bad(lacking.join(', and '), INSTALL);
     }),
     check('guard', operator.guardFor, (accounts) =>
       accounts === undefined
-        ? bad('the admission policy etcd-operator-guard is gone, so users could write members', INSTALL)
-        : good('only the operator may write members'),
+        ? bad('the admission policy etcd-operator-guard is missing, so users could write EtcdMembers', INSTALL)
+        : good('only the operator can write EtcdMembers'),
     ),
     check('policies', operator.policies, (count) =>
       count === 0
@@ -252,9 +271,9 @@ const operatorChecks = ({ now, client, served }: ObservedGround, operator: Obser
 
 const WORST_FIRST = ['Bad', 'Unknown', 'Warning', 'Good'] as const satisfies readonly Result[];
 
-/** Without `operator`, nothing is said about what an installation brings. */
+/** Without `operator`, only the prerequisites are checked. */
 export const checksOf = (ground: ObservedGround, operator: ObservedOperator | undefined): InstallationCheck => {
-  // Where the operator is not installed, Kubernetes and Crossplane are judged as before an installation.
+  // If the operator is not installed, Kubernetes and Crossplane are checked as with --before-install.
   const installed = ifKnown(ground.served)?.has(API_VERSION) === false ? undefined : operator;
   const groups: CheckGroup[] = [
     {

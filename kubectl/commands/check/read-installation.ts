@@ -1,4 +1,4 @@
-/** Reads what `check` judges: the Kubernetes cluster, Crossplane, and what the installation of the operator has brought. */
+/** Reads the inputs of `check`: the Kubernetes cluster, Crossplane and the operator's installed components. */
 import type { Deployment } from 'kubernetes-types/apps/v1.js';
 import { API_VERSION, GROUP, VERSION } from '../../../api/names.ts';
 import { type KubeObject, type Ref, type Resource, resources, type Stored } from '../../../runtime/ports/kube.ts';
@@ -44,7 +44,7 @@ export const certificateSets: Resource = {
   ...{ group: GROUP, version: VERSION, plural: 'etcdcertificatesets', kind: 'EtcdCertificateSet', namespaced: true },
 };
 
-/** Reads that name the right which is missing. */
+/** Read helpers that report which permission is missing. */
 const readsOf = ({ kube, signal, deadlineMs }: Reader) => ({
   one: <T extends KubeObject, R>(ref: Ref<T>, take: (object: Stored<T> | undefined) => R): Promise<Read<R>> => {
     const where = ref.namespace === undefined ? '' : ` in namespace ${ref.namespace}`;
@@ -65,15 +65,18 @@ const readsOf = ({ kube, signal, deadlineMs }: Reader) => ({
   },
 });
 
-/** Every user may ask for the version and for the list of kinds. The Kubernetes port reads only objects. */
+/**
+ * Reads a version or discovery endpoint, which every user may access. It goes through kubectl because the Kubernetes
+ * port only reads objects.
+ */
 const raw = async <T>({ read }: Connection, path: string, take: (answer: never) => T): Promise<Read<T>> => {
   const said = await read(['get', '--raw', path]);
   try {
     if (said !== undefined) return known(take(JSON.parse(said) as never));
   } catch {
-    // A proxy may have answered with a page of its own.
+    // A proxy may have responded with its own error page.
   }
-  return { known: false, missing: { what: '', why: `kubectl get --raw ${path} has failed` } };
+  return { known: false, missing: { what: '', why: `kubectl get --raw ${path} failed` } };
 };
 
 const observedDeployment = ({ metadata, spec, status }: Deployment): ObservedDeployment => ({
@@ -93,7 +96,7 @@ const readIsAdmin = async ({ ask }: Connection): Promise<Read<boolean>> => {
   const { said } = await ask(['auth', 'can-i', '*', '*', '--all-namespaces'], '');
   const [answer] = /^(yes|no)\b/.exec(said) ?? [];
   return answer === undefined
-    ? { known: false, missing: { what: '', why: 'kubectl auth can-i has failed' } }
+    ? { known: false, missing: { what: '', why: 'kubectl auth can-i failed' } }
     : known(answer === 'yes');
 };
 
@@ -123,7 +126,7 @@ export const readGround = async (
   return { now, client, kubernetes, served, crossplane, storageClasses, zones: ifKnown(zones), domain, isAdmin };
 };
 
-/** Asks the API server what an account may do. This writes nothing. */
+/** Checks an account's permission with a SubjectAccessReview, which persists nothing. */
 const mayCreate = async (
   { ask }: Connection,
   account: string,
@@ -136,7 +139,7 @@ const mayCreate = async (
   };
   const { said } = await ask(['create', '-f', '-', '-o', 'json'], JSON.stringify(review));
   if (said.trim() === '') {
-    return { known: false, missing: { what: '', why: 'you lack the right to create subjectaccessreviews' } };
+    return { known: false, missing: { what: '', why: 'you lack permission to create subjectaccessreviews' } };
   }
   const { status } = JSON.parse(said) as { readonly status?: { readonly allowed?: boolean } };
   return known({ account, to: `create ${plural}`, allowed: status?.allowed === true });
@@ -167,7 +170,9 @@ const clusterComposition = (found: readonly Composition[]): { readonly clusterDo
   return own === undefined ? undefined : { clusterDomain: String(tls?.clusterDomain ?? 'cluster.local') };
 };
 
-/** As a dependency of the Configuration package, the Function has its path in the registry before its name. */
+/**
+ * When installed as a dependency of the Configuration package, the Function's name is prefixed with its registry path.
+ */
 const observedFunction = (all: readonly Stored<Package>[]): ObservedFunction | undefined => {
   const found = all.find(({ metadata }) => metadata.name.endsWith('function-etcd'));
   return found === undefined

@@ -1,25 +1,33 @@
-/** Writes for people how the installation is: a line for each check, and below it what to do. */
+/** Formats the output of `check`: one line per check, with the suggested fix below it. */
 
 import { labelled, type Page, paint, sections, type Tone, wrap } from '../../util/terminal.ts';
 import type { Check, InstallationCheck, Result } from './model.ts';
 
-const WORDS: Readonly<Record<Result, string>> = { Good: 'ok', Warning: 'warning', Bad: 'WRONG', Unknown: 'unknown' };
+const WORDS: Readonly<Record<Result, string>> = { Good: 'ok', Warning: 'warning', Bad: 'FAILED', Unknown: 'unknown' };
 const TONES: Readonly<Record<Result, Tone>> = { Good: 'good', Warning: 'warn', Bad: 'bad', Unknown: 'warn' };
 
 const headOf = ({ beforeInstall, result }: InstallationCheck): string => {
-  const what = beforeInstall ? 'This Kubernetes cluster can run the operator' : 'The operator is installed well';
+  const what = beforeInstall ? 'This Kubernetes cluster can run the operator' : 'The operator is installed correctly';
   switch (result) {
     case 'Good':
       return `${what}.`;
     case 'Warning':
-      return `${what}, but read the warnings.`;
+      return `${what}, but there are warnings.`;
     case 'Unknown':
-      return `It is not known whether ${what.charAt(0).toLowerCase()}${what.slice(1)}: not everything could be checked.`;
+      return `Cannot determine whether ${what.charAt(0).toLowerCase()}${what.slice(1)}: some checks could not run.`;
     case 'Bad':
       return beforeInstall
         ? 'This Kubernetes cluster cannot run the operator yet.'
-        : 'The operator cannot work well here before you correct what is wrong.';
+        : 'The operator cannot work correctly until you fix the failed checks.';
   }
+};
+
+/** Display names for checks whose `name` cannot change because it is part of the JSON output. */
+const LABELS: Readonly<Record<string, string>> = {
+  growth: 'expansion',
+  rights: 'permissions',
+  runtime: 'controller',
+  'your rights': 'your access',
 };
 
 const WORD = 9;
@@ -28,10 +36,10 @@ const NAME = 15;
 const lineOf = (page: Page, { name, result, says, todo }: Check): string[] => {
   const indent = ' '.repeat(2 + WORD + NAME);
   const lines = wrap(says, Math.max(page.width - indent.length, NAME));
-  const head = `  ${paint(page, TONES[result], WORDS[result].padEnd(WORD))}${name.padEnd(NAME)}`;
+  const head = `  ${paint(page, TONES[result], WORDS[result].padEnd(WORD))}${(LABELS[name] ?? name).padEnd(NAME)}`;
   return [
     ...lines.map((line, at) => `${at === 0 ? head : indent}${line}`),
-    // Commands are never broken, so that they can be copied.
+    // Commands are never wrapped, so that they can be copied.
     ...(todo === undefined ? [] : [`${indent}-> ${todo}`]),
   ];
 };
@@ -43,5 +51,5 @@ export const checkText = (page: Page, report: InstallationCheck): string =>
       paint(page, 'bold', name),
       ...checks.flatMap((check) => lineOf(page, check)),
     ]),
-    report.beforeInstall ? labelled(page, 'Then', ['install the operator: docs/getting-started/installation.md']) : [],
+    report.beforeInstall ? labelled(page, 'Next', ['install the operator: docs/getting-started/installation.md']) : [],
   );

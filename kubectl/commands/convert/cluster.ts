@@ -1,6 +1,6 @@
 /**
- * Makes the spec of an EtcdCluster from one of `etcd.aenix.io/v1alpha1`. That operator ran a StatefulSet. It set some flags of etcd
- * itself, and here these are fields of the claim.
+ * Converts the spec of an `etcd.aenix.io/v1alpha1` EtcdCluster. That operator ran a StatefulSet and set some etcd flags
+ * implicitly, which become explicit spec fields here.
  */
 import { bytes } from '../../../api/bytes.ts';
 import { databaseLimitOfVolume } from '../../../api/default-quota.ts';
@@ -10,44 +10,44 @@ import { present } from '../../../api/present.ts';
 import { amountOf } from '../../../api/quantity.ts';
 import { type Fields, fieldsOf, isBoolean, isList, isNumber, isQuantity, isRecord, isText } from '../../util/fields.ts';
 
-/** Reports a field that has no place in the new object, or another meaning there. */
+/** Reports a field that is dropped or changes its meaning. */
 export type Warn = (path: string, why: string) => void;
 
 export type Subject = {
   readonly fields: Fields;
-  /** The name of the old cluster, and that of the new one. */
+  /** The names of the old and the new cluster. */
   readonly from: string;
   readonly to: string;
   readonly namespace: string;
   readonly warn: Warn;
-  /** Whether the new cluster takes over the running one. Otherwise it begins empty. */
+  /** Whether the new cluster takes over the running one. Otherwise it starts empty. */
   readonly takesOver: boolean;
 };
 
-const NOWHERE = 'has no place in the new object, so it was left out';
+const NOWHERE = 'has no equivalent and was dropped';
 
-/** For fields that were left out, when more can be said than that. */
+/** More specific warnings for some of the dropped fields. */
 const NOTES: Readonly<Record<string, string>> = {
-  'spec.headlessServiceTemplate': `${NOWHERE}; members find each other by a Service that the operator makes`,
+  'spec.headlessServiceTemplate': `${NOWHERE}; members discover each other through a Service that the operator creates`,
   'spec.podDisruptionBudgetTemplate': `${NOWHERE}; the operator always keeps a majority of the members running during drains`,
   'spec.podTemplate.spec.initContainers': `${NOWHERE}; etcd is the only container of a member`,
-  'spec.serviceTemplate': `${NOWHERE}; clients use the Service that the operator makes. If you need another type, make a Service of your own`,
-  'spec.storage.volumeClaimTemplate': 'had no effect beside emptyDir, and was left out',
-  'spec.storage.volumeClaimTemplate.metadata': `${NOWHERE}; spec.additionalMetadata has labels and annotations for all objects`,
+  'spec.serviceTemplate': `${NOWHERE}; clients use the Service that the operator creates. If you need another type, create your own Service`,
+  'spec.storage.volumeClaimTemplate': 'had no effect together with emptyDir and was dropped',
+  'spec.storage.volumeClaimTemplate.metadata': `${NOWHERE}; use spec.additionalMetadata to set labels and annotations on all objects`,
 };
 
 export const warnOfRest = (fields: Fields, warn: Warn, prefix = ''): void => {
   for (const path of fields.rest()) warn(`${prefix}${path}`, NOTES[path] ?? NOWHERE);
 };
 
-/** These fields of an object, or undefined if it has none of them. */
+/** Takes the named fields of an object. Undefined if it has none of them. */
 export const some = (fields: Fields, at: string, names: readonly string[]): Record<string, unknown> | undefined => {
   const isAny = (value: unknown): value is unknown => value !== undefined;
   const found = present(Object.fromEntries(names.map((name) => [name, fields.take(`${at}.${name}`, isAny)])));
   return Object.keys(found).length === 0 ? undefined : found;
 };
 
-/** Where a snapshot is. Both APIs have the same fields. */
+/** A snapshot location, which has the same fields in both APIs. */
 export const storeOf = (fields: Fields, at: string) => {
   const names = ['endpoint', 'bucket', 'key', 'region', 'forcePathStyle', 'credentialsSecretRef'];
   return present({
@@ -63,7 +63,7 @@ const DEFAULT_SIZE = '4Gi';
 const imageOf = (container: Fields, at: string, warn: Warn): Pick<EtcdClusterSpec, 'version' | 'image'> => {
   const image = container.take('image', isText);
   if (image === undefined) {
-    const why = `is absent, and the default was etcd ${DEFAULT_VERSION}. If another version runs, write that into spec.version`;
+    const why = `is not set and defaulted to etcd ${DEFAULT_VERSION}. If a different version is running, set it in spec.version`;
     warn(`${at}image`, why);
     return { version: DEFAULT_VERSION };
   }
@@ -72,10 +72,11 @@ const imageOf = (container: Fields, at: string, warn: Warn): Pick<EtcdClusterSpe
   const version = found ?? DEFAULT_VERSION;
   if (image !== `${repository}:v${version}`) {
     const sure =
-      found === undefined ? `. Its tag names no version of etcd: write the one that runs into spec.version` : '';
-    warn(`${at}image`, `was ${image}, and is ${repository}:v${version} now${sure}`);
+      found === undefined ? `. Its tag is not an etcd version, so set the running version in spec.version` : '';
+    warn(`${at}image`, `was ${image} and is now ${repository}:v${version}${sure}`);
   }
-  if (/^3\.[0-4]\./.test(version)) warn(`${at}image`, `names etcd ${version}, but the operator needs 3.5 or later`);
+  if (/^3\.[0-4]\./.test(version))
+    warn(`${at}image`, `specifies etcd ${version}, but the operator requires 3.5 or later`);
   return { version, ...(repository === DEFAULT_REPOSITORY ? {} : { image: { repository } }) };
 };
 
@@ -102,7 +103,7 @@ const containerOf = ({ fields, warn }: Subject): Pick<EtcdClusterSpec, 'version'
 
 const INSTANCE = 'app.kubernetes.io/instance';
 
-/** Rules for placing Pods select them by the name of their cluster. With the old name they would select no member of the new one. */
+/** Scheduling rules select Pods by cluster name, so with the old name they would match no member of the new cluster. */
 const selecting = <T>(rules: T, { from, to }: Subject): T => {
   const renamed = (value: unknown): unknown => (value === from ? to : value);
   return JSON.parse(JSON.stringify(rules), (key, value) => {
@@ -141,14 +142,16 @@ const storageOf = ({ fields, warn }: Subject, mustStay: boolean): Storage => {
     if (limit === undefined) warn(directory, `has no sizeLimit; members get ${size} of memory for their data`);
     return { storage: { medium: 'Memory', size }, limited: limit !== undefined };
   }
-  const why = asked ? 'data in memory can be neither restored nor paused' : 'data is on a volume or in memory';
-  warn(directory, `becomes a volume of ${size} for each member, since here ${why}`);
+  const why = asked
+    ? 'in-memory storage cannot be restored or paused'
+    : 'only volumes and in-memory storage are supported';
+  warn(directory, `becomes a ${size} volume for each member, because ${why}`);
   return { storage: { size }, limited: limit !== undefined };
 };
 
-/** That operator put these flags after those of the user, so they always won. */
+/** The old operator appended these flags after the user's, so they always took precedence. */
 const ALWAYS_SET: Readonly<Record<string, string>> = { 'auto-compaction-retention': '5m', 'snapshot-count': '10000' };
-/** The share of the volume that the database could fill. */
+/** The old operator's default quota, as a fraction of the volume size. */
 const QUOTA = 0.95;
 
 const OPTIONS = Object.entries<EtcdOption>(ETCD_OPTIONS);
@@ -158,7 +161,7 @@ const optionsOf = ({ fields, warn }: Subject, { storage, limited }: Storage): Et
   const room = limited ? amountOf(storage.size ?? '') : undefined;
   const flags: Record<string, unknown> = {
     ...(room === undefined ? {} : { 'quota-backend-bytes': Math.floor(room * QUOTA) }),
-    // In this mode etcd would read the five minutes as a number of revisions.
+    // In revision mode, etcd would interpret the five minutes as a number of revisions.
     ...(given['auto-compaction-mode'] === 'revision'
       ? { 'snapshot-count': '10000' }
       : { 'auto-compaction-mode': 'periodic', ...ALWAYS_SET }),
@@ -173,16 +176,17 @@ const optionsOf = ({ fields, warn }: Subject, { storage, limited }: Storage): Et
     const before = ALWAYS_SET[flag];
     if (FIXED_FLAGS[flag] === text) continue;
     if (name === undefined || option === undefined) {
-      warn(path, `${NOWHERE}; these flags of etcd have one: kubectl explain etcdcluster.spec.options`);
-    } else if (!accepts(option, value)) warn(path, `is ${text}, and was left out; give ${option.expected}`);
+      warn(path, `${NOWHERE}; to list the supported etcd flags: kubectl explain etcdcluster.spec.options`);
+    } else if (!accepts(option, value))
+      warn(path, `has the invalid value ${text} and was dropped; expected ${option.expected}`);
     else {
       options[name] = value;
       if (before !== undefined && before !== text)
-        warn(path, `is used now. Before, it was ignored, and ${before} was used`);
+        warn(path, `now takes effect; the old operator ignored it and used ${before}`);
     }
   }
   if (options.autoCompactionRetention === undefined) {
-    warn('spec.options.auto-compaction-retention', 'has no value in the new object, so the cluster never compacts');
+    warn('spec.options.auto-compaction-retention', 'is not set in the new object, so the cluster never compacts');
   }
   const quota = Number(options.quotaBackendBytes);
   if (room !== undefined && quota > databaseLimitOfVolume(room)) {
@@ -195,24 +199,24 @@ const optionsOf = ({ fields, warn }: Subject, { storage, limited }: Storage): Et
   return options;
 };
 
-/** The name of the Secret for members, if they need one. */
+/** Handles a cluster that used peer-auto-tls. Returns the name of the peer Secret if the new members need one. */
 const insteadOfAutoTls = ({ to, namespace, warn, takesOver }: Subject): string | undefined => {
   const secret = `${to}-peer`;
   const now = takesOver
-    ? `New members need one of any CA: make a Secret ${secret} for *.${to}.${namespace}.svc and ${to}.${namespace}.svc, or use spec.tls.peer.certManager`
-    : 'Now they replicate unencrypted, unless you set spec.tls.peer';
+    ? `New members need a certificate from any CA: create a Secret ${secret} for *.${to}.${namespace}.svc and ${to}.${namespace}.svc, or use spec.tls.peer.certManager`
+    : 'They now replicate in plaintext unless you set spec.tls.peer';
   warn(
     'spec.security.tls.peerSecret',
-    `is absent, and members made certificates for each other (peer-auto-tls). ${now}`,
+    `is not set, so members used self-signed peer certificates (peer-auto-tls). ${now}`,
   );
   return takesOver ? secret : undefined;
 };
 
-/** That operator made root without a password, and etcd cannot give it one later. */
+/** The old operator created root without a password, and etcd cannot add one later. */
 const authOf = ({ to, warn, takesOver }: Subject): NonNullable<EtcdClusterSpec['auth']> => {
   if (takesOver) return { enabled: true, rootWithoutPassword: true };
   const name = `${to}-root`;
-  warn('spec.security.enableAuth', `needs a password for root now: make a Secret ${name} with the key password`);
+  warn('spec.security.enableAuth', `now requires a root password: create a Secret ${name} with the key password`);
   return { enabled: true, rootCredentialsSecretRef: { name } };
 };
 
@@ -229,7 +233,10 @@ const securityOf = (subject: Subject): Pick<EtcdClusterSpec, 'tls' | 'auth'> => 
   const checkCA = (field: string, holder: string | undefined): void => {
     const name = secret(field);
     if (name !== undefined && holder !== undefined) {
-      warn(`${at}.${field}`, `${NOWHERE}; the ca.crt of Secret ${holder} is used, so it must have the CA of ${name}`);
+      warn(
+        `${at}.${field}`,
+        `${NOWHERE}; the ca.crt of Secret ${holder} is used instead, so it must contain the CA from ${name}`,
+      );
     }
   };
   if (server !== undefined) checkNames('serverSecret', `${to}-client.${namespace}.svc`);
@@ -238,7 +245,8 @@ const securityOf = (subject: Subject): Pick<EtcdClusterSpec, 'tls' | 'auth'> => 
   checkCA('serverTrustedCASecret', server);
   checkCA('clientTrustedCASecret', server);
   checkCA('peerTrustedCASecret', peer);
-  if (server === undefined && operator !== undefined) warn(`${at}.clientSecret`, `${NOWHERE} without a serverSecret`);
+  if (server === undefined && operator !== undefined)
+    warn(`${at}.clientSecret`, `has no effect without a serverSecret and was dropped`);
   const ref = (name: string) => ({ name });
   const client = server && {
     serverSecretRef: ref(server),
@@ -256,16 +264,16 @@ const takeoverOf = ({ fields, from }: Subject): EtcdClusterSpec['takeover'] => (
 
 const MAX_MEMBERS = 9;
 
-/** Values of the old manifest are copied as they are. The API server checks them when a person applies the new one. */
+/** Values are copied from the old manifest unchanged. The API server validates them when the new one is applied. */
 export const clusterSpec = (subject: Subject): Readonly<Record<string, unknown>> => {
   const { fields, warn } = subject;
   const asked = fields.take('spec.replicas', isNumber) ?? 3;
   const replicas = Math.min(asked, MAX_MEMBERS);
-  if (asked > replicas) warn('spec.replicas', `is ${asked}, and a cluster has at most ${MAX_MEMBERS} members`);
+  if (asked > replicas) warn('spec.replicas', `is ${asked}, but a cluster can have at most ${MAX_MEMBERS} members`);
   const restore = 'spec.bootstrap.restore.source';
   const source = subject.takesOver ? {} : storeOf(fields, restore);
   const restores = Object.keys(source).length > 0;
-  if (restores) warn(restore, 'makes the new cluster begin with this snapshot, not with the data of today');
+  if (restores) warn(restore, 'makes the new cluster start from this snapshot, not from the current data');
   const stored = storageOf(subject, restores || replicas === 0);
   const { version, image, resources } = containerOf(subject);
   return {

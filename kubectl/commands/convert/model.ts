@@ -15,13 +15,15 @@ export type Manifest = {
 
 export type Conversion = {
   readonly manifests: readonly Manifest[];
-  /** One sentence for each field that was left out or means something else now, and for each object that was passed over. */
+  /** One sentence for each field that was dropped or changed its meaning, and for the objects that were skipped. */
   readonly warnings: readonly string[];
 };
 
-/** The API server writes these. They say nothing about what a person wants. */
+/** Metadata that the API server sets, which is not part of the desired state. */
 const OF_SERVER = ['uid', 'resourceVersion', 'generation', 'creationTimestamp', 'managedFields', 'selfLink'];
-/** With these, kubectl, Helm or Argo CD would take the new object for the old one, and could delete it. */
+/**
+ * With these annotations, kubectl, Helm or Argo CD would mistake the new object for the old one and might delete it.
+ */
 const OF_TOOLS = /^(kubectl\.kubernetes\.io|meta\.helm\.sh|argocd\.argoproj\.io)\//;
 
 const metadataOf = (fields: Fields, name: string): Manifest['metadata'] => {
@@ -55,7 +57,7 @@ const backupOf = ({ fields }: Old, rename: Rename) => ({
 });
 
 const convertBackup = (old: Old, rename: Rename): Manifest => {
-  old.warn('spec', 'is carried out once more: the EtcdSnapshot takes a new snapshot of the new cluster');
+  old.warn('spec', 'runs again: the EtcdSnapshot takes a new snapshot of the new cluster');
   const metadata = metadataOf(old.fields, nameEnding(old.name, '', MAX_SNAPSHOT_NAME_LENGTH));
   return { apiVersion: API_VERSION, kind: 'EtcdSnapshot', metadata, spec: backupOf(old, rename) };
 };
@@ -65,7 +67,10 @@ const LIMITS = ['successfulJobsHistoryLimit', 'failedJobsHistoryLimit'];
 const convertSchedule = (old: Old, rename: Rename): Manifest => {
   const { fields, warn, name } = old;
   for (const limit of Object.keys(some(fields, 'spec', LIMITS) ?? {})) {
-    warn(`spec.${limit}`, 'was about finished Jobs, and was left out; retention says which stored snapshots are kept');
+    warn(
+      `spec.${limit}`,
+      'applied to finished Jobs and was dropped; use retention to control which snapshots are kept',
+    );
   }
   const schedule = fields.take('spec.schedule', isText);
   const metadata = metadataOf(fields, nameEnding(name, '', MAX_CLUSTER_NAME_LENGTH));
@@ -79,7 +84,10 @@ const CONVERSIONS: Readonly<Record<string, (old: Old, rename: Rename) => Manifes
   EtcdBackupSchedule: convertSchedule,
 };
 
-/** Puts a schedule into the claim of its cluster, which then shows whether its backups are good. A claim has room for one. */
+/**
+ * Moves a schedule into its cluster's spec.backup, so that the EtcdCluster reports backup health. Only one schedule
+ * fits there.
+ */
 const joined = (manifests: readonly Manifest[]): Manifest[] => {
   const schedules = manifests.filter(({ kind }) => kind === 'EtcdSnapshotSchedule');
   const moved = new Set<Manifest>();
@@ -102,8 +110,9 @@ const objectsIn = (document: unknown): readonly unknown[] =>
   isRecord(document) && isList(document.items) ? document.items.flatMap(objectsIn) : [document];
 
 /**
- * `ending` is added to the names of clusters. Beside the old cluster, the new one needs another name: the Service with the old name
- * has another purpose here, and the old Services select every Pod with the old name in its labels.
+ * `ending` is appended to cluster names. The new cluster needs a different name to run next to the old one, because the
+ * Service with the old name has a different purpose here, and the old Services select every Pod labelled with the old
+ * name.
  */
 export const convert = (documents: readonly unknown[], ending: string, takesOver = false): Conversion => {
   const warnings: string[] = [];
@@ -124,7 +133,7 @@ export const convert = (documents: readonly unknown[], ending: string, takesOver
     return [manifest];
   });
   if (others.length > 0) {
-    warnings.push(`Passed over, since only kinds of ${OLD_VERSION} are converted: ${others.join(', ')}.`);
+    warnings.push(`Skipped, because only ${OLD_VERSION} kinds are converted: ${others.join(', ')}.`);
   }
   return { manifests: joined(manifests), warnings };
 };

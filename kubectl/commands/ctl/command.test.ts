@@ -94,7 +94,7 @@ describe('kubectl etcd ctl', () => {
   it('names the missing permission', async () => {
     const never = () => assert.fail('nothing is run');
     const noPods = fake.inject.fault({ plural: 'pods', status: 403, reason: 'Forbidden', times: 1 });
-    await assert.rejects(call('plain get a', never), /you lack the right to list pods in namespace team-a/);
+    await assert.rejects(call('plain get a', never), /you lack permission to list pods in namespace team-a/);
     noPods.remove();
     await assert.rejects(call('foreign get a', never), /authentication enabled but no spec\.auth/);
   });
@@ -114,7 +114,7 @@ describe('kubectl etcd ctl', () => {
     const asked = fake.requests.length;
     await assert.rejects(
       call('plain defrag', () => assert.fail()),
-      /by itself/,
+      /automatically/,
     );
     assert.equal(fake.requests.length, asked);
   });

@@ -57,7 +57,7 @@ describe('kubectl etcd defrag', () => {
       rule: { all: true },
       ttlSecondsAfterFinished: 86_400,
     });
-    assert.match(said, /DefragWaiting: demo-1 does not serve\n1 member defragmented, 50 MiB given back/);
+    assert.match(said, /DefragWaiting: demo-1 does not serve\n1 member defragmented, 50 MiB reclaimed/);
     assert.equal(code, 0);
   });
 
@@ -69,7 +69,7 @@ describe('kubectl etcd defrag', () => {
       { name: 'demo', rest: ['now'] },
       { meanwhile: [() => put(place, 'now', { phase: 'Complete', members: [member('demo-0', 'Skipped')] })] },
     );
-    assert.match(said, /No member has enough free space.*add --all/);
+    assert.match(said, /No member has enough reclaimable space.*add --all/);
     assert.equal(code, 0);
     assert.equal(get(place, 'now').spec.rule, undefined);
   });

@@ -1,4 +1,4 @@
-/** How far a defragmentation is that a person asked for. */
+/** The progress of a requested defragmentation. */
 
 import { bytes } from '../../../api/bytes.ts';
 import type { EtcdDefrag, EtcdDefragRule } from '../../../api/generated/etcddefrag.gen.ts';
@@ -16,7 +16,7 @@ export type DefragTask = Staged & {
   readonly reclaimedBytes?: number;
 };
 
-/** It needs no record after a day, and would otherwise stay for ever. */
+/** Without a TTL, finished EtcdDefrags would accumulate. */
 const KEPT_SECONDS = 86_400;
 
 export const newDefrag = (name: string, namespace: string, cluster: string, rule?: EtcdDefragRule): EtcdDefrag => ({
@@ -54,8 +54,8 @@ export const defraggingOf = (namespace: string, { metadata, status = {} }: EtcdD
   if (phase === 'Complete') {
     const says =
       done === 0
-        ? 'No member has enough free space in its file, so none was defragmented. To do it all the same, add --all'
-        : `${membersText(done)} defragmented, ${bytes(reclaimed)} given back`;
+        ? 'No member has enough reclaimable space, so none was defragmented. To defragment anyway, add --all'
+        : `${membersText(done)} defragmented, ${bytes(reclaimed)} reclaimed`;
     return defragTask(namespace, name, 'Done', says, reclaimed);
   }
   if (phase === 'Failed') return defragTask(namespace, name, 'Failed', because, reclaimed);

@@ -1,4 +1,4 @@
-/** Makes what `lead` answers: whether a member can lead, and what has become of the request. */
+/** Builds the result of `lead`: whether a member can become the leader, and the progress of the request. */
 import type { EtcdMember } from '../../../api/generated/etcdmember.gen.ts';
 import { ANNOTATIONS } from '../../../api/names.ts';
 import type { Action, Kubectl } from '../../advice/actions.ts';
@@ -14,13 +14,13 @@ export type LeaderChange = Staged & {
   readonly namespace: string;
 };
 
-/** The operator removes the request before it calls etcd, and reports a new leader some seconds later. */
+/** The operator removes the annotation before it calls etcd, and reports the new leader a few seconds later. */
 const REPORTED_WITHIN_MS = 60_000;
 
 export const isAskedToLead = ({ metadata }: EtcdMember): boolean =>
   metadata.annotations?.[ANNOTATIONS.lead] !== undefined;
 
-/** `askedAt`: when the request was last known to be there. Undefined before there is one. */
+/** `askedAt` is when the request was last observed, or undefined if none has been submitted. */
 export const leaderChange = (
   observed: ObservedCluster,
   member: EtcdMember,
@@ -39,29 +39,33 @@ export const leaderChange = (
     says,
     actions,
   });
-  const why = { purpose: 'see why', command: kubectl(`etcd explain ${cluster}`) };
+  const why = { purpose: 'find out why', command: kubectl(`etcd explain ${cluster}`) };
   if (isAskedToLead(member)) {
     return report(
       'Running',
-      `${name} leads as soon as all members serve, no change is under way, and its node is not cordoned.`,
+      `${name} becomes the leader once all members are serving, no change is in progress and its node is not cordoned.`,
       {
-        purpose: 'to take the request back',
+        purpose: 'to cancel the request',
         command: kubectl(`annotate etcdmember ${name} ${ANNOTATIONS.lead}-`),
       },
     );
   }
   const serves = statusOf(observed).members?.some((one) => one.name === name && one.serving) === true;
   if (!serves)
-    return report(askedAt === undefined ? 'Refused' : 'Failed', `${name} does not serve, so it cannot lead.`, why);
+    return report(
+      askedAt === undefined ? 'Refused' : 'Failed',
+      `${name} is not serving, so it cannot become the leader.`,
+      why,
+    );
   if (ifKnown(observed.quorum)?.status?.leader === name)
-    return report('Done', `${name} leads, until the next election.`);
+    return report('Done', `${name} is the leader until the next election.`);
   if (askedAt === undefined)
-    return report('Ready', `Asks the operator to let ${name} lead. Writes pause for a moment.`);
+    return report('Ready', `Requesting a leadership transfer to ${name}. Writes pause briefly.`);
   return observed.now - askedAt < REPORTED_WITHIN_MS
-    ? report('Running', 'Waits until the operator reports the new leader.')
+    ? report('Running', 'Waiting for the operator to report the new leader.')
     : report(
         'Failed',
-        `The request is gone, and ${name} does not lead. The operator tries only once: run this again.`,
+        `The request is no longer pending, but ${name} is not the leader. The operator tries only once, so run this command again.`,
         why,
       );
 };

@@ -1,4 +1,4 @@
-/** Puts what the members and the operator log into one order of time, in lines that a person can read. */
+/** Parses member and operator logs and formats them as readable lines in chronological order. */
 import { type Page, paint, type Tone } from '../../util/terminal.ts';
 
 export type LogLine = {
@@ -9,13 +9,13 @@ export type LogLine = {
   readonly says: string;
 };
 
-/** etcd writes words, and the operator numbers. */
+/** etcd logs levels as names, and the operator as numbers. */
 const LEVELS: Readonly<Record<string, LogLine['level']>> = {
   ...{ 10: 'debug', 20: 'debug', 30: 'info', 40: 'warn', 50: 'error', 60: 'error' },
   ...{ debug: 'debug', info: 'info', warn: 'warn', error: 'error', panic: 'error', fatal: 'error' },
 };
 
-/** Fields that are left out: the line already shows them, or only a developer needs them. */
+/** Fields that are omitted because the line already shows them or only developers need them. */
 const LEFT_OUT = new Set(['level', 'ts', 'time', 'caller', 'app', 'msg', 'stacktrace']);
 
 const fieldText = ([key, value]: [string, unknown]): string =>
@@ -30,7 +30,7 @@ const parsed = (text: string): Readonly<Record<string, unknown>> | undefined => 
   }
 };
 
-/** `text` has a line for each entry, which begins with its time as Kubernetes noted it. */
+/** Parses the output of `kubectl logs --timestamps`. */
 export const readLog = (from: string, text: string): LogLine[] =>
   text.split('\n').flatMap((line): LogLine[] => {
     const [, at, rest = ''] = /^(\d{4}-\d\d-\d\dT[\d:.]+Z) (.*)$/.exec(line) ?? [];
@@ -43,8 +43,8 @@ export const readLog = (from: string, text: string): LogLine[] =>
   });
 
 /**
- * The operator logs about all clusters. A snapshot, member or restore is known only by its name, which usually begins with that of its
- * cluster.
+ * Selects one cluster's lines from the operator log. Snapshots, members and restores are logged only by name, which
+ * usually starts with the cluster's name.
  */
 export const isAbout =
   (namespace: string, cluster: string) =>
@@ -62,6 +62,6 @@ const TONES: Readonly<Record<LogLine['level'], Tone | undefined>> = {
   error: 'bad',
 };
 
-/** `width` is that of the longest name. A long line is not broken, so that `grep` finds all of it. */
+/** `width` is the length of the longest source name. Lines are not wrapped, so that `grep` matches whole entries. */
 export const logText = (page: Page, { at, from, level, says }: LogLine, width: number): string =>
   `${at.slice(11, 23)}  ${from.padEnd(width)}  ${paint(page, TONES[level], `${level.padEnd(5)}  ${says}`)}`;

@@ -69,7 +69,7 @@ describe('kubectl etcd manifests', () => {
     const stage = await withMembers();
     stage.kubelet.loseNode('node-2');
     await stage.pass(60_000);
-    await assert.rejects(printed(stage), /Every member of demo has to serve first/);
+    await assert.rejects(printed(stage), /Every member of demo must be serving/);
     stage.close();
     const inMemory = await withMembers({ storage: { medium: 'Memory', size: '256Mi' } });
     await assert.rejects(printed(inMemory), /it would be lost with the Pods/);

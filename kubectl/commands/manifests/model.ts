@@ -1,7 +1,7 @@
 /**
- * Makes plain manifests with which a cluster goes on without the operator: a ReplicaSet for each member, and the Services. A ReplicaSet
- * takes over a running Pod that has its labels and no owner, and does not restart it. It makes the Pod again when that is lost, with the
- * same name in etcd and on the same volume.
+ * Builds plain manifests that keep a cluster running without the operator: one ReplicaSet per member, and the Services.
+ * A ReplicaSet adopts a running Pod that matches its selector and has no owner, without restarting it. If that Pod is
+ * lost, it is recreated with the same etcd member name and volume.
  */
 import type { ReplicaSet } from 'kubernetes-types/apps/v1.js';
 import type { Pod, Service, Volume } from 'kubernetes-types/core/v1.js';
@@ -11,14 +11,14 @@ import { present } from '../../../api/present.ts';
 import { ifKnown, type ObservedCluster } from '../../cluster/observed.ts';
 import { statusOf } from '../../cluster/status.ts';
 
-/** etcd's configuration and the CAs that it trusts. The container reads them from these annotations. */
+/** The annotations from which the container reads etcd's configuration and trusted CAs. */
 const NEEDED: readonly string[] = [ANNOTATIONS.config, ANNOTATIONS.clientCA, ANNOTATIONS.peerCA];
 
 const isNeeded = ([key]: readonly [string, string]): boolean => !key.startsWith(`${GROUP}/`) || NEEDED.includes(key);
 
 /**
- * The running Pod mounts the operator's copies of certificates. Without the operator these are never renewed, so the next Pod mounts the
- * Secrets that the claim names.
+ * The running Pod mounts the operator's copies of the certificates. Those are never renewed without the operator, so a
+ * recreated Pod mounts the Secrets that the spec references.
  */
 const renewed =
   (templates: readonly Volume[]) =>
@@ -39,13 +39,13 @@ const replicaSetOf = ({ metadata, spec }: EtcdMember, pod: Pod): ReplicaSet => {
       selector: { matchLabels },
       template: {
         metadata: {
-          // The client Service selects this role. The operator sets it only after it has checked a member.
+          // The client Service selects this role, which the operator sets only after verifying a member.
           labels: { ...pod.metadata?.labels, [LABELS.role]: ROLE_VOTER },
           annotations: Object.fromEntries(annotations),
         },
         spec: {
           ...template,
-          // The other members know this one by its host name.
+          // Peers address this member by its hostname.
           hostname: pod.spec?.hostname ?? name,
           volumes: (pod.spec?.volumes ?? []).map(renewed(template.volumes ?? [])),
         },
@@ -55,8 +55,8 @@ const replicaSetOf = ({ metadata, spec }: EtcdMember, pod: Pod): ReplicaSet => {
 };
 
 /**
- * Kubernetes deletes a Service together with the claim if Crossplane works on the claim at that moment (docs/decisions/0009). Then this
- * manifest makes it again.
+ * Recreates a Service if it is garbage-collected with the EtcdCluster, which can happen if Crossplane is reconciling at
+ * that moment (docs/design/deletion.md#orphaning).
  */
 const serviceOf = ({ metadata = {}, spec = {} }: Service): Service => {
   const { clusterIP, clusterIPs: _, ipFamilies: __, ipFamilyPolicy: ___, ...others } = spec;
@@ -70,7 +70,7 @@ const serviceOf = ({ metadata = {}, spec = {} }: Service): Service => {
   };
 };
 
-/** The manifests, or why there cannot be any now. */
+/** Returns the manifests, or why they cannot be generated now. */
 export const plainManifests = (
   observed: ObservedCluster,
   services: readonly Service[],
@@ -80,7 +80,7 @@ export const plainManifests = (
   if (members === undefined || pods === undefined) return { refused: `The members of ${name} cannot be read.` };
   if (members.some(({ spec }) => spec.storage.medium === 'Memory')) {
     return {
-      refused: `${name} has its data in memory, so it would be lost with the Pods. Move it by a snapshot: see docs/guides/migrating-away.md`,
+      refused: `${name} stores its data in memory, so it would be lost with the Pods. Migrate it with a snapshot instead: see docs/guides/migrating-away.md`,
     };
   }
   const status = statusOf(observed);
@@ -89,10 +89,10 @@ export const plainManifests = (
     const pod = pods.find(({ metadata }) => metadata?.name === one?.pod);
     return one?.serving === true && pod !== undefined ? [replicaSetOf(member, pod)] : [];
   });
-  // Without its ReplicaSet, a member would be lost with its Pod.
+  // A member without a ReplicaSet would be lost with its Pod.
   if (sets.length === 0 || sets.length < members.length || status.change !== undefined) {
     return {
-      refused: `Every member of ${name} has to serve first, and no change may be under way. ${status.sentence}`,
+      refused: `Every member of ${name} must be serving, with no change in progress. ${status.sentence}`,
     };
   }
   return [...services.map(serviceOf), ...sets];

@@ -36,16 +36,16 @@ describe('kubectl etcd plan', () => {
     const version = stage.store.version;
     const { code, said } = await ask(`${CLUSTER} version=3.6.17`);
     assert.equal(code, 0);
-    const order = [...said.matchAll(/^ +\d\. (demo-\d) restarts on its data/gm)].map(([, name]) => name);
+    const order = [...said.matchAll(/^ +\d\. (demo-\d) restarts with its existing data/gm)].map(([, name]) => name);
     assert.equal(order.length, 3);
     assert.equal(order.at(-1), `demo-${stage.leader()}`);
-    assert.match(said, /It leads, so it comes last/);
+    assert.match(said, /It is the leader, so it goes last/);
     assert.equal(stage.store.version, version);
   });
 
   it('shows that data is copied to a new member and deleted with a removed one', async () => {
-    assert.match((await ask(`${CLUSTER} replicas=4`)).said, /1\. demo-3 joins, and copies all data from the others/);
-    assert.match((await ask(`${CLUSTER} replicas=2`)).said, /1\. demo-\d leaves, and its data is deleted/);
+    assert.match((await ask(`${CLUSTER} replicas=4`)).said, /1\. demo-3 joins and replicates all data from the others/);
+    assert.match((await ask(`${CLUSTER} replicas=2`)).said, /1\. demo-\d is removed and its data is deleted/);
   });
 
   it('refuses to simulate a takeover', async () => {
@@ -62,13 +62,13 @@ describe('kubectl etcd plan', () => {
 
   it('reports when nothing would change', async () => {
     const { code, said } = await ask(`${CLUSTER} replicas=3`);
-    assert.deepEqual([code, said], [0, 'Nothing happens to demo: no member and no other object of it changes.\n']);
+    assert.deepEqual([code, said], [0, 'No changes to demo: its members and other objects stay as they are.\n']);
   });
 
   it('reports a change that the operator would reject', async () => {
     const { code, said } = await ask(`${CLUSTER} version=4.0.0`);
     assert.equal(code, 2);
-    assert.match(said, /^This edit of demo is refused\. No member changes\.\n\nRefused {5}UpgradeRefused: /);
+    assert.match(said, /^This edit of demo is rejected\. No members change\.\n\nRejected {4}UpgradeRefused: /);
   });
 
   it('reports a change that the API server rejects', async () => {
@@ -76,7 +76,7 @@ describe('kubectl etcd plan', () => {
       'The EtcdCluster "demo" is invalid: spec.storage.size: Invalid value: "1Mi": a volume cannot shrink\n';
     const { code, said } = await ask(`${CLUSTER} storage.size=1Mi`, { asked: () => ({ said: '', complaint }) });
     assert.equal(code, 2);
-    assert.match(said, /Refused {5}The EtcdCluster "demo" is invalid: .*cannot shrink/);
+    assert.match(said, /Rejected {4}The EtcdCluster "demo" is invalid: .*cannot shrink/);
   });
 
   it('names the permission missing for the dry run, and still shows the plan', async () => {
@@ -86,7 +86,7 @@ describe('kubectl etcd plan', () => {
     assert.match(said, /3\. demo-\d restarts/);
     assert.match(
       said,
-      /Not shown {3}whether the API server accepts this edit: you lack the right to patch etcdclusters/,
+      /Not shown {3}whether the API server accepts this edit: you lack permission to patch etcdclusters/,
     );
   });
 
@@ -106,14 +106,17 @@ describe('kubectl etcd plan', () => {
     const file = fileWith('other', { version: '3.6.16', replicas: 5, storage: { size: '2Gi' } });
     const { code, said } = await runAs(stage, plan, { options: { filename: 'claim.yaml' } }, { asked: dryRun, file });
     assert.equal(code, 0);
-    assert.match(said, /^This makes a new cluster other with etcd 3\.6\.16 and 5 members, each with a volume of 2Gi\./);
+    assert.match(
+      said,
+      /^This creates a new cluster other with etcd 3\.6\.16 and 5 members, each with a volume of 2Gi\./,
+    );
     assert.match(said, /Created .*Service other-client/);
   });
 
   it('shows that a new EtcdCluster with 0 replicas has no members', async () => {
     const file = fileWith('other', { version: '3.6.16', replicas: 0 });
     const { said } = await runAs(stage, plan, { options: { filename: 'claim.yaml' } }, { asked: dryRun, file });
-    assert.match(said, /^This makes a new cluster other without members, since replicas is 0\./);
+    assert.match(said, /^This creates a new cluster other without members, because replicas is 0\./);
   });
 
   it('needs permission to read policies for a new cluster, but not for an existing one', async () => {
@@ -124,7 +127,7 @@ describe('kubectl etcd plan', () => {
     const file = fileWith('other', { version: '3.6.16' });
     await assert.rejects(
       runAs(tenant, plan, { options: { filename: 'claim.yaml' } }, { asked: dryRun, file }),
-      /not known whether the EtcdPolicies accept this new cluster.*list etcdpolicies/,
+      /Cannot determine whether the EtcdPolicies accept this new cluster.*list etcdpolicies/,
     );
     const { code, said } = await runAs(tenant, plan, { name: CLUSTER, rest: ['replicas=4'] }, { asked: dryRun });
     assert.equal(code, 0);
@@ -132,11 +135,11 @@ describe('kubectl etcd plan', () => {
   });
 
   it('explains how to specify a change', async () => {
-    await assert.rejects(ask(CLUSTER), /Name a file with -f, or a cluster and its new values/);
-    await assert.rejects(ask(`${CLUSTER} replicas`), /replicas is no new value/);
+    await assert.rejects(ask(CLUSTER), /Specify a file with -f, or a cluster and its new values/);
+    await assert.rejects(ask(`${CLUSTER} replicas`), /replicas is not of the form field=value/);
     await assert.rejects(
       runAs(stage, plan, { options: { filename: 'x' } }, { file: 'kind: Pod' }),
-      /x has no EtcdCluster with a name/,
+      /x contains no EtcdCluster with a name/,
     );
   });
 });

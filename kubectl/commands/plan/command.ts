@@ -66,7 +66,7 @@ const NOTHING: Simulated = { waitsFor: [], steps: [], objects: [] };
 
 /** Certificates are not validated, because most users cannot read Secrets and a new one may not exist yet. */
 const CERTIFICATES =
-  'certificates are not checked. Members wait for valid ones, and restart two more times if the CA changes: see docs/guides/rotation.md#another-ca';
+  'certificates are not checked. Members wait for valid ones, and restart two more times if the CA changes: see docs/guides/rotation.md#rotating-a-ca';
 
 const remarksOn = (
   { steps }: Simulated,

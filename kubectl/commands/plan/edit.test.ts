@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import type { EtcdCluster } from '../../../api/generated/etcdcluster.gen.ts';
 import { claimsIn, complaintOf, managerOf, merged, patchFrom } from './edit.ts';
 
-describe('new values of a claim', () => {
+describe('field=value arguments', () => {
   it('become one merge patch, in which null removes a field', () => {
     const words = [
       'replicas=5',
@@ -45,11 +45,11 @@ describe('the field manager of a dry run', () => {
       metadata: { managedFields: [{ manager, operation, fieldsV1: { 'f:spec': fields } }] },
     }) as unknown as EtcdCluster;
 
-  it('is that of a tool that applies the spec on the server', () => {
+  it('is that of the tool that uses server-side apply', () => {
     assert.equal(managerOf(managed('kustomize-controller', 'Apply', { 'f:version': {} })), 'kustomize-controller');
   });
 
-  it('is none for kubectl apply, for Crossplane and for a new claim', () => {
+  it('is undefined for client-side apply, for Crossplane and for a new EtcdCluster', () => {
     assert.equal(managerOf(managed('kubectl-client-side-apply', 'Update', { 'f:version': {} })), undefined);
     assert.equal(
       managerOf(managed('apiextensions.crossplane.io/composite', 'Apply', { 'f:crossplane': {} })),
@@ -59,11 +59,11 @@ describe('the field manager of a dry run', () => {
   });
 });
 
-describe('a complaint of kubectl', () => {
+describe('a kubectl error', () => {
   const PATCH =
     'Error from server (BadRequest): error when applying patch:\n{"spec":{"replica":5}}\nto:\nName: "demo"\nfor: "STDIN": ';
 
-  it('is a refusal, without what is before the reason', () => {
+  it('is parsed as a rejection, without the text before the cause', () => {
     for (const [text, message] of [
       [
         'Warning: resource etcdclusters/demo is missing the annotation\nThe EtcdCluster "demo" is invalid: \n* spec.replicas: too many\n* spec.version: no version\n',
@@ -82,7 +82,7 @@ describe('a complaint of kubectl', () => {
     }
   });
 
-  it('may be about a right of the person, or about the connection', () => {
+  it('is recognized as a missing permission or a connection failure', () => {
     const right =
       'Error from server (Forbidden): etcdclusters.etcd-operator.cozystack.io "demo" is forbidden: User "eve" cannot patch resource "etcdclusters" in API group "etcd-operator.cozystack.io" in the namespace "a"';
     assert.deepEqual(complaintOf(right), { is: 'right', verb: 'patch' });

@@ -1,7 +1,7 @@
-/** Reads which edit of a claim a person means, and what the API server says to it. */
+/** Parses edits of an EtcdCluster and the API server's responses to them. */
 import type { EtcdCluster } from '../../../api/generated/etcdcluster.gen.ts';
 
-/** A merge patch for spec: null removes a field. */
+/** A merge patch for the spec, in which null removes a field. */
 export type Patch = { readonly [field: string]: unknown };
 
 const readValue = (text: string): unknown => {
@@ -10,7 +10,7 @@ const readValue = (text: string): unknown => {
   return /^\d+$/.test(text) ? Number(text) : text;
 };
 
-/** `storage.size=20Gi` as a patch. Undefined if it has no field or no value. */
+/** Parses `storage.size=20Gi` into a patch. Undefined if the field or the value is missing. */
 const patchOf = (word: string): Patch | undefined => {
   const [, path, text] = /^((?:[A-Za-z]\w*\.)*[A-Za-z]\w*)=(.+)$/s.exec(word) ?? [];
   if (path === undefined || text === undefined) return undefined;
@@ -20,7 +20,7 @@ const patchOf = (word: string): Patch | undefined => {
 const isObject = (value: unknown): value is Patch =>
   typeof value === 'object' && value !== null && !Array.isArray(value);
 
-/** The object after a merge patch, as the API server applies it. */
+/** Applies a merge patch as the API server does. */
 export const merged = (object: unknown, patch: Patch): Patch => {
   const before = isObject(object) ? object : {};
   const changed = Object.entries(patch).map(([field, value]) => [
@@ -32,13 +32,13 @@ export const merged = (object: unknown, patch: Patch): Patch => {
   );
 };
 
-/** The first word that is no edit, or all words as one patch. */
+/** Combines all arguments into one patch, or returns the first invalid one. */
 export const patchFrom = (words: readonly string[]): { readonly wrong: string } | { readonly patch: Patch } => {
   let patch: Patch = {};
   for (const word of words) {
     const next = patchOf(word);
     if (next === undefined) return { wrong: word };
-    // Not `merged`: a null has to stay, since it removes the field.
+    // Unlike applying a patch, combining patches must preserve null, which removes the field.
     patch = joined(patch, next);
   }
   return { patch };
@@ -60,21 +60,24 @@ export const claimsIn = (documents: readonly unknown[]): readonly EtcdCluster[] 
     .flatMap((one) => (isObject(one) && one.kind === 'List' && Array.isArray(one.items) ? one.items : [one]))
     .filter((one): one is EtcdCluster => isObject(one) && one.kind === 'EtcdCluster' && isObject(one.metadata));
 
-/** What the API server warns of, such as a field that it does not know. */
+/** Extracts the API server's warnings, such as those about unknown fields. */
 export const warningsIn = (text: string): readonly string[] =>
   [...text.matchAll(/^Warning: (.+)$/gm)]
     .map(([, warning = '']) => warning)
-    // kubectl tells this to itself.
+    // This warning only concerns kubectl's own bookkeeping.
     .filter((warning) => !warning.includes('last-applied-configuration'));
 
 export type Complaint =
-  /** The API server does not accept the edit. */
+  /** The API server rejects the edit. */
   | { readonly is: 'refusal'; readonly message: string }
-  /** The person may not make this edit, so the API server has not judged it. */
+  /** The user lacks permission for this edit, so the API server did not validate it. */
   | { readonly is: 'right'; readonly verb: string }
   | { readonly is: 'failure'; readonly message: string };
 
-/** What kubectl's complaint about a dry run means. It may quote the whole patch and the name of an admission policy before the reason. */
+/**
+ * Classifies kubectl's error from a dry run. The cause may be preceded by the whole patch and the name of an admission
+ * policy.
+ */
 export const complaintOf = (text: string): Complaint => {
   const message = text
     .replaceAll(/^Warning: .*\n/gm, '')
@@ -90,8 +93,8 @@ export const complaintOf = (text: string): Complaint => {
 };
 
 /**
- * The field manager by which a tool applies this claim on the server. Only a dry run with the same manager removes the fields that the
- * tool does not apply any more. Undefined if people use `kubectl apply` as it is.
+ * The field manager that applies this EtcdCluster server-side. Only a dry run with the same manager removes the fields
+ * that it no longer sets. Undefined for client-side `kubectl apply`.
  */
 export const managerOf = (etcdCluster: EtcdCluster | undefined): string | undefined =>
   etcdCluster?.metadata.managedFields?.find(({ operation, subresource, fieldsV1, manager = '' }) => {

@@ -1,4 +1,4 @@
-/** Writes the answer of `plan` for people. */
+/** Formats the output of `plan`. */
 
 import { indented } from '../../advice/explain-text.ts';
 import { type ClusterForecast, INTERRUPTING, type SimulatedStep } from '../../cluster/forecast.ts';
@@ -7,48 +7,48 @@ import { notShownText } from '../../cluster/status-text.ts';
 import { labelled, type Page, paint, sections, wrap } from '../../util/terminal.ts';
 
 const WORDS: Readonly<Record<SimulatedStep['do'], (member: string) => string>> = {
-  RestartMember: (member) => `${member} restarts on its data`,
-  AddMember: (member) => `${member} joins, and copies all data from the others`,
-  RemoveMember: (member) => `${member} leaves, and its data is deleted`,
+  RestartMember: (member) => `${member} restarts with its existing data`,
+  AddMember: (member) => `${member} joins and replicates all data from the others`,
+  RemoveMember: (member) => `${member} is removed and its data is deleted`,
   ReplaceMember: (member) =>
-    `${member} is replaced: its data is in memory, so the new member copies it from the others`,
-  StopMember: (member) => `${member} stops, and keeps its data`,
-  StartMember: (member) => `${member} starts again on its data`,
-  GrowVolume: (member) => `the volume of ${member} grows while the member runs`,
-  WriteMetadata: () => 'the operator writes labels and annotations to Pods and volumes. No member restarts for that',
+    `${member} is replaced: its data is in memory, so the new member replicates it from the others`,
+  StopMember: (member) => `${member} stops and keeps its data`,
+  StartMember: (member) => `${member} starts with its existing data`,
+  GrowVolume: (member) => `the volume of ${member} is expanded while the member runs`,
+  WriteMetadata: () => 'the operator updates labels and annotations on Pods and volumes, without restarting members',
   PrepareDowngrade: () => 'etcd rewrites its data for the lower version',
-  CancelDowngrade: () => 'etcd cancels the downgrade that is under way',
-  EnableAuth: () => 'etcd asks every client for a password from now on',
-  DisableAuth: () => 'etcd asks no client for a password any more',
+  CancelDowngrade: () => 'etcd cancels the downgrade in progress',
+  EnableAuth: () => 'etcd enables authentication, so every client must authenticate',
+  DisableAuth: () => 'etcd disables authentication, so clients no longer need a password',
 };
 
 const stepText = ({ do: what, member = '', leads, unsure }: SimulatedStep): string =>
-  `${WORDS[what](unsure === true ? `${member}, or another member,` : member)}${leads === true ? '. It leads, so it comes last' : ''}${unsure === true ? '. etcd elects another leader before this, and the leader comes last' : ''}`;
+  `${WORDS[what](unsure === true ? `${member}, or another member,` : member)}${leads === true ? '. It is the leader, so it goes last' : ''}${unsure === true ? '. etcd elects a new leader before this step, and the leader goes last' : ''}`;
 
 const headOf = ({ name, outcome, steps, makes, refusal }: ClusterForecast): string => {
-  if (outcome === 'Nothing') return `Nothing happens to ${name}: no member and no other object of it changes.`;
+  if (outcome === 'Nothing') return `No changes to ${name}: its members and other objects stay as they are.`;
   if (makes !== undefined && outcome !== 'Refused') {
-    const volume = makes.volume === undefined ? 'its data in memory' : `a volume of ${makes.volume}`;
+    const volume = makes.volume === undefined ? 'in-memory storage' : `a volume of ${makes.volume}`;
     const each = makes.members === 1 ? `one member, with ${volume}` : `${makes.members} members, each with ${volume}`;
-    return `This makes a new cluster ${name} with etcd ${makes.version} and ${each}.`;
+    return `This creates a new cluster ${name} with etcd ${makes.version} and ${each}.`;
   }
-  if (outcome === 'New') return `This makes a new cluster ${name} without members, since replicas is 0.`;
+  if (outcome === 'New') return `This creates a new cluster ${name} without members, because replicas is 0.`;
   if (refusal !== undefined) {
     return steps.length === 0
-      ? `This edit of ${name} is refused. No member changes.`
-      : `A part of this edit of ${name} is refused. The operator carries out the rest.`;
+      ? `This edit of ${name} is rejected. No members change.`
+      : `Part of this edit of ${name} is rejected. The operator applies the rest.`;
   }
   if (outcome === 'Stops' && steps.length === 0)
-    return `The operator would hold this edit of ${name}. No member changes.`;
+    return `The operator would put this edit of ${name} on hold. No members change.`;
   if (steps.some((step) => step.do === 'StopMember')) {
     return `This edit pauses ${name}: all members stop, and clients are not served.`;
   }
   const restarts = steps.filter((step) => INTERRUPTING.includes(step.do)).length;
-  if (restarts === 0) return `This edit changes ${name}, and no running member restarts.`;
+  if (restarts === 0) return `This edit changes ${name} without restarting any running member.`;
   return `This edit changes ${name}. ${restarts === 1 ? 'One member restarts' : `${restarts} members restart, one at a time`}.`;
 };
 
-/** The API server has no reasons of ours. */
+/** A rejection by the API server has no operator reason to show. */
 const refusalText = ({ reason, message }: Cause): string =>
   reason === 'ApiServer' ? message : `${reason}: ${message}`;
 
@@ -59,17 +59,13 @@ export const forecastText = (page: Page, forecast: ClusterForecast): string => {
   return sections(
     wrap(headOf(forecast), page.width).map((line) => paint(page, tone, line)),
     [
-      ...(refusal === undefined ? [] : labelled(page, 'Refused', [refusalText(refusal)], 'bad')),
+      ...(refusal === undefined ? [] : labelled(page, 'Rejected', [refusalText(refusal)], 'bad')),
       ...waitsFor.flatMap(({ reason, message }) => labelled(page, 'Waits for', [`${reason}: ${message}`], 'warn')),
     ],
     steps.length === 0
       ? []
       : [
-          paint(
-            page,
-            'bold',
-            waitsFor.length === 0 ? 'What the operator does, in this order' : 'Then it does this, in this order',
-          ),
+          paint(page, 'bold', waitsFor.length === 0 ? 'Steps, in order' : 'Subsequent steps, in order'),
           ...steps.flatMap((step, at) =>
             indented(page, stepText(step)).map((line, row) =>
               row === 0 ? `${`${at + 1}.`.padStart(4)} ${line.trimStart()}` : ` ${line}`,
@@ -84,6 +80,6 @@ export const forecastText = (page: Page, forecast: ClusterForecast): string => {
       ...remarks.flatMap((remark) => labelled(page, 'Note', [remark])),
     ],
     notShownText(page, notShown),
-    outcome === 'Nothing' ? [] : ['Nothing was changed.'],
+    outcome === 'Nothing' ? [] : ['This is a preview. Nothing was changed.'],
   );
 };

@@ -49,11 +49,11 @@ describe('kubectl etcd policy', () => {
     assert.equal(code, 0, said);
     const found = lines(said);
     for (const line of [
-      'demo gets 2 fields from policies, and keeps to all limits.',
-      'plan-free 10 Enforce: refuses and gives 2 fields',
-      'version the claim 3.6.16',
+      'demo gets 2 fields from policies and complies with all limits.',
+      'plan-free 10 Enforce: rejects and sets 2 fields',
+      'version spec 3.6.16',
       'storage.size plan-free 8Gi, instead of 4Gi from all',
-      'resources.limits.memory the claim 1Gi, instead of 512Mi from plan-free',
+      'resources.limits.memory spec 1Gi, instead of 512Mi from plan-free',
       'resources.requests.cpu plan-free 100m',
       'replicas plan-free 0, 1',
       'storageSize plan-free at most 8Gi',
@@ -76,12 +76,15 @@ describe('kubectl etcd policy', () => {
     const first = await runAs(violated, policy, { name: 'demo' });
     assert.equal(first.code, 2);
     assert.match(first.said, /Not allowed by plan-free: spec\.replicas 3 \(allowed: 0, 1\)/);
-    assert.match(first.said, /Next edit +brings from all: storage\.size/);
+    assert.match(first.said, /Next edit +applies from all: storage\.size/);
     const refusal = { type: 'Accepted', status: 'False', reason: 'PolicyRefused', message: 'EtcdPolicy bank does not' };
     const refused = withPolicies({}, [...compliant('False', 'PolicyViolated'), refusal]);
     const second = await runAs(refused, policy, { name: 'demo' });
     assert.equal(second.code, 2);
-    assert.match(second.said, /^A policy refuses the claim demo[\s\S]*PolicyRefused.*EtcdPolicy bank does not/);
+    assert.match(
+      second.said,
+      /^A policy rejects the current spec of demo[\s\S]*PolicyRefused.*EtcdPolicy bank does not/,
+    );
   });
 
   it('shows partial output without permission to list policies, and names that permission', async () => {
@@ -96,7 +99,7 @@ describe('kubectl etcd policy', () => {
     });
     assert.equal(code, 0);
     assert.match(said, /storage\.size +plan-free +8Gi/);
-    assert.match(said, /Not shown +modes and limits of the policies: you lack the right to list etcdpolicies/);
+    assert.match(said, /Not shown +modes and limits of the policies: you lack permission to list etcdpolicies/);
   });
 
   it('reports that no policy applies, and Unknown until the operator has evaluated the policies', async () => {
@@ -111,7 +114,7 @@ describe('kubectl etcd policy', () => {
     put(compliant('True', 'PolicyKept'));
     const none = await runAs(place, policy, { name: 'demo' });
     assert.equal(none.code, 0);
-    assert.match(none.said, /^No policy is for demo: it gets what its claim says, without limits\./);
+    assert.match(none.said, /^No policy applies to demo: its spec is used as written, without limits\./);
     put(compliant('Unknown', 'PolicyMissing'));
     assert.match((await runAs(place, policy, { name: 'demo' })).said, /^This Kubernetes cluster has no EtcdPolicy/);
     put([]);

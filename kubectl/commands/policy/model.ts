@@ -1,4 +1,7 @@
-/** Makes what `policy` answers: what a cluster has from its claim and from which policy, and what policies do not allow. */
+/**
+ * Builds the result of `policy`: which fields come from the spec and which from policies, and which limits are
+ * violated.
+ */
 import type { EtcdClusterPolicy, EtcdClusterSpec } from '../../../api/generated/etcdcluster.gen.ts';
 import type { EtcdPolicy, EtcdPolicyLimits } from '../../../api/generated/etcdpolicy.gen.ts';
 import { present } from '../../../api/present.ts';
@@ -13,9 +16,9 @@ import { objectWithoutSecrets } from '../../util/redact.ts';
 export type GivenField = {
   readonly field: string;
   readonly value: unknown;
-  /** The policy that gave it. Absent if the claim says so itself. */
+  /** The policy that set it. Absent if the spec sets it. */
   readonly policy?: string;
-  /** What others would have given: policies with a lower order, or any policy if the claim has the field. */
+  /** The overridden defaults: those of policies with a lower order, or of any policy if the spec sets the field. */
   readonly insteadOf: readonly { readonly policy: string; readonly value: unknown }[];
 };
 
@@ -26,13 +29,13 @@ export type MatchedPolicy = {
   readonly mode?: 'Audit' | 'Enforce';
   readonly existing?: 'Keep' | 'Change';
   readonly limits?: EtcdPolicyLimits;
-  /** Kinds of objects that its patches change for this cluster. */
+  /** The kinds of objects that it patches for this cluster. */
   readonly patches: readonly string[];
-  /** What of the cluster its limits do not allow. */
+  /** How the cluster violates its limits. */
   readonly violation?: string;
-  /** Fields that the cluster gets from it with the next edit of the claim. */
+  /** Fields that it will set on the next edit of the EtcdCluster. */
   readonly waiting?: string;
-  /** Fields that the cluster would get from it in mode Enforce. */
+  /** Fields that it would set in Enforce mode. */
   readonly audited?: string;
 };
 
@@ -43,29 +46,29 @@ export type ClusterPolicies = {
   readonly namespace: string;
   readonly at: string;
   /**
-   * `Missing`: there is no EtcdPolicy at all. `Unmatched`: none is for this namespace. `Unknown`: the operator has not judged the
-   * claim yet, or its answer could not be read.
+   * `Missing`: there is no EtcdPolicy at all. `Unmatched`: none applies to this namespace. `Unknown`: the operator has
+   * not evaluated the policies yet, or the result could not be read.
    */
   readonly state: 'Kept' | 'Violated' | 'Refused' | 'Unmatched' | 'Missing' | 'Unknown';
-  /** Why the last edit of the claim was refused. The cluster then keeps what was accepted before. */
+  /** Why the last edit was rejected. The cluster keeps the last accepted spec. */
   readonly refusal?: Cause;
-  /** The first one wins if several give the same field. */
+  /** In order of precedence, highest first. */
   readonly policies: readonly MatchedPolicy[];
   readonly fields: readonly GivenField[];
   readonly notShown: readonly NotShown[];
 };
 
-/** What the operator last accepted, as its EtcdQuorum has it. */
+/** The last accepted spec and the policies applied to it, as recorded in the EtcdQuorum. */
 export type Accepted = { readonly claim: EtcdClusterSpec; readonly given: readonly Gift[] };
 type Gift = { readonly name: string; readonly order: number } & Pick<EtcdPolicy['spec'], 'defaults' | 'patches'>;
 
-/** The spec with all defaults and patches, and for each field from a policy the name of that policy. */
+/** The spec with all defaults and patches applied, and which policy set each field. */
 export type Effective = {
   readonly spec: EtcdClusterSpec;
   readonly origins: { readonly [field: string]: string };
 };
 
-/** Without the record of the operator, the cluster has what its claim says. */
+/** Falls back to the EtcdCluster's spec if the EtcdQuorum has no policy record. */
 export const acceptedIn = ({ etcdCluster, quorum }: ObservedCluster): Accepted | undefined => {
   const policy = ifKnown(quorum)?.spec.policy;
   if (policy !== undefined) return { claim: policy.claim as EtcdClusterSpec, given: (policy.given ?? []) as Gift[] };
@@ -73,7 +76,10 @@ export const acceptedIn = ({ etcdCluster, quorum }: ObservedCluster): Accepted |
   return ifKnown(etcdCluster) === undefined ? undefined : { claim: spec, given: [] };
 };
 
-/** Each value with its path. A list is one value. An annotation can have a password, which a terminal should not show. */
+/**
+ * Flattens a value into paths, treating a list as one value. Values are redacted, because an annotation may contain a
+ * password.
+ */
 const leaves = (value: unknown, path = '', name = ''): [path: string, value: unknown][] =>
   isRecord(value) && Object.keys(value).length > 0
     ? Object.entries(value).flatMap(([key, one]) => leaves(one, path === '' ? key : `${path}.${key}`, key))
@@ -88,12 +94,12 @@ const fieldsOf = ({ given }: Accepted, { spec, origins }: Effective): GivenField
   const offers = given
     .toSorted(winnerFirst)
     .flatMap(({ name, defaults }) => leaves(defaults ?? {}).map(([path, value]) => ({ policy: name, path, value })));
-  // The definition gives some fields an empty text, which means the same as an absent field.
+  // The schema defaults some fields to an empty string, which is equivalent to unset.
   const shown = leaves(spec).filter(([, value]) => value !== '');
   return shown
     .toSorted(([a], [b]) => a.localeCompare(b))
     .map(([field, value]) => {
-      // A patch may have changed a part of a list.
+      // A patch may have changed only part of a list.
       const [, policy] = Object.entries(origins).find(([path]) => isWithin(field, path) || isWithin(path, field)) ?? [];
       const insteadOf = offers
         .filter((offer) => offer.path === field && offer.policy !== policy)
@@ -116,7 +122,7 @@ const stateOf = (
   return matched.length === 0 ? 'Unmatched' : 'Kept';
 };
 
-/** What is known of one policy: from itself, from the record of the operator, and from the status of the claim. */
+/** Combines what the policy itself, the EtcdQuorum and the EtcdCluster's status report about one policy. */
 const matchedPolicy = (
   name: string,
   policy: EtcdPolicy | undefined,
@@ -145,7 +151,7 @@ export const policiesOf = (
   const conditions = conditionsOf(etcdCluster, undefined);
   const judged = conditions.get('Accepted');
   const refusal = judged?.status === 'False' && REFUSALS.has(judged.reason) ? causeOf(judged) : undefined;
-  // A policy that was deleted or does not match any more may still have given something.
+  // Values from a policy may remain after it was deleted or stopped matching.
   const names = [...new Set([...(status.matched ?? []), ...gifts.map((gift) => gift.name)])];
   const policies = names.map((one) => {
     const policy = ifKnown(found)?.find(({ metadata }) => metadata.name === one);

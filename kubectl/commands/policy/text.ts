@@ -1,4 +1,4 @@
-/** Writes for people what a cluster has from policies: first whether all is well, then each field with its origin. */
+/** Formats the output of `policy`: a compliance summary, then each field with its source. */
 import type { EtcdPolicyLimits, EtcdPolicyLimitsVersions } from '../../../api/generated/etcdpolicy.gen.ts';
 import { inFull, notShownText } from '../../cluster/status-text.ts';
 import { type Cell, labelled, type Page, paint, sections, table } from '../../util/terminal.ts';
@@ -9,20 +9,20 @@ const count = (many: number, what: string): string => `${many} ${what}${many ===
 const headOf = ({ name, state, fields }: ClusterPolicies): string => {
   const given = fields.filter(({ policy }) => policy !== undefined).length;
   const gets =
-    given === 0 ? `${name} gets nothing from policies` : `${name} gets ${count(given, 'field')} from policies`;
+    given === 0 ? `${name} gets no fields from policies` : `${name} gets ${count(given, 'field')} from policies`;
   switch (state) {
     case 'Kept':
-      return `${gets}, and keeps to all limits.`;
+      return `${gets} and complies with all limits.`;
     case 'Violated':
-      return `${gets}, but has something that a limit does not allow. Nothing happens to the cluster.`;
+      return `${gets}, but violates a limit. The running cluster is not affected.`;
     case 'Refused':
-      return `A policy refuses the claim ${name} as it is now. A running cluster keeps what was accepted before.`;
+      return `A policy rejects the current spec of ${name}. A running cluster keeps the last accepted spec.`;
     case 'Unmatched':
-      return `No policy is for ${name}: it gets what its claim says, without limits.`;
+      return `No policy applies to ${name}: its spec is used as written, without limits.`;
     case 'Missing':
-      return `This Kubernetes cluster has no EtcdPolicy, so nothing limits ${name}. The operator comes with one: see docs/guides/policies.md#the-baseline`;
+      return `This Kubernetes cluster has no EtcdPolicy, so no limits apply to ${name}. The operator ships with a baseline policy: see docs/guides/policies.md#the-baseline`;
     case 'Unknown':
-      return `It is not known whether ${name} keeps to the policies: the operator has not judged its claim yet, or you cannot read it.`;
+      return `Cannot determine whether ${name} complies with the policies: the operator has not evaluated its spec yet, or you cannot read it.`;
   }
 };
 
@@ -32,18 +32,18 @@ const fieldRow = ({ field, value, policy, insteadOf }: GivenField): Cell[] => {
   const others = insteadOf.map((one) => `${shown(one.value)} from ${one.policy}`).join(', ');
   return [
     field,
-    { text: policy ?? 'the claim', tone: policy === undefined ? undefined : 'bold' },
+    { text: policy ?? 'spec', tone: policy === undefined ? undefined : 'bold' },
     `${shown(value)}${others === '' ? '' : `, instead of ${others}`}`,
   ];
 };
 
-const MODES = { Enforce: 'refuses and gives', Audit: 'only warns' } as const;
+const MODES = { Enforce: 'rejects and sets', Audit: 'only warns' } as const;
 
 const policyRow = ({ name, order, mode, patches }: MatchedPolicy, given: readonly GivenField[]): Cell[] => {
   const fields = given.filter(({ policy }) => policy === name).length;
   const gifts = [
     ...(fields === 0 ? [] : [count(fields, 'field')]),
-    ...(patches.length === 0 ? [] : [`patches of ${patches.join(', ')}`]),
+    ...(patches.length === 0 ? [] : [`patches for ${patches.join(', ')}`]),
   ];
   return [
     name,
@@ -53,7 +53,7 @@ const policyRow = ({ name, order, mode, patches }: MatchedPolicy, given: readonl
   ];
 };
 
-/** Limits of an amount. All others list what is allowed. */
+/** The limits that are maximum quantities. The others list the allowed values. */
 const AMOUNTS: ReadonlySet<string> = new Set(['storageSize', 'memory', 'cpu'] satisfies (keyof EtcdPolicyLimits)[]);
 
 const allowed = (limit: string, value: unknown): string => {
@@ -75,10 +75,10 @@ const remarks = (page: Page, { name, mode, violation, waiting, audited }: Matche
         [`by ${name}${mode === 'Audit' ? ', which only warns' : ''}: ${violation}`],
         'warn',
       )),
-  ...(waiting === undefined ? [] : labelled(page, 'Next edit', [`brings from ${name}: ${waiting}`])),
+  ...(waiting === undefined ? [] : labelled(page, 'Next edit', [`applies from ${name}: ${waiting}`])),
   ...(audited === undefined
     ? []
-    : labelled(page, 'Audited', [`in mode Enforce, ${name} would give: ${audited}`], 'dim')),
+    : labelled(page, 'Audited', [`in Enforce mode, ${name} would set: ${audited}`], 'dim')),
 ];
 
 export const policyText = (page: Page, report: ClusterPolicies): string => {
@@ -87,18 +87,18 @@ export const policyText = (page: Page, report: ClusterPolicies): string => {
   return sections(
     [paint(page, state === 'Refused' ? 'bad' : state === 'Violated' ? 'warn' : 'bold', headOf(report))],
     [
-      ...(refusal === undefined ? [] : labelled(page, 'Because', [inFull(Date.parse(report.at), refusal)], 'bad')),
+      ...(refusal === undefined ? [] : labelled(page, 'Reason', [inFull(Date.parse(report.at), refusal)], 'bad')),
       ...policies.flatMap((policy) => remarks(page, policy)),
     ],
     policies.length === 0
       ? []
       : table(
           page,
-          ['POLICY', 'ORDER', 'MODE', 'GIVES'],
+          ['POLICY', 'ORDER', 'MODE', 'SETS'],
           policies.map((policy) => policyRow(policy, fields)),
         ),
     fields.length === 0 ? [] : table(page, ['FIELD', 'FROM', 'VALUE'], fields.map(fieldRow)),
-    limits.length === 0 ? [] : table(page, ['LIMIT', 'POLICY', 'ALLOWED IN THE CLAIM'], limits),
+    limits.length === 0 ? [] : table(page, ['LIMIT', 'POLICY', 'ALLOWED IN THE SPEC'], limits),
     notShownText(page, notShown),
   );
 };

@@ -97,12 +97,12 @@ describe('kubectl etcd recover', () => {
     const order = [
       /1\. Bring the other members back/,
       /demo-1: VolumeLost/,
-      /2\. See what is left.*\n.*\n +demo-2 +member +\d+ +- +only writes after revision/,
-      /3\. Only if their data is lost for good/,
+      /2\. Review the surviving data.*\n.*\n +demo-2 +member +\d+ +- +only writes after revision/,
+      /3\. Only if their data is permanently lost/,
       /Updated the EtcdCluster's spec: recovery: \{survivor: demo-2/,
-      /The operator copies the survivor's data/,
-      /The operator adds the other members: 2\/3 serve/,
-      /demo has its quorum\. .* recovered from member demo-2/,
+      /The operator is copying the survivor's data/,
+      /The operator is adding the other members: 2\/3 serving/,
+      /demo has quorum\. .* recovered from member demo-2/,
     ];
     const places = order.map((words) => said.search(words));
     assert.ok(!places.includes(-1), said);
@@ -117,7 +117,7 @@ describe('kubectl etcd recover', () => {
 
   it('can be interrupted and resumed', async () => {
     const stage = await withoutQuorum();
-    const first = await run(stage, { answer: clusterID, leavesAt: /The operator copies/ });
+    const first = await run(stage, { answer: clusterID, leavesAt: /The operator is copying/ });
     assert.equal(first.code, 3);
     assert.match(first.said, /You can exit with Ctrl-C/);
     const second = await run(stage, { answer: () => assert.fail('the user has already confirmed') });
@@ -139,7 +139,7 @@ describe('kubectl etcd recover', () => {
       metadata.annotations = { 'argocd.argoproj.io/tracking-id': 'prod:x' };
     });
     const kept = await run(stage, { options: { yes: true } });
-    assert.match(kept.said, /Argo CD \(prod\) manages this claim, so add this line to spec of the EtcdCluster in Git/);
+    assert.match(kept.said, /Argo CD \(prod\) manages this EtcdCluster, so add this line to its spec in Git/);
     assert.deepEqual([kept.code, consent(stage)], [3, undefined]);
     stage.close();
   });
@@ -170,10 +170,10 @@ describe('kubectl etcd recover', () => {
     for (const node of ['node-1', 'node-2']) stage.kubelet.loseNode(node);
     await stage.pass(30_000);
     const { said } = await run(stage);
-    assert.match(said, /They may return by themselves\. Wait/);
+    assert.match(said, /Wait: they may still come back on their own/);
     assert.doesNotMatch(said, /acceptDataLoss/);
     const { said: later } = await run(stage, { answer: () => '' });
-    assert.match(later, /They may return by themselves.*3\. Only if/s);
+    assert.match(later, /they may still come back on their own.*3\. Only if/s);
     stage.close();
   });
 
@@ -196,7 +196,7 @@ describe('kubectl etcd recover', () => {
       return { ...quorum, status: { ...status, conditionDetails: [{ type: 'Available', recoveryOptions }] } };
     };
     const { code, said } = await run(stage, { options: { yes: true }, atFirst: withoutMember });
-    assert.match(said, /3\. Wait until demo-2 can be asked/);
+    assert.match(said, /3\. Wait for demo-2 to respond/);
     assert.deepEqual([code, consent(stage)?.survivor, consent(stage)?.snapshot], [0, 'demo-2', undefined]);
     stage.close();
   });

@@ -42,35 +42,35 @@ const found = (
   return recoveryOf(observed, whole, (words) => `kubectl ${words}`);
 };
 
-describe('the data that is left', () => {
-  it('shows which revisions would be lost, and begins with the newest data', () => {
+describe('the surviving data', () => {
+  it('shows which revisions would be lost, newest data first', () => {
     const survivors = [survivor('demo-2', '9'), survivor('demo-3', '12', true)];
     const loss = { since: '', lastRevision: '12' };
     const { data } = found({ survivors, snapshots: [nightly], loss }, { consents: [toSurvivor] });
     assert.deepEqual(
       data.map(({ name, loses }) => [name, loses]),
       [
-        ['demo-3', 'the cluster cannot continue with it: it is a learner'],
+        ['demo-3', 'unusable for recovery: it is a learner'],
         ['demo-2', 'revisions 10 to 12, and any later ones'],
         ['nightly', 'revisions 7 to 12, and any later ones'],
       ],
     );
     const [first] = found({ snapshots: [nightly] }, { consents: [toSnapshot] }).data;
-    assert.match(first?.loses ?? '', /it is not known how much that is/);
+    assert.match(first?.loses ?? '', /amount unknown/);
   });
 });
 
-describe('a member that runs and does not answer now', () => {
-  it('may have more data than a snapshot, so the consent to the snapshot is not offered', () => {
+describe('a running but unresponsive member', () => {
+  it('may have more data than a snapshot, so recovery from the snapshot is not offered', () => {
     const recovery = found({ snapshots: [nightly] }, { consents: [toSnapshot] }, [running('demo-2')]);
     assert.deepEqual(recovery.unheard, ['demo-2']);
     const text = recoveryText(page, recovery);
-    assert.match(text, /demo-2 +member +\? +- +not known: it runs and does not answer now/);
-    assert.match(text, /3\. Wait until demo-2 can be asked/);
+    assert.match(text, /demo-2 +member +\? +- +unknown: it is running but not responding/);
+    assert.match(text, /3\. Wait for demo-2 to respond/);
     assert.doesNotMatch(text, /acceptDataLoss/);
   });
 
-  it('is no reason to wait if its node is lost, or if the cluster continues with another member', () => {
+  it('is not waited for if its node is lost or another survivor is offered', () => {
     const troubles = [{ member: 'demo-2', reason: 'NodeLost', message: '' }];
     const lost = found({ snapshots: [nightly] }, { consents: [toSnapshot], troubles }, [running('demo-2')]);
     assert.deepEqual(lost.unheard, []);

@@ -1,6 +1,6 @@
 /**
- * Makes what `recover` answers: how far a cluster is on its way back from a lost quorum. All of it is read from the cluster, so a
- * person can leave at any point, and another person can go on.
+ * Builds the result of `recover`: the progress of a recovery from quorum loss. All state is read from the cluster, so
+ * the user can exit at any point and anyone can resume.
  */
 import type { EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
 import { present } from '../../../api/present.ts';
@@ -15,20 +15,23 @@ import { OUTPUT_VERSION } from '../../cluster/status.ts';
 import { silentMembers, unheardMembers } from '../../cluster/unreachable.ts';
 
 /**
- * `NotLost`: there is a quorum, and no recovery to finish. `Returning`: the members may come back by themselves, so the operator does
- * not offer to give data up. `Undecided`: it offers that. `Consented`: it has not begun yet. `Recovering`: it makes a new cluster.
- * `Joining`: the data is there again, and members are still added.
+ * - `NotLost`: the cluster has quorum and no recovery is in progress.
+ * - `Returning`: the members may still come back, so the operator offers no recovery yet.
+ * - `Undecided`: the operator offers recovery options.
+ * - `Consented`: the user has confirmed one, but it has not started.
+ * - `Recovering`: the operator is building a new cluster.
+ * - `Joining`: the data is available again, and members are still being added.
  */
 export type RecoveryStage = 'NotLost' | 'Returning' | 'Undecided' | 'Consented' | 'Recovering' | 'Joining';
 
-/** Data with which the cluster can continue. */
+/** A source that the cluster could be recovered from. */
 export type DataLeft = {
   readonly kind: 'Member' | 'Snapshot';
   readonly name: string;
-  /** Absent if the member did not say it. */
+  /** Absent if the member did not report it. */
   readonly revision?: string;
   readonly takenAt?: string;
-  /** What would be lost by continuing with it, or why that is not possible. */
+  /** What recovering from it would lose, or why it is unusable. */
   readonly loses: string;
 };
 
@@ -43,44 +46,47 @@ export type ClusterRecovery = {
   readonly stage: RecoveryStage;
   readonly waitsFor?: Cause;
   readonly runtimeProblem?: string;
-  /** Members that do not serve, and what may bring them back. */
+  /** The members that are not serving, and the actions that may bring them back. */
   readonly troubles: readonly Trouble[];
   readonly actions: readonly Action[];
-  /** The data that goes furthest comes first. */
+  /** Highest revision first. */
   readonly data: readonly DataLeft[];
-  /** Ways to go on that give data up, the best first. */
+  /** The recovery options, best first. */
   readonly consents: readonly Consent[];
   readonly keptBy?: string;
   /**
-   * Members that run and do not answer, although the operator offers only a snapshot. They may have more data, and a slow member
-   * answers a moment later. So a person has to name the snapshot.
+   * Members that are running but unresponsive while the operator offers only a snapshot. They may have more data and
+   * respond a moment later, so the user has to name the snapshot explicitly.
    */
   readonly unheard: readonly string[];
-  /** ID of the cluster that would be given up. */
+  /** The ID of the cluster that would be abandoned. */
   readonly clusterID?: string;
-  /** What the operator does now. */
+  /** What the operator is doing now. */
   readonly progress?: string;
-  /** What was lost by the last recovery. */
+  /** What the last recovery lost. */
   readonly lost?: string;
   readonly notShown: readonly NotShown[];
 };
 
-/** Steps of the operation RecoverQuorum, as docs/runbooks/quorum-loss.md has them. */
+/** The steps of the RecoverQuorum operation, as described in docs/runbooks/quorum-loss.md. */
 const STEPS: Readonly<Record<string, string>> = {
-  filling: 'restores the snapshot onto a new volume and checks it; the lost cluster is not touched',
-  fencing: 'ends every Pod of the lost cluster, and waits for proof that each has ended',
-  seeding: "copies the survivor's data to a new volume, and checks it",
-  starting: 'starts the new member on the restored data',
+  filling: 'is restoring the snapshot to a new volume and verifying it; the old cluster is untouched',
+  fencing: 'is terminating every Pod of the old cluster and waiting until each is confirmed stopped',
+  seeding: "is copying the survivor's data to a new volume and verifying it",
+  starting: 'is starting the new member with the restored data',
 };
 
 const RECOVERY = 'RecoverQuorum';
 
-/** What is lost by continuing with data up to `revision`. The operator does not write each revision down. */
+/**
+ * Describes what recovering to `revision` would lose. The operator does not record every revision, so `last` is a lower
+ * bound.
+ */
 const lossAfter = (revision: string, last: string | undefined): string => {
-  if (last === undefined) return `all after revision ${revision}; it is not known how much that is`;
+  if (last === undefined) return `everything after revision ${revision} (amount unknown)`;
   return BigInt(last) > BigInt(revision)
     ? `revisions ${BigInt(revision) + 1n} to ${last}, and any later ones`
-    : `only writes after revision ${revision}, and the operator knows of none`;
+    : `only writes after revision ${revision} (none were observed)`;
 };
 
 const dataIn = (
@@ -90,9 +96,9 @@ const dataIn = (
   ...silent.map((name) => ({
     kind: 'Member' as const,
     name,
-    loses: 'not known: it runs and does not answer now. It may have the most data',
+    loses: 'unknown: it is running but not responding, and may have the most data',
   })),
-  // The revision noted on a copied volume is only a lower bound.
+  // The revision in a copied volume's annotation is only a lower bound.
   ...survivors
     .filter(({ source }) => source === 'volume')
     .map(({ member }) => ({ kind: 'Member' as const, name: member, loses: 'writes after this volume was backed up' })),
@@ -103,9 +109,7 @@ const dataIn = (
         kind: 'Member' as const,
         name: member,
         revision,
-        loses: learner
-          ? 'the cluster cannot continue with it: it is a learner'
-          : lossAfter(revision, loss?.lastRevision),
+        loses: learner ? 'unusable for recovery: it is a learner' : lossAfter(revision, loss?.lastRevision),
       })),
     ...snapshots.map(({ name, revision, takenAt }) => ({
       kind: 'Snapshot' as const,
@@ -117,7 +121,7 @@ const dataIn = (
   ].sort((a, b) => Number(BigInt(b.revision) - BigInt(a.revision))),
 ];
 
-/** The operator cannot follow a consent. */
+/** The reason that the operator reports when it rejects spec.recovery. */
 export const REFUSED: Reason = 'RecoveryRefused';
 
 const stageOf = (observed: ObservedCluster, { state, waitsFor, consents }: ClusterExplanation): RecoveryStage => {
@@ -139,29 +143,30 @@ const progressOf = (
   { operation, members }: Partial<EtcdQuorumStatus>,
   waitsFor: Cause | undefined,
 ): string | undefined => {
-  if (stage === 'Consented') return 'The consent is in the claim. The operator begins in a moment';
+  if (stage === 'Consented') return 'The recovery is confirmed in the spec, and the operator will start it shortly';
   if (stage === 'Joining')
-    return `The cluster has its data again. The operator adds the other members: ${members} serve`;
+    return `The data is available again. The operator is adding the other members: ${members} serving`;
   if (stage !== 'Recovering') return undefined;
   const step = operation?.step ?? '';
-  const does = STEPS[step] ?? `is at the step ${step}`;
-  // `Recovering` only repeats the step. Any other reason says what holds it up.
+  const does = STEPS[step] ?? `is at step ${step}`;
+  // `Recovering` only repeats the step, whereas any other reason explains what is blocking it.
   const isHeldUp = waitsFor !== undefined && !['Recovering', 'QuorumLost'].includes(waitsFor.reason);
   return `The operator ${does}${isHeldUp ? `. ${waitsFor.reason}: ${waitsFor.message}` : ''}`;
 };
 
-/** A consent that was there before the loss does not count. It has to go before another one does. */
+/** A confirmation that predates the quorum loss is ignored, and must be removed before a new one is accepted. */
 const removal = ({ loss }: Partial<EtcdQuorumStatus>, name: string, kubectl: Kubectl): Action[] =>
   loss?.priorConsent === undefined
     ? []
     : [
         {
-          purpose: 'remove the old consent from the claim, which does not count for this loss; then run this again',
+          purpose:
+            'remove the old spec.recovery, which does not apply to this quorum loss, then run this command again',
           command: kubectl(`patch etcdcluster ${name} --type merge -p '{"spec":{"recovery":null}}'`),
         },
       ];
 
-/** `explain` recommends `recover`. So here that line would send a person back to the same page. */
+/** `explain` recommends `recover`, which would be circular here. */
 const isElsewhere = ({ command }: Action): boolean => !command.includes(' etcd recover ');
 
 export const recoveryOf = (

@@ -1,4 +1,4 @@
-/** Writes the answer of `recover` for people: first how nothing is lost, and last how to give data up. */
+/** Formats the output of `recover`, with the lossless option first and the recovery that loses data last. */
 import type { Reason } from '../../../api/reasons.ts';
 import { commandsText, indented } from '../../advice/explain-text.ts';
 import { becauseText, headText, inFull, notShownText } from '../../cluster/status-text.ts';
@@ -7,16 +7,16 @@ import type { ClusterRecovery, DataLeft } from './model.ts';
 
 const COPIED: Reason = 'VolumeCopied';
 
-/** Members of a copy cannot come back, and its recovery gives no data up. */
+/** The members of a cluster copied from another namespace cannot come back, and recovering it loses no data. */
 const isCopy = ({ troubles }: ClusterRecovery): boolean =>
   troubles.length > 0 && troubles.every(({ reason }) => reason === COPIED);
 
-const COPY_NOTE = '1. The original cluster is not affected by a recovery of its copy';
+const COPY_NOTE = '1. Recovering this copy does not affect the original cluster';
 
 const returnText = (page: Page, { actions, troubles, stage }: ClusterRecovery, now: number): string[] => [
-  paint(page, 'bold', '1. Bring the other members back if you can. Then nothing is lost'),
+  paint(page, 'bold', '1. Bring the other members back if you can, which loses no data'),
   ...(stage === 'Returning'
-    ? indented(page, 'They may return by themselves. Wait: the operator does not offer to give data up yet.')
+    ? indented(page, 'Wait: they may still come back on their own, so the operator does not offer a recovery yet.')
     : []),
   ...troubles.flatMap((trouble) => indented(page, `${trouble.member}: ${inFull(now, trouble)}`)),
   ...commandsText(page, actions),
@@ -31,9 +31,9 @@ const rowOf = ({ kind, name, revision = '?', takenAt, loses }: DataLeft, now: nu
 ];
 
 const dataText = (page: Page, { data }: ClusterRecovery, now: number): string[] => [
-  paint(page, 'bold', '2. See what is left, and what you would lose by continuing with it'),
+  paint(page, 'bold', '2. Review the surviving data and what recovering from it would lose'),
   ...(data.length === 0
-    ? indented(page, 'The operator knows of no member and no snapshot with data.')
+    ? indented(page, 'The operator found no member or snapshot with data.')
     : table(
         { ...page, width: page.width - 4 },
         ['DATA', 'KIND', 'REVISION', 'TAKEN', 'LOST'],
@@ -42,28 +42,28 @@ const dataText = (page: Page, { data }: ClusterRecovery, now: number): string[] 
 ];
 
 const WHAT_FOLLOWS =
-  'The operator makes a new cluster from a copy of this data, and keeps the old volumes until all members serve. Cluster ID and revisions change, so clients have to begin their watches anew. The line can stay afterwards: it counts only once. More: docs/runbooks/quorum-loss.md';
+  'The operator creates a new cluster from a copy of this data, and keeps the old volumes until all members are serving. The cluster ID and revisions change, so clients must restart their watches. You can leave the line in place afterwards, because it applies only once. See docs/runbooks/quorum-loss.md';
 
 const consentText = (page: Page, recovery: ClusterRecovery): string[] => {
   const { consents, keptBy, unheard } = recovery;
   if (consents.length === 0) return [];
   if (unheard.length > 0) {
     return [
-      paint(page, 'bad', `3. Wait until ${unheard.join(' and ')} can be asked`),
+      paint(page, 'bad', `3. Wait for ${unheard.join(' and ')} to respond`),
       ...indented(
         page,
-        'It runs, and may have more data than the snapshots. Only if you know that its data is of no use, name a snapshot with --from.',
+        'etcd is running there and may have more data than the snapshots. Choose a snapshot with --from only if you know that this data is unusable.',
       ),
     ];
   }
   const where =
     keptBy === undefined
-      ? 'Add this line to spec of the EtcdCluster. At a terminal, or with --yes, this program does it for you:'
-      : `${keptBy} manages this claim, so add this line to spec of the EtcdCluster in Git:`;
+      ? "Add this line to the EtcdCluster's spec. In a terminal, or with --yes, this command does it for you:"
+      : `${keptBy} manages this EtcdCluster, so add this line to its spec in Git:`;
   return [
     isCopy(recovery)
       ? paint(page, 'bold', '3. Give the copy its own cluster ID')
-      : paint(page, 'bad', '3. Only if their data is lost for good: consent to that'),
+      : paint(page, 'bad', '3. Only if their data is permanently lost, confirm the recovery'),
     ...indented(page, WHAT_FOLLOWS),
     ...indented(page, where),
     ...consents.map(
@@ -72,10 +72,10 @@ const consentText = (page: Page, recovery: ClusterRecovery): string[] => {
   ];
 };
 
-/** One line for each step of the operator. Undefined while it waits for a person. */
+/** One line for the operator's current step. Undefined while it is waiting for the user. */
 export const progressText = ({ progress, stage, name, lost, state }: ClusterRecovery): string | undefined =>
   stage === 'NotLost'
-    ? `${name} has its quorum. ${lost === undefined ? 'There is nothing to recover.' : `${state === 'Healthy' ? 'All members serve. ' : ''}The last recovery, ${lost}`}`
+    ? `${name} has quorum. ${lost === undefined ? 'There is nothing to recover.' : `${state === 'Healthy' ? 'All members are serving. ' : ''}Last recovery: ${lost}`}`
     : progress === undefined
       ? undefined
       : `${progress}.`;

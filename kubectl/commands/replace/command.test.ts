@@ -33,8 +33,8 @@ describe('kubectl etcd replace', () => {
     const [first, before, last] = incarnations(stage);
     const { code, said } = await run(stage, replace, 'demo-1', () => 'demo-1');
     assert.equal(code, 0, said);
-    assert.match(said, /demo-0 and demo-2 serve meanwhile, so the quorum holds.* none of them may fail/);
-    assert.match(said, /demo-1 was replaced\. The new member serves/);
+    assert.match(said, /demo-0 and demo-2 keep serving, so quorum is maintained.* none of them can fail/);
+    assert.match(said, /demo-1 was replaced\. The new member is serving/);
     const now = incarnations(stage);
     assert.deepEqual([now[0], now[2]], [first, last]);
     assert.notEqual(now[1], before);
@@ -54,7 +54,7 @@ describe('kubectl etcd replace', () => {
     const again = await run(stage, replace, 'demo-1', () => assert.fail('unexpected prompt'));
     assert.match(
       again.said,
-      /Without demo-1, demo would lose its quorum: 2 of demo-0 and demo-2 have to serve, and now only demo-0 would/,
+      /Without demo-1, demo would lose quorum: 2 of demo-0 and demo-2 must be serving \(serving now: demo-0\)/,
     );
     assert.deepEqual([again.code, incarnations(stage)], [2, before]);
     stage.close();
@@ -79,7 +79,7 @@ describe('kubectl etcd retry', () => {
   it('changes nothing while the member serves', async () => {
     const stage = await withMembers();
     const { code, said } = await run(stage, retry, 'demo-1');
-    assert.deepEqual([code, said.trim()], [2, 'demo-1 serves. There is nothing to try again.']);
+    assert.deepEqual([code, said.trim()], [2, 'demo-1 is serving. There is nothing to retry.']);
     stage.close();
   });
 });
@@ -95,7 +95,10 @@ describe('kubectl etcd lead', () => {
     const done = await run(stage, lead, `demo-${chosen}`);
     assert.deepEqual([done.code, stage.leader(), stage.steps.get('MoveLeader')], [0, chosen, 2], done.said);
     stage.kubelet.loseNode(`node-${former}`);
-    assert.match((await run(stage, lead, `demo-${former}`)).said, /^demo-\d does not serve, so it cannot lead/);
+    assert.match(
+      (await run(stage, lead, `demo-${former}`)).said,
+      /^demo-\d is not serving, so it cannot become the leader/,
+    );
     stage.close();
   });
 });

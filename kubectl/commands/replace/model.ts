@@ -1,4 +1,4 @@
-/** Makes what `replace` answers: whether a member can be replaced without harm, and how far that is. */
+/** Builds the result of `replace`: whether a member can be replaced safely, and the progress of the replacement. */
 import type { EtcdMember } from '../../../api/generated/etcdmember.gen.ts';
 import { present } from '../../../api/present.ts';
 import type { Reason } from '../../../api/reasons.ts';
@@ -14,17 +14,17 @@ export type MemberReplacement = Staged & {
   readonly name: string;
   readonly cluster: string;
   readonly namespace: string;
-  /** Voters that serve, besides the member. */
+  /** The other serving voters. */
   readonly others?: readonly string[];
-  /** The token in the names of the Pod and the volume. The new member has another one. */
+  /** The token in the names of the Pod and the volume. The new member gets a different one. */
   readonly incarnation?: string;
-  /** What the person should know before it begins. */
+  /** Warnings to show before the replacement starts. */
   readonly remarks?: readonly string[];
 };
 
 type Votes = { readonly staying: readonly string[]; readonly serving: readonly string[]; readonly needed: number };
 
-/** Who votes once the member has left. etcd counts only the voters that it still lists. */
+/** The voters that remain once the member is removed. etcd computes quorum only from the voters in its member list. */
 const votesWithout = ({ members = [] }: ClusterStatus, voters: readonly string[], member: string): Votes => {
   const staying = voters.filter((name) => name !== member);
   return {
@@ -46,17 +46,17 @@ const hindrance = (
   const { name: cluster } = observed;
   const name = member.metadata.name ?? '';
   const { phase, operation, restoring, clusterID } = ifKnown(observed.quorum)?.status ?? {};
-  const follow = { purpose: 'wait until that is done', command: kubectl(`etcd status ${cluster} --watch`) };
+  const follow = { purpose: 'wait until that has finished', command: kubectl(`etcd status ${cluster} --watch`) };
   if (clusterID === undefined)
-    return [`${cluster} has not formed yet. Until then, the operator replaces its members by itself.`];
+    return [`${cluster} has not bootstrapped yet. Until then, the operator replaces its members automatically.`];
   if (phase === 'QuorumLost') {
     return [
-      `${cluster} has lost its quorum, and ${name} may have the only copy of some data.`,
+      `${cluster} has lost quorum, and ${name} may have the only copy of some data.`,
       ...recovery({ cluster, serving: false }, kubectl),
     ];
   }
   if (phase === 'Paused') {
-    return [`${cluster} is paused, so no member could give its data to a new one. Raise spec.replicas first.`];
+    return [`${cluster} is paused, so a new member could not replicate the data. Raise spec.replicas first.`];
   }
   if (operation !== undefined) {
     return [`The operator is changing ${cluster}: ${operation.kind} ${operation.target ?? ''}.`, follow];
@@ -72,20 +72,23 @@ const hindrance = (
   if (votes.serving.length < votes.needed) {
     const command = kubectl(`etcd explain ${cluster}`);
     return [
-      `Without ${name}, ${cluster} would lose its quorum: ${votes.needed} of ${list(votes.staying)} have to serve, and now only ${list(votes.serving)} would.`,
-      { purpose: 'see what the others lack', command },
+      `Without ${name}, ${cluster} would lose quorum: ${votes.needed} of ${list(votes.staying)} must be serving (serving now: ${list(votes.serving)}).`,
+      { purpose: 'find out what is wrong with the others', command },
     ];
   }
   return undefined;
 };
 
-/** The operator has stopped the member and keeps its volume, since that may be the data of another cluster or member. */
+/**
+ * For these reasons the operator stops the member but keeps its volume, which may hold the data of another cluster or
+ * member.
+ */
 const REFUSED_DATA = new Set<string>(['ForeignData', 'ForeignIdentity', 'RevisionTooLow'] satisfies Reason[]);
 
 const remarksOn = (name: string, { reason, message }: Cause): string[] => [
-  `${name} has this problem now: ${reason}: ${message}`,
+  `${name} currently has a problem: ${reason}: ${message}`,
   ...(REFUSED_DATA.has(reason)
-    ? ['Its volume is deleted. Make sure first that no other cluster needs the data on it.']
+    ? ['Its volume will be deleted. First make sure that no other cluster needs the data on it.']
     : []),
 ];
 
@@ -108,17 +111,17 @@ const aboutOf = ({ name: cluster, namespace }: ObservedCluster, member: string):
 
 const holds = ({ serving, needed }: Votes): string => {
   const spare = serving.length - needed;
-  return `${list(serving)} ${serving.length === 1 ? 'serves' : 'serve'} meanwhile, so the quorum holds. Until the new member has joined, ${spare === 0 ? 'none of them' : `${spare} of them`} may fail.`;
+  return `${list(serving)} ${serving.length === 1 ? 'keeps' : 'keep'} serving, so quorum is maintained. Until the new member has joined, ${spare === 0 ? 'none of them' : `${spare} of them`} can fail without losing quorum.`;
 };
 
 /** The operator first removes the old member and then adds the new one. */
 const REPLACING = new Set(['ReplaceMember', 'AddMember']);
 
-/** `member` is that of the cluster that was read. */
+/** `member` must belong to the observed cluster. */
 export const planReplacement = (observed: ObservedCluster, member: EtcdMember, kubectl: Kubectl): MemberReplacement => {
   const name = member.metadata.name ?? '';
   const about = aboutOf(observed, name);
-  // A person has asked for it already, perhaps with kubectl delete.
+  // The replacement was already requested, perhaps with kubectl delete.
   const operation = ifKnown(observed.quorum)?.status?.operation;
   const isUnderWay = operation?.target === name && REPLACING.has(operation.kind);
   if (isUnderWay || member.metadata.deletionTimestamp !== undefined)
@@ -137,7 +140,10 @@ export const planReplacement = (observed: ObservedCluster, member: EtcdMember, k
   };
 };
 
-/** How far it is. `former` is the incarnation that leaves; undefined if it is not known any more. */
+/**
+ * Reports the progress of a replacement. `former` is the incarnation being replaced, or undefined if that is no longer
+ * known.
+ */
 export const followReplacement = (
   observed: ObservedCluster,
   name: string,
@@ -153,16 +159,16 @@ export const followReplacement = (
   const isNew = !isLeaving && incarnation !== undefined && incarnation !== former;
   const rest = present({ incarnation });
   if (isNew && serving === true && operation === undefined) {
-    const says = `${name} was replaced. The new member serves, with a new volume${pod === undefined ? '' : `, as Pod ${pod}`}.`;
+    const says = `${name} was replaced. The new member is serving from a new volume${pod === undefined ? '' : `, as Pod ${pod}`}.`;
     return { ...reportOn(about, 'Done', says), ...rest };
   }
   const trouble = problem === undefined ? '' : ` ${problem.reason}: ${problem.message}`;
   const says = isNew
     ? phase === 'Learner'
-      ? `Step 3 of 3: the new ${name} gets its data from the others.${trouble}`
-      : `Step 2 of 3: the new ${name} is being made.${trouble}`
+      ? `Step 3 of 3: the new ${name} is replicating the data from the others.${trouble}`
+      : `Step 2 of 3: creating the new ${name}.${trouble}`
     : operation?.target === name || member === undefined
-      ? `Step 1 of 3: the old ${name} leaves. Its volume is deleted.`
-      : `Waits for the operator to begin.${trouble}`;
+      ? `Step 1 of 3: removing the old ${name} and deleting its volume.`
+      : `Waiting for the operator to start.${trouble}`;
   return { ...reportOn(about, 'Running', says), ...rest };
 };

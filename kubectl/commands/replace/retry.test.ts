@@ -29,30 +29,30 @@ const retried = (
   return retryOf(observed, member, isAsked);
 };
 
-describe('one more try for a member', () => {
-  it('is for those that the operator has given up, and says what has to be put right first', () => {
+describe('retrying a member', () => {
+  it('is allowed once the operator has given up on it, and shows what to fix first', () => {
     const { stage, says } = retried(memberWith('ForeignData'));
     assert.equal(stage, 'Ready');
-    assert.match(says, /Put the right volume back first\. ForeignData: as found/);
+    assert.match(says, /Restore the correct volume first\. ForeignData: as found/);
     const exhausted = condition('Stalled', 'True', 'RepairExhausted', 'demo-1 was repaired 3 times');
-    assert.match(retried(memberWith('DataDamaged'), false, exhausted).says, /repairs it once more/);
+    assert.match(retried(memberWith('DataDamaged'), false, exhausted).says, /will repair it once more/);
   });
 
-  it('is refused while the operator still tries by itself', () => {
+  it('is refused while the operator is still retrying automatically', () => {
     const { stage, says } = retried(memberWith('NodeLost'));
     assert.deepEqual(
       [stage, says],
-      ['Refused', 'The operator has not given demo-1 up, and goes on by itself. NodeLost: as found'],
+      ['Refused', 'The operator has not given up on demo-1 and continues automatically. NodeLost: as found'],
     );
   });
 
-  it('is under way until the operator has removed the mark and the member serves', () => {
+  it('is in progress until the operator has removed the annotation and the member is serving', () => {
     assert.equal(retried(memberWith('ForeignData', { [ANNOTATIONS.retry]: '' })).stage, 'Running');
     const pod = { metadata: { labels: { [LABELS.member]: 'demo-1' } } };
     assert.equal(retried(memberWith('ForeignData'), true, undefined, [pod]).stage, 'Running');
   });
 
-  it('has failed when the operator has stopped the Pod again', () => {
+  it('fails if the operator stops the Pod again', () => {
     assert.equal(retried(memberWith('ForeignData'), true).stage, 'Failed');
   });
 });

@@ -1,4 +1,4 @@
-/** Makes what `retry` answers: what the operator tries once more, and what has become of it. */
+/** Builds the result of `retry`: what the operator will retry, and the outcome. */
 import type { EtcdMember } from '../../../api/generated/etcdmember.gen.ts';
 import { ANNOTATIONS, LABELS } from '../../../api/names.ts';
 import { present } from '../../../api/present.ts';
@@ -17,12 +17,12 @@ export type MemberRetry = Staged & {
   readonly problem?: Cause;
 };
 
-/** For these the operator has stopped trying, and waits for a person. It goes on with all others by itself. */
+/** The reasons for which the operator stops and waits for the user. It retries all others automatically. */
 const TRIED: Readonly<Partial<Record<Reason, string>>> = {
-  ForeignData: 'starts it once more, and checks its data again. Put the right volume back first',
-  ForeignIdentity: 'starts it once more, and checks its data again. Put the right volume back first',
-  RevisionTooLow: 'starts it once more, and checks its data again. Put the right volume back first',
-  RepairExhausted: 'repairs it once more. Remove the cause first, or this will not help either',
+  ForeignData: 'will start it once more and verify its data again. Restore the correct volume first',
+  ForeignIdentity: 'will start it once more and verify its data again. Restore the correct volume first',
+  RevisionTooLow: 'will start it once more and verify its data again. Restore the correct volume first',
+  RepairExhausted: 'will repair it once more. Fix the cause first, or this repair will fail too',
 };
 
 export const isMarked = ({ metadata }: EtcdMember): boolean => metadata.annotations?.[ANNOTATIONS.retry] !== undefined;
@@ -31,7 +31,7 @@ export const retryOf = (observed: ObservedCluster, member: EtcdMember, isAsked: 
   const name = member.metadata.name ?? '';
   const status = statusOf(observed);
   const { serving = false, problem: own } = status.members?.find((one) => one.name === name) ?? {};
-  // The condition of the cluster tells that repairs have ended. That of the member only repeats its trouble.
+  // Only the cluster's condition reports that repairs are exhausted. The member's condition just reports its problem.
   const exhausted =
     status.waitsFor?.reason === 'RepairExhausted' && status.waitsFor.details?.members?.includes(name) === true;
   const problem = exhausted ? status.waitsFor : own;
@@ -46,16 +46,16 @@ export const retryOf = (observed: ObservedCluster, member: EtcdMember, isAsked: 
     says,
     ...present({ problem }),
   });
-  if (isMarked(member)) return report('Running', `The operator has been asked to try ${name} once more.`);
+  if (isMarked(member)) return report('Running', `A retry of ${name} has been requested.`);
   if (serving && !exhausted)
-    return report(isAsked ? 'Done' : 'Refused', `${name} serves.${isAsked ? '' : ' There is nothing to try again.'}`);
+    return report(isAsked ? 'Done' : 'Refused', `${name} is serving.${isAsked ? '' : ' There is nothing to retry.'}`);
   const why = problem === undefined ? '' : ` ${problem.reason}: ${problem.message}`;
-  // The operator removes the mark after it has made the Pod. So without mark and Pod, it has stopped the member again.
+  // The operator removes the annotation after creating the Pod, so if both are missing it has stopped the member again.
   const hasPod = ifKnown(observed.pods)?.some(({ metadata }) => metadata?.labels?.[LABELS.member] === name);
   if (isAsked && tried !== undefined && !exhausted && hasPod === false)
-    return report('Failed', `The operator has tried ${name}, and has refused its data again.${why}`);
-  if (isAsked) return report('Running', `${name} does not serve yet.${why}`);
+    return report('Failed', `The operator retried ${name} and rejected its data again.${why}`);
+  if (isAsked) return report('Running', `${name} is not serving yet.${why}`);
   return tried === undefined
-    ? report('Refused', `The operator has not given ${name} up, and goes on by itself.${why}`)
+    ? report('Refused', `The operator has not given up on ${name} and continues automatically.${why}`)
     : report('Ready', `The operator ${tried}.${why}`);
 };

@@ -61,7 +61,10 @@ describe('kubectl etcd report', () => {
   it('archives objects, events, logs and the output of other commands', async () => {
     const { code, said, files } = await reported(withCluster());
     assert.equal(code, 0);
-    assert.match(said, /^\/home\/me\/demo-report-20260101-003000\.tar\.gz has \d+ files[\s\S]*Check it +Look through/);
+    assert.match(
+      said,
+      /^Wrote \/home\/me\/demo-report-20260101-003000\.tar\.gz \(\d+ files[\s\S]*Warning +Review the files/,
+    );
     for (const path of ['README.txt', 'status.txt', 'explain.txt', 'version.txt', 'check.txt', 'policy.txt']) {
       assert.ok((files.get(path) ?? '') !== '', path);
     }
@@ -85,7 +88,7 @@ describe('kubectl etcd report', () => {
       resource.plural === 'events' ? Promise.reject(new KubeError('Forbidden', 'no')) : kube.list(resource, options);
     const { code, said, files } = await reported({ server: { ...server, kube: { ...kube, list } } });
     assert.equal(code, 0);
-    const why = 'events: you lack the right to list events in namespace team-a';
+    const why = 'events: you lack permission to list events in namespace team-a';
     assert.ok(said.includes(why), said);
     assert.ok(files.get('README.txt')?.includes(why));
     assert.ok(files.has('objects/pods.yaml') && !files.has('objects/events.yaml'));

@@ -1,4 +1,4 @@
-/** Decides what belongs into the archive of `report`, and tells what is in it. */
+/** Selects what goes into the archive of `report`, and formats its summary. */
 
 import { bytes } from '../../../api/bytes.ts';
 import { LABELS } from '../../../api/names.ts';
@@ -18,14 +18,14 @@ export type ClusterReport = {
   /** Path of the archive. */
   readonly archive: string;
   readonly sizeBytes: number;
-  /** What the archive has, by the paths in it. */
+  /** The paths of the files in the archive. */
   readonly files: readonly string[];
   readonly notShown: readonly NotShown[];
 };
 
 const OWNERS = [LABELS.cluster, LABELS.snapshotOf, LABELS.retained];
 
-/** Whether an object of the namespace is about this cluster. */
+/** Whether an object in the namespace belongs to this cluster. */
 export const belongsTo =
   (cluster: string) =>
   (object: KubeObject): boolean => {
@@ -34,7 +34,10 @@ export const belongsTo =
     return name === cluster || clusterRef?.name === cluster || OWNERS.some((label) => labels[label] === cluster);
   };
 
-/** Lines about this cluster, and those about none, such as an error at the start. Other clusters are of no concern to the reader. */
+/**
+ * Keeps the lines about this cluster and those about no cluster, such as startup errors. Other clusters' lines are
+ * dropped.
+ */
 export const operatorLog = (text: string, namespace: string, cluster: string): string => {
   const isOurs = isAbout(namespace, cluster);
   return text
@@ -44,13 +47,13 @@ export const operatorLog = (text: string, namespace: string, cluster: string): s
 };
 
 export const CHECK_FIRST = [
-  'Look through the files before you send them. No Secret was read, and what looks like a password, key, token or login was cut out. But no program can know every secret.',
-  'The files still have names of namespaces, nodes, images and stores, and IP addresses.',
+  'Review the files before you share them. No Secret was read, and anything that looks like a password, key, token or login was redacted, but automatic redaction can miss secrets.',
+  'The files still contain IP addresses and the names of namespaces, nodes, images and stores.',
 ];
 
 export const reportText = (page: Page, { archive, sizeBytes, files, notShown }: ClusterReport): string =>
   sections(
-    [`${archive} has ${files.length} files, ${bytes(sizeBytes)}.`],
-    [...labelled(page, 'Check it', CHECK_FIRST), ...labelled(page, 'To unpack', [`tar -xzf ${archive}`])],
+    [`Wrote ${archive} (${files.length} files, ${bytes(sizeBytes)}).`],
+    [...labelled(page, 'Warning', CHECK_FIRST), ...labelled(page, 'To unpack', [`tar -xzf ${archive}`])],
     notShownText(page, notShown),
   );

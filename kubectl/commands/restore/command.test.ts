@@ -67,10 +67,10 @@ describe('kubectl etcd restore', () => {
       ],
     });
     assert.equal(code, 0, said);
-    assert.match(said, /Lost +revisions 22 to 42, what was written in the last 18 min\n/);
+    assert.match(said, /Lost +revisions 22 to 42, everything written in the last 18 min\n/);
     assert.match(
       said,
-      /Step 1 of 3.*\n.*\n +kubectl delete etcdrestore.*\nStep 2 of 3.*\nStep 3 of 3.*\ndemo serves the restored data/,
+      /Step 1 of 3.*\n.*\n +kubectl delete etcdrestore.*\nStep 2 of 3.*\nStep 3 of 3.*\ndemo is serving the restored data/,
     );
     assert.deepEqual(restores(place)[0]?.spec, {
       clusterRef: { name: 'demo' },
@@ -125,8 +125,8 @@ describe('kubectl etcd restore', () => {
     snapshot(place, 'foreign', { clusterID: 'x1' });
     snapshot(place, 'broken', { phase: 'Failed' });
     const { said } = await runAs(place, restore, { name: 'demo' });
-    assert.match(said, /nightly .* what was written in the last 18 min; it is not known how much that is/);
-    assert.match(said, /former .* and the cluster was restored or recovered in that time/);
+    assert.match(said, /nightly .* everything written in the last 18 min \(amount unknown\)/);
+    assert.match(said, /former .* during which the cluster was restored or recovered/);
     assert.match(said, /foreign .* all of its own data/);
     assert.doesNotMatch(said, /broken/);
   });
@@ -140,7 +140,7 @@ describe('kubectl etcd restore', () => {
     const proof = { result: 'Failed' as const, reason: 'SnapshotDamaged', message: 'bad', request: 'x', time: 'x' };
     snapshot(place, 'nightly', { proof });
     const damaged = await runAs(place, restore, { ...demo, options: { yes: true } });
-    assert.match(damaged.said, /has failed its proof\. SnapshotDamaged: bad/);
+    assert.match(damaged.said, /failed its restore test\. SnapshotDamaged: bad/);
     assert.deepEqual([code, damaged.code, restores(lost), restores(place)], [2, 2, [], []]);
   });
 });

@@ -1,6 +1,6 @@
 /**
- * Makes what `restore` answers: what a running cluster would lose by going back to a snapshot, and how far a restore is. All of it
- * is read from the cluster, so a person can leave, and another person can go on.
+ * Builds the result of `restore`: what a running cluster would lose by restoring a snapshot, and the progress of a
+ * restore. All state is read from the cluster, so the user can exit and anyone can resume.
  */
 import type { EtcdQuorum, EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
 import type { EtcdRestore } from '../../../api/generated/etcdrestore.gen.ts';
@@ -18,7 +18,7 @@ export type Choice = {
   readonly snapshot: string;
   readonly takenAt?: string;
   readonly revision?: string;
-  /** What the cluster would lose by going back to it. */
+  /** What restoring it would lose. */
   readonly loses: string;
 };
 
@@ -28,25 +28,25 @@ export type ClusterRestore = Staged & {
   readonly name: string;
   readonly namespace: string;
   readonly at: string;
-  /** The last revision of the running cluster. Absent if no member could be asked. */
+  /** The current revision of the running cluster. Absent if no member could be queried. */
   readonly revision?: string;
-  /** The snapshots that can be restored, the newest first. Only the one that the person named, if there is one. */
+  /** The restorable snapshots, newest first, or only the one that the user named. */
   readonly choices: readonly Choice[];
-  /** What the person should know besides. */
+  /** Additional warnings. */
   readonly remarks: readonly string[];
-  /** The object that asks the operator for the restore. */
+  /** The object that requests the restore. */
   readonly manifest?: EtcdRestore;
   /** The phase of the EtcdRestore. */
   readonly phase?: string;
 };
 
-/** The highest revision that a member tells. etcdctl writes one header for each. */
+/** The highest revision in etcdctl's output, which has one header per member. */
 export const lastRevision = (answer: string | undefined): string | undefined => {
   const found = [...(answer ?? '').matchAll(/"revision":\s*(\d{1,19})\b/g)].map(([, digits = '0']) => BigInt(digits));
   return found.toSorted((a, b) => Number(b - a))[0]?.toString();
 };
 
-/** A cluster has another ID after each restore and each recovery. */
+/** Every restore and recovery changes the cluster ID. */
 const formerIDs = ({ pastRestores = [], recovered = [] }: EtcdQuorumStatus): (string | undefined)[] =>
   [...pastRestores, ...recovered].map(({ lostClusterID }) => lostClusterID);
 
@@ -57,16 +57,16 @@ const lossBy = (
   now: number,
 ): string => {
   const { revision, completionTime, startTime } = status;
-  // Writes during the snapshot may be missing in it.
-  const recent = `what was written in the last ${since(now, startTime ?? completionTime) ?? 'time that is not known'}`;
+  // Use the start time, because writes made during the snapshot may be missing from it.
+  const recent = `everything written in the last ${since(now, startTime ?? completionTime) ?? '(unknown duration)'}`;
   if (status.clusterID !== quorum.clusterID) {
     return formerIDs(quorum).includes(status.clusterID)
-      ? `${recent}, and the cluster was restored or recovered in that time`
-      : `all of its own data: the snapshot is of another cluster, ${status.clusterID ?? 'which is not known'}`;
+      ? `${recent}, during which the cluster was restored or recovered`
+      : `all of its own data: the snapshot is from another cluster (${status.clusterID ?? 'unknown ID'})`;
   }
-  if (revision === undefined || last === undefined) return `${recent}; it is not known how much that is`;
+  if (revision === undefined || last === undefined) return `${recent} (amount unknown)`;
   const first = BigInt(revision) + 1n;
-  if (BigInt(last) < first) return 'nothing: no key was written since';
+  if (BigInt(last) < first) return 'nothing: no key has been written since the snapshot';
   return `${BigInt(last) === first ? `revision ${last}` : `revisions ${first} to ${last}`}, ${recent}`;
 };
 
@@ -77,16 +77,16 @@ const ofCluster =
   ({ spec }: EtcdRestore): boolean =>
     spec.clusterRef.name === name;
 
-/** The restore that is under way, if there is one. */
+/** The restore in progress, if any. */
 export const openRestore = (restores: readonly EtcdRestore[], cluster: string): EtcdRestore | undefined =>
   restores.filter(ofCluster(cluster)).find((one) => !isOver(one));
 
-/** What each phase means for clients. The message of the condition repeats that, unless the restore is held up. */
+/** What each phase means for clients. The condition's message only repeats this unless the restore is blocked. */
 const PHASES: Readonly<Record<string, string>> = {
-  Pending: 'The restore has not begun. Clients are served',
-  Verifying: 'Step 1 of 3: the operator checks the snapshot on a new volume. Clients are served',
-  Switching: 'Step 2 of 3: the operator replaces the data. Clients are not served for some seconds',
-  Joining: 'Step 3 of 3: clients are served with the restored data. The other members join',
+  Pending: 'The restore has not started. The cluster is serving clients',
+  Verifying: 'Step 1 of 3: verifying the snapshot on a new volume. The cluster is serving clients',
+  Switching: 'Step 2 of 3: replacing the data. The cluster is unavailable for a few seconds',
+  Joining: 'Step 3 of 3: adding the other members. The cluster is serving the restored data',
 };
 const USUAL = new Set<string>(['RestoreVerifying', 'Restoring', 'RestoreWaiting'] satisfies Reason[]);
 
@@ -110,7 +110,7 @@ const reportOn = (
   remarks: [],
 });
 
-/** How far a restore is. */
+/** Reports the progress of a restore. */
 export const followRestore = (about: About, restore: EtcdRestore, kubectl: Kubectl): ClusterRestore => {
   const { metadata, status = {} } = restore;
   const { phase = 'Pending', conditions = [], lost } = status;
@@ -118,18 +118,18 @@ export const followRestore = (about: About, restore: EtcdRestore, kubectl: Kubec
   const command = kubectl(`delete etcdrestore ${metadata.name}`);
   const rest = { manifest: restore, phase };
   if (phase === 'Complete') {
-    const says = `${about.name} serves the restored data. Lost: ${lost ?? 'not known'}. The replaced data is still on its volumes.`;
-    const purpose = 'once you are sure that you do not need it any more, delete it';
+    const says = `${about.name} is serving the restored data. Lost: ${lost ?? 'unknown'}. The replaced data is still on its volumes.`;
+    const purpose = 'once you are sure that you no longer need it, delete it';
     return { ...reportOn(about, 'Done', says, { purpose, command }), ...rest };
   }
   if (phase === 'Failed') {
     return {
-      ...reportOn(about, 'Failed', `The restore has failed, and ${about.name} has its own data. ${reason}: ${message}`),
+      ...reportOn(about, 'Failed', `The restore failed, and ${about.name} keeps its own data. ${reason}: ${message}`),
       ...rest,
     };
   }
   const heldUp = reason === '' || USUAL.has(reason) ? '' : ` ${reason}: ${message}.`;
-  const back = phase === 'Verifying' ? [{ purpose: 'to stop this and keep the present data', command }] : [];
+  const back = phase === 'Verifying' ? [{ purpose: 'to cancel the restore and keep the current data', command }] : [];
   return { ...reportOn(about, 'Running', `${PHASES[phase] ?? phase}.${heldUp}`, ...back), ...rest };
 };
 
@@ -145,13 +145,13 @@ const manifestOf = (
   spec: { clusterRef: { name: cluster }, source: { snapshotRef: { name: snapshot } }, clusterID, acceptDataLoss: true },
 });
 
-/** Why the cluster cannot go back now. The operator would refuse the same, or wait for it. */
+/** Why the cluster cannot be restored now. In these cases the operator would also reject the restore or wait. */
 const hindrance = (name: string, quorum: EtcdQuorum | undefined, kubectl: Kubectl): Refusal | undefined => {
   const { phase, clusterID } = quorum?.status ?? {};
-  if (clusterID === undefined) return [`${name} has not formed yet, so it has no data to replace.`];
+  if (clusterID === undefined) return [`${name} has not bootstrapped yet, so it has no data to replace.`];
   if (phase === 'QuorumLost')
     return [
-      `${name} has lost its quorum, and needs another way back.`,
+      `${name} has lost quorum, so it needs a recovery instead of a restore.`,
       ...recovery({ cluster: name, serving: false }, kubectl),
     ];
   if (phase === 'Paused') return [`${name} is paused. Raise spec.replicas first.`];
@@ -162,7 +162,7 @@ const hindranceBy = (snapshot: EtcdSnapshot): Refusal | undefined => {
   const { metadata, status } = snapshot;
   if (status?.phase !== 'Complete') return [`Snapshot ${metadata.name} is not complete, so it cannot be restored.`];
   return status.proof?.result === 'Failed'
-    ? [`Snapshot ${metadata.name} has failed its proof. ${status.proof.reason}: ${status.proof.message ?? ''}`]
+    ? [`Snapshot ${metadata.name} failed its restore test. ${status.proof.reason}: ${status.proof.message ?? ''}`]
     : undefined;
 };
 
@@ -176,22 +176,24 @@ const lastTo = (restores: readonly EtcdRestore[], snapshot: string, { name, now 
   return last === undefined
     ? []
     : [
-        `${name} went back to this snapshot ${since(now, last)} ago already. Once more would lose what was written since then.`,
+        `${name} was already restored from this snapshot ${since(now, last)} ago. Restoring it again would lose everything written since.`,
       ];
 };
 
 type Wish = {
-  /** Name of the snapshot. Absent: the person wants to see which there are. */
+  /** The name of the snapshot, or undefined to list the snapshots. */
   readonly snapshot: string | undefined;
   readonly restores: readonly EtcdRestore[];
-  /** The last revision of the cluster, if a member could be asked. */
+  /** The cluster's current revision, if a member could be queried. */
   readonly revision: string | undefined;
-  /** For the new EtcdRestore. */
+  /** The name for the new EtcdRestore. */
   readonly restoreName: string;
   readonly keptBy: string | undefined;
 };
 
-/** What a restore would do, or why there is none. `snapshots` are those of this namespace: one may be of another cluster. */
+/**
+ * What a restore would do, or why it is refused. `snapshots` are all those in the namespace, including other clusters'.
+ */
 export const planRestore = (
   observed: ObservedCluster,
   snapshots: readonly EtcdSnapshot[],
@@ -204,7 +206,10 @@ export const planRestore = (
     const { snapshotRef } = open.spec.source;
     if (wanted === undefined || snapshotRef?.name === wanted) return followRestore(observed, open, kubectl);
     const other = `${name} is already being restored, from ${snapshotRef?.name ?? 'a store'}.`;
-    return reportOn(observed, 'Refused', other, { purpose: 'follow that', command: kubectl(`etcd restore ${name}`) });
+    return reportOn(observed, 'Refused', other, {
+      purpose: 'watch its progress',
+      command: kubectl(`etcd restore ${name}`),
+    });
   }
   const quorum = ifKnown(observed.quorum);
   const clusterID = quorum?.status?.clusterID;
@@ -225,13 +230,13 @@ export const planRestore = (
         ? [`${name} has no snapshot that can be restored.`]
         : [
             'Nothing was changed.',
-            { purpose: 'go back to one of them', command: kubectl(`etcd restore ${name} SNAPSHOT`) },
+            { purpose: 'restore one of them', command: kubectl(`etcd restore ${name} SNAPSHOT`) },
           ];
     return { ...reportOn(observed, 'Refused', ...says), ...present({ revision }), choices };
   }
   const chosen = snapshots.find(({ metadata }) => metadata.name === wanted);
   if (chosen === undefined) {
-    const see = { purpose: 'see which there are', command: kubectl(`etcd restore ${name}`) };
+    const see = { purpose: 'list the available snapshots', command: kubectl(`etcd restore ${name}`) };
     return reportOn(observed, 'Refused', `There is no EtcdSnapshot ${wanted}.`, see);
   }
   const unfit = hindranceBy(chosen);
@@ -245,7 +250,9 @@ export const planRestore = (
       ...lastTo(restores, wanted, observed),
       ...(keptBy === undefined
         ? []
-        : [`${keptBy} keeps the claim. The restore is an object of its own, so nothing has to change in Git.`]),
+        : [
+            `${keptBy} manages the EtcdCluster, but the restore is a separate object, so nothing needs to change in Git.`,
+          ]),
     ],
     manifest: manifestOf(observed, wanted, clusterID, restoreName),
   };

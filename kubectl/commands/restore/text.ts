@@ -1,4 +1,4 @@
-/** Writes the plan of a restore for people: first what is lost, then what happens. */
+/** Formats a restore plan: what would be lost, then the steps. */
 
 import { stagedText } from '../../advice/progress-text.ts';
 import { ago, labelled, type Page, paint, sections, table } from '../../util/terminal.ts';
@@ -7,7 +7,7 @@ import type { ClusterRestore } from './model.ts';
 const choicesText = (page: Page, { choices, at }: ClusterRestore): string[] =>
   table(
     page,
-    ['SNAPSHOT', 'TAKEN', 'REVISION', 'GOING BACK TO IT LOSES'],
+    ['SNAPSHOT', 'TAKEN', 'REVISION', 'RESTORING IT LOSES'],
     choices.map(({ snapshot, takenAt, revision = '?', loses }) => [
       snapshot,
       ago(Date.parse(at), takenAt) ?? '?',
@@ -17,8 +17,8 @@ const choicesText = (page: Page, { choices, at }: ClusterRestore): string[] =>
   );
 
 const STEPS = [
-  'The operator first checks the snapshot on a new volume, while clients are served.',
-  'Then clients are not served for some seconds, and all their watches have to begin anew.',
+  'The operator first verifies the snapshot on a new volume while the cluster keeps serving.',
+  'The cluster is then unavailable for a few seconds, and clients must restart their watches.',
   'The replaced data stays on its volumes until you delete it.',
 ];
 
@@ -28,7 +28,7 @@ export const restoreText = (page: Page, report: ClusterRestore): string | undefi
   if (stage !== 'Ready') return sections(choicesText(page, report), [stagedText(page, report)]);
   const [choice] = choices;
   return sections(
-    [paint(page, 'bold', `This replaces all data of ${name} by that of snapshot ${choice?.snapshot}.`)],
+    [paint(page, 'bold', `This replaces all data in ${name} with the contents of snapshot ${choice?.snapshot}.`)],
     [
       ...labelled(page, 'Lost', [choice?.loses ?? ''], 'bad'),
       ...labelled(page, 'Steps', STEPS),

@@ -57,14 +57,14 @@ describe('kubectl etcd snapshot take', () => {
     );
     assert.equal(code, 0, said);
     assert.match(said, /storing it in bucket etcd at https:\/\/s3\.example\.org/);
-    assert.match(said, /Snapshot before is complete, 1\.3 GiB\. It has everything up to revision 42\./);
+    assert.match(said, /Snapshot before is complete, 1\.3 GiB\. It contains everything up to revision 42\./);
   });
 
   it('waits for an existing EtcdSnapshot instead of creating another, and reports its failure', async () => {
     const place = withCluster();
     put(place, 'before', { phase: 'Failed', ...failed('Ready', 'StoreFull', 'enlarge it') });
     const { code, said } = await runAs(place, snapshotTaking, { name: 'demo', rest: ['before'] });
-    assert.deepEqual([code, said.trim()], [2, 'Snapshot before has failed. StoreFull: enlarge it']);
+    assert.deepEqual([code, said.trim()], [2, 'Snapshot before failed. StoreFull: enlarge it']);
   });
 
   it('requires a destination, and accepts one from --pvc or --beside', async () => {
@@ -111,7 +111,7 @@ describe('kubectl etcd snapshot prove', () => {
       },
     );
     assert.equal(code, 0, said);
-    assert.match(said, /can be restored.*7 keys.*The proof took 10 s/);
+    assert.match(said, /can be restored.*7 keys.*The restore test took 10 s/);
     assert.doesNotMatch(said, /SnapshotDiffers/);
   });
 
@@ -126,7 +126,7 @@ describe('kubectl etcd snapshot prove', () => {
       });
     const { code, said } = await runAs(place, snapshotProving, { name: 'before' }, { meanwhile: [blocked] });
     assert.equal(code, 2);
-    assert.match(said, /It is not known whether snapshot before can be restored\. StoreUnreachable: no answer/);
+    assert.match(said, /Could not determine whether snapshot before can be restored\. StoreUnreachable: no answer/);
   });
 });
 
@@ -145,7 +145,7 @@ describe('kubectl etcd snapshot list', () => {
   it('distinguishes a cluster without snapshots from one that does not exist', async () => {
     const place = withCluster();
     const { code, said } = await runAs(place, snapshotListing, { name: 'demo' });
-    assert.deepEqual([code, said.trim()], [2, 'demo has no snapshot. To take one: kubectl etcd snapshot take demo']);
+    assert.deepEqual([code, said.trim()], [2, 'demo has no snapshots. To take one: kubectl etcd snapshot take demo']);
     await assert.rejects(runAs(place, snapshotListing, { name: 'dmeo' }), /has no EtcdCluster dmeo/);
   });
 });

@@ -1,4 +1,6 @@
-/** Makes what `snapshot list`, `take` and `prove` answer. Scripts read these objects, see {@link OUTPUT_VERSION}. */
+/**
+ * Builds the results of `snapshot list`, `take` and `prove`. Scripts parse these objects; see {@link OUTPUT_VERSION}.
+ */
 
 import { bytes } from '../../../api/bytes.ts';
 import type { EtcdCluster } from '../../../api/generated/etcdcluster.gen.ts';
@@ -16,20 +18,20 @@ export type SnapshotInfo = {
   readonly name: string;
   readonly cluster: string;
   readonly phase: 'Pending' | 'Started' | 'Complete' | 'Failed';
-  /** When it was complete. Later writes are not in it. */
+  /** When it completed. It contains no later writes. */
   readonly takenAt?: string;
-  /** It has everything up to this revision. */
+  /** It contains everything up to this revision. */
   readonly revision?: string;
   readonly sizeBytes?: number;
   readonly uri?: string;
   readonly member?: string;
   readonly encrypted: boolean;
   readonly proof?: { readonly result: 'Passed' | 'Failed' | 'Blocked'; readonly time: string };
-  /** Why it is not complete, or why it cannot be trusted. */
+  /** Why it is incomplete or cannot be trusted. */
   readonly problem?: Cause;
 };
 
-/** The command that takes a snapshot, without `kubectl`. If the claim does not say where snapshots are stored, a person has to. */
+/** The kubectl arguments that take a snapshot. Without spec.backup, the user has to fill in a destination. */
 export const takeCommand = (cluster: string, etcdCluster: EtcdCluster | undefined, snapshot = ''): string =>
   `etcd snapshot take ${cluster}${snapshot === '' ? '' : ` ${snapshot}`}${etcdCluster?.spec.backup === undefined ? ' --pvc VOLUMECLAIM' : ''}`;
 
@@ -40,7 +42,7 @@ export type SnapshotList = {
   readonly at: string;
   /** Absent if the snapshots of all clusters are listed. */
   readonly cluster?: string;
-  /** The newest first. */
+  /** Newest first. */
   readonly items: readonly SnapshotInfo[];
 };
 
@@ -96,10 +98,10 @@ export const snapshotList = (
     .map(snapshotInfo),
 });
 
-/** A snapshot that can bring the data back, as far as is known. */
+/** Whether the snapshot is complete and has not failed a restore test. */
 export const isGood = ({ phase, proof }: SnapshotInfo): boolean => phase === 'Complete' && proof?.result !== 'Failed';
 
-/** Each cluster needs a good snapshot, and the last one that ended must be good. Otherwise a person should look. */
+/** Exits with 0 only if every cluster has a finished snapshot and the latest one is usable. */
 export const listCode = ({ items, cluster }: SnapshotList): ExitCode => {
   const ended = items.filter(({ phase }) => phase === 'Complete' || phase === 'Failed');
   const clusters = new Set(cluster === undefined ? items.map((one) => one.cluster) : [cluster]);
@@ -130,13 +132,13 @@ const taskOf = (namespace: string, stage: Stage, says: string, snapshot?: EtcdSn
 export const readyFor = (namespace: string, says: string, snapshot?: EtcdSnapshot): SnapshotTask =>
   taskOf(namespace, 'Ready', says, snapshot);
 
-/** Such as `SnapshotRunning: the snapshot is being taken`. */
+/** Formats a condition, as in `SnapshotRunning: the snapshot is being taken`. */
 const saidIn = (snapshot: EtcdSnapshot, type: string, otherwise: string): string => {
   const found = conditionIn(snapshot, type);
   return found === undefined ? otherwise : `${found.reason}: ${found.message ?? ''}`;
 };
 
-/** How far a snapshot is that is being taken. */
+/** Reports the progress of a snapshot. */
 export const takingOf = (namespace: string, snapshot: EtcdSnapshot): SnapshotTask => {
   const { metadata, status = {} } = snapshot;
   const { phase, artifact, revision, member, duration: took, progress } = status;
@@ -144,31 +146,31 @@ export const takingOf = (namespace: string, snapshot: EtcdSnapshot): SnapshotTas
   if (phase === 'Complete') {
     const size = artifact?.sizeBytes === undefined ? '' : `, ${bytes(artifact.sizeBytes)}`;
     const from = member === undefined ? '' : ` It was read from ${member}${took === undefined ? '' : ` in ${took}`}.`;
-    const says = `Snapshot ${name} is complete${size}. It has everything up to revision ${revision ?? '?'}.${from} It is stored at ${artifact?.uri ?? '?'}`;
+    const says = `Snapshot ${name} is complete${size}. It contains everything up to revision ${revision ?? '?'}.${from} It is stored at ${artifact?.uri ?? '?'}`;
     return taskOf(namespace, 'Done', says, snapshot);
   }
   if (phase === 'Failed') {
-    return taskOf(namespace, 'Failed', `Snapshot ${name} has failed. ${saidIn(snapshot, 'Ready', '')}`, snapshot);
+    return taskOf(namespace, 'Failed', `Snapshot ${name} failed. ${saidIn(snapshot, 'Ready', '')}`, snapshot);
   }
   const read =
     progress?.bytes === undefined || progress.expectedBytes === undefined
       ? ''
-      : `. ${bytes(progress.bytes)} of about ${bytes(progress.expectedBytes)} are read`;
+      : `. Read ${bytes(progress.bytes)} of about ${bytes(progress.expectedBytes)}`;
   return taskOf(namespace, 'Running', `${saidIn(snapshot, 'Ready', WAITS)}${read}`, snapshot);
 };
 
-/** The proof that was asked for last, if it has not ended. */
+/** The latest restore test request, if it has not finished. */
 export const openProof = ({ metadata, status }: EtcdSnapshot): string | undefined => {
   const request = metadata.annotations?.[ANNOTATIONS.prove];
   return request === undefined || request === status?.proof?.request ? undefined : request;
 };
 
-/** How far the proof is that `request` asked for. */
+/** Reports the progress of the restore test identified by `request`. */
 export const provingOf = (namespace: string, snapshot: EtcdSnapshot, request: string): SnapshotTask => {
   const name = snapshot.metadata.name ?? '';
   const proof = snapshot.status?.proof;
   if (proof?.request !== request) {
-    // Until the operator has seen the request, the condition is about the proof before it.
+    // Until the operator picks up the request, the condition describes the previous test.
     const proven = conditionIn(snapshot, 'Proven');
     const says = proven?.status === 'Unknown' ? saidIn(snapshot, 'Proven', WAITS) : WAITS;
     return taskOf(namespace, 'Running', says, snapshot);
@@ -177,14 +179,19 @@ export const provingOf = (namespace: string, snapshot: EtcdSnapshot, request: st
   switch (proof.result) {
     case 'Passed': {
       const took = Date.parse(proof.time) - Date.parse(proof.startTime ?? '');
-      const long = Number.isNaN(took) ? '' : ` The proof took ${duration(took)}.`;
-      const says = `Snapshot ${name} can be restored. etcd ${proof.etcdVersion ?? ''} has served its data: ${proof.keys ?? '?'} keys at revision ${proof.revision ?? '?'}, equal to what was taken.${long}`;
+      const long = Number.isNaN(took) ? '' : ` The restore test took ${duration(took)}.`;
+      const says = `Snapshot ${name} can be restored. etcd ${proof.etcdVersion ?? ''} served ${proof.keys ?? '?'} keys at revision ${proof.revision ?? '?'}, matching the data that was backed up.${long}`;
       return taskOf(namespace, 'Done', says, snapshot);
     }
     case 'Failed':
       return taskOf(namespace, 'Failed', `Do not rely on snapshot ${name}. ${why}`, snapshot);
     case 'Blocked':
-      return taskOf(namespace, 'Failed', `It is not known whether snapshot ${name} can be restored. ${why}`, snapshot);
+      return taskOf(
+        namespace,
+        'Failed',
+        `Could not determine whether snapshot ${name} can be restored. ${why}`,
+        snapshot,
+      );
   }
 };
 
@@ -196,8 +203,8 @@ type Choice = {
 };
 
 /**
- * Where a new snapshot is stored: where the person says, otherwise where the cluster's scheduled ones are. The schedule comes
- * before the claim, since it also has what an EtcdPolicy gives.
+ * Selects the destination of a new snapshot: the one that the user specifies, or else that of the scheduled snapshots.
+ * The schedule takes precedence over spec.backup because it includes policy defaults.
  */
 export const destinationOf = (
   cluster: string,
@@ -215,17 +222,17 @@ const PLACES: { readonly [Kind in StoreKind]: (store: Stores[Kind]) => string } 
   pvc: ({ claimName }) => `volume ${claimName}`,
 };
 
-/** Where it is, without what only a program needs. */
+/** Describes a destination for display. */
 export const placeOf = (destination: Partial<Stores>): string => {
   const named = <Kind extends StoreKind>(kind: Kind): string[] => {
     const store = destination[kind];
     return store === undefined ? [] : [PLACES[kind](store)];
   };
   const [place] = (Object.keys(PLACES) as StoreKind[]).flatMap(named);
-  return place ?? 'a store that this version of kubectl-etcd does not know';
+  return place ?? 'a store type that this version of kubectl-etcd does not support';
 };
 
-/** `2026-12-22T04:38:12Z` as a part of a name. */
+/** Formats a time for use in an object name, as in `20261222-043812`. */
 const stamp = (now: number): string =>
   new Date(now).toISOString().slice(0, 19).replaceAll(/[-:]/g, '').replace('T', '-');
 

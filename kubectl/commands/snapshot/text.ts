@@ -1,4 +1,4 @@
-/** Writes the list of snapshots for people: what could bring the data back, and what is wrong with the rest. */
+/** Formats the output of `snapshot list`: which snapshots are usable, and what is wrong with the others. */
 
 import { bytes } from '../../../api/bytes.ts';
 import { inFull } from '../../cluster/status-text.ts';
@@ -7,7 +7,7 @@ import { isGood, type SnapshotInfo, type SnapshotList } from './model.ts';
 
 export const proofWords = ({ proof }: SnapshotInfo, now: number): string => {
   if (proof === undefined) return 'none';
-  const words = { Passed: 'passed', Failed: 'failed', Blocked: 'without a result' } as const;
+  const words = { Passed: 'passed', Failed: 'failed', Blocked: 'inconclusive' } as const;
   return `${words[proof.result]} ${ago(now, proof.time) ?? '-'}`;
 };
 
@@ -18,7 +18,7 @@ const proofText = (one: SnapshotInfo, now: number): Cell => {
 
 export const PHASE_WORDS = {
   Pending: 'waiting',
-  Started: 'being taken',
+  Started: 'in progress',
   Complete: 'complete',
   Failed: 'failed',
 } as const;
@@ -33,14 +33,14 @@ const rowOf = (one: SnapshotInfo, now: number, isAll: boolean): Cell[] => [
   proofText(one, now),
 ];
 
-/** `kubectl` makes whole commands, so that a person can copy them. */
+/** `kubectl` builds full command lines for the user to copy. */
 export const snapshotsText = (page: Page, list: SnapshotList, kubectl: (rest: string) => string): string => {
   const { items, cluster, namespace } = list;
   const now = Date.parse(list.at);
   const take = `To take one: ${kubectl(`etcd snapshot take ${cluster ?? 'CLUSTER'}`)}`;
-  if (items.length === 0) return `${cluster ?? `Namespace ${namespace}`} has no snapshot. ${take}`;
+  if (items.length === 0) return `${cluster ?? `Namespace ${namespace}`} has no snapshots. ${take}`;
   const isAll = cluster === undefined;
-  const head = ['SNAPSHOT', ...(isAll ? ['CLUSTER'] : []), 'STATE', 'TAKEN', 'REVISION', 'SIZE', 'PROOF'];
+  const head = ['SNAPSHOT', ...(isAll ? ['CLUSTER'] : []), 'STATE', 'TAKEN', 'REVISION', 'SIZE', 'RESTORE TEST'];
   const good = items.find(isGood);
   return sections(
     table(
@@ -52,7 +52,7 @@ export const snapshotsText = (page: Page, list: SnapshotList, kubectl: (rest: st
       one.problem === undefined ? [] : labelled(page, '', [`${one.name}: ${inFull(now, one.problem)}`], 'warn'),
     ),
     good === undefined
-      ? [`None of them can bring the data back. ${take}`]
+      ? [`None of these snapshots is usable. ${take}`]
       : good.proof === undefined
         ? [`To check that the newest one can be restored: ${kubectl(`etcd snapshot prove ${good.name}`)}`]
         : [],

@@ -27,8 +27,8 @@ const snapshot = (name: string, hour: number, sizeBytes?: number): EtcdSnapshot 
     },
   }) as unknown as EtcdSnapshot;
 
-describe('the space of a cluster', () => {
-  it('is that of the newest snapshot that was measured', () => {
+describe("a cluster's space usage", () => {
+  it('comes from the newest measured snapshot', () => {
     const found = spaceOf(
       cluster,
       [snapshot('old', 1, 1), snapshot('measured', 2, 4_096), snapshot('new', 3)],
@@ -36,7 +36,7 @@ describe('the space of a cluster', () => {
     );
     assert.ok(!('missing' in found));
     const [says, , ...rows] = spaceText({ width: 200, colours: false }, found).split('\n');
-    assert.equal(says, 'The keys of demo had 4 KiB when snapshot measured was taken, 2 h ago.');
+    assert.equal(says, 'The keys of demo used 4 KiB when snapshot measured was taken, 2 h ago.');
     assert.deepEqual(rows.slice(0, 3), [
       'SHARE  SIZE   KEYS  WRITES  PREFIX',
       '75%    3 KiB  12    90      /registry/events/',
@@ -44,7 +44,7 @@ describe('the space of a cluster', () => {
     ]);
   });
 
-  it('is unknown without such a snapshot, and the next command is named', () => {
+  it('is unknown without a measured snapshot, and the commands to get one are returned', () => {
     assert.deepEqual(spaceOf(cluster, [snapshot('old', 1), snapshot('new', 3)], undefined), {
       missing: ['etcd snapshot prove new'],
     });

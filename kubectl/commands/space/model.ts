@@ -1,6 +1,6 @@
 /**
- * Makes what `space` answers: which keys take the space. The operator measures this when it proves a snapshot, on a private etcd.
- * Reading all values from a member would slow down a cluster that may be in trouble already.
+ * Builds the result of `space`: usage by key prefix. The operator measures it during a restore test, on a temporary
+ * etcd, because reading all values from a member would slow down a cluster that may already be struggling.
  */
 import type { EtcdCluster } from '../../../api/generated/etcdcluster.gen.ts';
 import type { EtcdSnapshot, EtcdSnapshotStatus } from '../../../api/generated/etcdsnapshot.gen.ts';
@@ -27,7 +27,7 @@ const newestFirst = (snapshots: readonly EtcdSnapshot[]): readonly EtcdSnapshot[
     .filter(({ status }) => status?.phase === 'Complete')
     .toSorted((a, b) => Date.parse(takenAt(b)) - Date.parse(takenAt(a)));
 
-/** From the newest snapshot that was measured. `missing` has the commands that get one, without `kubectl`. */
+/** Uses the newest measured snapshot. If there is none, `missing` holds the kubectl arguments that produce one. */
 export const spaceOf = (
   { name, namespace, now }: { readonly name: string; readonly namespace: string; readonly now: number },
   snapshots: readonly EtcdSnapshot[],

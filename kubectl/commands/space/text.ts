@@ -1,4 +1,4 @@
-/** Writes for people which keys take the space. */
+/** Formats the output of `space`. */
 
 import { bytes } from '../../../api/bytes.ts';
 import { ago, type Page, paint, sections, table, wrap } from '../../util/terminal.ts';
@@ -7,7 +7,7 @@ import type { ClusterSpace } from './model.ts';
 export const spaceText = (page: Page, { name, at, snapshot, takenAt, sizeBytes, prefixes }: ClusterSpace): string =>
   sections(
     wrap(
-      `The keys of ${name} had ${bytes(sizeBytes)} when snapshot ${snapshot} was taken, ${ago(Date.parse(at), takenAt) ?? 'some time ago'}.`,
+      `The keys of ${name} used ${bytes(sizeBytes)} when snapshot ${snapshot} was taken, ${ago(Date.parse(at), takenAt) ?? 'some time ago'}.`,
       page.width,
     ),
     table(
@@ -22,7 +22,7 @@ export const spaceText = (page: Page, { name, at, snapshot, takenAt, sizeBytes, 
       ]),
     ),
     wrap(
-      'WRITES counts how often these keys were written since each was created. Their older versions take space as well, until they are compacted.',
+      'WRITES counts the writes to these keys since each was created. Old revisions also use space until they are compacted.',
       page.width,
     ).map((line) => paint(page, 'dim', line)),
   );

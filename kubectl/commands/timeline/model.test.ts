@@ -34,7 +34,7 @@ const lines = (
 };
 
 describe('the timeline', () => {
-  it('makes one line of the begin and the end of a change, also if Kubernetes has counted two of them', () => {
+  it('merges the start and end of a change into one line, even if Kubernetes aggregated repeated events', () => {
     const events = [
       event('Replacing', 'ReplaceMember demo-1: its volume is gone', '03:00:00'),
       event('Replacing', 'ReplaceMember demo-1: its EtcdMember was deleted', '03:30:00'),
@@ -45,11 +45,11 @@ describe('the timeline', () => {
     assert.deepEqual(lines(events), [
       '03:00:00       5 s  ReplaceMember demo-1: its volume is gone; emptied',
       '03:30:00       2 s  ReplaceMember demo-1: its EtcdMember was deleted; emptied',
-      '03:30:05            AddMember demo-1: 3 members are wanted, 2 are there; has not ended',
+      '03:30:05            AddMember demo-1: 3 members are wanted, 2 are there; in progress',
     ]);
   });
 
-  it('pairs the events of a change by their annotations, whatever the messages say', () => {
+  it('pairs the events of a change by their annotations, regardless of their messages', () => {
     const annotated = (one: Event, step: object): Event => ({
       ...one,
       metadata: { annotations: toAnnotations(eventDetails({ kind: 'AddMember', target: 'demo-1', ...step } as Step)) },
@@ -61,7 +61,7 @@ describe('the timeline', () => {
     assert.deepEqual(lines(events), ['03:00:00       5 s  AddMember demo-1: scaling up; abandoned']);
   });
 
-  it('has the changes that the operator recorded, and tells none of them a second time from its events', () => {
+  it('lists the recorded changes without duplicating them from events', () => {
     const at = (time: string): string => `2026-01-01T${time}Z`;
     const replaced = { id: 'a', kind: 'ReplaceMember', target: 'demo-1', why: 'its node is lost', outcome: 'emptied' };
     const added = { id: 'b', kind: 'AddMember', target: 'demo-1', why: '3 are wanted', outcome: 'joined' };
@@ -78,7 +78,7 @@ describe('the timeline', () => {
     const events = [
       event('Replacing', 'ReplaceMember demo-1: its volume is gone', '02:50:00'),
       event('Settled', 'ReplaceMember demo-1: emptied', '02:50:03'),
-      // The runtime died before it could record the change, and announced it again.
+      // The controller crashed before recording the change, and emitted the event again.
       event('Replacing', 'ReplaceMember demo-1: its node is lost', '03:08:13', '03:07:50'),
       event('Settled', 'ReplaceMember demo-1: emptied', '03:08:17'),
       event('Adding', 'AddMember demo-1: 3 are wanted', '03:08:17'),
@@ -89,30 +89,30 @@ describe('the timeline', () => {
       '02:50:00       3 s  ReplaceMember demo-1: its volume is gone; emptied',
       '03:08:13       3 s  ReplaceMember demo-1: its node is lost; emptied; trace 4bf92f35',
       '03:08:17      30 s  AddMember demo-1: 3 are wanted; joined',
-      '03:19:00     2 min  Restore back: the cluster went back to s3://a',
-      '03:59:00            RemoveMember demo-2: 2 are wanted; has not ended',
+      '03:19:00     2 min  Restore back: restored from s3://a',
+      '03:59:00            RemoveMember demo-2: 2 are wanted; in progress',
     ];
     assert.deepEqual(lines(events, { quorum: known({ status }) }), told);
-    assert.deepEqual(lines([], { quorum: known({ status }) }), told.slice(1), 'when the events are gone');
+    assert.deepEqual(lines([], { quorum: known({ status }) }), told.slice(1), 'after the events have expired');
   });
 
-  it('takes the events of the scheduler, which have null for both times', () => {
+  it('accepts scheduler events, whose timestamps are both null', () => {
     const scheduled = { ...event('Scheduled', 'to n1', '03:00:00'), firstTimestamp: null, lastTimestamp: null };
     const events = [
       { ...scheduled, eventTime: '2026-01-01T03:00:00.5Z' } as unknown as Event,
-      event('RollingOut', 'the claim changed', '03:30:00'),
+      event('RollingOut', 'the spec changed', '03:30:00'),
     ];
-    assert.deepEqual(lines(events), ['03:30:00            RollingOut: the claim changed']);
+    assert.deepEqual(lines(events), ['03:30:00            RollingOut: the spec changed']);
   });
 
-  it('tells of a Pod that stopped, if the operator did not announce that', () => {
+  it('reports a stopped Pod only if the operator did not announce it', () => {
     const stopped = (pod: string, time: string): Event => ({
       ...event('Killing', 'Stopping container etcd', time),
       involvedObject: { kind: 'Pod', name: pod },
     });
     const events = [
       stopped('demo-0-xk9by', '03:00:00'),
-      event('Serving', 'the runtime opens these Pods to clients: demo-0-xk9by', '03:00:09'),
+      event('Serving', 'these Pods now serve clients: demo-0-xk9by', '03:00:09'),
       event('RollingOut', 'demo-1 restarts with its new settings: demo-1-n11ks', '03:30:00'),
       stopped('demo-1-n11ks', '03:30:01'),
       event('Replacing', 'ReplaceMember demo-2: its EtcdMember was deleted', '03:40:00'),
@@ -124,18 +124,18 @@ describe('the timeline', () => {
     );
   });
 
-  it('says since when it knows of changes', () => {
+  it('reports how far back its record of changes goes', () => {
     const text = (status: object): string =>
       timelineText(
         page,
         timelineOf({ ...bare, quorum: known({ status }) } as unknown as ObservedCluster, known([]), 0),
       );
     const past = { id: 'a', kind: 'AddMember', outcome: 'joined', since: '2026-01-01T03:08:13.700Z', at: '' };
-    assert.match(text({ pastChanges: [past] }), /every change of members since 2026-01-01 03:08:13\./);
-    assert.match(text({}), /no record of a change of members/);
+    assert.match(text({ pastChanges: [past] }), /every membership change since 2026-01-01 03:08:13\./);
+    assert.match(text({}), /has not recorded any membership change/);
   });
 
-  it('has what the operator recorded, long after the events are gone', () => {
+  it('shows recorded restores and snapshots after the events have expired', () => {
     const past = { since: '2026-01-01T01:00:00Z', at: '2026-01-01T01:00:20Z', restore: 'back', uri: 's3://a' };
     const status = { pastRestores: [{ ...past, outcome: 'Failed', message: 'no room' }] };
     const snapshot = {
@@ -155,13 +155,13 @@ describe('the timeline', () => {
     assert.equal(lines([], more, Date.parse('2026-01-01T01:30:00Z')).length, 1, '--since');
   });
 
-  it('tells who edited the claim, and not what Crossplane notes there', () => {
+  it("shows who edited the spec, ignoring Crossplane's own fields", () => {
     const managedFields = [
       { manager: 'argocd', time: '2026-01-01T03:00:00Z', fieldsV1: { 'f:spec': { 'f:version': {} } } },
       { manager: 'crossplane', time: '2026-01-01T03:00:01Z', fieldsV1: { 'f:spec': { 'f:crossplane': {} } } },
     ];
     assert.deepEqual(lines([], { etcdCluster: known({ metadata: { managedFields } }) }), [
-      '03:00:00            argocd last edited the claim: it sets version',
+      '03:00:00            argocd last edited the spec: it sets version',
     ]);
   });
 });

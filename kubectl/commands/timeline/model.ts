@@ -1,6 +1,6 @@
 /**
- * Makes what `timeline` answers: what happened to a cluster, why, and how long it took. Kubernetes forgets events after an hour, so
- * what the operator has recorded in its objects comes first.
+ * Builds the result of `timeline`: what happened to a cluster, why, and how long it took. Kubernetes deletes events
+ * after an hour, so the operator's status records take precedence.
  */
 
 import type { Event } from 'kubernetes-types/core/v1.js';
@@ -17,10 +17,10 @@ import { OUTPUT_VERSION } from '../../cluster/status.ts';
 
 export type Entry = {
   readonly at: string;
-  /** Absent if it took no time, or if it has not ended. */
+  /** Absent if the entry is instantaneous or still in progress. */
   readonly until?: string;
   readonly what: string;
-  /** Why it was done, or how it ended. */
+  /** Its cause or outcome. */
   readonly why?: string;
   /** ID of its OpenTelemetry trace. */
   readonly traceID?: string;
@@ -33,14 +33,14 @@ export type ClusterTimeline = {
   readonly name: string;
   readonly namespace: string;
   readonly at: string;
-  /** The operator has recorded every change of members since then. Absent if it has recorded none. */
+  /** The operator has recorded every membership change since this time. Absent if it has recorded none. */
   readonly changesSince?: string;
-  /** The oldest first. */
+  /** Oldest first. */
   readonly entries: readonly Entry[];
   readonly notShown: readonly NotShown[];
 };
 
-/** Events that get no entry. A record below has the same with its whole duration, or another entry includes it. */
+/** Events that get no entry, because a status record or another entry already covers them. */
 const TOLD = new Set<string>([
   'Serving',
   'Proving',
@@ -53,7 +53,9 @@ const TOLD = new Set<string>([
   'Scheduled',
 ] satisfies Reason[]);
 
-/** Kubernetes counts equal events. Of those it keeps only the first and the last time. The scheduler writes null for both. */
+/**
+ * Kubernetes aggregates identical events and keeps only the first and last timestamps. The scheduler sets both to null.
+ */
 const timesOf = ({ firstTimestamp, lastTimestamp, eventTime, metadata }: Event): string[] => {
   const last = lastTimestamp ?? eventTime ?? metadata?.creationTimestamp ?? '';
   const first = firstTimestamp ?? last;
@@ -74,7 +76,7 @@ const BEGINS = new Set<string>([
 ] satisfies Reason[]);
 const ENDS = new Set<string>(['Settled', 'Removed'] satisfies Reason[]);
 
-/** The next end of the same operation. */
+/** Finds the next event that ends the same operation. */
 const endOf = (moments: readonly Moment[], { at, event }: Moment): Moment | undefined => {
   const name = detailsOf(event).operation;
   return moments.find(
@@ -82,13 +84,13 @@ const endOf = (moments: readonly Moment[], { at, event }: Moment): Moment | unde
   );
 };
 
-/** The changes that the EtcdQuorum records: those that have ended, and the one that is under way. */
+/** The changes recorded in the EtcdQuorum, both finished and in progress. */
 const changesIn = ({ operation, pastChanges = [], pastRestores = [], recovered = [] }: Partial<EtcdQuorumStatus>) => {
-  // Restores and recoveries have records of their own, which say more.
+  // Restores and recoveries have their own, more detailed records.
   const told = new Set([...pastRestores, ...recovered].map(({ id }) => id));
   return [
     ...pastChanges.filter(({ id }) => !told.has(id)),
-    ...(operation === undefined ? [] : [{ ...operation, at: undefined, outcome: 'has not ended', traceID: undefined }]),
+    ...(operation === undefined ? [] : [{ ...operation, at: undefined, outcome: 'in progress', traceID: undefined }]),
   ].map(
     ({ kind, target, why, since, at, outcome, traceID }): Entry => ({
       ...{ at: since, what: target === undefined ? kind : `${kind} ${target}` },
@@ -99,10 +101,10 @@ const changesIn = ({ operation, pastChanges = [], pastRestores = [], recovered =
   );
 };
 
-/** Kubernetes may cut the time of an event to whole seconds. */
+/** Kubernetes may truncate event timestamps to whole seconds. */
 const EVENT_MS = 1_000;
 
-/** Whether one of the recorded changes is the one that these events are about. An event can come before its change is recorded. */
+/** Whether these events belong to one of the recorded changes. An event can precede its change's record. */
 const isRecorded = (changes: readonly Entry[], name: string, begin: string, end: string | undefined): boolean =>
   changes.some(
     ({ what, at, until }) =>
@@ -111,12 +113,12 @@ const isRecorded = (changes: readonly Entry[], name: string, begin: string, end:
       (until === undefined || Date.parse(begin) <= Date.parse(until)),
   );
 
-/** The operator announces a restart just before it deletes the Pod. A Pod may take this long to end. */
+/** The operator emits a restart event just before deleting the Pod, which may take this long to terminate. */
 const STOP_MS = 60_000;
 
 /**
- * Stops of members that the operator did not announce: a person deleted the Pod, a node was drained, or a probe failed. A member has
- * the name of its Pod without the last part.
+ * Finds member Pods that stopped without an operator event, because of a manual deletion, a drain or a failed probe.
+ * The member's name is the Pod's name without its last segment.
  */
 const stopsIn = (events: readonly Event[]): Entry[] => {
   const announced = events.filter(({ reason = '' }) => Object.hasOwn(REASONS, reason) && reason !== 'Serving');
@@ -137,7 +139,7 @@ const stopsIn = (events: readonly Event[]): Entry[] => {
   });
 };
 
-/** `told` are messages that another entry has. */
+/** `told` holds the messages that other entries already show. */
 const entriesOf = (events: readonly Event[], changes: readonly Entry[], told: readonly string[]): Entry[] => {
   const moments = events
     .flatMap((event) => timesOf(event).map((at) => ({ at, event })))
@@ -148,7 +150,7 @@ const entriesOf = (events: readonly Event[], changes: readonly Entry[], told: re
     if (operation !== undefined) {
       const end = endOf(moments, moment);
       if (isRecorded(changes, operation, moment.at, end?.at)) return [];
-      const outcome = (end && detailsOf(end.event).outcome) ?? 'has not ended';
+      const outcome = (end && detailsOf(end.event).outcome) ?? 'in progress';
       const why = message.replace(`${operation}: `, '');
       return [
         {
@@ -160,7 +162,7 @@ const entriesOf = (events: readonly Event[], changes: readonly Entry[], told: re
     }
     const isTold = TOLD.has(reason) || ENDS.has(reason) || told.some((one) => message.endsWith(one));
     const [first = '', last] = timesOf(moment.event);
-    // The last of several equal events is the end of the entry that the first one makes.
+    // Repeated events produce one entry that spans from the first to the last.
     if (!Object.hasOwn(REASONS, reason) || isTold || moment.at !== first) return [];
     return [{ at: first, ...present({ until: last }), what: reason, why: message, isTrouble: type === 'Warning' }];
   });
@@ -169,17 +171,14 @@ const entriesOf = (events: readonly Event[], changes: readonly Entry[], told: re
 const restoresIn = ({ pastRestores = [], recovered = [], loss }: Partial<EtcdQuorumStatus>): Entry[] => [
   ...pastRestores.map(({ since, at, restore, uri, outcome, message }) => ({
     ...{ at: since, until: at, what: `Restore ${restore}` },
-    why:
-      outcome === 'Failed'
-        ? `failed, and the cluster kept its data: ${message ?? ''}`
-        : `the cluster went back to ${uri}`,
+    why: outcome === 'Failed' ? `failed, and the cluster kept its data: ${message ?? ''}` : `restored from ${uri}`,
     isTrouble: outcome === 'Failed',
   })),
   ...recovered.map(({ at, survivor, etcdSnapshot, uri, lost }) => ({
     ...{ at, what: `Recovery from ${survivor ?? etcdSnapshot ?? uri ?? '?'}`, isTrouble: true },
     ...present({ why: lost?.message }),
   })),
-  ...(loss === undefined ? [] : [{ at: loss.since, what: 'QuorumLost', why: 'it lasts', isTrouble: true }]),
+  ...(loss === undefined ? [] : [{ at: loss.since, what: 'QuorumLost', why: 'ongoing', isTrouble: true }]),
 ];
 
 const ofSnapshot = ({ metadata, status = {} }: EtcdSnapshot): Entry[] => {
@@ -206,13 +205,13 @@ const ofSnapshot = ({ metadata, status = {} }: EtcdSnapshot): Entry[] => {
   return [
     ...taken,
     {
-      ...{ at: proof.startTime ?? time, until: time, what: `Proof of ${metadata.name}` },
-      ...{ why: isGood ? 'it can be restored' : `${reason}: ${message}`, isTrouble: !isGood },
+      ...{ at: proof.startTime ?? time, until: time, what: `Restore test of ${metadata.name}` },
+      ...{ why: isGood ? 'passed' : `${reason}: ${message}`, isTrouble: !isGood },
     },
   ];
 };
 
-/** Kubernetes notes who last changed which fields. Crossplane writes its own part of the spec. */
+/** Derives edits from managedFields, ignoring the part of the spec that Crossplane owns. */
 const editsOf = ({ metadata }: EtcdCluster): Entry[] =>
   (metadata.managedFields ?? []).flatMap(({ manager = '?', time, subresource, fieldsV1 }) => {
     const spec = (fieldsV1 as Record<string, object> | undefined)?.['f:spec'] ?? {};
@@ -224,7 +223,7 @@ const editsOf = ({ metadata }: EtcdCluster): Entry[] =>
       : [
           {
             at: time,
-            what: `${manager} last edited the claim`,
+            what: `${manager} last edited the spec`,
             why: `it sets ${fields.join(', ')}`,
             isTrouble: false,
           },

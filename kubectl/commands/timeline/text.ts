@@ -1,4 +1,4 @@
-/** Writes the timeline for people: a line for each thing that happened, with its day above. */
+/** Formats the output of `timeline`: one entry per line, grouped by day. */
 
 import { notShownText } from '../../cluster/status-text.ts';
 import { duration, type Page, paint, sections, wrap } from '../../util/terminal.ts';
@@ -17,19 +17,19 @@ const entryText = (page: Page, { at, until, what, why, traceID, isTrouble }: Ent
 
 const known = (changesSince: string | undefined): string =>
   changesSince === undefined
-    ? 'The operator has no record of a change of members.'
-    : `The operator has a record of every change of members since ${changesSince.slice(0, 19).replace('T', ' ')}.`;
+    ? 'The operator has not recorded any membership change.'
+    : `The operator has recorded every membership change since ${changesSince.slice(0, 19).replace('T', ' ')}.`;
 
 export const timelineText = (page: Page, { entries, name, changesSince, notShown }: ClusterTimeline): string => {
   const days = Map.groupBy(entries, ({ at }) => at.slice(0, 10));
   return sections(
-    ...(entries.length === 0 ? [[`Nothing is known to have happened to ${name} in that time.`]] : []),
+    ...(entries.length === 0 ? [[`No activity was recorded for ${name} in that time range.`]] : []),
     ...[...days].map(([day, ofDay]) => [
       paint(page, 'bold', `${day}, in UTC`),
       ...ofDay.flatMap((entry) => entryText(page, entry)),
     ]),
     wrap(
-      `${known(changesSince)} Restarts and upgrades are known for an hour, until Kubernetes forgets its events. Snapshots, restores and recoveries stay longer.`,
+      `${known(changesSince)} Restarts and upgrades come from Kubernetes events, which expire after an hour. Snapshots, restores and recoveries are kept longer.`,
       page.width,
     ).map((line) => paint(page, 'dim', line)),
     notShownText(page, notShown),
