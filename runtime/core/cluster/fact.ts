@@ -8,7 +8,7 @@ export const unknown = <T = never>(why: string): Fact<T> => ({ known: false, why
 export const unknownBy = <T = never>(error: unknown): Fact<T> =>
   unknown(error instanceof Error ? error.message : String(error));
 
-/** The value of a known fact, or `otherwise` if it is unknown or was not looked up. */
+/** The value of a known fact, or the fallback if it is unknown or was not looked up. */
 export const knownOr = <T>(fact: Fact<T> | undefined, otherwise: T): T =>
   fact?.known === true ? fact.value : otherwise;
 
