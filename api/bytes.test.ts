@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { bytes } from './bytes.ts';
 
-test('a size has one unit, and is never rounded up', () => {
+test('formats a size with a single unit and never rounds up', () => {
   assert.deepEqual([0, 1023, 1536, 16n << 20n, 2 ** 31 - 1, 2n << 30n].map(bytes), [
     '0 bytes',
     '1023 bytes',

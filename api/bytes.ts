@@ -1,6 +1,8 @@
 const UNITS = ['bytes', 'KiB', 'MiB', 'GiB', 'TiB'] as const;
 
-/** A size for people, such as `1.4 GiB` or `16 MiB`. It is rounded down, so that a database below its quota does not look full. */
+/**
+ * Formats a size such as `1.4 GiB` or `16 MiB`. Rounds down so that a database below its quota does not appear full.
+ */
 export const bytes = (count: number | bigint): string => {
   const size = Number(count);
   const step = UNITS.findLastIndex((_, at) => at === 0 || size >= 1024 ** at);

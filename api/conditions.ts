@@ -7,16 +7,16 @@ import type { EtcdQuorumStatus } from './generated/etcdquorum.gen.ts';
 
 /** The controller writes these on the EtcdQuorum, and the Status function copies them to the EtcdCluster. */
 const PROJECTED = {
-  Available: 'A majority of the members serves clients, and with TLS at least one accepts new connections.',
+  Available: 'A majority of the members is serving clients and, with TLS, at least one accepts new connections.',
   Progressing:
     'The operator is changing the cluster or waiting for a change to finish. False with reason DeadlineExceeded if that takes longer than spec.progressDeadlineSeconds.',
   Degraded:
     'A member has a problem, or the restore of a new cluster is failing. Planned changes leave it False, so it is suitable for alerts. The message names the member and the cause.',
-  Stalled: 'The operator cannot continue until you act. The message says what to do.',
+  Stalled: 'The operator cannot continue until you intervene. The message explains what to do.',
 } as const;
 
 const READY =
-  'All members serve as the spec requests, each accepts new TLS connections, and etcd enforces the requested TLS and authentication.';
+  'All members are serving and match the spec, each accepts new TLS connections, and etcd enforces the requested TLS and authentication.';
 const CERTIFICATES_VALID =
   "Every certificate is valid by etcd's rules, and no handshake with a member fails. Only with TLS.";
 const BACKUP_HEALTHY = 'There is a good snapshot that is recent enough, and the last restore test passed.';
@@ -31,7 +31,7 @@ export const CONDITIONS = {
     BackupHealthy: `${BACKUP_HEALTHY} Only with spec.backup.`,
     PolicyCompliant: 'The cluster is within the limits of every EtcdPolicy that selects it.',
     Exposed:
-      'The spec requests TLS or authentication, but they can be bypassed or are not enforced yet. The message says how to fix that.',
+      'The spec requests TLS or authentication, but they can be bypassed or are not enforced yet. The message explains how to fix that.',
   },
   EtcdQuorum: {
     Ready: READY,
@@ -48,7 +48,7 @@ export const CONDITIONS = {
   EtcdCertificateSet: { CertificatesReady: 'cert-manager has issued every certificate.' },
   EtcdSnapshot: {
     Ready: 'The snapshot is stored and verified.',
-    Proven: 'The restore test passed. Only once a test was requested.',
+    Proven: 'The restore test passed. Only present once a test has been requested.',
   },
   EtcdSnapshotSchedule: {
     Ready: 'Both Active and BackupHealthy are True.',
@@ -68,7 +68,7 @@ export type ConditionType<K extends Kind = Kind> = K extends Kind ? keyof (typeo
 export type ProjectedConditionType = keyof typeof PROJECTED;
 export const PROJECTED_CONDITIONS = Object.keys(PROJECTED) as readonly ProjectedConditionType[];
 
-/** What tools need to know about a condition of the EtcdQuorum, so that they do not have to parse its message. */
+/** Machine-readable details of an EtcdQuorum condition, so that tools do not have to parse its message. */
 export type ConditionDetails = Omit<NonNullable<EtcdQuorumStatus['conditionDetails']>[number], 'type'>;
 export type RecoveryOption = NonNullable<ConditionDetails['recoveryOptions']>[number];
 

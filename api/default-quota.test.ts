@@ -5,7 +5,7 @@ import { ETCD_DEFAULT_QUOTA, quotaForVolume } from './default-quota.ts';
 
 const MIB = 1 << 20;
 
-test('the quotas that the documentation lists, in MiB', () => {
+test('matches the documented quotas, in MiB', () => {
   const sizes = [1, 128, 256, 512, 1024, 2048, 4096, 7168];
   assert.deepEqual(
     sizes.map((size) => quotaForVolume(size * MIB) / MIB),
@@ -22,7 +22,7 @@ test("a larger volume never gets a smaller quota, and no quota is 0 or above etc
   );
 });
 
-test('from 512Mi on, the volume holds two copies of a full database and six segments of the log', () => {
+test('a volume of 512Mi or more holds two copies of a full database and six WAL segments', () => {
   fc.assert(
     fc.property(
       fc.integer({ min: 512, max: 16_384 }),

@@ -14,21 +14,25 @@ const WAL_SEGMENT = 64_000_000;
  * as a database that is being filled.
  */
 export const quotaForVolume = (volumeBytes: number): number => {
-  // File systems keep about 5 % for themselves.
+  // File systems reserve about 5%.
   const usable = volumeBytes * 0.95;
   const fitting = Math.min((usable - 6 * WAL_SEGMENT) / 2, (usable - 2 * WAL_SEGMENT) / 3);
-  // The log alone can fill a volume below 400 MB, whatever the quota. Such clusters are short-lived, and must still take writes.
+  // Below 400 MB the WAL alone can fill the volume, whatever the quota. Such clusters are short-lived but must still
+  // accept writes.
   const quota = Math.max(fitting, volumeBytes / 10, MIB);
   return Math.min(Math.floor(quota / MIB) * MIB, ETCD_DEFAULT_QUOTA);
 };
 
 /**
- * The database size that a volume holds beside the log and the copy that a defragmentation writes. It is never below the default quota
- * for that volume, so a cluster with that default is always warned about its quota.
+ * The largest database that fits on a volume alongside the WAL and a defragmentation's temporary copy. It is never
+ * below the volume's default quota, so a cluster with that default is always warned about its quota.
  */
 export const databaseLimitOfVolume = (volumeBytes: number): number =>
   Math.floor(Math.max(quotaForVolume(volumeBytes), (volumeBytes - 6 * WAL_SEGMENT) / 2));
 
-/** Whether a restored snapshot leaves a fifth of the quota free, which is where `SpaceLow` begins. False if its size is unknown. */
+/**
+ * Whether a restored snapshot leaves a fifth of the quota free, the threshold for `SpaceLow`. False if its size is
+ * unknown.
+ */
 export const fitsQuota = (snapshotBytes: number | undefined, quota: number): boolean =>
   snapshotBytes !== undefined && snapshotBytes * 5 < quota * 4;

@@ -1,7 +1,7 @@
 /**
- * Whether two JSON values are equal. The order of keys does not count: the API server returns the keys of custom resources in
- * alphabetical order. If the runtime compared texts, it would write each status again in every pass. An undefined field equals an
- * absent one.
+ * Deep equality of JSON values, ignoring key order and treating undefined fields as absent. The API server sorts the
+ * keys of custom resources, so comparing serialized text would make the controller rewrite every status on every
+ * reconcile.
  */
 export const equalJson = (a: unknown, b: unknown): boolean => {
   if (a === b) return true;

@@ -1,9 +1,11 @@
 /**
- * Every option of etcd that a claim may set. A new option is a new entry here; all else follows from it:
- * - `npm run generate` writes the schemas of `spec.options` in EtcdCluster and EtcdMember, the types and docs/reference/api.md;
- * - the runtime checks the values and writes them into etcd's configuration file;
- * - `npm run check` asks for a value in test/contract/etcd-config.test.ts, and for a test of the option's effect on real etcd in
- *   test/contract/etcd-options.test.ts. Run both files: each minor version may read an option differently.
+ * The etcd options that an EtcdCluster may set. To add one, add an entry here; everything else is derived from it:
+ * - `npm run generate` writes the `spec.options` schemas of EtcdCluster and EtcdMember, the types and the API
+ *   reference;
+ * - the controller validates the values and writes them to etcd's configuration file;
+ * - `npm run check` requires a value in test/contract/etcd-config.test.ts, and a test of the option's effect on real
+ *   etcd in test/contract/etcd-options.test.ts. Run both files, because each minor version may parse an option
+ *   differently.
  */
 
 import type { EtcdMemberOptions } from './generated/etcdmember.gen.ts';
@@ -20,16 +22,16 @@ type Schema = { readonly description: string } & (
 );
 
 export type EtcdOption = {
-  /** Name in etcd's configuration file. etcd ignores unknown names, so a wrong one would have no effect. */
+  /** Key in etcd's configuration file. etcd silently ignores unknown keys, so a typo would go unnoticed. */
   readonly key: string;
-  /** The name in minor versions that use another one, usually with the prefix `experimental-`. */
+  /** The key in minor versions that use a different one, usually prefixed with `experimental-`. */
   readonly keyByMinor?: Readonly<Record<string, string>>;
   readonly schema: Schema;
   /** Converts a valid value to the form that the configuration file needs, if that differs. */
   readonly encode?: (value: string) => number;
-  /** What a person should give instead of a wrong value. The message puts "give" before it. */
+  /** Describes the valid values in error messages, as a noun phrase. */
   readonly expected: string;
-  /** This value means the same as no value. So no member restarts when a person adds it to a claim or removes it. */
+  /** The value that is equivalent to unset, so adding it to or removing it from a spec restarts no member. */
   readonly sameAsAbsent?: number | string;
 };
 
@@ -65,16 +67,16 @@ export const duration = (name: string, description: string) =>
 
 const DURATION_OR_NUMBER = '^([0-9]+|([0-9]+([.][0-9]*)?(ns|us|µs|ms|s|m|h))+)$';
 
-/** In the order of the configuration file. Add new options at the end: another order would change the file of every member. */
+/** In configuration file order. Append new options, because reordering would change every member's file. */
 export const ETCD_OPTIONS = {
   quotaBackendBytes: {
     key: 'quota-backend-bytes',
     schema: {
       ...wholeNumber(0),
       description:
-        "Largest size of the database in bytes. At this size etcd refuses writes until space is freed. 0 means etcd's default of 2 GiB. If you set none, a cluster that starts empty gets a quota that fits storage.size, at most 2 GiB, and other clusters get 2 GiB.",
+        "Maximum database size in bytes, at which etcd rejects writes until space is freed. 0 means etcd's default of 2 GiB. If unset, a cluster that starts empty gets a quota that fits storage.size, up to 2 GiB, and other clusters get 2 GiB.",
     },
-    expected: "a whole number of bytes, 0 for etcd's default (a negative number would switch the quota off)",
+    expected: "a whole number of bytes, or 0 for etcd's default (a negative number would disable the quota)",
     sameAsAbsent: 0,
   },
   autoCompactionMode: {
@@ -82,7 +84,7 @@ export const ETCD_OPTIONS = {
     schema: {
       type: 'string',
       enum: ['periodic', 'revision'],
-      description: 'Whether autoCompactionRetention counts time (periodic) or revisions (revision).',
+      description: 'Whether autoCompactionRetention is a duration (periodic) or a number of revisions (revision).',
     },
     expected: 'periodic or revision',
     sameAsAbsent: 'periodic',
@@ -94,12 +96,12 @@ export const ETCD_OPTIONS = {
       maxLength: 64,
       pattern: DURATION_OR_NUMBER,
       description:
-        'How much history etcd keeps when it compacts by itself. With mode periodic: a duration such as 30m or 1h30m, or a number of hours. With mode revision: a number of revisions. When 0 or absent, etcd does not compact by itself.',
+        'History to keep during automatic compaction: in periodic mode a duration such as 30m or 1h30m, or a number of hours; in revision mode a number of revisions. If 0 or unset, automatic compaction is disabled.',
       'x-kubernetes-validations': [
         {
           rule: `self.matches('${DURATION_OR_NUMBER}')`,
           message:
-            'spec.options.autoCompactionRetention must be a duration or a bare number; write 30m or 1h30m, or a number of hours (mode periodic) or revisions (mode revision)',
+            'spec.options.autoCompactionRetention must be a duration or a number; use 30m or 1h30m, or a number of hours (mode periodic) or revisions (mode revision)',
         },
       ],
     },
@@ -110,18 +112,17 @@ export const ETCD_OPTIONS = {
     key: 'snapshot-count',
     schema: {
       ...wholeNumber(1),
-      description:
-        'After this many committed transactions a member writes its raft state to disk and drops older log entries.',
+      description: 'Number of committed transactions after which a member saves a Raft snapshot and truncates its log.',
     },
     expected: 'a whole number of transactions, at least 1',
   },
   maxRequestBytes: {
     key: 'max-request-bytes',
     schema: {
-      // With a limit of 0, etcd 3.6 never serves. With more than 10 MiB, it warns at each start.
+      // With a limit of 0, etcd 3.6 never becomes ready. Above 10 MiB, it logs a warning at every start.
       ...wholeNumber(64 * 1024, 10 * 1024 * 1024),
       description:
-        "Largest request that etcd accepts, in bytes. 1.5 MiB when absent. A large request delays all others, and many of them can make the leader lose its role. Clients have their own limits: etcd's Go client sends at most 2 MiB by default.",
+        "Maximum request size in bytes. Defaults to 1.5 MiB. A large request delays all others, and many of them can cause a leader election. Clients have their own limits: etcd's Go client sends at most 2 MiB by default.",
     },
     expected: 'a whole number of bytes from 65536 (64 KiB) to 10485760 (10 MiB)',
     sameAsAbsent: 1.5 * 1024 * 1024,
@@ -130,9 +131,9 @@ export const ETCD_OPTIONS = {
     key: 'log-level',
     schema: {
       type: 'string',
-      // Not higher than warn: the operator finds the cause of a crash in the warnings before it.
+      // Levels above warn are excluded because the operator diagnoses a crash from the warnings that precede it.
       enum: ['debug', 'info', 'warn'],
-      description: 'The least important lines that etcd writes into its log. info when absent.',
+      description: 'Minimum level of the messages that etcd logs. Defaults to info.',
     },
     expected: 'debug, info or warn',
     sameAsAbsent: 'info',
@@ -140,10 +141,10 @@ export const ETCD_OPTIONS = {
   electionTimeoutMilliseconds: {
     key: 'election-timeout',
     schema: {
-      // Leaders send a heartbeat every 100 ms. With less than etcd's default, a short delay would cost the leader its role.
+      // Leaders send a heartbeat every 100 ms. Below etcd's default, a brief delay would trigger an election.
       ...wholeNumber(1_000, 10_000),
       description:
-        'How long members wait for a silent leader before they elect another one. 1000 when absent. More helps if slow disks or networks change the leader often. But after a loss of the leader, writes wait longer, and the shortest possible lease lasts one and a half times as long.',
+        'How long members wait for an unresponsive leader before starting an election. Defaults to 1000. Increase it if slow disks or networks cause frequent leader changes. Writes then stall longer after a leader failure, and the minimum lease TTL is 1.5 times this value.',
     },
     expected: 'a whole number of milliseconds from 1000 to 10000',
     sameAsAbsent: 1_000,
@@ -153,14 +154,14 @@ export const ETCD_OPTIONS = {
     schema: {
       ...wholeNumber(1, 100_000),
       description:
-        'Most operations in one transaction. 128 when absent. A large transaction delays all other requests.',
+        'Maximum number of operations per transaction. Defaults to 128. A large transaction delays all other requests.',
     },
     expected: 'a whole number of operations from 1 to 100000',
     sameAsAbsent: 128,
   },
 } as const satisfies Readonly<Record<string, EtcdOption>>;
 
-/** The options that the claim sets, in the order of the table, so that equal options give equal files. */
+/** The options that are set, in table order so that equal options produce identical files. */
 export const givenOptions = (options: EtcdMemberOptions = {}) =>
   Object.entries<EtcdOption>(ETCD_OPTIONS).flatMap(([name, option]) => {
     const value = options[name as keyof EtcdMemberOptions];
@@ -177,7 +178,7 @@ export const configEntry = (
   encode === undefined ? value : encode(String(value)),
 ];
 
-/** Whether a claim may set the option to this value. */
+/** Whether the value is valid for the option. */
 export const accepts = ({ schema }: EtcdOption, value: number | string): boolean => {
   if (typeof value === 'number') {
     const isWhole = schema.type === 'integer' && Number.isSafeInteger(value);
@@ -187,7 +188,7 @@ export const accepts = ({ schema }: EtcdOption, value: number | string): boolean
   return 'enum' in schema ? schema.enum.includes(value) : new RegExp(schema.pattern).test(value);
 };
 
-/** Flags that every member has with this value. Manifests for the Go operator may ask for them in `spec.extraArgs`. */
+/** Flags that are always set to these values. cozystack/etcd-operator manifests may repeat them in `spec.extraArgs`. */
 export const FIXED_FLAGS: Readonly<Record<string, string>> = {
   'experimental-initial-corrupt-check': 'true',
   'strict-reconfig-check': 'true',

@@ -1,6 +1,9 @@
 import { sortedJson } from './sorted-json.ts';
 
-/** FNV-1a with 32 bits. It only has to differ between a few values of one cluster, and a collision gains no attacker anything. */
+/**
+ * 32-bit FNV-1a. It only has to distinguish a few values within one cluster, and an attacker gains nothing from a
+ * collision.
+ */
 export const fingerprint = (value: unknown): string => {
   const text = sortedJson(value);
   let hash = 0x811c9dc5;

@@ -1,6 +1,6 @@
 /**
- * Names, labels and annotations that the functions, the runtime and people with kubectl share. After a change here, the
- * operator no longer finds the objects of running clusters.
+ * Names, labels and annotations shared by the functions, the controller and kubectl users. Changing one makes the
+ * operator lose track of the objects of running clusters.
  */
 import { fingerprint } from './fingerprint.ts';
 
@@ -8,18 +8,18 @@ export const GROUP = 'etcd-operator.cozystack.io';
 export const VERSION = 'v1alpha2';
 export const API_VERSION = `${GROUP}/${VERSION}`;
 
-/** Kubernetes makes labels and host names of the names of Pods, Services and Jobs. Neither may be longer. */
+/** The limit for label values and hostnames, which Kubernetes derives from the names of Pods, Services and Jobs. */
 const MAX_LABEL_LENGTH = 63;
 
-/** The longest name of an EtcdCluster. With it, the name of a member's Pod has exactly {@link MAX_LABEL_LENGTH} characters. */
+/** At this length, the name of a member Pod has exactly {@link MAX_LABEL_LENGTH} characters. */
 export const MAX_CLUSTER_NAME_LENGTH = 55;
 
-/** The longest name of an EtcdSnapshot: its Jobs add five characters. */
+/** The names of an EtcdSnapshot's Jobs add five characters. */
 export const MAX_SNAPSHOT_NAME_LENGTH = 58;
 
 /**
- * The name with this ending. If both together are too long, the name is cut and gets a fingerprint, so that two long names do not
- * become one. Names that fit never change: the objects of running clusters have them.
+ * Appends a suffix to a name. If the result is too long, the name is truncated and gets a hash so that long names do
+ * not collide. Names that fit must stay unchanged, because the objects of running clusters use them.
  */
 export const nameEnding = (name: string, ending: string, longest: number = MAX_LABEL_LENGTH): string => {
   if (name.length + ending.length <= longest) return `${name}${ending}`;
@@ -34,95 +34,124 @@ export const LABELS = {
   member: `${GROUP}/member`,
   /** Token of the incarnation, on its Pod and its volume. */
   incarnation: `${GROUP}/incarnation`,
-  /** `voter` once the runtime has checked the member's identity, absent before. The client Service selects this label. */
+  /**
+   * Set to `voter` once the controller has verified the member's identity. The client Service selects on this label.
+   */
   role: `${GROUP}/role`,
-  /** What a certificate is for, on its Secret: see {@link CertificatePurpose}. */
+  /** On a certificate's Secret: its {@link CertificatePurpose}. */
   certificate: `${GROUP}/certificate`,
-  /** Name of the EtcdCluster, on the Jobs of its snapshots and on their Pods. */
+  /** Name of the EtcdCluster, on its snapshot Jobs and their Pods. */
   snapshotOf: `${GROUP}/snapshot-of`,
-  /** On a volume that outlived its cluster: the name of that cluster, in place of {@link LABELS.cluster}. */
+  /** On a retained volume: the name of the deleted cluster. Replaces {@link LABELS.cluster}. */
   retained: `${GROUP}/retained-from`,
-  /** On such a volume: when the runtime deletes it, as `2026-01-04T00.00Z`. Without this label only a person deletes it. */
+  /**
+   * On a retained volume: when the controller deletes it, as `2026-01-04T00.00Z`. Without this label it is kept
+   * indefinitely.
+   */
   retainedUntil: `${GROUP}/retained-until`,
 } as const;
 
 export const ROLE_VOTER = 'voter';
-/** Role of an old member's Pod that is about to leave, so that no new clients come to it. */
+/** Role of an old member's Pod that is about to be removed, so that it receives no new clients. */
 export const ROLE_LEAVING = 'leaving';
-/** Role of a Pod that fills the volume of a new member before that member starts. It has no clients. */
+/** Role of a Pod that seeds a new member's volume before the member starts. It serves no clients. */
 export const SEED_ROLE = 'seed';
-/** Role of a Pod that only lets the scheduler choose a node for the volume of the next member. */
+/** Role of a Pod that exists only so that the scheduler picks a node for the next member's volume. */
 export const PLACEHOLDER_ROLE = 'placeholder';
 
 export const ANNOTATIONS = {
-  /** On a Pod: etcd's configuration file. The downward API brings it into the container. */
+  /** On a Pod: etcd's configuration file, projected into the container by the downward API. */
   config: `${GROUP}/config`,
   /**
-   * On a Pod: the authorities (PEM) whose signature its etcd accepts on certificates of clients and of peers. The downward API
-   * puts them beside the configuration. They never change during the life of a Pod, since etcd reads them only when it starts.
+   * On a Pod: the CAs (PEM) that its etcd trusts for client and peer certificates, projected next to the configuration
+   * by the downward API. They never change during a Pod's lifetime, because etcd reads them only at startup.
    */
   clientCA: `${GROUP}/client-ca`,
   peerCA: `${GROUP}/peer-ca`,
-  /** On a Pod that was made during a takeover: what its member does not check in the certificates of peers. */
+  /** On a Pod created during a takeover: the peer certificate checks that its member skips. */
   unchecked: `${GROUP}/unchecked-in-peers`,
   /**
-   * On a Pod: the certificates that it should mount. The kubelet reads the Secrets again at once when this annotation changes.
+   * On a Pod: the certificates that it should mount. Changing the annotation makes the kubelet refresh the Secrets
+   * immediately.
    */
   certificates: `${GROUP}/certificates`,
-  /** On a Secret of type {@link IN_USE_TYPE}: when it last got another authority, or a certificate of another authority. */
+  /**
+   * On a Secret of type {@link IN_USE_TYPE}: when it last received a different CA, or a certificate from a different
+   * CA.
+   */
   changedAt: `${GROUP}/changed-at`,
-  /** On a Pod: SHA-256 of the rendered template that it was made from. Rollouts compare this, never the live Pod. */
+  /**
+   * On a Pod: SHA-256 of the rendered template that it was created from. Rollouts compare this hash, never the live
+   * Pod.
+   */
   template: `${GROUP}/template-hash`,
-  /** On a Pod: SHA-256 of the part of the template whose change needs a new Pod. The rest changes in place. */
+  /** On a Pod: SHA-256 of the template fields that require a new Pod when they change. The rest is updated in place. */
   restart: `${GROUP}/restart-hash`,
-  /** On a Pod, a volume and the disruption budget: the labels and annotations that the runtime last copied there from the claim. */
+  /**
+   * On a Pod, a volume and the PodDisruptionBudget: the labels and annotations that the controller last applied from
+   * the spec.
+   */
   metadata: `${GROUP}/applied-metadata`,
-  /** On a Pod: ID of the container whose cluster ID, member ID and revision the runtime last checked. */
+  /** On a Pod: ID of the container whose cluster ID, member ID and revision the controller last verified. */
   verifiedContainer: `${GROUP}/verified-container`,
-  /** On a Pod that restores a snapshot: where the snapshot is, and the hash of the template that the Pod was made from. */
+  /** On a Pod that restores a snapshot: the snapshot's location and the hash of the Pod's template. */
   restoring: `${GROUP}/restoring`,
-  /** On an EtcdMember and on a volume: UID of the EtcdCluster it was made for. */
+  /** On an EtcdMember and a volume: UID of the EtcdCluster that it was created for. */
   clusterUID: `${GROUP}/cluster-uid`,
-  /** On a volume: etcd's cluster ID, hex. It is one of four records which show that this cluster has formed. */
+  /** On a volume: the etcd cluster ID in hex. One of four records which show that the cluster has bootstrapped. */
   clusterID: `${GROUP}/cluster-id`,
-  /** On a volume: the namespace in which its member runs. A backup tool copies it, so it tells a copy from the original. */
+  /** On a volume: its member's namespace. Backup tools preserve it, so it distinguishes a copy from the original. */
   namespace: `${GROUP}/namespace`,
-  /** On a volume: the class and size that it was made with. Until the cluster has formed, a change makes another volume. */
+  /**
+   * On a volume: the class and size that it was created with. Before bootstrap completes, a change recreates the
+   * volume.
+   */
   volume: `${GROUP}/volume`,
-  /** On a volume: the runtime made it while the member before it was added. `unused` until its own member gets it. */
+  /**
+   * On a volume that was provisioned while the previous member was being added. `unused` until its own member takes it.
+   */
   madeEarly: `${GROUP}/made-early`,
-  /** On a volume: when the runtime last raised its storage request, RFC 3339. Kubernetes records no such time. */
+  /**
+   * On a volume: when the controller last increased its storage request (RFC 3339), which Kubernetes does not record.
+   */
   resizeRequestedAt: `${GROUP}/resize-requested-at`,
-  /** On a volume: etcd's member ID, hex. */
+  /** On a volume: the etcd member ID in hex. */
   memberID: `${GROUP}/member-id`,
   /**
-   * On an EtcdMember, by a person: start it once although its data was refused, or repair it once more. The runtime removes it.
+   * Set by the user on an EtcdMember to allow one more repair, or one start despite rejected data. The controller
+   * removes it.
    */
   retry: `${GROUP}/retry`,
-  /** On an EtcdMember, by a person: let it lead once that is safe. The runtime removes it. */
+  /** Set by the user on an EtcdMember to transfer leadership to it once that is safe. The controller removes it. */
   lead: `${GROUP}/lead`,
   /**
-   * On an EtcdMember: a fingerprint of the spec that the function has rendered. By it the function sees whether Crossplane has applied
-   * the last change of the claim.
+   * On an EtcdMember: a hash of the rendered spec, from which the function detects whether Crossplane has applied the
+   * latest change.
    */
   asked: `${GROUP}/asked`,
-  /** On an EtcdQuorum and its EtcdMembers: which rendering of the members the cluster has, as JSON. The function writes and reads it. */
+  /**
+   * On an EtcdQuorum and its EtcdMembers: the cluster's current rendering of its members, as JSON. Only the function
+   * uses it.
+   */
   rendering: `${GROUP}/rendering`,
-  /** On an EtcdCluster, by the user: each new value requests a rolling restart. */
+  /** Set by the user on an EtcdCluster. Each new value requests a rolling restart. */
   restartedAt: `${GROUP}/restarted-at`,
-  /** On an EtcdSnapshot: asks for a proof that it can be restored. Each new value asks for another proof. */
+  /** On an EtcdSnapshot: each new value requests a restore test. */
   prove: `${GROUP}/prove`,
-  /** On an EtcdCluster, by a person: it may be deleted although that deletes members which another operator made. */
+  /**
+   * Set by the user on an EtcdCluster to allow its deletion even though that deletes members created by another
+   * operator.
+   */
   deleteForeign: `${GROUP}/delete-foreign-members`,
-  /** On an EtcdCluster or a namespace, by a person: the API server refuses to delete it. */
+  /** Set by the user on an EtcdCluster or a namespace to make the API server reject its deletion. */
   protect: `${GROUP}/protect`,
-  /** On an EtcdCluster, by a person: its deletion does not wait for a last snapshot. */
+  /** Set by the user on an EtcdCluster to delete it without waiting for a final snapshot. */
   skipLastSnapshot: `${GROUP}/skip-last-snapshot`,
-  /** On a Secret that cert-manager filled for a cluster, by a person: it stays when the cluster is deleted. */
+  /** Set by the user on a cluster's cert-manager Secret to keep it when the cluster is deleted. */
   keep: `${GROUP}/keep`,
-  /** On a volume that outlived its cluster: what the member needs to continue on it, as JSON. */
+  /** On a retained volume: what its member needs to resume, as JSON. */
   retainedMember: `${GROUP}/retained-member`,
-  /** On a volume: the revision (decimal) below which its member may never start again. */
+  /** On a volume: the minimum revision (decimal) at which its member may start. */
   revisionFloor: `${GROUP}/revision-floor`,
   /** On every Event of the operator: the members and Pods that it is about, separated by commas. May be empty. */
   eventSubjects: `${GROUP}/subjects`,
@@ -132,12 +161,10 @@ export const ANNOTATIONS = {
   eventOutcome: `${GROUP}/outcome`,
 } as const;
 
-/** The runtime sets this finalizer before it makes a member's Pod and volume, and removes it when both are gone. */
+/** Added before the controller creates a member's Pod and volume, and removed when both are gone. */
 export const MEMBER_FINALIZER = `${GROUP}/member`;
 
-/**
- * The runtime sets this finalizer on an EtcdCluster whose data is deleted with it, and removes it once a last snapshot is stored.
- */
+/** Added to an EtcdCluster whose data would be deleted with it, and removed once a final snapshot is stored. */
 export const LAST_SNAPSHOT_FINALIZER = `${GROUP}/last-snapshot`;
 
 /** Value of the label app.kubernetes.io/name on the Pods that take snapshots. */
@@ -151,7 +178,7 @@ export const DATA_MOUNT = '/var/lib/etcd';
 export const CONFIG_VOLUME = 'config';
 export const CONFIG_MOUNT = '/etc/etcd';
 export const CONFIG_FILE = 'etcd.yaml';
-/** Beside the configuration: the authorities that the member trusts. See {@link ANNOTATIONS.clientCA}. */
+/** The member's trusted CAs, next to the configuration file. See {@link ANNOTATIONS.clientCA}. */
 export const CLIENT_CA_FILE = 'client-ca.crt';
 export const PEER_CA_FILE = 'peer-ca.crt';
 /** Where a member's template mounts its Secrets, each with `tls.crt`, `tls.key` and `ca.crt`. */
@@ -160,12 +187,12 @@ export const CLIENT_TLS_MOUNT = '/etc/etcd/tls/client';
 export const PEER_TLS_VOLUME = 'peer-tls';
 export const PEER_TLS_MOUNT = '/etc/etcd/tls/peer';
 
-/** Keys of a Secret with a certificate. */
+/** Keys of a TLS Secret. */
 export const TLS_FILES = { cert: 'tls.crt', key: 'tls.key', ca: 'ca.crt' } as const;
 
 /**
- * What a certificate of cert-manager is for. Each Certificate is named `<cluster>-<purpose>`, and its Secret by
- * {@link certificateSecretName}.
+ * The purpose of a cert-manager certificate. Each Certificate is named `<cluster>-<purpose>`; see
+ * {@link certificateSecretName} for its Secret.
  */
 export type CertificatePurpose = 'server' | 'peer' | 'operator-client' | 'consumer';
 
@@ -174,30 +201,31 @@ export const certificateName = (cluster: string, purpose: CertificatePurpose): s
 export const certificateSecretName = (cluster: string, purpose: CertificatePurpose): string =>
   `${certificateName(cluster, purpose)}-tls`;
 
-/** What the runtime keeps for a cluster in Secrets of its own, named by {@link inUseName}. */
+/** The credentials that the controller copies into its own Secrets. See {@link inUseName}. */
 export type InUsePurpose = 'server' | 'peer' | 'operator-client' | 'consumer' | 'root';
 
 /**
- * Type of the runtime's own Secrets, see {@link inUseName}. Kubernetes never changes the type of a Secret, so a Secret of a user
- * cannot become one of them.
+ * Type of the controller's own Secrets (see {@link inUseName}). A Secret's type is immutable, so a user's Secret can
+ * never become one of them.
  */
 export const IN_USE_TYPE = `${GROUP}/in-use`;
 
 /**
- * Name of the Secret with the certificate or password that the cluster uses now. The runtime copies a new one there from the
- * claim's Secret, but only when that is safe.
+ * Name of the Secret with the certificate or password that the cluster currently uses. The controller updates it from
+ * the user's Secret only when that is safe.
  */
 export const inUseName = (cluster: string, purpose: InUsePurpose): string => `${cluster}-${purpose}-in-use`;
 
-/** ConfigMap with what a client needs to know about the cluster. */
+/** Name of the ConfigMap with the connection details for clients. */
 export const connectionName = (cluster: string): string => `${cluster}-connection`;
 
-/** `<cluster>-<ordinal>`: the EtcdMember that holds one incarnation after another. */
+/** `<cluster>-<ordinal>`: the name of an EtcdMember, which is stable across incarnations. */
 export const memberName = (cluster: string, ordinal: number): string => `${cluster}-${ordinal}`;
 
 /**
- * The ordinal in the name of an EtcdMember, or undefined if this cluster has no such names. It has at most four digits, because
- * the Go operator of this API ends its members' names in five random characters. Once in 850 times all of these are digits.
+ * The ordinal in an EtcdMember's name, or undefined if the name does not follow this cluster's pattern. Ordinals are
+ * limited to four digits because cozystack/etcd-operator ends member names with five random characters, which are all
+ * digits once in 850 times.
  */
 export const ordinalOf = (cluster: string, member: string): number | undefined => {
   const digits = member.startsWith(`${cluster}-`) ? member.slice(cluster.length + 1) : '';
@@ -209,21 +237,21 @@ export const incarnationName = (member: string, token: string): string => `${mem
 
 export const SEED_ENDING = '-seed';
 
-/** The Pod that fills the volume of an incarnation of this name. */
+/** Name of the Pod that seeds this incarnation's volume. */
 export const seedOf = (incarnation: string): string => nameEnding(incarnation, SEED_ENDING);
 
 /** The EtcdMember to which a Pod or volume of this name belongs. */
 export const memberOfIncarnation = (name: string): string => name.replace(/-[a-z0-9]{5}$/, '');
 
-/** The headless Service. It has every member Pod, also learners and Pods that are starting. */
+/** The headless Service. It selects every member Pod, including learners and Pods that are still starting. */
 export const peerServiceName = (cluster: string): string => cluster;
 
-/** The Service for clients. It has the voters whose identity was checked. */
+/** The client Service. It selects the voters whose identity has been verified. */
 export const clientServiceName = (cluster: string): string => `${cluster}-client`;
 
 /**
- * The name by which members reach each other. It ends at `.svc`, and the DNS search list of each Pod completes it. So the
- * operator need not know the DNS domain of the Kubernetes cluster, which it could guess wrongly.
+ * The hostname that peers use. It ends at `.svc` and relies on the Pod's DNS search list, so the operator does not have
+ * to guess the Kubernetes cluster domain.
  */
 export const peerHost = (cluster: string, namespace: string, incarnation: string): string =>
   `${incarnation}.${peerServiceName(cluster)}.${namespace}.svc`;
@@ -241,8 +269,8 @@ export const clientURL = (cluster: string, namespace: string, incarnation: strin
   `${scheme}://${peerHost(cluster, namespace, incarnation)}:${PORTS.client}`;
 
 /**
- * Whether one of these peer URLs is that of the incarnation, with or without TLS. A member that changes to TLS stays the same
- * member. If the runtime took it for another one, it would add a second member or delete the volume.
+ * Whether any of these peer URLs belongs to the incarnation, with either scheme. A member that switches to TLS is still
+ * the same member, and mistaking it for another would make the controller add a second member or delete the volume.
  */
 export const hasPeerURL = (
   peerURLs: readonly string[],
@@ -253,19 +281,19 @@ export const hasPeerURL = (
   peerURLs.includes(peerURL(cluster, namespace, incarnation)) ||
   peerURLs.includes(peerURL(cluster, namespace, incarnation, 'https'));
 
-/** Selects every member Pod: `/scale`'s selector, the headless Service. */
+/** Selects every member Pod. Used by the scale subresource and the headless Service. */
 export const memberSelector = (cluster: string): Record<string, string> => ({
   'app.kubernetes.io/name': 'etcd',
   [LABELS.cluster]: cluster,
 });
 
-/** Selects the members that may serve: the client Service and the PodDisruptionBudget. */
+/** Selects the members that may serve clients. Used by the client Service and the PodDisruptionBudget. */
 export const voterSelector = (cluster: string): Record<string, string> => ({
   ...memberSelector(cluster),
   [LABELS.role]: ROLE_VOTER,
 });
 
-/** Selects the Pods that take snapshots of a cluster. They connect to its members. */
+/** Selects a cluster's snapshot Pods, which connect to its members. */
 export const snapshotSelector = (cluster: string): Record<string, string> => ({
   'app.kubernetes.io/name': SNAPSHOT_APP,
   [LABELS.snapshotOf]: cluster,

@@ -1,9 +1,9 @@
-/** Control characters, invisible ones that change the direction of text, and white space. A terminal would act on some of them. */
+/** Control characters, invisible bidirectional overrides and whitespace. A terminal would interpret some of them. */
 const UNPRINTABLE = /[\p{Cc}\p{Cf}\p{Cs}\p{Zl}\p{Zp}\s]+/gu;
 
 /**
- * A stranger's text on one line, fit for a status, an Event or a log. `longest` is the most characters that are kept. It is cut
- * first, so that megabytes of text cost no time.
+ * Sanitizes untrusted text into a single line of bounded length for a status, an Event or a log. The input is truncated
+ * first, so that megabytes of text are cheap to process.
  */
 export const plainText = (text: string, longest: number): string => {
   const line = text

@@ -5,8 +5,8 @@ type Present<T> = {
 };
 
 /**
- * The object without its undefined fields. An optional field that is undefined has to be absent: the Kubernetes API server
- * and JSON merge patches treat every field that is there as set.
+ * Returns the object without its undefined fields. Unset optional fields must be omitted, because the API server and
+ * JSON merge patches treat every field that is present as set.
  */
 export const present = <T extends object>(fields: T): Present<T> => {
   const found: Record<string, unknown> = {};

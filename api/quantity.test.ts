@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { isEqual, oneSpelling, sum } from './quantity.ts';
 
-test('quantities are added exactly, whatever units they are written in', () => {
+test('adds quantities exactly, regardless of their units', () => {
   for (const [a, b, expected] of [
     ['1Gi', '512Mi', '1536Mi'],
     ['1Gi', '1Gi', '2Gi'],
@@ -24,20 +24,20 @@ test('quantities are added exactly, whatever units they are written in', () => {
   }
 });
 
-test('a text that is not a quantity has no sum and equals nothing', () => {
+test('an invalid quantity has no sum and equals nothing', () => {
   for (const text of ['', '.', 'plenty', '1 Gi', '1gi', '-1', '1KiB', '0x10', '1ee3', 'NaN']) {
     assert.equal(sum(text, '1'), undefined, text);
     assert.equal(isEqual(text, text), false, text);
   }
 });
 
-test('one amount written in two ways is equal', () => {
+test('different notations of the same amount are equal', () => {
   assert.ok(isEqual('1Gi', '1024Mi'));
   assert.ok(isEqual(1, '1000m'));
   assert.ok(!isEqual('1Gi', '1G'));
 });
 
-test('equal amounts get the same text, and other texts stay unchanged', () => {
+test('canonicalizes equal amounts to the same string and leaves invalid input unchanged', () => {
   assert.equal(oneSpelling('1024Mi'), '1Gi');
   assert.equal(oneSpelling(1024), '1Ki');
   assert.equal(oneSpelling('plenty'), 'plenty');

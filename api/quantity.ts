@@ -1,4 +1,4 @@
-/** Exact arithmetic on Kubernetes quantities. It counts in billionths, since `100m` and even `1n` are legal for memory too. */
+/** Exact arithmetic on Kubernetes quantities, in billionths because `100m` and even `1n` are valid for memory too. */
 
 const UNIT = 10n ** 9n;
 const FRACTIONS: Record<string, bigint> = { n: 10n ** 9n, u: 10n ** 6n, m: 10n ** 3n };
@@ -24,7 +24,7 @@ const parse = (quantity: string | number): bigint | undefined => {
   return numerator % denominator === 0n ? numerator / denominator : undefined;
 };
 
-/** Writes the amount in the largest binary unit that is exact, as people write memory. */
+/** Formats the amount in the largest binary unit that represents it exactly. */
 const format = (billionths: bigint): string => {
   if (billionths % UNIT !== 0n) {
     for (const [suffix, parts] of [
@@ -58,13 +58,13 @@ export const isEqual = (a: string | number, b: string | number): boolean => {
   return left !== undefined && left === parse(b);
 };
 
-/** The same text for equal amounts. A text that is not a quantity comes back unchanged. */
+/** The canonical form of a quantity, so that equal amounts yield equal strings. Invalid input is returned unchanged. */
 export const oneSpelling = (quantity: string | number): string => {
   const amount = parse(quantity);
   return amount === undefined ? String(quantity) : format(amount);
 };
 
-/** The amount as a number, as for bytes. Undefined if the text is not a quantity. */
+/** The amount as a number, for example of bytes. Undefined if the text is not a quantity. */
 export const amountOf = (quantity: string | number): number | undefined => {
   const amount = parse(quantity);
   return amount === undefined ? undefined : Number(amount) / Number(UNIT);

@@ -1,326 +1,334 @@
 const REFUSED_DATA =
-  'The runtime has stopped the Pod and keeps the volume, until you replace the member or put the right volume back.';
+  'The operator has stopped the Pod and keeps the volume until you replace the member or put the correct volume back.';
 
 /**
- * Every reason that a condition, an event, a log line or a metric of this project can have. One reason means the same
- * everywhere. Its text tells the reader what to do.
+ * Every reason used in conditions, Events, logs and metrics, with its meaning and the next step for the user. A reason
+ * means the same wherever it appears. `kubectl etcd explain` prints these texts and replaces NAME with the member's name.
  */
 export const REASONS = {
-  // Nothing to do
-  Serving: 'The member serves clients. Nothing to do.',
-  Accepted: 'The operator carries out the claim as it is written. Nothing to do.',
-  Settled: 'The cluster is as the claim asks. Nothing to do.',
-  QuorumHealthy: 'Every member serves. Nothing to do.',
+  // Steady state
+  Serving: 'The member is serving clients. No action is needed.',
+  Accepted: 'The spec is applied as written. No action is needed.',
+  Settled: 'The cluster is in steady state and matches its spec. No action is needed.',
+  QuorumHealthy: 'All members are serving. No action is needed.',
   QuorumAvailable:
-    'A majority of the members serves, but not all. The conditions of each EtcdMember say which one is missing and why.',
+    'A majority of the members is serving, but not all. The conditions of the EtcdMembers show which are unavailable and why.',
   PodsNotReady:
-    'etcd has its quorum, but Kubernetes calls most Pods not ready, so the Service does not lead clients to them. Look at the nodes of these Pods.',
-  Paused: 'replicas is 0: no Pod runs, and the runtime keeps each identity and volume. Raise replicas to resume.',
+    'etcd has quorum, but Kubernetes reports most Pods as not ready, so the Service does not route clients to them. Check the nodes of these Pods.',
+  Paused: 'replicas is 0, so no Pods are running. Member identities and volumes are kept. Increase replicas to resume.',
 
   // In progress
   Creating:
-    'The runtime has not acted on this cluster yet. If this lasts, look at the runtime Deployment and its logs.',
-  Bootstrapping: 'The members are starting for the first time. Wait.',
+    'The operator has not reconciled this cluster yet. If this persists, check the etcd-operator-runtime Deployment and its logs.',
+  Bootstrapping: 'The members are starting for the first time. Wait for them to become ready.',
   BootstrapRestarted:
-    'The runtime gave up the attempt to form the cluster and begins another one. Read the message for the cause.',
-  Starting: 'The member is starting. Wait: etcd can take minutes to replay a large write-ahead log.',
-  Proving: 'The member runs. The runtime checks its identity and revision before clients can reach it. Wait.',
-  Learner: 'The member is catching up as a learner. Wait.',
-  Restarting: 'The member is being restarted on its own data. Wait.',
-  Adding: 'A member is being added. Wait.',
-  Removing: 'A member is being removed. Wait.',
-  Replacing: 'A member is being replaced. Wait.',
+    'The operator abandoned a bootstrap attempt and is starting a new one. See the message for the cause.',
+  Starting: 'The member is starting. Wait, because etcd can take minutes to replay a large write-ahead log.',
+  Proving:
+    'The member is running. Wait while the operator verifies its identity and revision before routing clients to it.',
+  Learner: 'The member is a learner. Wait for it to catch up with the leader.',
+  Restarting: 'The member is restarting with its existing data. Wait for it to become ready.',
+  Adding: 'A member is being added. Wait for it to join.',
+  Removing: 'A member is being removed. Wait for this to finish.',
+  Replacing: 'A member is being replaced. Wait for this to finish.',
   MemberListOrphan:
-    'etcd lists a member of this cluster of which nothing is left in Kubernetes. The runtime removes it from the list. Wait.',
-  Leaving: 'The member is leaving the cluster. Wait.',
-  Removed: 'The member has left the cluster and its volume is gone. Nothing to do.',
-  Deleting: 'The cluster is being deleted. Wait.',
+    'etcd lists a member of this cluster whose Kubernetes objects no longer exist. Wait for the operator to remove it from the member list.',
+  Leaving: 'The member is leaving the cluster. Wait for this to finish.',
+  Removed: 'The member has left the cluster and its volume is deleted. No action is needed.',
+  Deleting: 'The cluster is being deleted. Wait for this to finish.',
   Orphaned:
-    'The claim was deleted with --cascade=orphan: Pods and volumes stay, and the operator no longer looks after them. Apply the claim again to change that.',
-  Adopting: 'The claim was applied again and takes over the running cluster. Wait.',
+    'The EtcdCluster was deleted with --cascade=orphan, so its Pods and volumes remain but are no longer managed. Reapply the EtcdCluster to adopt them.',
+  Adopting: 'The EtcdCluster was reapplied and is adopting the running cluster. Wait for this to finish.',
   Returning:
-    'The EtcdCluster was deleted and applied again, and its volumes were still there. Its members come back with their data. Wait.',
+    'The EtcdCluster was deleted and reapplied, and its members are resuming from the retained volumes. Wait for them to become ready.',
   ReturnRefused:
-    'An EtcdCluster of this name was deleted, and this one cannot continue on its volumes. The message says what to change in the claim, or how to delete the old data.',
+    'This EtcdCluster cannot resume from the retained volumes of a deleted one with the same name. The message explains what to change in the spec, or how to delete the old data.',
   VolumesRetained:
-    'The EtcdCluster was deleted and its volumes stay for a while. Apply the same EtcdCluster again to get its data back, or delete the volumes.',
-  LeaderMoved: 'The runtime moved leadership to another member, for the cause that the message names. Nothing to do.',
+    'The EtcdCluster was deleted and its volumes are retained for now. Reapply the same EtcdCluster to get its data back, or delete the volumes.',
+  LeaderMoved:
+    'The operator transferred leadership to another member for the reason in the message. No action is needed.',
   Downgrading:
-    'etcd rewrites its data so that the lower version can read it; then the members change version one at a time. Wait, or set version back to cancel.',
-  RollingOut: 'The runtime brings a change of the claim to one member after another. Wait.',
-  RolloutHeld: 'The runtime cannot change this member without losing its data. Raise replicas to 3 first.',
+    'etcd is migrating its data for the lower version, after which members are downgraded one at a time. Wait, or revert spec.version to cancel.',
+  RollingOut: 'The operator is rolling out a spec change, one member at a time. Wait for this to finish.',
+  RolloutHeld: 'The operator cannot update this member without losing its data. Increase replicas to 3 first.',
   UpgradeRefused:
-    'etcd cannot safely go from the running version to the one in the claim. Set version as the message says.',
+    'etcd cannot safely move from the running version to the requested one. Set spec.version as described in the message.',
 
-  // Takeover of a cluster that ran before
+  // Takeover of an existing cluster
   TakingOver:
-    'New members join the cluster that ran before this EtcdCluster, and its old members leave. status.oldMembers tells how many are left. Wait.',
+    'New members are joining the existing cluster and its old members are being removed. Wait; status.oldMembers shows how many remain.',
   TakeoverBlocked:
-    'The cluster that spec.takeover names cannot be taken over as it is. Nothing has been changed in it. Do what the message says.',
+    'The cluster in spec.takeover cannot be taken over in its current state, and has not been modified. Follow the instructions in the message.',
   TakeoverConsent:
-    'The cluster that spec.takeover names was checked and can be taken over. To consent, set spec.takeover.clusterID to the ID in the message.',
+    'The cluster in spec.takeover passed the checks and can be taken over. To confirm, set spec.takeover.clusterID to the ID in the message.',
 
-  // Policies of the platform team
-  PolicyKept: 'The claim keeps to every limit of the platform team. Nothing to do.',
+  // Policies
+  PolicyKept: 'The spec is within all policy limits. No action is needed.',
   PolicyRefused:
-    'A limit of the platform team does not allow what the claim asks for. The message names field, value and policy. Change the claim, or ask the platform team. A running cluster keeps what was accepted before.',
+    'The spec violates a policy limit; the message gives the field, value and policy. Change the spec, or contact your platform team. A running cluster keeps its last accepted spec.',
   PolicyViolated:
-    'The cluster has something that a limit of the platform team does not allow: it was there before the limit, or the policy only audits. Nothing happens to it. Change the claim as the message says.',
+    'The cluster violates a policy limit but is not affected, because it predates the limit or the policy is in Audit mode. Change the spec as described in the message.',
   PolicyBroken:
-    'A patch in an EtcdPolicy cannot be applied. The platform team has to correct it. A running cluster keeps what it has.',
+    "A patch in an EtcdPolicy cannot be applied, and the policy's owner must fix it. A running cluster keeps its current configuration.",
   PolicyMissing:
-    'There is no EtcdPolicy, although one comes with the operator. Clusters keep what they have from deleted policies. Apply the policies again.',
+    'No EtcdPolicy exists, although one is installed with the operator. Clusters keep the settings from the deleted policies. Reapply the policies.',
 
   StorageKept:
-    'The claim asks for storage to which a running cluster cannot change. The cluster keeps the storage that it has. Do what the message says.',
+    'The spec requests a storage change that a running cluster cannot make, so it keeps its current storage. Follow the instructions in the message.',
   TlsRemovalRefused:
-    'The claim would turn TLS off, or mutual TLS with a change of the source of certificates. Members keep their certificates. Do what the message says.',
+    'The spec would disable TLS, or disable mutual TLS while changing the certificate source. Members keep their certificates. Follow the instructions in the message.',
   NamesRefused:
-    'The claim asks a ClusterIssuer for names that may belong to other namespaces. The certificate is issued without them. Remove them, or name an Issuer of the namespace.',
+    'The spec requests names from a ClusterIssuer that may belong to other namespaces, so the certificate is issued without them. Remove them, or use a namespaced Issuer.',
 
   // Certificates and credentials
-  CertificatesValid: 'Every certificate in use is valid, and none ends soon. Nothing to do.',
+  CertificatesValid: 'All certificates in use are valid, and none expires soon. No action is needed.',
   CertificateExpiring:
-    'A certificate ends soon and was not renewed; the message has its name and the date. Renew the Secret, or find out why cert-manager does not.',
-  CertificateExpired: 'A certificate has expired. Put a new one into the Secret; nothing needs to be restarted.',
-  CertificateNotYetValid: 'A certificate is not valid yet. Check the clocks, or issue the certificate again.',
+    'A certificate expires soon and has not been renewed; the message gives its name and expiry date. Update the Secret, or find out why cert-manager is not renewing it.',
+  CertificateExpired: 'A certificate has expired. Update the Secret with a new one; no restart is needed.',
+  CertificateNotYetValid: 'A certificate is not valid yet. Check for clock skew, or reissue the certificate.',
   CertificateUnreadable:
-    'etcd cannot use a certificate or key in the Secret. The message says why. Put a correct one in.',
+    'etcd cannot use a certificate or key in the Secret. See the message for the cause, and replace it.',
   SecretMissing:
-    'A Secret is missing that the claim names, or that cert-manager should make. Create it, or look at the Certificate that should fill it.',
-  SecretUnread: 'The runtime cannot read a Secret. The message says why; the runtime may lack the right to read it.',
-  SecretWrongType: 'The Secret has the wrong type. Delete it and create it again with a type that the message names.',
+    'A Secret that the spec references or cert-manager should create does not exist. Create it, or check the corresponding Certificate.',
+  SecretUnread:
+    'The operator cannot read a Secret, possibly because it lacks permission. See the message for the cause.',
+  SecretWrongType: 'The Secret has the wrong type. Delete it and recreate it with a type listed in the message.',
   SecretTooLarge:
-    'A Secret has a password longer than the 72 bytes that etcd accepts, or more or larger certificates and keys than the operator reads. The message says what is allowed.',
-  SecretIncomplete: 'The Secret lacks a key. Add the key that the message names.',
-  ConfiguringAuth: 'The runtime is turning authentication on or off. Wait.',
-  AuthEnabled: 'etcd asks for passwords from now on. Nothing to do.',
-  AuthDisabled: 'etcd no longer asks for passwords. Nothing to do.',
-  PasswordChanged: 'root has the password from the Secret now. Nothing to do.',
+    "A Secret contains a password longer than etcd's 72-byte limit, or exceeds the operator's limits on the number or size of certificates and keys. The message gives the limit.",
+  SecretIncomplete: 'The Secret is missing a key. Add the key named in the message.',
+  ConfiguringAuth: 'The operator is enabling or disabling authentication. Wait for this to finish.',
+  AuthEnabled: 'etcd now requires authentication. No action is needed.',
+  AuthDisabled: 'etcd no longer requires authentication. No action is needed.',
+  PasswordChanged: 'The root password was updated from the Secret. No action is needed.',
   AuthRequiredNotConfigured:
-    'etcd asks for passwords, and the claim does not set auth. Set auth.enabled, and name the Secret with the password of root.',
+    'etcd requires authentication, but the spec does not enable it. Set auth.enabled and reference the Secret with the root password.',
   AuthCredentialsRejected:
-    "etcd refuses root's password from the Secret, and every earlier one that the runtime knows. Put the password that etcd accepts into the Secret; for restored data, that is the one from the time of the snapshot. Once the runtime can log in, change the Secret again.",
-  KeyMismatch: 'The certificate and the key in the Secret do not belong together. Put in a pair that does.',
-  CaMismatch:
-    'No authority in ca.crt has signed the certificate. Put the right ca.crt in, or issue the certificate again.',
+    'etcd rejects the root password in the Secret and every previous one that the operator has. Put the password that etcd accepts in the Secret; for restored data, that is the one in use when the snapshot was taken. Once the operator can authenticate, you can change it again.',
+  KeyMismatch: 'The certificate and private key in the Secret do not match. Replace them with a matching pair.',
+  CaMismatch: 'The certificate is not signed by any CA in ca.crt. Correct ca.crt, or reissue the certificate.',
   CaChanging:
-    'The runtime brings a certificate of another CA to the members. First all members trust both CAs, then they show the new certificate, then they stop trusting the former CA. Wait.',
+    'A CA rotation is in progress: members first trust both CAs, then present the new certificate, and finally stop trusting the old CA. Wait for this to finish.',
   CaChangedAtOnce:
-    "The Secret has a certificate of a CA that running members do not trust. Members cannot keep the one that they show: it has expired, or the Secret with the runtime's copy was deleted. Put a certificate of the former CA into the Secret, with both CAs in ca.crt; the runtime then finishes the change. Or delete all Pods at once and accept the interruption.",
+    "The Secret has a certificate from a CA that the running members do not trust, and they cannot keep their current one because it has expired or the operator's copy was deleted. Put a certificate from the old CA in the Secret, with both CAs in ca.crt, so that the operator can finish the rotation. Alternatively, delete all Pods at once and accept the downtime.",
   SecretTaken:
-    'The runtime needs the name of this Secret for its own copy, and did not make this one. Find out who made it, then delete it.',
+    'A Secret that the operator did not create has the name that it needs for its own copy. Find out who created it, then delete it.',
   TLSHandshakeFailed:
-    'A new TLS connection to a member fails, so new clients cannot connect either. The message quotes the TLS error. Correct the certificate, its chain or ca.crt in the Secret.',
+    'The TLS handshake with a member fails, so new clients cannot connect either. The message quotes the TLS error. Fix the certificate, its chain or ca.crt in the Secret.',
   AuthNotEnforced:
-    'spec.auth asks for passwords, but etcd still accepts clients without one. If this lasts, the condition Degraded names the cause.',
+    'spec.auth enables authentication, but etcd still accepts unauthenticated clients. If this persists, see the Degraded condition for the cause.',
   TLSNotEnforced:
-    'The spec asks for TLS or for client certificates, but a member still accepts connections without them. Wait for the rollout, or see why it does not continue.',
-  SanMissing: 'The certificate lacks names that members or clients use. Issue it with the names in the message.',
-  UsageMissing: 'The certificate does not allow this use. Issue it with the extended key usages in the message.',
+    'The spec requires TLS or client certificates, but a member still accepts connections without them. Wait for the rollout, or check why it is stuck.',
+  SanMissing: 'The certificate is missing names that members or clients use. Reissue it with the names in the message.',
+  UsageMissing:
+    'The certificate is not valid for this purpose. Reissue it with the extended key usages in the message.',
 
-  // Ways around TLS and passwords
-  NothingExposed: 'The operator knows no way around the TLS and the passwords that the claim asks for. Nothing to do.',
+  // Gaps in TLS and authentication
+  NothingExposed: 'The operator found no way to bypass the configured TLS and authentication. No action is needed.',
   PeersUnprotected:
-    'Clients must log in, but members accept every process that reaches port 2380. Add spec.tls.peer to the claim.',
+    'Clients must authenticate, but members accept any process that can reach port 2380 as a peer. Add spec.tls.peer.',
   IssuerShared:
-    'Other namespaces can get certificates that the members accept. Name an Issuer of the namespace in the field that the message gives.',
+    'Other namespaces can obtain certificates that the members accept. Use a namespaced Issuer in the field named in the message.',
 
   // Problems in Kubernetes
   Unschedulable:
-    'The scheduler finds no node for the Pod. Free resources, or change resources, affinity, tolerations or nodeSelector in the claim.',
+    'The Pod cannot be scheduled on any node. Free up capacity, or change resources, affinity, tolerations or nodeSelector in the spec.',
   VolumeNotProvisioned:
-    'Kubernetes cannot make the volume. Check storage.storageClassName and the provisioner; the message quotes the cause.',
-  VolumeGrowing: 'Kubernetes is expanding the volumes while the members run. Wait.',
+    'Kubernetes cannot provision the volume. Check storage.storageClassName and the provisioner; the message quotes the cause.',
+  VolumeGrowing: 'Kubernetes is expanding the volumes while the members keep running. Wait for this to finish.',
   VolumeNotGrown:
-    'A volume is smaller than storage.size, because its expansion was refused, failed or has not finished in five minutes. The members keep running. The message names the cause; check that the StorageClass allows expansion and that its driver works.',
+    'A volume is smaller than storage.size because its expansion was rejected, failed or did not finish within five minutes. The members keep running. See the message for the cause, and check that the StorageClass allows expansion and that its driver is working.',
   VolumeLost: 'The volume no longer exists. Find out who deleted it.',
   ImagePullFailed:
-    'The kubelet cannot pull the image. Check version, image.repository and imagePullSecrets in the claim.',
+    'The kubelet cannot pull the image. Check version, image.repository and imagePullSecrets in the spec.',
   PodRefused:
-    'The API server refuses the Pod or volume, because of a ResourceQuota, a LimitRange, an admission webhook or a policy. Read the message.',
-  WriteRefused: 'The API server refuses a write of the runtime. Read the message; the runtime may lack a right.',
+    'A ResourceQuota, LimitRange, admission webhook or policy rejected the Pod or volume. See the message for details.',
+  WriteRefused:
+    'The API server rejected a write from the operator, which may lack a permission. See the message for details.',
   NodeLost:
-    'The node of this member, or of the volume that is being filled for it, is unavailable. Bring it back. Delete its Node object only if the machine is off for good.',
-  ContainerNotCreated: 'The kubelet cannot create the container. The message and the events of the Pod say why.',
+    'The node of this member, or of the volume being seeded for it, is unavailable. Bring the node back, and delete its Node object only if the machine is permanently off.',
+  ContainerNotCreated: "The kubelet cannot create the container. See the message and the Pod's Events for the cause.",
   OtherContainerFails:
-    'A container other than etcd does not work, so this member gets no clients. An EtcdPolicy or a webhook has added it: correct it there.',
+    'A container other than etcd is failing, so this member receives no client traffic. Fix it in the EtcdPolicy or webhook that added it.',
 
   // Problems in etcd
   EtcdRefused:
-    'etcd refuses a change that the runtime asks for, or does not confirm it in time. Read the message. The runtime tries again.',
-  OptionsRefused: 'etcd does not take these options. Correct spec.options in the claim.',
+    'etcd rejected a request from the operator or did not confirm it in time. The operator will retry. See the message for details.',
+  OptionsRefused: 'etcd does not accept these options. Correct spec.options.',
   VersionUnsupported:
-    'This version of etcd is older than the data, or the operator does not support it. Set version as the message says.',
-  OutOfMemory: 'etcd was killed for lack of memory. Raise resources.limits.memory in the claim.',
+    'This etcd version is older than the data, or is not supported by the operator. Set spec.version as described in the message.',
+  OutOfMemory: 'etcd was OOM-killed. Increase resources.limits.memory in the spec.',
   VolumeEmpty:
-    'The member has joined before, and finds no data on its volume. etcd does not start on it. The runtime replaces the member while the others hold quorum.',
-  VolumeFull: 'The volume is full. Enlarge storage.size, to three times options.quotaBackendBytes plus 400 MB.',
+    'The member had already joined but its volume is empty, so etcd is not started. The operator replaces the member as long as the others have quorum.',
+  VolumeFull: 'The volume is full. Increase storage.size to three times options.quotaBackendBytes plus 400 MB.',
   DataCorrupt:
-    'The data on the volume is damaged, and etcd cannot start on it. The runtime replaces the member while the others hold quorum. Check the disk.',
+    'The data on the volume is corrupt, so etcd cannot start. The operator replaces the member as long as the others have quorum. Check the disk.',
   DataDiffers:
-    "The member's data differs from that of the others at the same revision. etcd does not start on it; the others keep serving. Where a majority agrees, the runtime replaces the member.",
+    "The member's data differs from the others' at the same revision, so etcd does not start on it. The others keep serving, and the operator replaces the member if a majority agrees.",
   NotAnswering:
-    'etcd runs and does not answer. If its process hangs, the kubelet restarts it within two minutes. If the disk is too slow, it does not: a restart would not help.',
+    'etcd is running but not responding. If the process is hung, the kubelet restarts it within two minutes. If the disk is too slow, it is not restarted, because that would not help.',
   SpaceLow:
-    'The database is close to its quota, at which etcd refuses every write, or to what its volume holds. Delete keys, let etcd compact (options.autoCompactionRetention), or raise the limit that the message names: options.quotaBackendBytes or storage.size.',
+    'The database is close to its quota, at which etcd rejects writes, or to the capacity of its volume. Delete keys, enable compaction (options.autoCompactionRetention), or raise the limit named in the message: options.quotaBackendBytes or storage.size.',
   SpaceFragmented:
-    'The database file is much larger than its content. The runtime defragments it when it reaches the quota.',
+    'The database file is much larger than the data in it. The operator defragments it when it reaches the quota.',
   SpaceExhausted:
-    'The database has reached its quota, and etcd refuses every write. Delete keys and compact (etcdctl compact --physical) until at most three quarters of the quota are in use, or raise options.quotaBackendBytes. The runtime then defragments the database and disarms the alarm.',
+    'The database has reached its quota, so etcd rejects writes. Delete keys and compact (etcdctl compact --physical) until at most three quarters of the quota is in use, or raise options.quotaBackendBytes. The operator then defragments the database and disarms the alarm.',
   DefragWaiting:
-    'The defragmentation has not begun yet. The message says what it waits for: for every member to serve, or for the end of another change.',
+    'The defragmentation is waiting for all members to be ready or for another change to finish. See the message for details.',
   Defragmenting:
-    'The runtime defragments the database of one member after the other. Wait; if this lasts, look at the conditions of the EtcdCluster.',
-  DefragComplete: 'Each member was defragmented, or had too little free space for it. Nothing to do.',
+    'The operator is defragmenting the members one at a time. Wait; if this persists, check the conditions of the EtcdCluster.',
+  DefragComplete:
+    'Every member was defragmented, or skipped because it had too little space to reclaim. No action is needed.',
   DefragFailed:
-    'The runtime has ended the defragmentation early, and no data is lost. Remove the cause that the message names, then make another EtcdDefrag.',
+    'The operator aborted the defragmentation, and no data was lost. Fix the cause in the message, then create a new EtcdDefrag.',
   CorruptAlarm:
-    'etcd has found that members have different data, and refuses every write. Where a majority agrees, the runtime replaces the member that differs and disarms the alarm. Otherwise restore a snapshot. Delete an EtcdMember only if you know that its data is wrong.',
-  CrashLooping: 'etcd ends again and again. The message quotes its last output.',
+    "etcd detected that the members' data differs, and rejects writes. If a majority agrees, the operator replaces the divergent member and disarms the alarm. Otherwise, restore a snapshot. Delete an EtcdMember only if you are sure that its data is wrong.",
+  CrashLooping: 'etcd keeps crashing. The message quotes its last output.',
 
-  // Certificates
-  CertificatesIssued: 'cert-manager has issued every certificate. Nothing to do.',
+  // cert-manager
+  CertificatesIssued: 'cert-manager has issued all certificates. No action is needed.',
   CertManagerNotInstalled:
-    'The claim asks for certificates of cert-manager, which is not installed. Install it; nothing else has to be done.',
+    'The spec uses cert-manager, which is not installed. Install it, and the operator continues automatically.',
   CertificateNotIssued:
-    'cert-manager has not issued a certificate. Look at that Certificate, its CertificateRequest and its issuer.',
+    'cert-manager has not issued a certificate. Check the Certificate, its CertificateRequest and its issuer.',
 
-  // A person has to decide
+  // Manual intervention and recovery
   ForeignData: `The data belongs to another cluster. ${REFUSED_DATA}`,
   ForeignIdentity: `The data belongs to another member. ${REFUSED_DATA}`,
   RevisionTooLow: `The data is older than what this member has acknowledged. ${REFUSED_DATA}`,
   VolumeCopied:
-    'The volume was copied from another namespace. A member on it would have the IDs of the original and disrupt that cluster, so none starts. Recover from the copy, which gives it a cluster ID of its own.',
+    "The volume was copied from another namespace. No member is started on it, because it would have the original's IDs and disrupt that cluster. Recover from the copy, which gives it a new cluster ID.",
   OperationUnknown:
-    'A newer runtime has begun something that this one does not know. Install the newer runtime again, or report this.',
+    'A newer operator version started an operation that this version does not support. Reinstall the newer version, or report this.',
   MemberListUnknownMember: 'etcd lists a member that has no EtcdMember. Find out who added it.',
   ReplacementHeld:
-    'Replacing this member now would cost quorum or data. The runtime replaces it once the others are healthy, and an only member once replicas was raised.',
+    'Replacing this member now would lose quorum or data. The operator replaces it once the others are healthy or, if it is the only member, once you increase replicas.',
   RepairDelayed:
-    'The last repair did not help, so the runtime waits before the next one. Read the message for the cause, and remove the cause meanwhile.',
+    'The last repair did not help, so the operator is backing off before the next one. Meanwhile, fix the cause in the message.',
   RepairExhausted:
-    'The runtime has repaired the member several times for the same cause, and it is still unhealthy. Remove the cause, then allow another repair: kubectl annotate etcdmember NAME etcd-operator.cozystack.io/retry=',
+    'The member is still unhealthy after several repairs for the same cause. Fix the cause, then allow another repair: kubectl annotate etcdmember NAME etcd-operator.cozystack.io/retry=',
   MemoryLost:
-    'The member keeps its data in memory and lost it with its Pod. The runtime replaces the member as soon as the others hold quorum.',
+    "The member's in-memory data was lost with its Pod. The operator replaces the member as soon as the others have quorum.",
   QuorumLost:
-    'Fewer than a majority of the voters answer. Bring the others back if you can; the runtime does not touch the data meanwhile.',
-  Recovering: 'The runtime recovers the cluster from the survivor or the snapshot that the claim names. Wait.',
+    'Fewer than a majority of the voters are responding. Bring the others back if you can; the operator does not touch the data in the meantime.',
+  Recovering:
+    'The operator is recovering the cluster from the survivor or snapshot in the spec. Wait for this to finish.',
   RecoveryRefused:
-    'The runtime does not follow the consent in spec.recovery. The message says why: remove that cause, or correct or remove the consent.',
+    'The operator rejected spec.recovery. Fix the cause in the message, or correct or remove spec.recovery.',
   RecoveryBlocked:
-    'The recovery waits for Pods on nodes that do not answer. They belong to the lost cluster, and could still take writes, or to the recovery itself. Make sure that their nodes are off, then act as the message says.',
+    'The recovery is waiting for Pods on unreachable nodes. They belong either to the lost cluster, and could still accept writes, or to the recovery itself. Make sure that their nodes are powered off, then follow the instructions in the message.',
   SeedingFailed:
-    'The runtime could not fill a volume from the survivor or the snapshot, and tries again. Survivor and snapshot are untouched. Read the message.',
+    'The operator could not seed a volume from the survivor or snapshot, and will retry. The source is unmodified. See the message for the cause.',
   BudgetTaken:
-    'A PodDisruptionBudget with the name of this cluster was made for something else, so the cluster has none. Delete it and create it again under another name. The runtime then makes one that keeps a majority of the members during drains.',
+    "An unrelated PodDisruptionBudget has this cluster's name, so the cluster has none. Delete it and recreate it under another name. The operator then creates one that preserves quorum during drains.",
   EtcdMemberMissing:
-    'Pods or volumes of this cluster exist, but their EtcdMembers do not. Crossplane makes them again; if this lasts, do what the message says.',
+    'Pods or volumes of this cluster exist without their EtcdMembers. Crossplane recreates them; if this persists, follow the instructions in the message.',
   ForeignMembers:
-    'Pods or volumes have the label of this cluster, but this operator did not make them for it. They may hold its data. Find out whose they are; while they have the label, the operator forms, restores and deletes nothing.',
+    "Pods or volumes have this cluster's label, but this operator did not create them for it. They may hold its data, so find out who owns them. While they have the label, the operator does not bootstrap, restore or delete anything.",
   AllDataLost:
-    'No member has data any more. To go back to a stored snapshot, add the line that the message prints to the claim.',
+    'No member has any data left. To recover from a stored snapshot, add the line from the message to the spec.',
   DeadlineExceeded:
-    'The change takes longer than progressDeadlineSeconds, and the runtime continues it. Read the other conditions for the cause.',
+    'The change is taking longer than progressDeadlineSeconds, and the operator is still working on it. See the other conditions for the cause.',
   InvariantBroken:
-    'The safety check of the runtime stopped a decision. This is a defect: please report it with the message.',
-  ClusterUnreachable: 'No member answers the runtime. Check the network between the runtime and the Pods.',
+    "A safety check blocked one of the operator's steps. This is a bug; please report it with the message.",
+  ClusterUnreachable: 'The operator cannot reach any member. Check the network between the operator and the Pods.',
 
   // Snapshots
-  Restoring: 'The runtime brings the data of a snapshot into the cluster. Wait; if this lasts, read the message.',
-  RestoreWaiting: 'The restore has not begun or cannot go on yet. The message says what it waits for.',
+  Restoring: 'The operator is restoring a snapshot into the cluster. Wait; if this persists, see the message.',
+  RestoreWaiting: 'The restore cannot start or continue yet. The message shows what it is waiting for.',
   RestoreVerifying:
-    'The runtime restores the snapshot onto a new volume and opens it there. The cluster keeps serving its own data. Wait.',
+    'The operator is verifying the snapshot on a new volume while the cluster keeps serving its current data. Wait for this to finish.',
   RestoreRefused:
-    'The runtime does not carry out this restore and has touched nothing. The message says why; make another EtcdRestore, or correct the claim.',
+    'The operator rejected this restore and changed nothing. See the message for the cause, then create a new EtcdRestore or correct the EtcdCluster.',
   RestoreFailed:
-    'The runtime gave the restore up, and the cluster keeps its own data. Read the message, then make another EtcdRestore.',
-  RestoreGivenUp: 'The runtime gave the restore up, and the cluster keeps its own data. Nothing to do.',
+    'The operator abandoned the restore, and the cluster keeps its previous data. See the message for the cause, then create a new EtcdRestore.',
+  RestoreGivenUp: 'The operator abandoned the restore, and the cluster keeps its previous data. No action is needed.',
   RestoreBlocked:
-    'The restore waits for the end of Pods that could still take writes. Make sure that their nodes are off, then act as the message says; or delete the EtcdRestore.',
+    'The restore is waiting for Pods that could still accept writes to terminate. Make sure that their nodes are powered off and follow the instructions in the message, or delete the EtcdRestore.',
   RestoreComplete:
-    'Every member serves the restored data. When you no longer need the replaced data, delete the EtcdRestore.',
+    'All members are serving the restored data. Delete the EtcdRestore when you no longer need the replaced data.',
   SnapshotNotComplete:
-    'The EtcdSnapshot does not exist or is not complete. Correct the name, or wait until the snapshot is complete.',
+    'The EtcdSnapshot does not exist or is not complete. Correct the name, or wait for the snapshot to complete.',
   SnapshotNotOpened:
-    'etcd does not start on the data of the snapshot. The runtime has touched nothing. Restore another snapshot.',
-  SnapshotStored: 'The snapshot is stored, verified and has its manifest. Nothing to do.',
-  SnapshotRunning: 'The snapshot is being taken. Wait; status.progress shows how far it is.',
-  SnapshotJobWaiting: 'The Pod of the Job does not start. Read the message.',
+    "etcd cannot start on the snapshot's data, so the operator changed nothing. Restore a different snapshot.",
+  SnapshotStored: 'The snapshot is stored and verified, and its manifest is written. No action is needed.',
+  SnapshotRunning: 'The snapshot is being taken. Wait; status.progress shows the progress.',
+  SnapshotJobWaiting: "The Job's Pod is not starting. See the message for the cause.",
   SnapshotMissing:
-    'The store has no such snapshot: it was deleted, or the bucket, key or path is wrong. Name or take another snapshot.',
+    'The snapshot is not in the store: it was deleted, or the bucket, key or path is wrong. Use a different snapshot, or take a new one.',
   SnapshotTooNew:
-    'The snapshot comes from a newer etcd than the one that is to start on it. Set spec.version as the message says.',
-  SnapshotFailed: 'The snapshot failed. Read the message, remove the cause, and make another EtcdSnapshot.',
+    'The snapshot is from a newer etcd version than the one that would run on it. Set spec.version as described in the message.',
+  SnapshotFailed: 'The snapshot failed. Fix the cause in the message, then create a new EtcdSnapshot.',
   SnapshotKeyMissing:
-    'The snapshot is encrypted. The source names no Secret with keys, or that Secret lacks the right key. Name the Secret, or put the key into it, as the message says.',
+    'The snapshot is encrypted, but the source references no key Secret, or that Secret lacks the matching key. Reference the Secret or add the key, as described in the message.',
   SnapshotNotEncrypted:
-    'The source names a Secret with keys, but the snapshot is not encrypted. Take encryption out of the source. If the snapshot was stored encrypted, another object has replaced it: name or take another snapshot.',
+    'The source references a key Secret, but the snapshot is not encrypted. Remove encryption from the source. If the snapshot was originally encrypted, it has been overwritten, so use a different snapshot or take a new one.',
   SnapshotKeyUnusable:
-    'The Secret with the encryption keys does not exist or holds no usable key. Correct it as the message says. The runtime does not try a failed EtcdSnapshot again: make another one.',
+    'The encryption key Secret does not exist or has no usable key. Fix it as described in the message. A failed EtcdSnapshot is not retried, so create a new one.',
   SnapshotDamaged:
-    'The database was damaged in the member, on its way or in the store, so it is not used. Name or take another snapshot. If that repeats, replace the member that it came from.',
-  NoSnapshotSource: 'No member can give its database now. See the conditions of the EtcdCluster.',
-  ClusterNotFound: 'This namespace has no such EtcdCluster. Correct spec.clusterRef.',
-  ClusterPaused: 'The cluster is paused, so no member runs. Raise replicas; the snapshot or the restore then goes on.',
+    'The database was corrupted in the member, in transit or in the store, so it is not used. Use a different snapshot, or take a new one. If this recurs, replace the source member.',
+  NoSnapshotSource: 'No member can provide a snapshot right now. Check the conditions of the EtcdCluster.',
+  ClusterNotFound: 'The EtcdCluster does not exist in this namespace. Correct spec.clusterRef.',
+  ClusterPaused:
+    'The cluster is paused, so no members are running. Increase replicas to let the snapshot or restore continue.',
   AgentImageUnknown:
-    'The runtime runs outside a cluster and does not know which image its Jobs need. Start it with --agent-image.',
-  Scheduled: 'The runtime acts at the times of the schedule. Nothing to do.',
-  ScheduleSuspended:
-    'spec.suspend is true, so the runtime begins nothing at the times of the schedule. Set it to false to go on.',
+    'The operator is running outside Kubernetes and cannot determine the image for its Jobs. Start it with --agent-image.',
+  Scheduled: 'The schedule is active. No action is needed.',
+  ScheduleSuspended: 'spec.suspend is true, so scheduled runs are skipped. Set it to false to resume.',
   ScheduleInvalid:
-    'The runtime does not understand the schedule or its time zone, or the schedule names no time that ever comes. Correct spec.schedule or spec.timeZone of the schedule; in a claim, correct them in spec.backup.',
+    'The schedule or its time zone is invalid, or the schedule never fires. Correct spec.schedule or spec.timeZone of the schedule, or the same fields in spec.backup of the EtcdCluster.',
   LastSnapshotRunning:
-    'The EtcdCluster was deleted, and its data would be deleted with it. So its members run until a last snapshot is stored. Wait, or let the runtime go on without it, as the message says.',
+    'The EtcdCluster is being deleted along with its data, so its members keep running until a final snapshot is stored. Wait, or skip the snapshot as described in the message.',
   LastSnapshotFailed:
-    'The last snapshot before the deletion of the EtcdCluster has failed. Its members still run for some minutes. Remove the cause and try again, or go on without it, as the message says.',
+    'The final snapshot before deleting the EtcdCluster failed. The members keep running for a few more minutes. Fix the cause and retry, or skip the snapshot, as described in the message.',
   LastSnapshotMissing:
-    'The members of a deleted EtcdCluster ended without a last snapshot, as the message explains. Earlier snapshots are still in the store.',
+    'The members of a deleted EtcdCluster were stopped without a final snapshot; the message explains why. Earlier snapshots are still in the store.',
   LastSnapshotTaken:
-    'The data of the deleted EtcdCluster is in the snapshot that the message names. To use it, name it in bootstrap.restore of a new EtcdCluster.',
-  BackupFresh: 'The last good snapshot is recent enough. Nothing to do.',
+    "The deleted EtcdCluster's data is in the snapshot named in the message. To use it, reference it in bootstrap.restore of a new EtcdCluster.",
+  BackupFresh: 'The last good snapshot is recent enough. No action is needed.',
   BackupNotConfigured:
-    'spec.backup was removed, so the operator takes no more snapshots for this EtcdCluster. Nothing to do.',
-  BackupPending: 'The runtime has not taken a snapshot yet. Wait; if this lasts, see the condition Active.',
-  BackupFailed:
-    'The last snapshot failed. Read the message and remove the cause; the runtime takes the next snapshot at its time.',
+    'spec.backup was removed, so the operator no longer takes snapshots of this EtcdCluster. No action is needed.',
+  BackupPending: 'No snapshot has been taken yet. Wait; if this persists, check the Active condition.',
+  BackupFailed: 'The last snapshot failed. Fix the cause in the message; the next snapshot is taken on schedule.',
   BackupOverdue:
-    'The last good snapshot is older than two intervals. See the conditions of the EtcdCluster and of its snapshots.',
-  ProofRunning: 'The runtime restores the snapshot into a temporary etcd to test it. Wait.',
-  ProofWaiting: 'The proof has not begun or its Pod does not start. Read the message.',
-  ProofPassed: 'The snapshot was restored, and the data is what was taken. Nothing to do.',
+    'The last good snapshot is more than two schedule intervals old. Check the conditions of the EtcdCluster and its snapshots.',
+  ProofRunning: 'The operator is testing the snapshot by restoring it into a temporary etcd. Wait for the result.',
+  ProofWaiting: 'The restore test has not started, or its Pod is not starting. See the message for the cause.',
+  ProofPassed: 'The restore test passed: the restored data matches the original. No action is needed.',
   SnapshotDiffers:
-    'The restored data differs from what the manifest says. Take another snapshot. If that repeats, replace the member that it came from.',
+    'The restored data does not match the manifest. Take a new snapshot. If this recurs, replace the source member.',
   SnapshotUnrestorable:
-    'etcd cannot start on the stored data. Take another snapshot. If that repeats, replace the member that it came from.',
+    'etcd cannot start on the stored data. Take a new snapshot. If this recurs, replace the source member.',
   ProofFailed:
-    'The last proof found a snapshot that cannot be trusted. The message names it and the cause. The runtime proves the next snapshot by itself. To prove another one: kubectl annotate etcdsnapshot NAME etcd-operator.cozystack.io/prove=now',
+    'A snapshot failed the last restore test; the message gives its name and the cause. The operator tests the next snapshot automatically. To test a different one: kubectl annotate etcdsnapshot NAME etcd-operator.cozystack.io/prove=now',
   ProofBlocked:
-    'The runtime could not find out whether the snapshot can be restored. Read the message and remove the cause. Then annotate the EtcdSnapshot again, or wait for the next snapshot.',
+    'The restore test was inconclusive. Fix the cause in the message, then annotate the EtcdSnapshot again or wait for the next snapshot.',
   ProofOverdue:
-    'Since the last proof, the schedule has begun more than twice as many snapshots as it allows without one. See the condition Proven of the snapshots, and their Jobs.',
+    "More than twice the configured number of snapshots have started since the last restore test. Check the snapshots' Proven condition and their Jobs.",
   StoreAccessDenied:
-    'The store refuses the credentials, or they lack a right that the message names. Correct them. A restore then goes on by itself; for a snapshot, make another EtcdSnapshot.',
+    'The store rejected the credentials, or they lack the permission named in the message. Correct them. A restore then continues automatically; for a snapshot, create a new EtcdSnapshot.',
   StoreMissing:
-    'The bucket or volume does not exist. Create it. A restore then goes on by itself; for a snapshot, make another EtcdSnapshot.',
-  StoreKeyTaken: 'The store has another snapshot under this key. Choose another prefix, and make another EtcdSnapshot.',
-  StoreFull: 'The store is full. Enlarge it or delete old snapshots, then make another EtcdSnapshot.',
+    'The bucket or volume does not exist. Create it. A restore then continues automatically; for a snapshot, create a new EtcdSnapshot.',
+  StoreKeyTaken:
+    'The store already has a different snapshot under this key. Create a new EtcdSnapshot with another prefix.',
+  StoreFull: 'The store is full. Expand it or delete old snapshots, then create a new EtcdSnapshot.',
   StoreClockSkew:
-    'The store refuses requests because the clock of the node is wrong. Set that clock. A restore then goes on by itself; for a snapshot, make another EtcdSnapshot.',
+    "The store rejects requests because the node's clock is wrong. Correct the clock. A restore then continues automatically; for a snapshot, create a new EtcdSnapshot.",
   StoreUnreachable:
-    'The store cannot be reached or fails, also after several tries. Check endpoint, network and certificates. A restore then goes on by itself; for a snapshot, make another EtcdSnapshot.',
-  StoreRefused: 'The store refuses the request. Read the message, remove the cause, then make another EtcdSnapshot.',
+    'The store is still unreachable or failing after several retries. Check the endpoint, network and certificates. A restore then continues automatically; for a snapshot, create a new EtcdSnapshot.',
+  StoreRefused: 'The store rejected the request. Fix the cause in the message, then create a new EtcdSnapshot.',
 
-  // The functions
-  SpecChanged: 'The claim was changed, and the runtime has not answered yet. Wait.',
+  // Composition functions
+  SpecChanged: 'The spec has changed. Wait for the controller to process it.',
   RecordLost:
-    'The status of the EtcdQuorum is gone although the cluster exists. The runtime writes it again; if this lasts, look at the runtime Deployment.',
-  NotReported: 'The runtime does not report this. Look at the runtime Deployment and its version.',
+    'The cluster exists, but the status of its EtcdQuorum is missing. The controller rebuilds it; if this persists, check the etcd-operator-runtime Deployment.',
+  NotReported:
+    'The controller has not reported this condition. Check the etcd-operator-runtime Deployment and its version.',
   Unrenderable:
-    'The functions cannot make objects from the claim, so they change nothing. The message says what to correct.',
+    'The composition functions cannot render objects from the spec, so nothing was changed. The message shows what to correct.',
   TooLarge:
-    'The claim makes more data than Crossplane can carry, so nothing was changed. Shorten the field that the message names.',
-  FunctionDefect: 'A function failed because of a defect, and nothing was changed. Please report it with the message.',
+    'The spec renders more data than Crossplane can handle, so nothing was changed. Shorten the field named in the message.',
+  FunctionDefect:
+    'A composition function failed because of a bug, and nothing was changed. Please report it with the message.',
 } as const;
 
 export type Reason = keyof typeof REASONS;

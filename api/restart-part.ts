@@ -13,8 +13,8 @@ const amounts = (map: Readonly<Record<string, unknown>> | undefined): unknown =>
       );
 
 /**
- * The part of a template that cannot change without a new Pod. Equal settings give equal results: `1Gi` equals `1024Mi`, and an
- * option with etcd's default value equals an absent one.
+ * The member settings that require a new Pod when they change, normalized so that `1Gi` equals `1024Mi` and an option
+ * set to etcd's default equals an unset one.
  */
 export const restartPart = ({ template, options, version }: EtcdMemberSpec): unknown => {
   const changed = givenOptions(options).filter(({ option, value }) => value !== option.sameAsAbsent);

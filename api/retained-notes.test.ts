@@ -4,30 +4,30 @@ import { memberNote, readMemberNote, readUntil, untilLabel } from './retained-no
 
 const end = Date.UTC(2026, 11, 25, 2, 12, 30);
 
-describe('the time until which a volume stays', () => {
-  it('is a valid label, rounded up to a minute, and can be read again', () => {
+describe('the retained-until label', () => {
+  it('is a valid label value, is rounded up to a minute, and round-trips', () => {
     assert.equal(untilLabel(end), '2026-12-25T02.13Z');
     assert.equal(readUntil(untilLabel(end)), Date.UTC(2026, 11, 25, 2, 13));
   });
 
-  it('may be a date that a person has written', () => {
+  it('accepts a plain date set by the user', () => {
     assert.equal(readUntil('2027-01-31'), Date.UTC(2027, 0, 31));
   });
 
-  it('is without an end if the label is absent or unclear', () => {
+  it('means no deadline if it is missing or malformed', () => {
     for (const label of [undefined, '', 'tomorrow', '2027-13-01', '2027-02-30T99.99Z', '1'])
       assert.equal(readUntil(label), undefined, label);
   });
 });
 
-describe('the note about the member of a volume', () => {
+describe('the retained-member annotation', () => {
   const member = { clusterID: 'c1', memberID: 'a1', version: '3.6.16', peerTls: true, deletedAt: end };
 
-  it('can be read again', () => {
+  it('round-trips', () => {
     assert.deepEqual(readMemberNote(memberNote(member)), member);
   });
 
-  it('counts as absent if any part of it is wrong, so that no member starts on unknown data', () => {
+  it('is treated as missing if any field is invalid, so that no member starts on unknown data', () => {
     const written = JSON.parse(memberNote(member)) as Record<string, unknown>;
     for (const wrong of [
       { clusterID: undefined },

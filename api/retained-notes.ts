@@ -1,27 +1,27 @@
 /**
- * The notes on a volume that outlives its EtcdCluster. People read and change them, so the runtime keeps a volume whose notes it
- * cannot read.
+ * The label and annotation on a retained volume. Users can edit them, so the controller keeps any volume whose metadata
+ * it cannot parse.
  */
 
-/** What a member needs to continue on a volume that outlived its EtcdCluster. */
+/** What a member needs to resume from a retained volume. */
 export type RetainedMember = {
   readonly clusterID: string;
   readonly memberID: string;
   /** The version of etcd that wrote the data. */
   readonly version: string;
-  /** Whether the other members expect TLS at its address. */
+  /** Whether the other members expect TLS at this member's peer URL. */
   readonly peerTls: boolean;
   /** Milliseconds since the epoch. */
   readonly deletedAt: number;
 };
 
-/** A time as the value of a label, which may not contain colons: `2026-01-04T00.00Z`. It is rounded up to a whole minute. */
+/** Formats a time as a label value, which cannot contain colons: `2026-01-04T00.00Z`. Rounds up to a whole minute. */
 export const untilLabel = (until: number): string =>
   `${new Date(Math.ceil(until / 60_000) * 60_000).toISOString().slice(0, 16).replace(':', '.')}Z`;
 
 /**
- * The time in the label, after which the runtime deletes the volume. Undefined if the label has another form. Then only a person
- * deletes the volume.
+ * Parses the time after which the controller deletes the volume. Returns undefined for a malformed label, in which case
+ * the volume is kept until the user deletes it.
  */
 export const readUntil = (label: string | undefined): number | undefined => {
   const found = /^(\d{4}-\d{2}-\d{2})(?:T(\d{2})\.(\d{2})Z)?$/.exec(label ?? '');
@@ -35,7 +35,7 @@ export const memberNote = ({ deletedAt, ...member }: RetainedMember): string =>
 
 const HEX = /^[0-9a-f]{1,16}$/;
 
-/** Undefined if the note is absent or was damaged. No member can continue on such a volume. */
+/** Returns undefined if the annotation is missing or malformed. No member can resume from such a volume. */
 export const readMemberNote = (note: string | undefined): RetainedMember | undefined => {
   const read = parsed(note);
   const { clusterID, memberID, version, peerTls } = read;

@@ -1,6 +1,7 @@
 /**
- * JSON with sorted keys, to compare or hash values: neither Crossplane nor the API server keeps the order of keys. Never change the
- * result: running Pods have hashes of it, so an upgrade of the runtime would restart the members of every cluster.
+ * JSON with sorted keys, for comparing or hashing values, because neither Crossplane nor the API server preserves key
+ * order. Never change the output: running Pods carry hashes of it, so upgrading the operator would restart every member
+ * of every cluster.
  */
 export const sortedJson = (value: unknown): string => {
   if (typeof value !== 'object' || value === null) return JSON.stringify(value);

@@ -1,4 +1,4 @@
-/** Which versions of etcd may follow which. The runtime checks this before it restarts any member. */
+/** The allowed etcd upgrade and downgrade paths, which the controller checks before it restarts any member. */
 
 type Version = readonly [major: number, minor: number, patch: number];
 
@@ -10,14 +10,16 @@ const parse = (text: string): Version | undefined => {
 const compare = (a: Version, b: Version): number => a[0] - b[0] || a[1] - b[1] || a[2] - b[2];
 
 /**
- * The lowest patch of the older minor version in a change between two minors. `toBegin` follows etcd's upgrade guides. `toContinue`
- * applies once members run both minors: refusing then would strand the cluster, so it excludes only patches that crash a member.
+ * The minimum patch of the older minor version in a change between two minors. `toBegin` follows etcd's upgrade guides.
+ * `toContinue` applies once members run both minors: rejecting the change then would strand the cluster, so it excludes
+ * only patches that crash a member.
  */
 type Floor = { readonly toBegin: number; readonly toContinue: number };
 
 /**
- * By the minor that runs. Up to 3.5.23, a member can have a record of learners that stops 3.6 with "too many learners" (etcd issues
- * 19557 and 20793). Up to 3.5.25, removed members can remain in the database, and 3.6 lists them again.
+ * Keyed by the running minor. Up to 3.5.23, a member can have stale learner records that make 3.6 exit with "too many
+ * learners" (etcd issues 19557 and 20793). Up to 3.5.25, removed members can remain in the database, and 3.6 lists them
+ * again.
  */
 const upgradeFloors: Readonly<Record<string, Floor>> = {
   '3.5': { toBegin: 32, toContinue: 24 },
@@ -25,9 +27,9 @@ const upgradeFloors: Readonly<Record<string, Floor>> = {
 };
 
 /**
- * By the minor that is wanted. etcd cannot be downgraded to a minor that is not listed: the server of 3.5 and before has the call
- * for it, and does not write its storage back. 3.5 has the same floor as above, so that an upgrade can follow. Before 3.6.11, a 3.6
- * member stops on data that 3.7 wrote.
+ * Keyed by the target minor. etcd cannot be downgraded to a minor that is not listed: 3.5 and earlier have the
+ * downgrade API but do not migrate their storage. 3.5 has the same minimum as above so that the cluster can be upgraded
+ * again. Before 3.6.11, a 3.6 member exits on data written by 3.7.
  */
 const downgradeFloors: Readonly<Record<string, Floor>> = {
   '3.5': { toBegin: 32, toContinue: 24 },
@@ -35,10 +37,10 @@ const downgradeFloors: Readonly<Record<string, Floor>> = {
 };
 
 /**
- * Why a cluster that runs `running` may not go to `wanted`, or undefined if it may.
+ * Returns why a cluster cannot move from the running version to the requested one, or undefined if it can.
  *
- * `running` is one version, or `lowest-highest` while members differ, as in the status of the EtcdQuorum. It is undefined
- * before the cluster has formed: then every version is allowed.
+ * `running` is a single version, or `lowest-highest` while members differ, as in the EtcdQuorum's status. It is
+ * undefined before bootstrap, when any version is allowed.
  */
 export const upgradeRefusal = (running: string | undefined, wanted: string): string | undefined => {
   if (running === undefined) return undefined;
@@ -51,37 +53,37 @@ export const upgradeRefusal = (running: string | undefined, wanted: string): str
   if (lowest === undefined) return undefined;
   const top = highest ?? lowest;
   const stage = lowest[1] < top[1] ? 'toContinue' : 'toBegin';
-  const asked = `etcd ${running} runs and the claim asks for ${wanted}`;
+  const asked = `etcd ${running} is running and the spec requests ${wanted}`;
   if (to[0] !== top[0]) {
     return `${asked}: etcd cannot change its major version; set version back to ${running}`;
   }
   if (to[1] < top[1]) {
     const floor = downgradeFloors[`${to[0]}.${to[1]}`];
     if (to[1] < top[1] - 1) {
-      return `${asked}: minor versions go down one at a time; set version to ${top[0]}.${top[1] - 1}.x or stay at ${top[0]}.${top[1]}.x`;
+      return `${asked}: minor versions must be downgraded one at a time; set version to ${top[0]}.${top[1] - 1}.x or stay at ${top[0]}.${top[1]}.x`;
     }
     if (floor === undefined) {
-      return `${asked}: etcd ${top[0]}.${top[1]} cannot rewrite its data for ${to[0]}.${to[1]}; set version to ${top[0]}.${top[1]}.x`;
+      return `${asked}: etcd ${top[0]}.${top[1]} cannot be downgraded to ${to[0]}.${to[1]}; set version to ${top[0]}.${top[1]}.x`;
     }
     if (to[2] < floor[stage]) {
-      return `${asked}: etcd ${top[0]}.${top[1]} can only go back to ${to[0]}.${to[1]}.${floor.toBegin} or later; set version to that`;
+      return `${asked}: etcd ${top[0]}.${top[1]} can only be downgraded to ${to[0]}.${to[1]}.${floor.toBegin} or later; set version accordingly`;
     }
-    // While members differ, a member that runs the wanted minor never left it, or has come back to it already.
+    // While versions are mixed, a member on the target minor either never left it or has already been downgraded.
     return lowest[1] < to[1]
-      ? `${asked}: ${lowest.join('.')} still runs; wait until the present change has ended`
+      ? `${asked}: ${lowest.join('.')} is still running; wait for the current version change to finish`
       : undefined;
   }
   if (to[1] > lowest[1] + 1) {
-    return `${asked}: minor versions go up one at a time; set version to ${lowest[0]}.${lowest[1] + 1}.x first`;
+    return `${asked}: minor versions must be upgraded one at a time; set version to ${lowest[0]}.${lowest[1] + 1}.x first`;
   }
   const floor = upgradeFloors[`${lowest[0]}.${lowest[1]}`];
   if (to[1] > lowest[1] && floor !== undefined && lowest[2] < floor[stage]) {
-    return `${asked}: ${to[0]}.${to[1]} can only follow ${lowest[0]}.${lowest[1]}.${floor.toBegin} or later; set version to that first`;
+    return `${asked}: upgrading to ${to[0]}.${to[1]} requires ${lowest[0]}.${lowest[1]}.${floor.toBegin} or later; set version to that first`;
   }
   return undefined;
 };
 
-/** `3.6` of `3.6.16`. */
+/** Returns `3.6` for `3.6.16`. */
 export const minorOf = (version: string): string => version.split('.').slice(0, 2).join('.');
 
 /** Negative if `a` is the lower version. 0 if both are equal, or if one of them is not a version. */
@@ -94,8 +96,8 @@ export const compareVersions = (a: string, b: string): number => {
 export const compareMinors = (a: string, b: string): number => compareVersions(`${minorOf(a)}.0`, `${minorOf(b)}.0`);
 
 /**
- * Whether every member runs a higher minor than the wanted one. Then etcd has to rewrite its data before a member can run
- * the wanted minor. If one member runs it already, all members have data that this minor can read.
+ * Whether every member runs a higher minor than the target, in which case etcd must migrate its storage before any
+ * member is downgraded. If one member already runs the target minor, all members have data that it can read.
  */
 export const needsDowngrade = (running: string | undefined, wanted: string): boolean =>
   (running ?? wanted).split('-').every((version) => compareMinors(version, wanted) > 0);

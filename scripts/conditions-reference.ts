@@ -11,7 +11,7 @@ export const conditionsReference = (): [path: string, text: string] => [
   page([
     '# Conditions and reasons',
     '`kubectl describe` shows the conditions of an object. A reason has the same meaning in conditions, Events, logs and metrics.',
-    'Messages are written for people and may change. Automation should read the reason, `status.conditionDetails` of the [EtcdQuorum](api/etcdquorum.md) and `status.readyDetails` of the [EtcdMember](api/etcdmember.md).',
+    'Messages are human-readable and may change. Automation should read the reason, `status.conditionDetails` of the [EtcdQuorum](api/etcdquorum.md) and `status.readyDetails` of the [EtcdMember](api/etcdmember.md).',
     ...Object.entries(CONDITIONS).flatMap(([kind, conditions]) => [
       `## ${kind}`,
       table(['Condition', 'True means'], rows(conditions)),

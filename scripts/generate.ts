@@ -1,10 +1,10 @@
 /**
- * Writes the schemas of etcd's options (option-schemas.ts) and of stores for snapshots (store-schema.ts) into the XRD and the CRDs.
- * Then it writes the TypeScript types in api/ and the reference in docs/reference/api.md from these definitions, and the settings for Argo CD
- * from its health checks (argocd-settings.ts).
+ * Writes the schemas of etcd options (option-schemas.ts) and snapshot stores (store-schema.ts) into the XRDs and CRDs,
+ * then regenerates the types in api/generated/, the reference in docs/reference/, the Argo CD settings and the other
+ * files listed in generated.ts.
  *
- * With `--check` it writes nothing. It names the files that are out of date, and exits with 1. An argument names another folder
- * than this repository.
+ * With `--check` it writes nothing, and exits with 1 after listing any outdated files. An optional argument sets a
+ * different repository root.
  */
 import { generate } from './generated.ts';
 

@@ -20,7 +20,7 @@ import { withStores } from './store-schema.ts';
 
 const POLICY = 'runtime/crds/etcdpolicy.yaml';
 
-/** The content of every definition and of every file that is generated from them, by its path in the repository. */
+/** The expected content of every definition and generated file, keyed by its path in the repository. */
 export const generated = async (root: string): Promise<Map<string, string>> => {
   const files = await definitions(root);
   for (const [path, text] of files) files.set(path, withFlagRules(path, withOptions(path, withStores(text))));
@@ -40,7 +40,7 @@ export const generated = async (root: string): Promise<Map<string, string>> => {
   return files;
 };
 
-/** The paths of those files that are missing in the repository, or have another content there. */
+/** The paths of the files that are missing from the repository or differ from their expected content. */
 export const outOfStep = async (root: string, files: Map<string, string>): Promise<string[]> => {
   const stale: string[] = [];
   for (const [path, text] of files) {
@@ -50,7 +50,7 @@ export const outOfStep = async (root: string, files: Map<string, string>): Promi
   return stale;
 };
 
-/** The command `npm run generate` without its process, so that a test can run it many times. Returns the exit code. */
+/** Implements `npm run generate` as a function, so that tests can call it repeatedly. Returns the exit code. */
 export const generate = async (args: readonly string[], output: Pick<Console, 'log' | 'error'>): Promise<number> => {
   const { values, positionals } = parseArgs({
     args: [...args],
@@ -62,7 +62,7 @@ export const generate = async (args: readonly string[], output: Pick<Console, 'l
     const files = await generated(root);
     const stale = await outOfStep(root, files);
     if (stale.length === 0) return 0;
-    if (values.check) throw new Error(`out of step with their sources: ${stale.join(', ')}; run npm run generate`);
+    if (values.check) throw new Error(`generated files are out of date: ${stale.join(', ')}; run npm run generate`);
     for (const path of stale) {
       await mkdir(dirname(join(root, path)), { recursive: true });
       await writeFile(join(root, path), files.get(path) ?? '');

@@ -19,15 +19,15 @@ const textAt = (column: number, value: unknown): string => {
   return text.replaceAll('\n', `\n${' '.repeat(column)}`);
 };
 
-/** Returns the definition with this value in place of that of the node, which begins on a line of its own. */
+/** Replaces the YAML node in this range, which must start on its own line, with the value. */
 const replaced = (definition: string, [start, end]: Range, value: unknown): string => {
   const column = start - definition.lastIndexOf('\n', start) - 1;
   return `${definition.slice(0, start)}${textAt(column, value)}\n${definition.slice(end)}`;
 };
 
 /**
- * Returns the definition with the schemas from api/etcd-options.ts. Throws if it has an option that the table lacks: a person has
- * just added it, and writing the definition would delete it.
+ * Returns the definition with the schemas from api/etcd-options.ts. Throws if it has an option that is not in that
+ * table, because regenerating would silently delete an option that someone has just added by hand.
  */
 export const withOptions = (path: string, definition: string): string => {
   if (!DEFINITIONS.includes(path)) return definition;
@@ -48,22 +48,22 @@ const allowedValue = ({ key, schema }: EtcdOption): string => {
 
 const quotedList = (texts: readonly string[]): string => `[${texts.map((text) => `'${text}'`).join(', ')}]`;
 
-/** What the API server checks in `spec.extraArgs`. */
+/** The validation rules of `spec.extraArgs`. */
 const flagRules = (): readonly { readonly rule: string; readonly message: string }[] => {
   const options = Object.values<EtcdOption>(ETCD_OPTIONS);
   const flags = options.map(({ key }) => key);
   return [
     {
       rule: `self.all(flag, flag in ${quotedList([...flags, ...Object.keys(FIXED_FLAGS)])})`,
-      message: `spec.extraArgs may have only ${flags.join(', ')}; take the others out. The operator sets them itself: certificates by spec.tls, passwords by spec.auth`,
+      message: `spec.extraArgs supports only ${flags.join(', ')}; remove the other flags, which the operator manages. Use spec.tls for certificates and spec.auth for passwords`,
     },
     ...options.map((option) => ({
       rule: `!('${option.key}' in self) || (${allowedValue(option)})`,
-      message: `spec.extraArgs has a wrong ${option.key}; give ${option.expected}`,
+      message: `spec.extraArgs has an invalid ${option.key}; use ${option.expected}`,
     })),
     ...Object.entries(FIXED_FLAGS).map(([flag, value]) => ({
       rule: `!('${flag}' in self) || self['${flag}'] == '${value}'`,
-      message: `spec.extraArgs has a wrong ${flag}; give ${value}, since every member needs it, or take it out`,
+      message: `spec.extraArgs has an invalid ${flag}; every member requires ${value}, so use that or remove the flag`,
     })),
   ];
 };
@@ -79,8 +79,8 @@ export const withFlagRules = (path: string, definition: string): string => {
 const strayOption = (path: string, option: string): string => {
   const others = DEFINITIONS.filter((definition) => definition !== path).join(', ');
   return [
-    `${path}: spec.options.${option} would never reach etcd, since api/etcd-options.ts lacks it.`,
+    `${path}: spec.options.${option} would never reach etcd, because it is missing from api/etcd-options.ts.`,
     `Add it there and run npm run generate, which also writes ${others}, the types and docs/reference/api.md.`,
-    'If the option is no longer wanted, delete it here.',
+    'If the option is no longer needed, delete it here.',
   ].join(' ');
 };

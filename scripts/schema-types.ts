@@ -1,4 +1,4 @@
-/** Writes the TypeScript types of one kind, with a name for each part that code needs by itself. */
+/** Generates the TypeScript types of one kind, with a named type for each nested object and enum. */
 
 import { compile, type JSONSchema } from 'json-schema-to-typescript';
 import { present } from '../api/present.ts';
@@ -7,20 +7,20 @@ import { CROSSPLANE_CONDITIONS, CROSSPLANE_SPEC, type Kind, kubernetesType, type
 const capital = (word: string): string => word.charAt(0).toUpperCase() + word.slice(1);
 const singular = (word: string): string => word.replace(/ies$/, 'y').replace(/ches$/, 'ch').replace(/s$/, '');
 
-/** Fields that only new objects must have. The definition has a validation rule of this form for each of them. */
+/** Fields that are required only on creation, recognized by the form of their validation rule. */
 const requiredOfNew = ({ 'x-kubernetes-validations': rules = [] }: Schema): string[] =>
   rules.flatMap(({ rule }) => /^oldSelf\.hasValue\(\) \|\| has\(self\.(\w+)\)$/.exec(rule)?.[1] ?? []);
 
-/** Source of the module for one kind. Throws if two parts would get the same name. */
+/** Returns the module source for one kind. Throws if two nested types would get the same name. */
 export const typesOf = async (kind: Kind): Promise<string> => {
   const definitions: Record<string, JSONSchema> = {};
   const imports = new Map<string, Set<string>>([['meta/v1', new Set(['ObjectMeta'])]]);
 
   const define = (name: string, schema: JSONSchema): JSONSchema => {
-    if (definitions[name]) throw new Error(`${kind.source}: two parts would both be named ${name}`);
+    if (definitions[name]) throw new Error(`${kind.source}: two types would both be named ${name}`);
     definitions[name] = schema;
-    // Not a $ref: the compiler would drop the description of the property. With a description beside the $ref, it would write the
-    // type twice.
+    // With a $ref, json-schema-to-typescript drops the property's description, and with a description next to the $ref
+    // it emits the type twice.
     return { tsType: name };
   };
 
@@ -33,8 +33,8 @@ export const typesOf = async (kind: Kind): Promise<string> => {
       const type = known.partial ? `Partial<${known.type}>` : known.type;
       return { ...described, tsType: known.array ? `${type}[]` : type };
     }
-    // Names of inner parts leave out `spec` and `status`, as in EtcdQuorumOperation. No kind has a part of the same name in both.
-    // If one gets it, define() throws.
+    // Nested type names omit `spec` and `status`, as in EtcdQuorumOperation. define() throws if that ever causes a
+    // collision.
     const inner = path.length > 1 ? path.slice(1) : path;
     const name = kind.kind + inner.map(capital).join('');
     if (schema['x-kubernetes-int-or-string']) return { ...described, tsType: 'number | string' };
@@ -95,7 +95,7 @@ export const typesOf = async (kind: Kind): Promise<string> => {
     unknownAny: true,
     style: { singleQuote: true, printWidth: 120, trailingComma: 'all' },
   });
-  // Removes a comment that the compiler adds to definitions without a $ref.
+  // Strip the comment that json-schema-to-typescript adds to unreferenced definitions.
   const body = compiled
     .replace(
       /( \*\n)? \* This interface was referenced by `\w+`'s JSON-Schema\n \* via the `definition` "\w+"\.\n/g,

@@ -1,7 +1,7 @@
 import { Document, isMap, isSeq, visit } from 'yaml';
 import type { Schema } from './schema.ts';
 
-/** The schema in the layout of the definitions: a field without inner fields is on one line. */
+/** Serializes a schema in the style of the definitions, with each leaf field on one line. */
 export const yamlOf = (schema: Schema): string => {
   const document = new Document(schema);
   visit(document, {

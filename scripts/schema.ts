@@ -1,4 +1,4 @@
-/** Reads the kinds of our API from the XRD and the CRDs, each with the schema that the API server will serve. */
+/** Loads the API kinds and their schemas from the XRDs and CRDs. */
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { parse } from 'yaml';
@@ -62,18 +62,21 @@ interface Definition {
   };
 }
 
-/** A type that is written elsewhere: in the package kubernetes-types, or in a file of ours if the module begins with a dot. */
+/**
+ * A type that is defined elsewhere: in the kubernetes-types package, or in a local file if the module starts with a
+ * dot.
+ */
 export interface KubernetesType {
   module: string;
   type: string;
   array?: boolean;
-  /** Whether every field of the type may be absent here. */
+  /** Whether all fields of the type are optional here. */
   partial?: boolean;
 }
 
 /**
- * Parts of our schemas that have Kubernetes' own types. The YAML has their complete schema, so that `kubectl explain` and
- * validation work. In TypeScript they have the types of kubernetes-types, since we copy them into Pods.
+ * Schema fields that map to upstream Kubernetes types. The YAML spells out their schema for `kubectl explain` and
+ * validation, while TypeScript uses kubernetes-types because the values are copied into Pods.
  */
 const KUBERNETES: Record<string, KubernetesType> = {
   'EtcdCluster.spec.affinity': { module: 'core/v1', type: 'Affinity' },
@@ -89,13 +92,13 @@ const KUBERNETES: Record<string, KubernetesType> = {
   'EtcdMember.spec.volumeClaimTemplate.spec': { module: 'core/v1', type: 'PersistentVolumeClaimSpec' },
 };
 
-/** Kubernetes' own type of the field at this path, such as `spec.affinity`. Undefined if the type is ours. */
+/** The upstream type of the field at this path, such as `spec.affinity`, or undefined if the type is our own. */
 export const kubernetesType = (kind: Kind, path: string): KubernetesType | undefined =>
   KUBERNETES[`${kind.kind}.${path}`];
 
 /**
- * The fields that Crossplane 2 adds to the CRD that it makes from a namespaced XRD. Our types have them, since functions read them.
- * The schema tests compare them with the output of the real `crossplane xrd convert`.
+ * The fields that Crossplane 2 adds to the CRD it generates from a namespaced XRD. Our types include them because the
+ * functions read them, and the schema tests compare them with the output of the real `crossplane xrd convert`.
  */
 const nameRef: Schema = { type: 'object', required: ['name'], properties: { name: { type: 'string' } } };
 const labelSelector: Schema = {
@@ -174,13 +177,16 @@ export const kindsOf = (texts: ReadonlyMap<string, string>): Kind[] =>
 export const kinds = async (root: string): Promise<Kind[]> => kindsOf(await definitions(root));
 
 export interface Field {
-  /** Its path: `spec.tolerations[].key` for a field of each item, `spec.nodeSelector{}` for each value of a map. */
+  /**
+   * The field path, with `[]` for list items (`spec.tolerations[].key`) and `{}` for map values
+   * (`spec.nodeSelector{}`).
+   */
   path: string;
   schema: Schema;
   required: boolean;
 }
 
-/** Every field below a schema, each before the fields inside it. */
+/** All fields of a schema, depth first with parents before their children. */
 export const fieldsOf = (schema: Schema, path = '', required = false): Field[] => {
   const fields: Field[] = path === '' ? [] : [{ path, schema, required }];
   for (const [name, inner] of Object.entries(schema.properties ?? {})) {

@@ -24,62 +24,62 @@ spec:
         openAPIV3Schema:
           type: object
           description: >-
-            EtcdCertificateSet lists the Certificates that cert-manager issues for one etcd cluster. It is only for
-            reading: the operator writes it. It is an object of its own, so that a missing cert-manager cannot stop the
-            EtcdCluster and its many updates cannot slow it.
+            EtcdCertificateSet lists the cert-manager Certificates of one etcd cluster. It is managed by the operator;
+            do not edit it. It is a separate resource so that a missing cert-manager cannot block the EtcdCluster and
+            frequent Certificate updates cannot slow it down.
           properties:
             spec:
               type: object
               required: [certificates]
-              description: What cert-manager should issue.
+              description: Desired certificates.
               properties:
                 certificates:
                   type: array
                   maxItems: 8
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys: [name]
-                  description: The complete Certificates.
+                  description: Certificates to create.
                   items:
                     type: object
                     required: [name, spec]
-                    description: One Certificate.
+                    description: A Certificate.
                     properties:
-                      name: {type: string, minLength: 1, maxLength: 253, description: Its name.}
+                      name: {type: string, minLength: 1, maxLength: 253, description: Name of the Certificate.}
                       labels:
                         type: object
-                        description: Its labels.
-                        additionalProperties: {type: string, description: Value of the label.}
+                        description: Labels to set.
+                        additionalProperties: {type: string, description: Label value.}
                       annotations:
                         type: object
-                        description: Its annotations.
-                        additionalProperties: {type: string, description: Value of the annotation.}
-                      # Only the fields that the operator writes. With all fields of a Certificate, an EtcdCertificateSet could
-                      # get a CA from an issuer, by isCA.
+                        description: Annotations to set.
+                        additionalProperties: {type: string, description: Annotation value.}
+                      # Limited to the fields that the operator writes. With the full Certificate spec, an EtcdCertificateSet
+                      # could use isCA to obtain a CA certificate from an issuer.
                       spec:
                         type: object
                         required: [secretName, issuerRef, usages]
-                        description: The spec of a Certificate of cert-manager.io/v1. It has no fields but these.
+                        description: The supported subset of a cert-manager.io/v1 Certificate spec.
                         properties:
                           secretName: {type: string, minLength: 1, maxLength: 253, description: Secret for the certificate.}
                           secretTemplate:
                             type: object
-                            description: Metadata of that Secret.
+                            description: Metadata of the Secret.
                             properties:
                               labels:
                                 type: object
-                                description: Its labels.
-                                additionalProperties: {type: string, description: Value of the label.}
+                                description: Labels to set.
+                                additionalProperties: {type: string, description: Label value.}
                               annotations:
                                 type: object
-                                description: Its annotations.
-                                additionalProperties: {type: string, description: Value of the annotation.}
+                                description: Annotations to set.
+                                additionalProperties: {type: string, description: Annotation value.}
                           issuerRef:
                             type: object
                             required: [name]
                             description: Issuer of the certificate.
                             properties:
                               group: {type: string, maxLength: 253, description: API group of the issuer.}
-                              kind: {type: string, maxLength: 63, description: 'Issuer, or ClusterIssuer.'}
+                              kind: {type: string, maxLength: 63, description: Issuer or ClusterIssuer.}
                               name: {type: string, minLength: 1, maxLength: 253, description: Name of the issuer.}
                           commonName: {type: string, maxLength: 64, description: Common name.}
                           dnsNames:
@@ -96,23 +96,23 @@ spec:
                             type: array
                             minItems: 1
                             maxItems: 4
-                            description: What the certificate may be used for.
+                            description: Key usages.
                             items:
                               type: string
                               enum: [digital signature, key encipherment, server auth, client auth]
-                              description: A usage.
+                              description: A key usage.
                           privateKey:
                             type: object
-                            description: Kind of the private key.
+                            description: Private key options.
                             properties:
-                              algorithm: {type: string, enum: [ECDSA, RSA], description: Algorithm of the key.}
-                              size: {type: integer, format: int32, description: Bits of the key.}
-                              encoding: {type: string, enum: [PKCS8], description: How the key is written.}
-                              rotationPolicy: {type: string, enum: [Always], description: Each renewal makes a new key.}
-                          duration: {type: string, maxLength: 32, description: How long the certificate is valid.}
-                          renewBefore: {type: string, maxLength: 32, description: How long before its end it is renewed.}
-                          revisionHistoryLimit: {type: integer, format: int32, description: How many CertificateRequests are kept.}
+                              algorithm: {type: string, enum: [ECDSA, RSA], description: Key algorithm.}
+                              size: {type: integer, format: int32, description: Key size in bits.}
+                              encoding: {type: string, enum: [PKCS8], description: Key encoding.}
+                              rotationPolicy: {type: string, enum: [Always], description: Each renewal generates a new key.}
+                          duration: {type: string, maxLength: 32, description: Certificate lifetime.}
+                          renewBefore: {type: string, maxLength: 32, description: How long before expiry to renew.}
+                          revisionHistoryLimit: {type: integer, format: int32, description: Number of CertificateRequests to keep.}
             status:
               type: object
-              description: State of the certificates. Crossplane adds conditions.
+              description: State of the certificates. Crossplane adds the conditions.
               properties: {}

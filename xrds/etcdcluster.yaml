@@ -11,7 +11,7 @@ spec:
     plural: etcdclusters
     singular: etcdcluster
     shortNames: [etcd]
-    # The category must not be named etcd: kubectl prefers a category to a short name, and "kubectl get etcd NAME" would fail.
+    # The category must not be named etcd: kubectl prefers categories to short names, so "kubectl get etcd NAME" would fail.
     categories: [etcd-operator]
   defaultCompositionRef:
     name: etcd-operator
@@ -26,50 +26,48 @@ spec:
           labelSelectorPath: .status.selector
       # Crossplane appends SYNCED, READY, COMPOSITION and AGE.
       additionalPrinterColumns:
-        - {name: MEMBERS, type: string, jsonPath: .status.members, description: Members that serve / members asked for.}
-        - {name: VERSION, type: string, jsonPath: .status.version, description: The etcd version that runs.}
-        - {name: LEADER, type: string, jsonPath: .status.leader, description: The member that leads.}
-        - {name: PHASE, type: string, jsonPath: .status.phase, description: The state of the cluster in one word.}
-        - {name: CLUSTER ID, type: string, priority: 1, jsonPath: .status.clusterID, description: etcd's cluster ID.}
+        - {name: MEMBERS, type: string, jsonPath: .status.members, description: Ready members / desired members.}
+        - {name: VERSION, type: string, jsonPath: .status.version, description: Running etcd version.}
+        - {name: LEADER, type: string, jsonPath: .status.leader, description: Current leader.}
+        - {name: PHASE, type: string, jsonPath: .status.phase, description: Summary of the cluster's state.}
+        - {name: CLUSTER ID, type: string, priority: 1, jsonPath: .status.clusterID, description: etcd cluster ID.}
       schema:
         openAPIV3Schema:
           type: object
           description: >-
-            EtcdCluster is one etcd cluster. You write it: apply it to make the cluster, edit it to change the cluster,
-            delete it to delete the cluster.
-          # Put validation rules on the root, on spec or on its fields. Not under status: the API server refuses a status that
-          # breaks a rule, so every condition would keep its old value. Do not make all of spec immutable: Crossplane writes into it.
+            EtcdCluster describes an etcd cluster. The operator creates, updates and deletes the members to match it.
+          # Put validation rules on the root or under spec, never under status: a rejected status update would leave every
+          # condition stale. Do not make the whole spec immutable, because Crossplane writes to it.
           x-kubernetes-validations:
             - rule: self.metadata.name.matches('^[a-z]([-a-z0-9]*[a-z0-9])?$')
               message: >-
-                metadata.name must begin with a letter and hold only lower-case letters, digits and '-', since Services
-                are named after it; choose such a name, of 55 characters at most
-            # Rules about changes are here and not beside their fields, because only here can a rule read the status. Until the
-            # status has a cluster ID there is no data to lose, so a person can correct every field.
+                metadata.name must start with a letter and contain only lowercase letters, digits and '-', because
+                Services are named after it; use at most 55 characters
+            # Transition rules are at the root because only root rules can read the status. Until the status has a cluster
+            # ID there is no data to lose, so every field can still be corrected.
             - rule: >-
                 !has(self.status) || !has(self.status.clusterID) ||
                 !has(oldSelf.spec.tls) || has(self.spec.tls) ||
                 (!has(oldSelf.spec.tls.client) && !has(oldSelf.spec.tls.peer))
               fieldPath: .spec.tls
               message: >-
-                spec.tls cannot be removed once the cluster has formed, since clients and members that require TLS could
-                no longer connect; put it back, or move the data to a new EtcdCluster by a snapshot
+                spec.tls cannot be removed after bootstrap, because clients and members that require TLS could no longer
+                connect; revert the change, or restore a snapshot into a new EtcdCluster
             - rule: >-
                 !has(self.status) || !has(self.status.clusterID) ||
                 !has(self.spec.tls) || !has(oldSelf.spec.tls) || !has(oldSelf.spec.tls.client) || has(self.spec.tls.client)
               fieldPath: .spec.tls.client
               message: >-
-                spec.tls.client cannot be removed once the cluster has formed, since clients that require TLS could no
-                longer connect and all others would send data unencrypted; put it back, or move the data to a new
-                EtcdCluster by a snapshot
+                spec.tls.client cannot be removed after bootstrap, because clients that require TLS could no longer
+                connect and others would use plaintext; revert the change, or restore a snapshot into a new EtcdCluster
             - rule: >-
                 !has(self.status) || !has(self.status.clusterID) ||
                 !has(self.spec.tls) || !has(oldSelf.spec.tls) || !has(oldSelf.spec.tls.peer) || has(self.spec.tls.peer)
               fieldPath: .spec.tls.peer
               message: >-
-                spec.tls.peer cannot be removed once the cluster has formed, since members would replicate unencrypted and
-                accept any process as a member; put it back, or move the data to a new EtcdCluster by a snapshot
-            # Turning mutual TLS off is allowed, but not as a side effect: a claim that moves to cert-manager easily forgets the issuer.
+                spec.tls.peer cannot be removed after bootstrap, because members would replicate in plaintext and accept
+                any process as a peer; revert the change, or restore a snapshot into a new EtcdCluster
+            # Mutual TLS may be disabled, but not as a side effect: the issuer is easily forgotten when switching to cert-manager.
             - rule: >-
                 !has(self.status) || !has(self.status.clusterID) ||
                 self.spec.?tls.?client.?certManager.hasValue() == oldSelf.spec.?tls.?client.?certManager.hasValue() ||
@@ -80,10 +78,10 @@ spec:
                 !self.spec.?tls.?client.hasValue()
               fieldPath: .spec.tls.client
               message: >-
-                spec.tls.client would turn mutual TLS off, and members would accept clients without a certificate; name
-                certManager.operatorClientIssuerRef for cert-manager, or operatorClientSecretRef beside serverSecretRef. To
-                turn mutual TLS off, first remove only the field that turned it on, and make this change afterwards
-            # An empty spec.bootstrap means the same as none.
+                spec.tls.client would disable mutual TLS, so members would accept clients without a certificate; set
+                certManager.operatorClientIssuerRef, or operatorClientSecretRef with serverSecretRef. To disable mutual
+                TLS, first remove only the field that enabled it, then make this change
+            # An empty spec.bootstrap is equivalent to an unset one.
             - rule: >-
                 !has(self.status) || !has(self.status.clusterID) ||
                 (self.spec.?bootstrap.?restore.hasValue() ?
@@ -92,8 +90,8 @@ spec:
                 !oldSelf.spec.?bootstrap.?restore.hasValue())
               fieldPath: .spec.bootstrap
               message: >-
-                spec.bootstrap.restore cannot be added, changed or removed once the cluster has formed, since it is read only
-                before that; put it back as it was, and make an EtcdRestore or restore into a new EtcdCluster
+                spec.bootstrap.restore cannot be added, changed or removed after bootstrap; revert the change, and
+                create an EtcdRestore or restore into a new EtcdCluster
             - rule: >-
                 !has(self.status) || !has(self.status.clusterID) ||
                 !has(oldSelf.spec.storage.size) ||
@@ -101,55 +99,54 @@ spec:
                 .compareTo(quantity(string(oldSelf.spec.storage.size))) >= 0
               fieldPath: .spec.storage.size
               message: >-
-                spec.storage.size cannot be shrunk once the cluster has formed, since Kubernetes cannot shrink volumes; set
-                it back to its former value or larger
+                spec.storage.size cannot be decreased after bootstrap, because Kubernetes cannot shrink volumes; use the
+                previous value or a larger one
             - rule: >-
                 !has(self.status) || !has(self.status.clusterID) ||
                 self.spec.storage.medium == oldSelf.spec.storage.medium
               fieldPath: .spec.storage.medium
               message: >-
-                spec.storage.medium is immutable once the cluster has formed; make a new EtcdCluster with the other medium
-                and move the data by a snapshot
+                spec.storage.medium is immutable after bootstrap; restore a snapshot into a new EtcdCluster with the
+                other medium
             - rule: >-
                 !has(self.status) || !has(self.status.clusterID) ||
                 has(self.spec.storage.storageClassName) == has(oldSelf.spec.storage.storageClassName)
               fieldPath: .spec.storage.storageClassName
               message: >-
-                spec.storage.storageClassName cannot be added or removed once the cluster has formed, since the class of a
-                volume is fixed; put it back as it was
+                spec.storage.storageClassName cannot be added or removed after bootstrap, because a volume's class is
+                immutable; revert the change
             - rule: >-
                 !has(self.status) || !has(self.status.clusterID) ||
                 !has(self.spec.storage.storageClassName) || !has(oldSelf.spec.storage.storageClassName) ||
                 self.spec.storage.storageClassName == oldSelf.spec.storage.storageClassName
               fieldPath: .spec.storage.storageClassName
               message: >-
-                spec.storage.storageClassName is immutable once the cluster has formed, since the class of a volume cannot
-                change; make a new EtcdCluster with the other class and move the data by a snapshot
+                spec.storage.storageClassName is immutable after bootstrap, because a volume's class cannot change;
+                restore a snapshot into a new EtcdCluster with the other class
           properties:
             metadata:
               type: object
               properties:
-                # The name of a member's Pod has eight characters more. It is a host name, which may have 63.
+                # Member Pod names add eight characters and are hostnames, which are limited to 63.
                 name: {type: string, maxLength: 55}
             spec:
               type: object
               required: [version]
-              description: What the cluster should be.
+              description: Desired state of the cluster.
               x-kubernetes-validations:
                 - rule: self.replicas > 0 || self.storage.medium != 'Memory'
                   fieldPath: .replicas
                   message: >-
-                    replicas=0 with spec.storage.medium=Memory would lose all data, which lives only in the Pods; keep
+                    replicas=0 with spec.storage.medium=Memory would lose all data, which exists only in the Pods; keep
                     at least one replica, or delete the EtcdCluster
                 - rule: '!has(self.auth) || !self.auth.enabled || (has(self.tls) && has(self.tls.client))'
                   fieldPath: .auth.enabled
                   message: >-
-                    spec.auth.enabled needs spec.tls.client, since passwords would otherwise be sent unencrypted; add
-                    tls.client, or leave auth off
+                    spec.auth.enabled requires spec.tls.client, because passwords would otherwise be sent in plaintext;
+                    add tls.client, or disable auth
                 - rule: '!has(self.bootstrap) || !has(self.bootstrap.restore) || self.storage.medium != ''Memory'''
                   fieldPath: .bootstrap.restore
-                  message: >-
-                    spec.bootstrap.restore needs a volume to restore onto; leave spec.storage.medium empty
+                  message: spec.bootstrap.restore requires a persistent volume; leave spec.storage.medium empty
               properties:
                 replicas:
                   type: integer
@@ -158,19 +155,19 @@ spec:
                   minimum: 0
                   maximum: 9
                   description: >-
-                    Number of voting members, 0 to 9. Choose an odd number: 3 members survive the loss of one, 5 the
-                    loss of two. 0 pauses a cluster that has its data on volumes: its Pods are deleted, and each member
-                    keeps its identity and data.
+                    Number of voting members, 0 to 9. Use an odd number: 3 members tolerate one failure, and 5 tolerate
+                    two. 0 pauses a cluster that uses persistent volumes: its Pods are deleted, and each member keeps
+                    its identity and data.
                   x-kubernetes-validations:
                     - rule: self >= 0 && self <= 9
                       message: >-
-                        spec.replicas must be 0 to 9, because every write waits for a majority of the members and more
-                        of them only make it slower; use 3, 5 or 7
+                        spec.replicas must be 0 to 9, because every write waits for a majority and more members only
+                        slow it down; use 3, 5 or 7
                 backup:
                   type: object
                   description: >-
-                    Takes snapshots of this cluster by a schedule, the first one as soon as the cluster serves. The
-                    operator makes an EtcdSnapshotSchedule of the same name from these fields.
+                    Scheduled snapshots of this cluster. The first is taken as soon as the cluster is available. The
+                    operator creates an EtcdSnapshotSchedule of the same name from these fields.
                   required: [schedule, destination]
                   properties:
                     schedule:
@@ -178,114 +175,115 @@ spec:
                       minLength: 1
                       maxLength: 100
                       description: >-
-                        When snapshots are taken: a cron expression with five fields. "30 2 * * *" means 02:30 every
-                        night, "*/30 * * * *" means every half hour.
+                        Snapshot schedule as a five-field cron expression, such as "30 2 * * *" (daily at 02:30) or
+                        "*/30 * * * *" (every half hour).
                     timeZone:
                       type: string
                       minLength: 1
                       maxLength: 64
-                      description: Time zone of the schedule, such as Europe/Berlin. UTC when absent.
-                    suspend: {type: boolean, description: 'While true, the schedule takes no snapshots. Stored snapshots stay.'}
+                      description: Time zone of the schedule, such as Europe/Berlin. Defaults to UTC.
+                    suspend: {type: boolean, description: Suspends the schedule. Stored snapshots are kept.}
                     startingDeadlineSeconds:
                       type: integer
                       format: int64
                       minimum: 10
                       maximum: 2592000
                       description: >-
-                        How many seconds late a snapshot may begin, if the runtime or the cluster was unavailable at
-                        its time. 3600 when absent. If several times were missed, only the last one is made up for.
+                        Deadline in seconds for starting a snapshot that was missed because the operator or the cluster
+                        was unavailable. If several were missed, only the latest is taken. Defaults to 3600.
                     concurrencyPolicy:
                       type: string
                       enum: [Forbid, Allow]
-                      description: Whether a snapshot may begin while the previous one still runs. Forbid when absent.
+                      description: >-
+                        Whether a snapshot may start while the previous one is still running. Defaults to Forbid.
                     retention:
                       type: object
                       description: >-
-                        Which stored snapshots are kept, of those that this schedule took of this cluster. Each keep
-                        field keeps some; without any of them all are kept. Then maxAge and maxTotalSize delete more.
+                        Retention policy for the snapshots that this schedule took of this cluster. A snapshot is kept
+                        if any keep field selects it, or if none is set. maxAge and maxTotalSize are applied afterwards.
                         The newest good snapshot is never deleted.
                       properties:
-                        keepLast: {type: integer, format: int32, minimum: 0, maximum: 1000, description: Keeps this many of the newest snapshots.}
-                        keepDaily: {type: integer, format: int32, minimum: 0, maximum: 1000, description: Keeps the newest snapshot of each of this many days (UTC). Days without a snapshot do not count.}
-                        keepWeekly: {type: integer, format: int32, minimum: 0, maximum: 1000, description: 'Keeps the newest snapshot of each of this many weeks (Monday to Sunday, UTC). Weeks without a snapshot do not count.'}
+                        keepLast: {type: integer, format: int32, minimum: 0, maximum: 1000, description: Number of most recent snapshots to keep.}
+                        keepDaily: {type: integer, format: int32, minimum: 0, maximum: 1000, description: Number of days (UTC) for which to keep the day's last snapshot. Days without a snapshot do not count.}
+                        keepWeekly: {type: integer, format: int32, minimum: 0, maximum: 1000, description: "Number of weeks (Monday to Sunday, UTC) for which to keep the week's last snapshot. Weeks without a snapshot do not count."}
                         maxAge:
                           type: string
                           maxLength: 20
                           pattern: ^[1-9][0-9]{0,8}(m|h|d)$
-                          description: Deletes snapshots that are older. In minutes, hours or days, such as 90d.
+                          description: Maximum age of a snapshot, in minutes, hours or days, such as 90d.
                         maxTotalSize:
                           type: string
                           maxLength: 24
                           pattern: ^[1-9][0-9]{0,14}(Ki|Mi|Gi|Ti)?$
                           description: >-
-                            Deletes the oldest snapshots while all together are larger. In bytes, or with Ki, Mi, Gi or
-                            Ti.
+                            Maximum total size, in bytes or with Ki, Mi, Gi or Ti. The oldest snapshots are deleted
+                            first.
                     proof:
                       type: object
                       description: >-
-                        Proves that snapshots can be restored: restores them into a temporary etcd and compares its data
-                        with what was taken. When absent, a snapshot is proven only if its annotation
-                        etcd-operator.cozystack.io/prove asks for it.
+                        Restore tests, which restore a snapshot into a temporary etcd and compare the data with the
+                        original. If unset, a snapshot is tested only when you request it with the annotation
+                        etcd-operator.cozystack.io/prove.
                       required: [every]
                       properties:
-                        every: {type: integer, format: int32, minimum: 1, maximum: 1000, description: 'Proves one of this many snapshots, beginning with the first. 1 proves every snapshot.'}
+                        every: {type: integer, format: int32, minimum: 1, maximum: 1000, description: 'Tests every Nth snapshot, starting with the first. 1 tests every snapshot.'}
                     destination:
                       type: object
-                      description: Where the snapshot is stored.
+                      description: Storage location for snapshots.
                       # Generated by npm run generate from scripts/store-schema.ts: spec.backup.destination
                       x-kubernetes-validations:
                         - rule: '[has(self.s3), has(self.pvc)].filter(given, given).size() == 1'
-                          message: spec.backup.destination must have exactly one of s3 and pvc; add the one that is meant, or take the others out
+                          message: spec.backup.destination must have exactly one of s3 and pvc; set one and remove any others
                       properties:
                         s3:
                           type: object
-                          description: A bucket of an S3-compatible server.
+                          description: An S3-compatible bucket.
                           required: [endpoint, bucket]
                           x-kubernetes-validations:
                             - rule: self.endpoint.startsWith('https://') || self.endpoint.startsWith('http://')
                               fieldPath: .endpoint
-                              message: spec.backup.destination.s3.endpoint must be a URL; write it like https://s3.example.org
+                              message: spec.backup.destination.s3.endpoint must be a URL; use the form https://s3.example.org
                             - rule: '!self.endpoint.contains("@")'
                               fieldPath: .endpoint
-                              message: spec.backup.destination.s3.endpoint must not contain a user or a password; put the credentials into the Secret of credentialsSecretRef
+                              message: spec.backup.destination.s3.endpoint must not contain a username or password; use credentialsSecretRef for credentials
                           properties:
                             endpoint: {type: string, minLength: 1, maxLength: 512, description: 'URL of the server, such as https://s3.example.org.'}
-                            bucket: {type: string, minLength: 1, maxLength: 255, description: Name of the bucket. It must exist.}
-                            key: {type: string, maxLength: 512, description: Prefix of the object's key. The whole key is <prefix>/<namespace>/<cluster>/<name>-<uid>.db. status.artifact.uri of the EtcdSnapshot shows it.}
-                            region: {type: string, maxLength: 64, description: Region for which requests are signed. us-east-1 when absent.}
-                            forcePathStyle: {type: boolean, description: 'Whether requests name the bucket in the path of the URL, not in its host name. True when absent.'}
+                            bucket: {type: string, minLength: 1, maxLength: 255, description: Name of an existing bucket.}
+                            key: {type: string, maxLength: 512, description: "Object key prefix. The full key is <prefix>/<namespace>/<cluster>/<name>-<uid>.db, as shown in the EtcdSnapshot's status.artifact.uri."}
+                            region: {type: string, maxLength: 64, description: Region used to sign requests. Defaults to us-east-1.}
+                            forcePathStyle: {type: boolean, description: Whether to use path-style rather than virtual-hosted-style URLs. Defaults to true.}
                             credentialsSecretRef:
                               type: object
-                              description: Secret in the same namespace with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and, for temporary credentials, AWS_SESSION_TOKEN. When absent, the Pod logs in by the workload identity of serviceAccountName.
+                              description: Secret in the same namespace with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and, for temporary credentials, AWS_SESSION_TOKEN. If unset, the Pod uses the workload identity of serviceAccountName.
                               required: [name]
                               properties:
-                                name: {type: string, minLength: 1, maxLength: 253, description: Its name.}
-                            serviceAccountName: {type: string, maxLength: 253, description: "ServiceAccount of the Job's Pod, for a store that identifies Pods by it."}
+                                name: {type: string, minLength: 1, maxLength: 253, description: Object name.}
+                            serviceAccountName: {type: string, maxLength: 253, description: "ServiceAccount of the Job's Pod, for workload identity."}
                             caBundleSecretRef:
                               type: object
-                              description: 'Secret with ca.crt: CA certificates to trust for this server, in addition to the well-known ones.'
+                              description: Secret whose ca.crt holds CAs to trust for this server, in addition to the public ones.
                               required: [name]
                               properties:
-                                name: {type: string, minLength: 1, maxLength: 253, description: Its name.}
-                            checksums: {type: string, enum: [WhenRequired, WhenSupported], description: 'When requests contain an additional checksum. WhenRequired when absent, since many servers refuse the checksums of WhenSupported.'}
+                                name: {type: string, minLength: 1, maxLength: 253, description: Object name.}
+                            checksums: {type: string, enum: [WhenRequired, WhenSupported], description: 'When to send additional request checksums. Defaults to WhenRequired, because many servers reject those of WhenSupported.'}
                             serverSideEncryption:
                               type: object
-                              description: Encryption that the server should use.
+                              description: Server-side encryption to request.
                               required: [mode]
                               x-kubernetes-validations:
                                 - rule: "!has(self.kmsKeyID) || self.mode == 'aws:kms'"
                                   fieldPath: .kmsKeyID
-                                  message: spec.backup.destination.s3.serverSideEncryption.kmsKeyID has an effect only with mode aws:kms; set that mode, or remove kmsKeyID
+                                  message: spec.backup.destination.s3.serverSideEncryption.kmsKeyID requires mode aws:kms; set that mode, or remove kmsKeyID
                               properties:
-                                mode: {type: string, enum: [AES256, aws:kms], description: 'AES256: the server uses its own keys. aws:kms: it uses a key of its key service.'}
-                                kmsKeyID: {type: string, maxLength: 2048, description: ID of the key in the key service.}
+                                mode: {type: string, enum: [AES256, aws:kms], description: 'AES256 for server-managed keys, or aws:kms for a KMS key.'}
+                                kmsKeyID: {type: string, maxLength: 2048, description: ID of the KMS key.}
                         pvc:
                           type: object
                           description: A PersistentVolumeClaim in the same namespace.
                           required: [claimName]
                           properties:
-                            claimName: {type: string, minLength: 1, maxLength: 253, description: Its name.}
-                            subPath: {type: string, maxLength: 512, description: Folder on the volume below which the file is stored.}
+                            claimName: {type: string, minLength: 1, maxLength: 253, description: Object name.}
+                            subPath: {type: string, maxLength: 512, description: Directory on the volume under which snapshots are stored.}
                         encryption:
                           type: object
                           description: Encrypts the database before it leaves the Pod, in addition to any encryption by the store.
@@ -293,285 +291,282 @@ spec:
                           properties:
                             keySecretRef:
                               type: object
-                              description: Secret in the same namespace. Its entry "key" has 32 random bytes in base64, which encrypt new snapshots. Every other entry is an older key of the same form, with which older snapshots can still be read.
+                              description: Secret in the same namespace. Its "key" entry holds 32 random bytes in base64 and encrypts new snapshots. Any other entries are previous keys in the same format, used to decrypt older snapshots.
                               required: [name]
                               properties:
-                                name: {type: string, minLength: 1, maxLength: 253, description: Its name.}
+                                name: {type: string, minLength: 1, maxLength: 253, description: Object name.}
                 bootstrap:
                   type: object
                   description: >-
-                    The data that the cluster begins with. It is read once, when the cluster forms, and cannot change
-                    once the cluster has formed. When absent, the cluster begins empty.
+                    Initial data of the cluster. It is read only at bootstrap and is immutable afterwards. If unset, the
+                    cluster starts empty.
                   properties:
                     restore:
                       type: object
-                      description: Begins with the data of a snapshot.
+                      description: Initializes the cluster from a snapshot.
                       required: [source]
                       properties:
                         source:
                           type: object
-                          description: Where the snapshot is stored.
+                          description: Storage location for snapshots.
                           # Generated by npm run generate from scripts/store-schema.ts: spec.bootstrap.restore.source
                           x-kubernetes-validations:
                             - rule: '[has(self.s3), has(self.pvc)].filter(given, given).size() == 1'
-                              message: spec.bootstrap.restore.source must have exactly one of s3 and pvc; add the one that is meant, or take the others out
+                              message: spec.bootstrap.restore.source must have exactly one of s3 and pvc; set one and remove any others
                           properties:
                             s3:
                               type: object
-                              description: A bucket of an S3-compatible server.
+                              description: An S3-compatible bucket.
                               required: [endpoint, bucket, key]
                               x-kubernetes-validations:
                                 - rule: self.endpoint.startsWith('https://') || self.endpoint.startsWith('http://')
                                   fieldPath: .endpoint
-                                  message: spec.bootstrap.restore.source.s3.endpoint must be a URL; write it like https://s3.example.org
+                                  message: spec.bootstrap.restore.source.s3.endpoint must be a URL; use the form https://s3.example.org
                                 - rule: '!self.endpoint.contains("@")'
                                   fieldPath: .endpoint
-                                  message: spec.bootstrap.restore.source.s3.endpoint must not contain a user or a password; put the credentials into the Secret of credentialsSecretRef
+                                  message: spec.bootstrap.restore.source.s3.endpoint must not contain a username or password; use credentialsSecretRef for credentials
                               properties:
                                 endpoint: {type: string, minLength: 1, maxLength: 512, description: 'URL of the server, such as https://s3.example.org.'}
-                                bucket: {type: string, minLength: 1, maxLength: 255, description: Name of the bucket. It must exist.}
-                                key: {type: string, minLength: 1, maxLength: 512, description: The exact key of the object. status.artifact.uri of its EtcdSnapshot shows it.}
-                                region: {type: string, maxLength: 64, description: Region for which requests are signed. us-east-1 when absent.}
-                                forcePathStyle: {type: boolean, description: 'Whether requests name the bucket in the path of the URL, not in its host name. True when absent.'}
+                                bucket: {type: string, minLength: 1, maxLength: 255, description: Name of an existing bucket.}
+                                key: {type: string, minLength: 1, maxLength: 512, description: "Full object key, as shown in the EtcdSnapshot's status.artifact.uri."}
+                                region: {type: string, maxLength: 64, description: Region used to sign requests. Defaults to us-east-1.}
+                                forcePathStyle: {type: boolean, description: Whether to use path-style rather than virtual-hosted-style URLs. Defaults to true.}
                                 credentialsSecretRef:
                                   type: object
-                                  description: Secret in the same namespace with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and, for temporary credentials, AWS_SESSION_TOKEN. When absent, the Pod logs in by the workload identity of serviceAccountName.
+                                  description: Secret in the same namespace with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and, for temporary credentials, AWS_SESSION_TOKEN. If unset, the Pod uses the workload identity of serviceAccountName.
                                   required: [name]
                                   properties:
-                                    name: {type: string, minLength: 1, maxLength: 253, description: Its name.}
-                                serviceAccountName: {type: string, maxLength: 253, description: "ServiceAccount of the Job's Pod, for a store that identifies Pods by it."}
+                                    name: {type: string, minLength: 1, maxLength: 253, description: Object name.}
+                                serviceAccountName: {type: string, maxLength: 253, description: "ServiceAccount of the Job's Pod, for workload identity."}
                                 caBundleSecretRef:
                                   type: object
-                                  description: 'Secret with ca.crt: CA certificates to trust for this server, in addition to the well-known ones.'
+                                  description: Secret whose ca.crt holds CAs to trust for this server, in addition to the public ones.
                                   required: [name]
                                   properties:
-                                    name: {type: string, minLength: 1, maxLength: 253, description: Its name.}
-                                checksums: {type: string, enum: [WhenRequired, WhenSupported], description: 'When requests contain an additional checksum. WhenRequired when absent, since many servers refuse the checksums of WhenSupported.'}
+                                    name: {type: string, minLength: 1, maxLength: 253, description: Object name.}
+                                checksums: {type: string, enum: [WhenRequired, WhenSupported], description: 'When to send additional request checksums. Defaults to WhenRequired, because many servers reject those of WhenSupported.'}
                             pvc:
                               type: object
                               description: A PersistentVolumeClaim in the same namespace.
                               required: [claimName, subPath]
                               properties:
-                                claimName: {type: string, minLength: 1, maxLength: 253, description: Its name.}
-                                subPath: {type: string, minLength: 1, maxLength: 512, description: The exact path of the file on the volume. status.artifact.uri of its EtcdSnapshot shows it.}
+                                claimName: {type: string, minLength: 1, maxLength: 253, description: Object name.}
+                                subPath: {type: string, minLength: 1, maxLength: 512, description: "Path of the file on the volume, as shown in the EtcdSnapshot's status.artifact.uri."}
                             encryption:
                               type: object
-                              description: Decrypts the snapshot. When present, the snapshot must be encrypted. When absent, it must not be.
+                              description: Decrypts the snapshot. Must be set if, and only if, the snapshot is encrypted.
                               required: [keySecretRef]
                               properties:
                                 keySecretRef:
                                   type: object
-                                  description: Secret in the same namespace. Its entry "key" has 32 random bytes in base64, which encrypt new snapshots. Every other entry is an older key of the same form, with which older snapshots can still be read.
+                                  description: Secret in the same namespace. Its "key" entry holds 32 random bytes in base64 and encrypts new snapshots. Any other entries are previous keys in the same format, used to decrypt older snapshots.
                                   required: [name]
                                   properties:
-                                    name: {type: string, minLength: 1, maxLength: 253, description: Its name.}
+                                    name: {type: string, minLength: 1, maxLength: 253, description: Object name.}
                 takeover:
                   type: object
                   description: >-
-                    Takes over an etcd cluster that runs already, with its data and without an interruption: new members
-                    join it, then its old members leave. Afterwards this field has no effect.
+                    Takes over a running etcd cluster and its data without downtime: new members join it, then the old
+                    members are removed. Has no effect once the takeover is complete.
                   properties:
                     service:
                       type: string
                       minLength: 1
                       maxLength: 63
                       description: >-
-                        A Service in the same namespace that leads to all old members, usually the headless one of their
-                        StatefulSet. When absent, the Service with the name of this EtcdCluster, as the Go operator of
-                        this API makes it.
+                        Service in the same namespace that selects all old members, usually their StatefulSet's headless
+                        Service. Defaults to the name of this EtcdCluster, which is the name that
+                        cozystack/etcd-operator uses.
                     clusterID:
                       type: string
                       pattern: '^[0-9a-f]{1,16}$'
                       description: >-
-                        etcd's ID of that cluster, in lower-case hex. With it you consent to the takeover. While it is
-                        absent, the operator only checks that cluster, and the condition Stalled shows its ID. Remove
-                        the ID again before the first old member has left, and the new members leave instead.
+                        ID of the existing cluster, in lowercase hex. Setting it confirms the takeover. While it is
+                        unset, the operator only checks the cluster and reports the ID in the Stalled condition.
+                        Removing it before the first old member has left cancels the takeover and removes the new
+                        members.
                     peerAutoTLS:
                       type: boolean
                       description: >-
-                        Set it if the old members run with --peer-auto-tls. Like them, the new members then check no
-                        certificate of a peer. When the last old member has left, they restart one by one and check
-                        them. Needs spec.tls.peer, with any CA.
+                        Set to true if the old members run with --peer-auto-tls. The new members then also skip peer
+                        certificate verification, and enable it in a rolling restart after the last old member has left.
+                        Requires spec.tls.peer, with any CA.
                     operatorNamespace:
                       type: string
                       minLength: 1
                       maxLength: 63
                       description: >-
-                        The only namespace in which to look for an older operator that still runs. When absent, such an
-                        operator in any namespace stops the takeover.
+                        Restricts the check for a previous operator that is still running to this namespace. If unset,
+                        such an operator in any namespace blocks the takeover.
                     keepOldMembers:
                       type: boolean
                       description: >-
-                        While true, no old member leaves. Old and new members then serve together until you remove this
+                        Postpones removing the old members. Old and new members serve together until you unset this
                         field.
                 recovery:
                   type: object
                   description: >-
-                    Your consent to continue with one surviving member, or with a stored snapshot, when the quorum is
-                    lost for good. All other data is given up. The message of the condition Available prints what to
-                    write here, when its reason is QuorumLost or AllDataLost. The consent counts for one cluster ID
-                    only, so it may stay here after the recovery.
+                    Confirms recovery from one surviving member or a stored snapshot after permanent quorum loss. All
+                    other data is discarded. When the Available condition has reason QuorumLost or AllDataLost, its
+                    message shows the value to use. The confirmation applies to one cluster ID only, so it is safe to
+                    leave in place afterwards.
                   required: [clusterID, acceptDataLoss]
                   x-kubernetes-validations:
                     - rule: '(has(self.survivor) ? 1 : 0) + (has(self.snapshot) ? 1 : 0) + (has(self.source) ? 1 : 0) == 1'
                       message: >-
-                        spec.recovery must name exactly one of survivor, snapshot and source; the condition Available
-                        prints what to put there
+                        spec.recovery must set exactly one of survivor, snapshot and source; the Available condition
+                        shows the value to use
                   properties:
                     survivor:
                       type: string
                       maxLength: 63
-                      description: Name of the EtcdMember whose data the cluster continues with.
+                      description: Name of the EtcdMember to recover from.
                       x-kubernetes-validations:
                         - rule: self.matches('^[a-z]([-a-z0-9]*[a-z0-9])?-[0-9]+$')
                           message: >-
-                            spec.recovery.survivor must be the name of an EtcdMember, such as demo-2; the condition
-                            Available lists the survivors
+                            spec.recovery.survivor must be the name of an EtcdMember, such as demo-2; the Available
+                            condition lists the survivors
                     snapshot:
                       type: string
                       minLength: 1
                       maxLength: 58
                       description: >-
-                        Name of the EtcdSnapshot that the cluster continues with. It must be a snapshot of this cluster,
-                        in the same namespace.
+                        Name of the EtcdSnapshot to recover from. It must be a snapshot of this cluster, in the same
+                        namespace.
                     source:
                       type: object
-                      description: Where the snapshot is stored, if the namespace has no EtcdSnapshot for it.
+                      description: Location of the snapshot, if the namespace has no EtcdSnapshot for it.
                       # Generated by npm run generate from scripts/store-schema.ts: spec.recovery.source
                       x-kubernetes-validations:
                         - rule: '[has(self.s3), has(self.pvc)].filter(given, given).size() == 1'
-                          message: spec.recovery.source must have exactly one of s3 and pvc; add the one that is meant, or take the others out
+                          message: spec.recovery.source must have exactly one of s3 and pvc; set one and remove any others
                       properties:
                         s3:
                           type: object
-                          description: A bucket of an S3-compatible server.
+                          description: An S3-compatible bucket.
                           required: [endpoint, bucket, key]
                           x-kubernetes-validations:
                             - rule: self.endpoint.startsWith('https://') || self.endpoint.startsWith('http://')
                               fieldPath: .endpoint
-                              message: spec.recovery.source.s3.endpoint must be a URL; write it like https://s3.example.org
+                              message: spec.recovery.source.s3.endpoint must be a URL; use the form https://s3.example.org
                             - rule: '!self.endpoint.contains("@")'
                               fieldPath: .endpoint
-                              message: spec.recovery.source.s3.endpoint must not contain a user or a password; put the credentials into the Secret of credentialsSecretRef
+                              message: spec.recovery.source.s3.endpoint must not contain a username or password; use credentialsSecretRef for credentials
                           properties:
                             endpoint: {type: string, minLength: 1, maxLength: 512, description: 'URL of the server, such as https://s3.example.org.'}
-                            bucket: {type: string, minLength: 1, maxLength: 255, description: Name of the bucket. It must exist.}
-                            key: {type: string, minLength: 1, maxLength: 512, description: The exact key of the object. status.artifact.uri of its EtcdSnapshot shows it.}
-                            region: {type: string, maxLength: 64, description: Region for which requests are signed. us-east-1 when absent.}
-                            forcePathStyle: {type: boolean, description: 'Whether requests name the bucket in the path of the URL, not in its host name. True when absent.'}
+                            bucket: {type: string, minLength: 1, maxLength: 255, description: Name of an existing bucket.}
+                            key: {type: string, minLength: 1, maxLength: 512, description: "Full object key, as shown in the EtcdSnapshot's status.artifact.uri."}
+                            region: {type: string, maxLength: 64, description: Region used to sign requests. Defaults to us-east-1.}
+                            forcePathStyle: {type: boolean, description: Whether to use path-style rather than virtual-hosted-style URLs. Defaults to true.}
                             credentialsSecretRef:
                               type: object
-                              description: Secret in the same namespace with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and, for temporary credentials, AWS_SESSION_TOKEN. When absent, the Pod logs in by the workload identity of serviceAccountName.
+                              description: Secret in the same namespace with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and, for temporary credentials, AWS_SESSION_TOKEN. If unset, the Pod uses the workload identity of serviceAccountName.
                               required: [name]
                               properties:
-                                name: {type: string, minLength: 1, maxLength: 253, description: Its name.}
-                            serviceAccountName: {type: string, maxLength: 253, description: "ServiceAccount of the Job's Pod, for a store that identifies Pods by it."}
+                                name: {type: string, minLength: 1, maxLength: 253, description: Object name.}
+                            serviceAccountName: {type: string, maxLength: 253, description: "ServiceAccount of the Job's Pod, for workload identity."}
                             caBundleSecretRef:
                               type: object
-                              description: 'Secret with ca.crt: CA certificates to trust for this server, in addition to the well-known ones.'
+                              description: Secret whose ca.crt holds CAs to trust for this server, in addition to the public ones.
                               required: [name]
                               properties:
-                                name: {type: string, minLength: 1, maxLength: 253, description: Its name.}
-                            checksums: {type: string, enum: [WhenRequired, WhenSupported], description: 'When requests contain an additional checksum. WhenRequired when absent, since many servers refuse the checksums of WhenSupported.'}
+                                name: {type: string, minLength: 1, maxLength: 253, description: Object name.}
+                            checksums: {type: string, enum: [WhenRequired, WhenSupported], description: 'When to send additional request checksums. Defaults to WhenRequired, because many servers reject those of WhenSupported.'}
                         pvc:
                           type: object
                           description: A PersistentVolumeClaim in the same namespace.
                           required: [claimName, subPath]
                           properties:
-                            claimName: {type: string, minLength: 1, maxLength: 253, description: Its name.}
-                            subPath: {type: string, minLength: 1, maxLength: 512, description: The exact path of the file on the volume. status.artifact.uri of its EtcdSnapshot shows it.}
+                            claimName: {type: string, minLength: 1, maxLength: 253, description: Object name.}
+                            subPath: {type: string, minLength: 1, maxLength: 512, description: "Path of the file on the volume, as shown in the EtcdSnapshot's status.artifact.uri."}
                         encryption:
                           type: object
-                          description: Decrypts the snapshot. When present, the snapshot must be encrypted. When absent, it must not be.
+                          description: Decrypts the snapshot. Must be set if, and only if, the snapshot is encrypted.
                           required: [keySecretRef]
                           properties:
                             keySecretRef:
                               type: object
-                              description: Secret in the same namespace. Its entry "key" has 32 random bytes in base64, which encrypt new snapshots. Every other entry is an older key of the same form, with which older snapshots can still be read.
+                              description: Secret in the same namespace. Its "key" entry holds 32 random bytes in base64 and encrypts new snapshots. Any other entries are previous keys in the same format, used to decrypt older snapshots.
                               required: [name]
                               properties:
-                                name: {type: string, minLength: 1, maxLength: 253, description: Its name.}
+                                name: {type: string, minLength: 1, maxLength: 253, description: Object name.}
                     clusterID:
                       type: string
                       maxLength: 16
-                      description: >-
-                        etcd's ID of the cluster that is given up, in lower-case hex. status.clusterID shows it.
+                      description: ID of the lost cluster in lowercase hex, as shown in status.clusterID.
                       x-kubernetes-validations:
                         - rule: self.matches('^[0-9a-f]{1,16}$')
                           message: >-
-                            spec.recovery.clusterID must be the lost cluster's ID in lower-case hex; status.clusterID
-                            shows it
+                            spec.recovery.clusterID must be the lost cluster's ID in lowercase hex; see status.clusterID
                     acceptDataLoss:
                       type: boolean
-                      description: Accepts that the last acknowledged writes may be lost.
+                      description: Confirms that the most recent acknowledged writes may be lost.
                       x-kubernetes-validations:
                         - rule: self
                           message: >-
-                            spec.recovery.acceptDataLoss must be true, since the last acknowledged writes may be lost;
-                            without that consent leave spec.recovery out
+                            spec.recovery.acceptDataLoss must be true, because the most recent acknowledged writes may
+                            be lost; otherwise remove spec.recovery
                 version:
                   type: string
                   maxLength: 32
                   pattern: ^\d+\.\d+\.\d+$
                   description: >-
-                    The version of etcd that the members run: three numbers without a leading v. The tag of the image is
-                    the same with a leading v.
+                    etcd version as MAJOR.MINOR.PATCH, without a leading v. The image tag is this version with a leading
+                    v.
                   x-kubernetes-validations:
                     - rule: self.matches('^[0-9]+[.][0-9]+[.][0-9]+$')
-                      message: >-
-                        spec.version must be three numbers such as 3.6.16; write it without a leading v and without a
-                        suffix
-                # A policy can only give what a user left out. So the API server adds no default that a policy may want to give.
+                      message: spec.version must be MAJOR.MINOR.PATCH, such as 3.6.16; omit the leading v and any suffix
+                # Policies only fill in unset fields, so fields that a policy may set have no schema default.
                 storage:
                   type: object
                   default: {medium: ""}
-                  description: Where members keep their data.
+                  description: Data storage of the members.
                   properties:
                     size:
                       x-kubernetes-int-or-string: true
                       maxLength: 32
                       pattern: ^\+?(\d+(\.\d*)?|\.\d+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?\d{1,2})?$
                       description: >-
-                        Capacity for each member, as a quantity such as 8Gi: the size of its volume, or of its tmpfs. It
-                        can grow, but not shrink once the cluster has formed. 1Gi when absent.
+                        Size of each member's volume or tmpfs, such as 8Gi. After bootstrap it can only be increased.
+                        Defaults to 1Gi.
                       x-kubernetes-validations:
                         - rule: quantity(string(self)).compareTo(quantity('0')) > 0
-                          message: 'spec.storage.size must be > 0; give the capacity of one member, such as 8Gi'
+                          message: spec.storage.size must be > 0; set the capacity of one member, such as 8Gi
                     medium:
                       type: string
                       default: ""
                       enum: ["", Memory]
                       description: >-
-                        Empty: each member has a PersistentVolumeClaim. Memory: each member has a tmpfs, which is fast
-                        and uses the memory of its node. A tmpfs is lost with its Pod, so all data is lost if a majority
-                        of the Pods is lost at once.
+                        Empty for a PersistentVolumeClaim per member, or Memory for a tmpfs, which is fast but uses the
+                        node's memory. A tmpfs is lost with its Pod, so losing a majority of the Pods at once loses all
+                        data.
                     storageClassName:
                       type: string
                       maxLength: 253
                       description: >-
-                        StorageClass of the volumes. When absent, the default class. The empty string means no class, so
-                        a person must make the volumes beforehand. The field cannot be added, changed or removed once the
-                        cluster has formed.
+                        StorageClass of the volumes. If unset, the default class is used. An empty string means no
+                        class, so you must provision the volumes in advance. Cannot be added, changed or removed after
+                        bootstrap.
                     retention:
                       type: string
                       enum: [Delete, Retain]
                       description: >-
-                        What happens to the volumes after the EtcdCluster was deleted. Delete: they are deleted, at once
-                        or after the time in retainFor. Retain: they stay until a person deletes them. While they stay,
-                        the same EtcdCluster applied again continues on their data. Delete when absent.
+                        What happens to the volumes when the EtcdCluster is deleted. Delete (the default) deletes them
+                        after retainFor. Retain keeps them until you delete them. While they exist, reapplying the same
+                        EtcdCluster resumes from their data.
                     retainFor:
                       type: string
                       maxLength: 10
                       pattern: ^[0-9]{1,9}(m|h|d)$
                       description: >-
-                        How long the volumes stay after the EtcdCluster was deleted: minutes, hours or days, such as 12h.
-                        0h deletes them at once. 3d when absent, or 0h if retention is Delete. It has no effect if
-                        retention is Retain.
+                        How long to keep the volumes after the EtcdCluster is deleted, in minutes, hours or days, such
+                        as 12h. 0h deletes them immediately. Defaults to 3d, or to 0h if retention is set to Delete.
+                        Ignored if retention is Retain.
                 resources:
                   type: object
                   description: >-
-                    CPU and memory of each member's etcd container, as in a Pod. When absent, the operator requests 100m
-                    CPU and 128Mi memory and sets no limits.
+                    Compute resources of each member's etcd container. Defaults to requests of 100m CPU and 128Mi
+                    memory, with no limits.
                   x-kubernetes-validations:
                     # Before Kubernetes 1.34, a rule over all keys of the map exceeds the CEL cost budget.
                     - rule: >-
@@ -579,13 +574,13 @@ spec:
                         ['cpu', 'memory', 'ephemeral-storage'].all(name, !(name in self.requests) || !(name in self.limits) ||
                         quantity(string(self.requests[name])).compareTo(quantity(string(self.limits[name]))) <= 0)
                       message: >-
-                        spec.resources.requests must not be above spec.resources.limits for the same resource; lower the
+                        spec.resources.requests must not exceed spec.resources.limits for the same resource; lower the
                         request or raise the limit
                   properties:
                     requests:
                       type: object
                       maxProperties: 16
-                      description: What the scheduler reserves for a member, by name of the resource.
+                      description: Resource requests of each member.
                       additionalProperties:
                         x-kubernetes-int-or-string: true
                         maxLength: 32
@@ -596,8 +591,8 @@ spec:
                       type: object
                       maxProperties: 16
                       description: >-
-                        The most that a member may use, by name of the resource. With storage.medium Memory, the
-                        operator adds storage.size to the memory limit, since the data counts as memory.
+                        Resource limits of each member. With storage.medium Memory, the operator adds storage.size to
+                        the memory limit, because the data counts as memory usage.
                       additionalProperties:
                         x-kubernetes-int-or-string: true
                         maxLength: 32
@@ -607,85 +602,84 @@ spec:
                 affinity:
                   type: object
                   description: >-
-                    Where members may run, as in a Pod. When absent, members prefer nodes that hold no other member of
-                    the cluster.
+                    Scheduling constraints of the member Pods. By default, members prefer nodes that run no other member
+                    of the cluster.
                   properties:
                     nodeAffinity:
                       type: object
-                      description: Nodes that members need or prefer.
+                      description: Node affinity rules.
                       properties:
                         requiredDuringSchedulingIgnoredDuringExecution:
                           type: object
                           required: [nodeSelectorTerms]
                           x-kubernetes-map-type: atomic
-                          description: Nodes a member may be placed on.
+                          description: Requirements that a node must meet to run a member.
                           properties:
                             nodeSelectorTerms:
                               type: array
                               maxItems: 64
                               x-kubernetes-list-type: atomic
-                              description: Alternatives; a node has to meet one of them.
+                              description: Node selector terms, which are ORed.
                               items:
                                 type: object
                                 x-kubernetes-map-type: atomic
-                                description: One alternative.
+                                description: A node selector term.
                                 properties:
                                   matchExpressions:
                                     type: array
                                     maxItems: 64
                                     x-kubernetes-list-type: atomic
-                                    description: Requirements on labels of the node; all must hold.
+                                    description: Requirements on node labels, which are ANDed.
                                     items:
                                       type: object
                                       required: [key, operator]
-                                      description: One requirement on a node.
+                                      description: A node selector requirement.
                                       properties:
-                                        key: {type: string, maxLength: 317, description: Name of the label or field.}
+                                        key: {type: string, maxLength: 317, description: Label key or field name.}
                                         operator:
                                           type: string
                                           enum: [In, NotIn, Exists, DoesNotExist, Gt, Lt]
-                                          description: How it is compared with the values.
+                                          description: Relationship of the key to the values.
                                         values:
                                           type: array
                                           maxItems: 1024
                                           x-kubernetes-list-type: atomic
                                           description: >-
-                                            Values to compare with; one integer for Gt and Lt, none for Exists and
+                                            Values to compare with: one integer for Gt and Lt, empty for Exists and
                                             DoesNotExist.
                                           items: {type: string, maxLength: 253, description: A value.}
                                   matchFields:
                                     type: array
                                     maxItems: 64
                                     x-kubernetes-list-type: atomic
-                                    description: >-
-                                      Requirements on fields of the node, such as metadata.name; all must hold.
+                                    description: Requirements on node fields such as metadata.name, which are ANDed.
                                     items:
                                       type: object
                                       required: [key, operator]
-                                      description: One requirement on a node.
+                                      description: A node selector requirement.
                                       properties:
-                                        key: {type: string, maxLength: 317, description: Name of the label or field.}
+                                        key: {type: string, maxLength: 317, description: Label key or field name.}
                                         operator:
                                           type: string
                                           enum: [In, NotIn, Exists, DoesNotExist, Gt, Lt]
-                                          description: How it is compared with the values.
+                                          description: Relationship of the key to the values.
                                         values:
                                           type: array
                                           maxItems: 1024
                                           x-kubernetes-list-type: atomic
                                           description: >-
-                                            Values to compare with; one integer for Gt and Lt, none for Exists and
+                                            Values to compare with: one integer for Gt and Lt, empty for Exists and
                                             DoesNotExist.
                                           items: {type: string, maxLength: 253, description: A value.}
                         preferredDuringSchedulingIgnoredDuringExecution:
                           type: array
                           maxItems: 64
                           x-kubernetes-list-type: atomic
-                          description: Nodes that are better; the one with the highest sum of weights is chosen.
+                          description: Node preferences. The node with the highest sum of weights is preferred.
                           items:
                             type: object
                             required: [weight, preference]
-                            description: A kind of node and its weight.
+                            description: A weighted node selector term.
                             properties:
                               weight:
                                 type: integer
@@ -696,173 +690,172 @@ spec:
                               preference:
                                 type: object
                                 x-kubernetes-map-type: atomic
-                                description: The kind of node.
+                                description: The node selector term.
                                 properties:
                                   matchExpressions:
                                     type: array
                                     maxItems: 64
                                     x-kubernetes-list-type: atomic
-                                    description: Requirements on labels of the node; all must hold.
+                                    description: Requirements on node labels, which are ANDed.
                                     items:
                                       type: object
                                       required: [key, operator]
-                                      description: One requirement on a node.
+                                      description: A node selector requirement.
                                       properties:
-                                        key: {type: string, maxLength: 317, description: Name of the label or field.}
+                                        key: {type: string, maxLength: 317, description: Label key or field name.}
                                         operator:
                                           type: string
                                           enum: [In, NotIn, Exists, DoesNotExist, Gt, Lt]
-                                          description: How it is compared with the values.
+                                          description: Relationship of the key to the values.
                                         values:
                                           type: array
                                           maxItems: 1024
                                           x-kubernetes-list-type: atomic
                                           description: >-
-                                            Values to compare with; one integer for Gt and Lt, none for Exists and
+                                            Values to compare with: one integer for Gt and Lt, empty for Exists and
                                             DoesNotExist.
                                           items: {type: string, maxLength: 253, description: A value.}
                                   matchFields:
                                     type: array
                                     maxItems: 64
                                     x-kubernetes-list-type: atomic
-                                    description: >-
-                                      Requirements on fields of the node, such as metadata.name; all must hold.
+                                    description: Requirements on node fields such as metadata.name, which are ANDed.
                                     items:
                                       type: object
                                       required: [key, operator]
-                                      description: One requirement on a node.
+                                      description: A node selector requirement.
                                       properties:
-                                        key: {type: string, maxLength: 317, description: Name of the label or field.}
+                                        key: {type: string, maxLength: 317, description: Label key or field name.}
                                         operator:
                                           type: string
                                           enum: [In, NotIn, Exists, DoesNotExist, Gt, Lt]
-                                          description: How it is compared with the values.
+                                          description: Relationship of the key to the values.
                                         values:
                                           type: array
                                           maxItems: 1024
                                           x-kubernetes-list-type: atomic
                                           description: >-
-                                            Values to compare with; one integer for Gt and Lt, none for Exists and
+                                            Values to compare with: one integer for Gt and Lt, empty for Exists and
                                             DoesNotExist.
                                           items: {type: string, maxLength: 253, description: A value.}
                     podAffinity:
                       type: object
-                      description: Pods that members need or prefer to be near.
+                      description: Rules for co-locating members with other Pods.
                       properties:
                         requiredDuringSchedulingIgnoredDuringExecution:
                           type: array
                           maxItems: 64
                           x-kubernetes-list-type: atomic
-                          description: Terms that must all hold when a member is placed (near such Pods).
+                          description: Affinity terms that must all be satisfied to schedule a member.
                           items:
                             type: object
                             required: [topologyKey]
-                            description: One condition on the Pods of a place.
+                            description: A Pod affinity term.
                             properties:
                               topologyKey:
                                 type: string
                                 maxLength: 317
                                 description: >-
-                                  Node label whose equal values make one place, such as kubernetes.io/hostname.
+                                  Node label that defines the topology domain, such as kubernetes.io/hostname.
                               labelSelector:
                                 type: object
                                 x-kubernetes-map-type: atomic
                                 description: >-
-                                  Pods that the term applies to. An empty selector selects all Pods, an absent one none.
+                                  Pods that the term applies to. An empty selector matches all Pods, and an unset one
+                                  matches none.
                                 properties:
                                   matchLabels:
                                     type: object
                                     maxProperties: 64
-                                    description: Labels that must all be present with these values.
-                                    additionalProperties: {type: string, maxLength: 253, description: Value of the label.}
+                                    description: Labels that must all match.
+                                    additionalProperties: {type: string, maxLength: 253, description: Label value.}
                                   matchExpressions:
                                     type: array
                                     maxItems: 64
                                     x-kubernetes-list-type: atomic
-                                    description: Requirements that must all hold.
+                                    description: Label selector requirements, which are ANDed.
                                     items:
                                       type: object
                                       required: [key, operator]
-                                      description: One requirement on a label.
+                                      description: A label selector requirement.
                                       properties:
-                                        key: {type: string, maxLength: 317, description: Name of the label.}
+                                        key: {type: string, maxLength: 317, description: Label key.}
                                         operator:
                                           type: string
                                           enum: [In, NotIn, Exists, DoesNotExist]
-                                          description: How the label is compared with the values.
+                                          description: Relationship of the key to the values.
                                         values:
                                           type: array
                                           maxItems: 1024
                                           x-kubernetes-list-type: atomic
-                                          description: Values to compare with; none for Exists and DoesNotExist.
+                                          description: Values to compare with. Empty for Exists and DoesNotExist.
                                           items: {type: string, maxLength: 253, description: A value.}
                               matchLabelKeys:
                                 type: array
                                 maxItems: 64
                                 x-kubernetes-list-type: atomic
                                 description: >-
-                                  Label keys whose values are taken from the member's own Pod and added to
-                                  labelSelector.
+                                  Keys of the member Pod's labels that are merged into labelSelector as "key in
+                                  (value)".
                                 items: {type: string, maxLength: 317, description: A label key.}
                               mismatchLabelKeys:
                                 type: array
                                 maxItems: 64
                                 x-kubernetes-list-type: atomic
                                 description: >-
-                                  Label keys whose values, taken from the member's own Pod, the other Pods must not
-                                  have.
+                                  Keys of the member Pod's labels that are merged into labelSelector as "key notin
+                                  (value)".
                                 items: {type: string, maxLength: 317, description: A label key.}
                               namespaces:
                                 type: array
                                 maxItems: 64
                                 x-kubernetes-list-type: atomic
                                 description: >-
-                                  Namespaces of those Pods; the cluster's own when neither this nor namespaceSelector is
-                                  given.
+                                  Namespaces that the term applies to. Defaults to the cluster's namespace unless
+                                  namespaceSelector is set.
                                 items: {type: string, maxLength: 253, description: A namespace.}
                               namespaceSelector:
                                 type: object
                                 x-kubernetes-map-type: atomic
                                 description: >-
-                                  Namespaces of those Pods, in addition to the field namespaces. An empty selector
-                                  selects all namespaces, an absent one none.
+                                  Selects namespaces in addition to those listed in namespaces. An empty selector
+                                  matches all, and an unset one matches none.
                                 properties:
                                   matchLabels:
                                     type: object
                                     maxProperties: 64
-                                    description: Labels that must all be present with these values.
-                                    additionalProperties: {type: string, maxLength: 253, description: Value of the label.}
+                                    description: Labels that must all match.
+                                    additionalProperties: {type: string, maxLength: 253, description: Label value.}
                                   matchExpressions:
                                     type: array
                                     maxItems: 64
                                     x-kubernetes-list-type: atomic
-                                    description: Requirements that must all hold.
+                                    description: Label selector requirements, which are ANDed.
                                     items:
                                       type: object
                                       required: [key, operator]
-                                      description: One requirement on a label.
+                                      description: A label selector requirement.
                                       properties:
-                                        key: {type: string, maxLength: 317, description: Name of the label.}
+                                        key: {type: string, maxLength: 317, description: Label key.}
                                         operator:
                                           type: string
                                           enum: [In, NotIn, Exists, DoesNotExist]
-                                          description: How the label is compared with the values.
+                                          description: Relationship of the key to the values.
                                         values:
                                           type: array
                                           maxItems: 1024
                                           x-kubernetes-list-type: atomic
-                                          description: Values to compare with; none for Exists and DoesNotExist.
+                                          description: Values to compare with. Empty for Exists and DoesNotExist.
                                           items: {type: string, maxLength: 253, description: A value.}
                         preferredDuringSchedulingIgnoredDuringExecution:
                           type: array
                           maxItems: 64
                           x-kubernetes-list-type: atomic
-                          description: >-
-                            Terms that should hold (near such Pods); the node with the highest sum of weights is chosen.
+                          description: Preferred affinity terms. The node with the highest sum of weights is preferred.
                           items:
                             type: object
                             required: [weight, podAffinityTerm]
-                            description: A condition and its weight.
+                            description: A weighted Pod affinity term.
                             properties:
                               weight:
                                 type: integer
@@ -873,222 +866,222 @@ spec:
                               podAffinityTerm:
                                 type: object
                                 required: [topologyKey]
-                                description: The condition on the Pods of a place.
+                                description: The Pod affinity term.
                                 properties:
                                   topologyKey:
                                     type: string
                                     maxLength: 317
                                     description: >-
-                                      Node label whose equal values make one place, such as kubernetes.io/hostname.
+                                      Node label that defines the topology domain, such as kubernetes.io/hostname.
                                   labelSelector:
                                     type: object
                                     x-kubernetes-map-type: atomic
                                     description: >-
-                                      Pods that the term applies to. An empty selector selects all Pods, an absent one
-                                      none.
+                                      Pods that the term applies to. An empty selector matches all Pods, and an unset
+                                      one matches none.
                                     properties:
                                       matchLabels:
                                         type: object
                                         maxProperties: 64
-                                        description: Labels that must all be present with these values.
-                                        additionalProperties: {type: string, maxLength: 253, description: Value of the label.}
+                                        description: Labels that must all match.
+                                        additionalProperties: {type: string, maxLength: 253, description: Label value.}
                                       matchExpressions:
                                         type: array
                                         maxItems: 64
                                         x-kubernetes-list-type: atomic
-                                        description: Requirements that must all hold.
+                                        description: Label selector requirements, which are ANDed.
                                         items:
                                           type: object
                                           required: [key, operator]
-                                          description: One requirement on a label.
+                                          description: A label selector requirement.
                                           properties:
-                                            key: {type: string, maxLength: 317, description: Name of the label.}
+                                            key: {type: string, maxLength: 317, description: Label key.}
                                             operator:
                                               type: string
                                               enum: [In, NotIn, Exists, DoesNotExist]
-                                              description: How the label is compared with the values.
+                                              description: Relationship of the key to the values.
                                             values:
                                               type: array
                                               maxItems: 1024
                                               x-kubernetes-list-type: atomic
-                                              description: Values to compare with; none for Exists and DoesNotExist.
+                                              description: Values to compare with. Empty for Exists and DoesNotExist.
                                               items: {type: string, maxLength: 253, description: A value.}
                                   matchLabelKeys:
                                     type: array
                                     maxItems: 64
                                     x-kubernetes-list-type: atomic
                                     description: >-
-                                      Label keys whose values are taken from the member's own Pod and added to
-                                      labelSelector.
+                                      Keys of the member Pod's labels that are merged into labelSelector as "key in
+                                      (value)".
                                     items: {type: string, maxLength: 317, description: A label key.}
                                   mismatchLabelKeys:
                                     type: array
                                     maxItems: 64
                                     x-kubernetes-list-type: atomic
                                     description: >-
-                                      Label keys whose values, taken from the member's own Pod, the other Pods must not
-                                      have.
+                                      Keys of the member Pod's labels that are merged into labelSelector as "key notin
+                                      (value)".
                                     items: {type: string, maxLength: 317, description: A label key.}
                                   namespaces:
                                     type: array
                                     maxItems: 64
                                     x-kubernetes-list-type: atomic
                                     description: >-
-                                      Namespaces of those Pods; the cluster's own when neither this nor
-                                      namespaceSelector is given.
+                                      Namespaces that the term applies to. Defaults to the cluster's namespace unless
+                                      namespaceSelector is set.
                                     items: {type: string, maxLength: 253, description: A namespace.}
                                   namespaceSelector:
                                     type: object
                                     x-kubernetes-map-type: atomic
                                     description: >-
-                                      Namespaces of those Pods, in addition to the field namespaces. An empty selector
-                                      selects all namespaces, an absent one none.
+                                      Selects namespaces in addition to those listed in namespaces. An empty selector
+                                      matches all, and an unset one matches none.
                                     properties:
                                       matchLabels:
                                         type: object
                                         maxProperties: 64
-                                        description: Labels that must all be present with these values.
-                                        additionalProperties: {type: string, maxLength: 253, description: Value of the label.}
+                                        description: Labels that must all match.
+                                        additionalProperties: {type: string, maxLength: 253, description: Label value.}
                                       matchExpressions:
                                         type: array
                                         maxItems: 64
                                         x-kubernetes-list-type: atomic
-                                        description: Requirements that must all hold.
+                                        description: Label selector requirements, which are ANDed.
                                         items:
                                           type: object
                                           required: [key, operator]
-                                          description: One requirement on a label.
+                                          description: A label selector requirement.
                                           properties:
-                                            key: {type: string, maxLength: 317, description: Name of the label.}
+                                            key: {type: string, maxLength: 317, description: Label key.}
                                             operator:
                                               type: string
                                               enum: [In, NotIn, Exists, DoesNotExist]
-                                              description: How the label is compared with the values.
+                                              description: Relationship of the key to the values.
                                             values:
                                               type: array
                                               maxItems: 1024
                                               x-kubernetes-list-type: atomic
-                                              description: Values to compare with; none for Exists and DoesNotExist.
+                                              description: Values to compare with. Empty for Exists and DoesNotExist.
                                               items: {type: string, maxLength: 253, description: A value.}
                     podAntiAffinity:
                       type: object
-                      description: Pods that members must or should stay away from.
+                      description: Rules for keeping members apart from other Pods.
                       properties:
                         requiredDuringSchedulingIgnoredDuringExecution:
                           type: array
                           maxItems: 64
                           x-kubernetes-list-type: atomic
-                          description: Terms that must all hold when a member is placed (away from such Pods).
+                          description: Anti-affinity terms that must all be satisfied to schedule a member.
                           items:
                             type: object
                             required: [topologyKey]
-                            description: One condition on the Pods of a place.
+                            description: A Pod affinity term.
                             properties:
                               topologyKey:
                                 type: string
                                 maxLength: 317
                                 description: >-
-                                  Node label whose equal values make one place, such as kubernetes.io/hostname.
+                                  Node label that defines the topology domain, such as kubernetes.io/hostname.
                               labelSelector:
                                 type: object
                                 x-kubernetes-map-type: atomic
                                 description: >-
-                                  Pods that the term applies to. An empty selector selects all Pods, an absent one none.
+                                  Pods that the term applies to. An empty selector matches all Pods, and an unset one
+                                  matches none.
                                 properties:
                                   matchLabels:
                                     type: object
                                     maxProperties: 64
-                                    description: Labels that must all be present with these values.
-                                    additionalProperties: {type: string, maxLength: 253, description: Value of the label.}
+                                    description: Labels that must all match.
+                                    additionalProperties: {type: string, maxLength: 253, description: Label value.}
                                   matchExpressions:
                                     type: array
                                     maxItems: 64
                                     x-kubernetes-list-type: atomic
-                                    description: Requirements that must all hold.
+                                    description: Label selector requirements, which are ANDed.
                                     items:
                                       type: object
                                       required: [key, operator]
-                                      description: One requirement on a label.
+                                      description: A label selector requirement.
                                       properties:
-                                        key: {type: string, maxLength: 317, description: Name of the label.}
+                                        key: {type: string, maxLength: 317, description: Label key.}
                                         operator:
                                           type: string
                                           enum: [In, NotIn, Exists, DoesNotExist]
-                                          description: How the label is compared with the values.
+                                          description: Relationship of the key to the values.
                                         values:
                                           type: array
                                           maxItems: 1024
                                           x-kubernetes-list-type: atomic
-                                          description: Values to compare with; none for Exists and DoesNotExist.
+                                          description: Values to compare with. Empty for Exists and DoesNotExist.
                                           items: {type: string, maxLength: 253, description: A value.}
                               matchLabelKeys:
                                 type: array
                                 maxItems: 64
                                 x-kubernetes-list-type: atomic
                                 description: >-
-                                  Label keys whose values are taken from the member's own Pod and added to
-                                  labelSelector.
+                                  Keys of the member Pod's labels that are merged into labelSelector as "key in
+                                  (value)".
                                 items: {type: string, maxLength: 317, description: A label key.}
                               mismatchLabelKeys:
                                 type: array
                                 maxItems: 64
                                 x-kubernetes-list-type: atomic
                                 description: >-
-                                  Label keys whose values, taken from the member's own Pod, the other Pods must not
-                                  have.
+                                  Keys of the member Pod's labels that are merged into labelSelector as "key notin
+                                  (value)".
                                 items: {type: string, maxLength: 317, description: A label key.}
                               namespaces:
                                 type: array
                                 maxItems: 64
                                 x-kubernetes-list-type: atomic
                                 description: >-
-                                  Namespaces of those Pods; the cluster's own when neither this nor namespaceSelector is
-                                  given.
+                                  Namespaces that the term applies to. Defaults to the cluster's namespace unless
+                                  namespaceSelector is set.
                                 items: {type: string, maxLength: 253, description: A namespace.}
                               namespaceSelector:
                                 type: object
                                 x-kubernetes-map-type: atomic
                                 description: >-
-                                  Namespaces of those Pods, in addition to the field namespaces. An empty selector
-                                  selects all namespaces, an absent one none.
+                                  Selects namespaces in addition to those listed in namespaces. An empty selector
+                                  matches all, and an unset one matches none.
                                 properties:
                                   matchLabels:
                                     type: object
                                     maxProperties: 64
-                                    description: Labels that must all be present with these values.
-                                    additionalProperties: {type: string, maxLength: 253, description: Value of the label.}
+                                    description: Labels that must all match.
+                                    additionalProperties: {type: string, maxLength: 253, description: Label value.}
                                   matchExpressions:
                                     type: array
                                     maxItems: 64
                                     x-kubernetes-list-type: atomic
-                                    description: Requirements that must all hold.
+                                    description: Label selector requirements, which are ANDed.
                                     items:
                                       type: object
                                       required: [key, operator]
-                                      description: One requirement on a label.
+                                      description: A label selector requirement.
                                       properties:
-                                        key: {type: string, maxLength: 317, description: Name of the label.}
+                                        key: {type: string, maxLength: 317, description: Label key.}
                                         operator:
                                           type: string
                                           enum: [In, NotIn, Exists, DoesNotExist]
-                                          description: How the label is compared with the values.
+                                          description: Relationship of the key to the values.
                                         values:
                                           type: array
                                           maxItems: 1024
                                           x-kubernetes-list-type: atomic
-                                          description: Values to compare with; none for Exists and DoesNotExist.
+                                          description: Values to compare with. Empty for Exists and DoesNotExist.
                                           items: {type: string, maxLength: 253, description: A value.}
                         preferredDuringSchedulingIgnoredDuringExecution:
                           type: array
                           maxItems: 64
                           x-kubernetes-list-type: atomic
                           description: >-
-                            Terms that should hold (away from such Pods); the node with the highest sum of weights is
-                            chosen.
+                            Preferred anti-affinity terms. The node with the highest sum of weights is preferred.
                           items:
                             type: object
                             required: [weight, podAffinityTerm]
-                            description: A condition and its weight.
+                            description: A weighted Pod affinity term.
                             properties:
                               weight:
                                 type: integer
@@ -1099,235 +1092,236 @@ spec:
                               podAffinityTerm:
                                 type: object
                                 required: [topologyKey]
-                                description: The condition on the Pods of a place.
+                                description: The Pod affinity term.
                                 properties:
                                   topologyKey:
                                     type: string
                                     maxLength: 317
                                     description: >-
-                                      Node label whose equal values make one place, such as kubernetes.io/hostname.
+                                      Node label that defines the topology domain, such as kubernetes.io/hostname.
                                   labelSelector:
                                     type: object
                                     x-kubernetes-map-type: atomic
                                     description: >-
-                                      Pods that the term applies to. An empty selector selects all Pods, an absent one
-                                      none.
+                                      Pods that the term applies to. An empty selector matches all Pods, and an unset
+                                      one matches none.
                                     properties:
                                       matchLabels:
                                         type: object
                                         maxProperties: 64
-                                        description: Labels that must all be present with these values.
-                                        additionalProperties: {type: string, maxLength: 253, description: Value of the label.}
+                                        description: Labels that must all match.
+                                        additionalProperties: {type: string, maxLength: 253, description: Label value.}
                                       matchExpressions:
                                         type: array
                                         maxItems: 64
                                         x-kubernetes-list-type: atomic
-                                        description: Requirements that must all hold.
+                                        description: Label selector requirements, which are ANDed.
                                         items:
                                           type: object
                                           required: [key, operator]
-                                          description: One requirement on a label.
+                                          description: A label selector requirement.
                                           properties:
-                                            key: {type: string, maxLength: 317, description: Name of the label.}
+                                            key: {type: string, maxLength: 317, description: Label key.}
                                             operator:
                                               type: string
                                               enum: [In, NotIn, Exists, DoesNotExist]
-                                              description: How the label is compared with the values.
+                                              description: Relationship of the key to the values.
                                             values:
                                               type: array
                                               maxItems: 1024
                                               x-kubernetes-list-type: atomic
-                                              description: Values to compare with; none for Exists and DoesNotExist.
+                                              description: Values to compare with. Empty for Exists and DoesNotExist.
                                               items: {type: string, maxLength: 253, description: A value.}
                                   matchLabelKeys:
                                     type: array
                                     maxItems: 64
                                     x-kubernetes-list-type: atomic
                                     description: >-
-                                      Label keys whose values are taken from the member's own Pod and added to
-                                      labelSelector.
+                                      Keys of the member Pod's labels that are merged into labelSelector as "key in
+                                      (value)".
                                     items: {type: string, maxLength: 317, description: A label key.}
                                   mismatchLabelKeys:
                                     type: array
                                     maxItems: 64
                                     x-kubernetes-list-type: atomic
                                     description: >-
-                                      Label keys whose values, taken from the member's own Pod, the other Pods must not
-                                      have.
+                                      Keys of the member Pod's labels that are merged into labelSelector as "key notin
+                                      (value)".
                                     items: {type: string, maxLength: 317, description: A label key.}
                                   namespaces:
                                     type: array
                                     maxItems: 64
                                     x-kubernetes-list-type: atomic
                                     description: >-
-                                      Namespaces of those Pods; the cluster's own when neither this nor
-                                      namespaceSelector is given.
+                                      Namespaces that the term applies to. Defaults to the cluster's namespace unless
+                                      namespaceSelector is set.
                                     items: {type: string, maxLength: 253, description: A namespace.}
                                   namespaceSelector:
                                     type: object
                                     x-kubernetes-map-type: atomic
                                     description: >-
-                                      Namespaces of those Pods, in addition to the field namespaces. An empty selector
-                                      selects all namespaces, an absent one none.
+                                      Selects namespaces in addition to those listed in namespaces. An empty selector
+                                      matches all, and an unset one matches none.
                                     properties:
                                       matchLabels:
                                         type: object
                                         maxProperties: 64
-                                        description: Labels that must all be present with these values.
-                                        additionalProperties: {type: string, maxLength: 253, description: Value of the label.}
+                                        description: Labels that must all match.
+                                        additionalProperties: {type: string, maxLength: 253, description: Label value.}
                                       matchExpressions:
                                         type: array
                                         maxItems: 64
                                         x-kubernetes-list-type: atomic
-                                        description: Requirements that must all hold.
+                                        description: Label selector requirements, which are ANDed.
                                         items:
                                           type: object
                                           required: [key, operator]
-                                          description: One requirement on a label.
+                                          description: A label selector requirement.
                                           properties:
-                                            key: {type: string, maxLength: 317, description: Name of the label.}
+                                            key: {type: string, maxLength: 317, description: Label key.}
                                             operator:
                                               type: string
                                               enum: [In, NotIn, Exists, DoesNotExist]
-                                              description: How the label is compared with the values.
+                                              description: Relationship of the key to the values.
                                             values:
                                               type: array
                                               maxItems: 1024
                                               x-kubernetes-list-type: atomic
-                                              description: Values to compare with; none for Exists and DoesNotExist.
+                                              description: Values to compare with. Empty for Exists and DoesNotExist.
                                               items: {type: string, maxLength: 253, description: A value.}
                 topologySpreadConstraints:
                   type: array
                   maxItems: 64
                   x-kubernetes-list-type: atomic
                   description: >-
-                    How members are spread over zones, nodes and other places, as in a Pod. When absent, members are
-                    spread over zones as far as possible. A constraint without a labelSelector counts the members of
-                    this cluster.
+                    How member Pods are spread across topology domains. Defaults to a best-effort spread across zones. A
+                    constraint without a labelSelector counts the members of this cluster.
                   items:
                     type: object
                     required: [maxSkew, topologyKey, whenUnsatisfiable]
-                    description: One constraint on the spread.
+                    description: A topology spread constraint.
                     properties:
                       maxSkew:
                         type: integer
                         format: int32
                         minimum: 1
-                        description: Largest difference in the number of members between two places.
+                        description: Maximum difference in the number of members between two domains.
                       topologyKey:
                         type: string
                         maxLength: 317
-                        description: >-
-                          Node label whose equal values make one place, such as topology.kubernetes.io/zone.
+                        description: Node label that defines the topology domain, such as topology.kubernetes.io/zone.
                       whenUnsatisfiable:
                         type: string
                         enum: [DoNotSchedule, ScheduleAnyway]
-                        description: Whether a member waits (DoNotSchedule) or is placed anyway (ScheduleAnyway).
+                        description: >-
+                          Whether a member that violates the constraint stays pending (DoNotSchedule) or is scheduled
+                          (ScheduleAnyway).
                       minDomains:
                         type: integer
                         format: int32
                         minimum: 1
-                        description: Number of places that must exist; only with DoNotSchedule.
+                        description: Minimum number of eligible domains. Requires DoNotSchedule.
                       nodeAffinityPolicy:
                         type: string
                         enum: [Honor, Ignore]
                         description: >-
-                          Whether nodes that nodeSelector and affinity exclude count (Ignore) or not (Honor, Kubernetes'
-                          default).
+                          Whether the skew includes nodes that nodeSelector and affinity exclude (Ignore) or not (Honor,
+                          the default).
                       nodeTaintsPolicy:
                         type: string
                         enum: [Honor, Ignore]
                         description: >-
-                          Whether nodes with taints that members do not tolerate count (Ignore, Kubernetes' default) or
-                          not (Honor).
+                          Whether the skew includes nodes with untolerated taints (Ignore, the default) or not (Honor).
                       labelSelector:
                         type: object
                         x-kubernetes-map-type: atomic
-                        description: Pods that are counted. An empty selector selects all Pods, an absent one none.
+                        description: >-
+                          Pods to count. An empty selector matches all Pods. Defaults to the members of this cluster.
                         properties:
                           matchLabels:
                             type: object
                             maxProperties: 64
-                            description: Labels that must all be present with these values.
-                            additionalProperties: {type: string, maxLength: 253, description: Value of the label.}
+                            description: Labels that must all match.
+                            additionalProperties: {type: string, maxLength: 253, description: Label value.}
                           matchExpressions:
                             type: array
                             maxItems: 64
                             x-kubernetes-list-type: atomic
-                            description: Requirements that must all hold.
+                            description: Label selector requirements, which are ANDed.
                             items:
                               type: object
                               required: [key, operator]
-                              description: One requirement on a label.
+                              description: A label selector requirement.
                               properties:
-                                key: {type: string, maxLength: 317, description: Name of the label.}
+                                key: {type: string, maxLength: 317, description: Label key.}
                                 operator:
                                   type: string
                                   enum: [In, NotIn, Exists, DoesNotExist]
-                                  description: How the label is compared with the values.
+                                  description: Relationship of the key to the values.
                                 values:
                                   type: array
                                   maxItems: 1024
                                   x-kubernetes-list-type: atomic
-                                  description: Values to compare with; none for Exists and DoesNotExist.
+                                  description: Values to compare with. Empty for Exists and DoesNotExist.
                                   items: {type: string, maxLength: 253, description: A value.}
                       matchLabelKeys:
                         type: array
                         maxItems: 64
                         x-kubernetes-list-type: atomic
                         description: >-
-                          Label keys whose values are taken from the member's own Pod and added to labelSelector.
+                          Keys of the member Pod's labels that are merged into labelSelector as "key in (value)".
                         items: {type: string, maxLength: 317, description: A label key.}
                 tolerations:
                   type: array
                   maxItems: 64
                   x-kubernetes-list-type: atomic
-                  description: 'Taints of nodes that members tolerate, as in a Pod.'
+                  description: Tolerations of the member Pods.
                   items:
                     type: object
-                    description: One toleration.
+                    description: A toleration.
                     properties:
                       key:
                         type: string
                         maxLength: 317
-                        description: Key of the taint; empty tolerates every key and needs operator Exists.
+                        description: Taint key. Empty matches all keys and requires operator Exists.
                       operator:
                         type: string
                         enum: ["", Exists, Equal, Lt, Gt]
                         description: >-
-                          How value is compared with the taint's: Equal when absent; Exists takes any value; Lt and Gt
-                          compare integers where the API server allows them.
-                      value: {type: string, maxLength: 253, description: Value of the taint; none with Exists.}
+                          How value is compared with the taint's value. Exists matches any value, and Lt and Gt compare
+                          integers if the API server supports them. Defaults to Equal.
+                      value: {type: string, maxLength: 253, description: Taint value. Must be empty with Exists.}
                       effect:
                         type: string
                         enum: ["", NoSchedule, PreferNoSchedule, NoExecute]
-                        description: Effect of the taint; empty tolerates every effect.
+                        description: Taint effect. Empty matches all effects.
                       tolerationSeconds:
                         type: integer
                         format: int64
-                        description: Seconds a member stays on a node with a NoExecute taint; absent means for ever.
+                        description: >-
+                          Seconds for which a NoExecute taint is tolerated. If unset, it is tolerated indefinitely.
                 nodeSelector:
                   type: object
                   maxProperties: 64
-                  description: Labels that a node must carry to run a member.
+                  description: Labels that a node must have to run a member.
                   x-kubernetes-validations:
                     - rule: >-
                         self.all(key,
                         key.matches('^([a-z0-9]([-a-z0-9.]*[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?$'))
                       message: >-
-                        spec.nodeSelector has a key that is not a label name; use letters, digits, '-', '_' and '.',
-                        with an optional DNS prefix and '/'
+                        spec.nodeSelector has an invalid label key; use letters, digits, '-', '_' and '.', with an
+                        optional DNS prefix and '/'
                   additionalProperties:
                     type: string
                     maxLength: 63
                     pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
-                    description: Value of the label.
-                priorityClassName: {type: string, maxLength: 253, description: 'PriorityClass of the members'' Pods.'}
+                    description: Label value.
+                priorityClassName: {type: string, maxLength: 253, description: PriorityClass of the member Pods.}
                 additionalMetadata:
                   type: object
                   description: >-
-                    Labels and annotations for every object that is made for the cluster. The operator ignores keys of
-                    the group etcd-operator.cozystack.io and keys that it sets itself.
+                    Labels and annotations to add to every object created for the cluster. Keys under
+                    etcd-operator.cozystack.io and keys that the operator sets itself are ignored.
                   properties:
                     labels:
                       type: object
@@ -1338,41 +1332,42 @@ spec:
                             self.all(key,
                             key.matches('^([a-z0-9]([-a-z0-9.]*[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?$'))
                           message: >-
-                            spec.additionalMetadata.labels has a key that is not a label name; use letters, digits, '-',
-                            '_' and '.', with an optional DNS prefix and '/'
+                            spec.additionalMetadata.labels has an invalid key; use letters, digits, '-', '_' and '.',
+                            with an optional DNS prefix and '/'
                       additionalProperties:
                         type: string
                         maxLength: 63
                         pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
-                        description: Value of the label.
+                        description: Label value.
                     annotations:
                       type: object
                       maxProperties: 64
-                      description: Annotations. Their values may have 32768 characters in all.
+                      description: Annotations. Their values may total at most 32768 characters.
                       x-kubernetes-validations:
                         - rule: >-
                             self.all(key,
                             key.matches('^([a-z0-9]([-a-z0-9.]*[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?$'))
                           message: >-
-                            spec.additionalMetadata.annotations has a key that is not an annotation name; use letters,
-                            digits, '-', '_' and '.', with an optional DNS prefix and '/'
-                        # With nine members there are about 40 copies.
+                            spec.additionalMetadata.annotations has an invalid key; use letters, digits, '-', '_' and
+                            '.', with an optional DNS prefix and '/'
+                        # A cluster with nine members stores about 40 copies.
                         - rule: self.map(key, self[key].size()).sum() <= 32768
                           message: >-
-                            spec.additionalMetadata.annotations has values of more than 32768 characters in all, which
-                            are copied to every object of the cluster; shorten them
-                      additionalProperties: {type: string, maxLength: 32768, description: Value of the annotation.}
+                            spec.additionalMetadata.annotations values must not total more than 32768 characters,
+                            because they are copied to every object of the cluster; shorten them
+                      additionalProperties: {type: string, maxLength: 32768, description: Annotation value.}
                 options:
                   type: object
-                  description: Settings of etcd. An absent one has the default that its description names, or else that of etcd.
+                  description: >-
+                    etcd configuration. Unset options use etcd's default unless their description states another.
                   x-kubernetes-validations:
                     - rule: >-
                         !has(self.autoCompactionMode) || self.autoCompactionMode != 'revision' ||
                         !has(self.autoCompactionRetention) || self.autoCompactionRetention.matches('^[0-9]+$')
                       fieldPath: .autoCompactionRetention
                       message: >-
-                        spec.options.autoCompactionRetention must be a bare number of revisions when autoCompactionMode
-                        is revision; give one such as 1000, or use mode periodic for a duration
+                        spec.options.autoCompactionRetention must be a number of revisions when autoCompactionMode is
+                        revision; use a number such as 1000, or mode periodic for a duration
                   # npm run generate writes these from api/etcd-options.ts.
                   properties:
                     quotaBackendBytes:
@@ -1381,74 +1376,74 @@ spec:
                       minimum: 0
                       maximum: 9007199254740991
                       description: >-
-                        Largest size of the database in bytes. At this size etcd refuses writes until space is freed. 0
-                        means etcd's default of 2 GiB. If you set none, a cluster that starts empty gets a quota that
-                        fits storage.size, at most 2 GiB, and other clusters get 2 GiB.
+                        Maximum database size in bytes, at which etcd rejects writes until space is freed. 0 means
+                        etcd's default of 2 GiB. If unset, a cluster that starts empty gets a quota that fits
+                        storage.size, up to 2 GiB, and other clusters get 2 GiB.
                     autoCompactionMode:
                       type: string
                       enum:
                         - periodic
                         - revision
-                      description: Whether autoCompactionRetention counts time (periodic) or revisions (revision).
+                      description: Whether autoCompactionRetention is a duration (periodic) or a number of revisions (revision).
                     autoCompactionRetention:
                       type: string
                       maxLength: 64
                       pattern: ^([0-9]+|([0-9]+([.][0-9]*)?(ns|us|µs|ms|s|m|h))+)$
                       description: >-
-                        How much history etcd keeps when it compacts by itself. With mode periodic: a duration such as
-                        30m or 1h30m, or a number of hours. With mode revision: a number of revisions. When 0 or absent,
-                        etcd does not compact by itself.
+                        History to keep during automatic compaction: in periodic mode a duration such as 30m or 1h30m,
+                        or a number of hours; in revision mode a number of revisions. If 0 or unset, automatic
+                        compaction is disabled.
                       x-kubernetes-validations:
                         - rule: self.matches('^([0-9]+|([0-9]+([.][0-9]*)?(ns|us|µs|ms|s|m|h))+)$')
                           message: >-
-                            spec.options.autoCompactionRetention must be a duration or a bare number; write 30m or
-                            1h30m, or a number of hours (mode periodic) or revisions (mode revision)
+                            spec.options.autoCompactionRetention must be a duration or a number; use 30m or 1h30m, or a
+                            number of hours (mode periodic) or revisions (mode revision)
                     snapshotCount:
                       type: integer
                       format: int64
                       minimum: 1
                       maximum: 9007199254740991
-                      description: >-
-                        After this many committed transactions a member writes its raft state to disk and drops older
-                        log entries.
+                      description: Number of committed transactions after which a member saves a Raft snapshot and
+                        truncates its log.
                     maxRequestBytes:
                       type: integer
                       format: int64
                       minimum: 65536
                       maximum: 10485760
                       description: >-
-                        Largest request that etcd accepts, in bytes. 1.5 MiB when absent. A large request delays all
-                        others, and many of them can make the leader lose its role. Clients have their own limits:
-                        etcd's Go client sends at most 2 MiB by default.
+                        Maximum request size in bytes. Defaults to 1.5 MiB. A large request delays all others, and many
+                        of them can cause a leader election. Clients have their own limits: etcd's Go client sends at
+                        most 2 MiB by default.
                     logLevel:
                       type: string
                       enum:
                         - debug
                         - info
                         - warn
-                      description: The least important lines that etcd writes into its log. info when absent.
+                      description: Minimum level of the messages that etcd logs. Defaults to info.
                     electionTimeoutMilliseconds:
                       type: integer
                       format: int64
                       minimum: 1000
                       maximum: 10000
                       description: >-
-                        How long members wait for a silent leader before they elect another one. 1000 when absent. More
-                        helps if slow disks or networks change the leader often. But after a loss of the leader, writes
-                        wait longer, and the shortest possible lease lasts one and a half times as long.
+                        How long members wait for an unresponsive leader before starting an election. Defaults to 1000.
+                        Increase it if slow disks or networks cause frequent leader changes. Writes then stall longer
+                        after a leader failure, and the minimum lease TTL is 1.5 times this value.
                     maxTxnOps:
                       type: integer
                       format: int64
                       minimum: 1
                       maximum: 100000
-                      description: Most operations in one transaction. 128 when absent. A large transaction delays all
+                      description: >-
+                        Maximum number of operations per transaction. Defaults to 128. A large transaction delays all
                         other requests.
                 extraArgs:
                   type: object
                   maxProperties: 32
                   description: >-
-                    Settings of etcd by the names of its flags, as in manifests for the Go operator of this API. Only flags
-                    that options has, too. If a setting is in both, options counts.
+                    etcd configuration by flag name, for compatibility with cozystack/etcd-operator manifests. Limited
+                    to flags that have an equivalent in options, which takes precedence.
                   # npm run generate writes these from api/etcd-options.ts.
                   x-kubernetes-validations:
                     - rule: >-
@@ -1457,213 +1452,214 @@ spec:
                         'election-timeout', 'max-txn-ops', 'experimental-initial-corrupt-check',
                         'strict-reconfig-check'])
                       message: >-
-                        spec.extraArgs may have only quota-backend-bytes, auto-compaction-mode,
+                        spec.extraArgs supports only quota-backend-bytes, auto-compaction-mode,
                         auto-compaction-retention, snapshot-count, max-request-bytes, log-level, election-timeout,
-                        max-txn-ops; take the others out. The operator sets them itself: certificates by spec.tls,
-                        passwords by spec.auth
+                        max-txn-ops; remove the other flags, which the operator manages. Use spec.tls for certificates
+                        and spec.auth for passwords
                     - rule: >-
                         !('quota-backend-bytes' in self) || (self['quota-backend-bytes'].matches('^[0-9]{1,16}$') &&
                         int(self['quota-backend-bytes']) >= 0 && int(self['quota-backend-bytes']) <= 9007199254740991)
                       message: >-
-                        spec.extraArgs has a wrong quota-backend-bytes; give a whole number of bytes, 0 for etcd's
-                        default (a negative number would switch the quota off)
+                        spec.extraArgs has an invalid quota-backend-bytes; use a whole number of bytes, or 0 for etcd's
+                        default (a negative number would disable the quota)
                     - rule: "!('auto-compaction-mode' in self) || (self['auto-compaction-mode'] in ['periodic', 'revision'])"
-                      message: spec.extraArgs has a wrong auto-compaction-mode; give periodic or revision
+                      message: spec.extraArgs has an invalid auto-compaction-mode; use periodic or revision
                     - rule: >-
                         !('auto-compaction-retention' in self) ||
                         (self['auto-compaction-retention'].matches('^([0-9]+|([0-9]+([.][0-9]*)?(ns|us|µs|ms|s|m|h))+)$'))
                       message: >-
-                        spec.extraArgs has a wrong auto-compaction-retention; give a duration such as 30m or 1h30m, or a
-                        whole number
+                        spec.extraArgs has an invalid auto-compaction-retention; use a duration such as 30m or 1h30m, or
+                        a whole number
                     - rule: >-
                         !('snapshot-count' in self) || (self['snapshot-count'].matches('^[0-9]{1,16}$') &&
                         int(self['snapshot-count']) >= 1 && int(self['snapshot-count']) <= 9007199254740991)
-                      message: spec.extraArgs has a wrong snapshot-count; give a whole number of transactions, at least 1
+                      message: spec.extraArgs has an invalid snapshot-count; use a whole number of transactions, at least 1
                     - rule: >-
                         !('max-request-bytes' in self) || (self['max-request-bytes'].matches('^[0-9]{1,16}$') &&
                         int(self['max-request-bytes']) >= 65536 && int(self['max-request-bytes']) <= 10485760)
                       message: >-
-                        spec.extraArgs has a wrong max-request-bytes; give a whole number of bytes from 65536 (64 KiB)
+                        spec.extraArgs has an invalid max-request-bytes; use a whole number of bytes from 65536 (64 KiB)
                         to 10485760 (10 MiB)
                     - rule: "!('log-level' in self) || (self['log-level'] in ['debug', 'info', 'warn'])"
-                      message: spec.extraArgs has a wrong log-level; give debug, info or warn
+                      message: spec.extraArgs has an invalid log-level; use debug, info or warn
                     - rule: >-
                         !('election-timeout' in self) || (self['election-timeout'].matches('^[0-9]{1,16}$') &&
                         int(self['election-timeout']) >= 1000 && int(self['election-timeout']) <= 10000)
-                      message: spec.extraArgs has a wrong election-timeout; give a whole number of milliseconds from 1000
-                        to 10000
+                      message: >-
+                        spec.extraArgs has an invalid election-timeout; use a whole number of milliseconds from 1000 to
+                        10000
                     - rule: >-
                         !('max-txn-ops' in self) || (self['max-txn-ops'].matches('^[0-9]{1,16}$') &&
                         int(self['max-txn-ops']) >= 1 && int(self['max-txn-ops']) <= 100000)
-                      message: spec.extraArgs has a wrong max-txn-ops; give a whole number of operations from 1 to 100000
+                      message: spec.extraArgs has an invalid max-txn-ops; use a whole number of operations from 1 to 100000
                     - rule: >-
                         !('experimental-initial-corrupt-check' in self) || self['experimental-initial-corrupt-check'] ==
                         'true'
                       message: >-
-                        spec.extraArgs has a wrong experimental-initial-corrupt-check; give true, since every member
-                        needs it, or take it out
+                        spec.extraArgs has an invalid experimental-initial-corrupt-check; every member requires true, so
+                        use that or remove the flag
                     - rule: "!('strict-reconfig-check' in self) || self['strict-reconfig-check'] == 'true'"
                       message: >-
-                        spec.extraArgs has a wrong strict-reconfig-check; give true, since every member needs it, or
-                        take it out
-                  additionalProperties: {type: string, maxLength: 64, description: Value of the flag.}
+                        spec.extraArgs has an invalid strict-reconfig-check; every member requires true, so use that or
+                        remove the flag
+                  additionalProperties: {type: string, maxLength: 64, description: Flag value.}
                 clientService:
                   type: object
-                  description: Settings of the Service for clients.
+                  description: Configuration of the client Service.
                   properties:
                     trafficDistribution:
                       type: string
                       enum: [PreferClose, PreferSameZone, PreferSameNode]
                       description: >-
-                        Which members the Service prefers: PreferClose and PreferSameZone those in the zone of the client,
-                        PreferSameNode those on its node, which needs Kubernetes 1.34. When absent, all alike.
+                        Routing preference of the Service. PreferClose and PreferSameZone prefer members in the client's
+                        zone, and PreferSameNode (Kubernetes 1.34 or later) those on its node. If unset, there is no
+                        preference.
                 tls:
                   type: object
                   description: >-
-                    Encrypts the connections of clients and the connections between members, each by its own field. You
-                    can turn it on in a running cluster, and change its Secrets and issuers. You cannot turn it off
-                    once the cluster has formed.
+                    TLS for client and peer connections, configured separately. You can enable TLS and change its
+                    Secrets and issuers on a running cluster, but cannot disable it after bootstrap.
                   properties:
                     client:
                       type: object
                       description: >-
-                        TLS between clients and members, with certificates from your own Secret or from cert-manager.
-                        When absent, clients connect without encryption.
+                        TLS between clients and members, with certificates from your own Secret or from cert-manager. If
+                        unset, clients connect in plaintext.
                       x-kubernetes-validations:
                         - rule: has(self.serverSecretRef) != has(self.certManager)
                           message: >-
-                            spec.tls.client needs exactly one of serverSecretRef and certManager; name the Secret that
-                            holds the server's certificate, or the issuer that cert-manager gets it from
+                            spec.tls.client requires exactly one of serverSecretRef and certManager; specify the Secret
+                            with the server certificate, or a cert-manager issuer
                         - rule: '!has(self.operatorClientSecretRef) || !has(self.certManager)'
                           fieldPath: .operatorClientSecretRef
                           message: >-
-                            spec.tls.client.operatorClientSecretRef cannot be used with certManager; remove it and name
+                            spec.tls.client.operatorClientSecretRef cannot be used with certManager; set
                             certManager.operatorClientIssuerRef instead
                       properties:
                         serverSecretRef:
                           type: object
                           required: [name]
                           description: >-
-                            Secret with the certificate that members show to clients: tls.crt, tls.key and ca.crt. It
-                            must be valid for every member that the cluster can ever have, see docs/guides/tls.md. With
-                            operatorClientSecretRef, clients must show a certificate that this ca.crt has signed.
+                            Secret with the server certificate (tls.crt, tls.key and ca.crt). It must be valid for all
+                            current and future members; see docs/guides/tls.md. With operatorClientSecretRef, clients
+                            must present a certificate signed by this ca.crt.
                           properties:
                             name: {type: string, minLength: 1, maxLength: 253, description: Name of the Secret.}
                         operatorClientSecretRef:
                           type: object
                           required: [name]
                           description: >-
-                            Secret with the certificate that the operator shows to members: tls.crt and tls.key. If it
-                            is present, mutual TLS is on: members refuse clients without a certificate.
+                            Secret with the operator's client certificate (tls.crt and tls.key). Setting it enables
+                            mutual TLS, so members reject clients without a certificate.
                           properties:
                             name: {type: string, minLength: 1, maxLength: 253, description: Name of the Secret.}
                         certManager:
                           type: object
                           required: [serverIssuerRef]
-                          description: Lets cert-manager issue and renew the certificates.
+                          description: Uses cert-manager to issue and renew the certificates.
                           x-kubernetes-validations:
                             - rule: >-
                                 !has(self.renewBefore) || duration(self.renewBefore) < duration(has(self.duration) ?
                                 self.duration : '2160h')
                               fieldPath: .renewBefore
                               message: >-
-                                spec.tls.client.certManager.renewBefore must be shorter than duration (2160h when
-                                absent), or a certificate would be old when it is issued; lower it or raise duration
+                                spec.tls.client.certManager.renewBefore must be shorter than duration (default 2160h),
+                                or certificates would be due for renewal when issued; lower it or raise duration
                             - rule: '!has(self.consumer) || has(self.operatorClientIssuerRef)'
                               fieldPath: .consumer
                               message: >-
-                                spec.tls.client.certManager.consumer is useful only if members ask clients for a
-                                certificate; name operatorClientIssuerRef, or remove consumer
+                                spec.tls.client.certManager.consumer requires mutual TLS; set operatorClientIssuerRef,
+                                or remove consumer
                           properties:
                             serverIssuerRef:
                               type: object
                               required: [name]
-                              description: Issuer of the certificate that members show to clients.
+                              description: Issuer of the server certificate.
                               properties:
                                 name: {type: string, minLength: 1, maxLength: 253, description: Name of the issuer.}
                                 kind:
                                   type: string
                                   default: Issuer
                                   enum: [Issuer, ClusterIssuer]
-                                  description: 'Issuer, which is in the namespace of the cluster, or ClusterIssuer.'
+                                  description: Issuer (in the cluster's namespace) or ClusterIssuer.
                             operatorClientIssuerRef:
                               type: object
                               required: [name]
                               description: >-
-                                Issuer of the certificate that the operator shows to members. If it is present, mutual
-                                TLS is on: members refuse clients without a certificate of this issuer.
+                                Issuer of the operator's client certificate. Setting it enables mutual TLS, so members
+                                reject clients without a certificate from this issuer.
                               properties:
                                 name: {type: string, minLength: 1, maxLength: 253, description: Name of the issuer.}
                                 kind:
                                   type: string
                                   default: Issuer
                                   enum: [Issuer, ClusterIssuer]
-                                  description: 'Issuer, which is in the namespace of the cluster, or ClusterIssuer.'
+                                  description: Issuer (in the cluster's namespace) or ClusterIssuer.
                             dnsNames:
                               type: array
                               maxItems: 32
                               x-kubernetes-list-type: set
                               description: >-
-                                More names by which clients reach the members, such as that of a load balancer. The
-                                certificate always contains the names of the Services and of every member.
+                                Additional DNS names for the server certificate, such as that of a load balancer. The
+                                names of the Services and of every member are always included.
                               items:
                                 type: string
                                 minLength: 1
                                 maxLength: 253
                                 pattern: ^(\*\.)?([a-z0-9]([-a-z0-9]*[a-z0-9])?\.)*[a-z0-9]([-a-z0-9]*[a-z0-9])?$
-                                description: 'A DNS name; its first label may be *.'
+                                description: A DNS name. The first label may be *.
                             ipAddresses:
                               type: array
                               maxItems: 32
                               x-kubernetes-list-type: set
-                              description: More IP addresses by which clients reach the members.
+                              description: Additional IP addresses for the server certificate.
                               items:
                                 type: string
                                 minLength: 1
                                 maxLength: 45
                                 description: 'An IPv4 or IPv6 address.'
                                 x-kubernetes-validations:
-                                  # Kubernetes 1.30 has neither isIP nor isCIDR. The last line limits the groups around "::".
+                                  # Kubernetes 1.30 has neither isIP nor isCIDR. The last line limits the number of groups around "::".
                                   - rule: >-
                                       self.matches(r'^((25[0-5]|(2[0-4]|1\d|[1-9]?)\d)\.){3}(25[0-5]|(2[0-4]|1\d|[1-9]?)\d)$') ||
                                       self.matches(r'(?i)^([\da-f]{1,4}(:[\da-f]{1,4}){5}:([\da-f]{1,4}:[\da-f]{1,4}|((25[0-5]|(2[0-4]|1\d|[1-9]?)\d)\.){3}(25[0-5]|(2[0-4]|1\d|[1-9]?)\d))|([\da-f]{1,4}(:[\da-f]{1,4})*)?::(([\da-f]{1,4}:)*([\da-f]{1,4}|((25[0-5]|(2[0-4]|1\d|[1-9]?)\d)\.){3}(25[0-5]|(2[0-4]|1\d|[1-9]?)\d)))?)$') &&
                                       !(self.contains('::') && self.matches(r'^:*([^:]+:+){6}([^:]+:+[^:/]|\d+\.)'))
                                     message: >-
-                                      spec.tls.client.certManager.ipAddresses has a value that is no IP address; write
-                                      one such as 203.0.113.7, and names under dnsNames
+                                      spec.tls.client.certManager.ipAddresses has an invalid IP address; use a value
+                                      such as 203.0.113.7, and list names under dnsNames
                             duration:
                               type: string
                               maxLength: 32
                               pattern: ^(\d+(h|m|s))+$
                               description: >-
-                                How long a certificate is valid. 2160h when absent. You can change it at any time;
-                                cert-manager then issues a new certificate.
+                                Certificate lifetime. You can change it at any time, and cert-manager then reissues the
+                                certificate. Defaults to 2160h.
                               x-kubernetes-validations:
                                 - rule: duration(self) >= duration('1h')
                                   message: >-
-                                    spec.tls.client.certManager.duration must be at least 1h, the least that
-                                    cert-manager issues; give one such as 2160h
+                                    spec.tls.client.certManager.duration must be at least 1h, cert-manager's minimum;
+                                    use a value such as 2160h
                             renewBefore:
                               type: string
                               maxLength: 32
                               pattern: ^(\d+(h|m|s))+$
                               description: >-
-                                How long before its end cert-manager renews a certificate. When absent, after two thirds
-                                of its life. No member restarts for a renewal.
+                                How long before expiry cert-manager renews a certificate. Defaults to a third of its
+                                lifetime. Renewal does not restart members.
                               x-kubernetes-validations:
                                 - rule: duration(self) >= duration('5m')
                                   message: >-
-                                    spec.tls.client.certManager.renewBefore must be at least 5m, the least that
-                                    cert-manager takes; give one such as 720h
+                                    spec.tls.client.certManager.renewBefore must be at least 5m, cert-manager's minimum;
+                                    use a value such as 720h
                             privateKey:
                               type: object
-                              description: Kind of the private keys. Each renewal makes a new key.
+                              description: Private key options. Each renewal generates a new key.
                               x-kubernetes-validations:
                                 - rule: >-
                                     !has(self.size) || (self.algorithm == 'RSA' ? self.size in [2048, 3072, 4096] :
                                     self.size in [256, 384, 521])
                                   message: >-
-                                    spec.tls.client.certManager.privateKey.size does not fit the algorithm; give 256,
+                                    spec.tls.client.certManager.privateKey.size is invalid for the algorithm; use 256,
                                     384 or 521 for ECDSA and 2048, 3072 or 4096 for RSA
                               properties:
                                 algorithm:
@@ -1671,106 +1667,106 @@ spec:
                                   default: ECDSA
                                   enum: [ECDSA, RSA]
                                   description: >-
-                                    ECDSA, or RSA if a client does not support ECDSA. Handshakes with RSA cost members
-                                    more.
+                                    ECDSA, or RSA for clients that do not support ECDSA. RSA handshakes are more
+                                    expensive for members.
                                 size:
                                   type: integer
                                   format: int32
                                   description: >-
-                                    Bits of the key: 256, 384 or 521 for ECDSA (256 when absent), 2048, 3072 or 4096 for
-                                    RSA (2048 when absent).
+                                    Key size in bits: 256 (default), 384 or 521 for ECDSA, and 2048 (default), 3072 or
+                                    4096 for RSA.
                             consumer:
                               type: object
                               description: >-
-                                Lets cert-manager also issue a client certificate for applications.
-                                status.connection.secretName names the Secret that has it.
+                                Also issues a client certificate for applications, stored in the Secret named in
+                                status.connection.secretName.
                               properties:
                                 commonName:
                                   type: string
                                   minLength: 1
                                   maxLength: 64
                                   description: >-
-                                    Common name of the certificate. The name of the cluster when absent. With spec.auth,
-                                    the application acts as the etcd user of this name. With root, every application
-                                    that mounts the Secret may do everything.
+                                    Common name of the certificate. Defaults to the cluster's name. With spec.auth,
+                                    applications authenticate as the etcd user of this name, so root gives full access
+                                    to every application that mounts the Secret.
                     peer:
                       type: object
                       description: >-
-                        TLS between members. It is always mutual: a process without a certificate of the same CA cannot
-                        join. When absent, members connect to each other without encryption.
+                        TLS between members. It is always mutual, so a process without a certificate from the same CA
+                        cannot join. If unset, members communicate in plaintext.
                       x-kubernetes-validations:
                         - rule: has(self.secretRef) != has(self.certManager)
                           message: >-
-                            spec.tls.peer needs exactly one of secretRef and certManager; name the Secret that holds the
-                            members' certificate, or the issuer that cert-manager gets it from
+                            spec.tls.peer requires exactly one of secretRef and certManager; specify the Secret with the
+                            peer certificate, or a cert-manager issuer
                       properties:
                         secretRef:
                           type: object
                           required: [name]
                           description: >-
-                            Secret with the certificate that members show to each other: tls.crt, tls.key and ca.crt. It
-                            must be valid for every member that the cluster can ever have, see docs/guides/tls.md.
+                            Secret with the peer certificate (tls.crt, tls.key and ca.crt). It must be valid for all
+                            current and future members; see docs/guides/tls.md.
                           properties:
                             name: {type: string, minLength: 1, maxLength: 253, description: Name of the Secret.}
                         certManager:
                           type: object
                           required: [issuerRef]
-                          description: Lets cert-manager issue and renew the certificate.
+                          description: Uses cert-manager to issue and renew the certificate.
                           x-kubernetes-validations:
                             - rule: >-
                                 !has(self.renewBefore) || duration(self.renewBefore) < duration(has(self.duration) ?
                                 self.duration : '2160h')
                               fieldPath: .renewBefore
                               message: >-
-                                spec.tls.peer.certManager.renewBefore must be shorter than duration (2160h when absent),
-                                or a certificate would be old when it is issued; lower it or raise duration
+                                spec.tls.peer.certManager.renewBefore must be shorter than duration (default 2160h), or
+                                certificates would be due for renewal when issued; lower it or raise duration
                           properties:
                             issuerRef:
                               type: object
                               required: [name]
                               description: >-
-                                Issuer of the certificate that members show to each other. Any process with a
-                                certificate of its CA can join as a member, so use this CA for nothing else.
+                                Issuer of the peer certificate. Use a dedicated CA, because any process with a
+                                certificate from it can join as a member.
                               properties:
                                 name: {type: string, minLength: 1, maxLength: 253, description: Name of the issuer.}
                                 kind:
                                   type: string
                                   default: Issuer
                                   enum: [Issuer, ClusterIssuer]
-                                  description: 'Issuer, which is in the namespace of the cluster, or ClusterIssuer.'
+                                  description: Issuer (in the cluster's namespace) or ClusterIssuer.
                             duration:
                               type: string
                               maxLength: 32
                               pattern: ^(\d+(h|m|s))+$
                               description: >-
-                                How long a certificate is valid. 2160h when absent. You can change it at any time;
-                                cert-manager then issues a new certificate.
+                                Certificate lifetime. You can change it at any time, and cert-manager then reissues the
+                                certificate. Defaults to 2160h.
                               x-kubernetes-validations:
                                 - rule: duration(self) >= duration('1h')
                                   message: >-
-                                    spec.tls.peer.certManager.duration must be at least 1h, the least that cert-manager
-                                    issues; give one such as 2160h
+                                    spec.tls.peer.certManager.duration must be at least 1h, cert-manager's minimum; use
+                                    a value such as 2160h
                             renewBefore:
                               type: string
                               maxLength: 32
                               pattern: ^(\d+(h|m|s))+$
                               description: >-
-                                How long before its end cert-manager renews a certificate. When absent, after two thirds
-                                of its life. No member restarts for a renewal.
+                                How long before expiry cert-manager renews a certificate. Defaults to a third of its
+                                lifetime. Renewal does not restart members.
                               x-kubernetes-validations:
                                 - rule: duration(self) >= duration('5m')
                                   message: >-
-                                    spec.tls.peer.certManager.renewBefore must be at least 5m, the least that
-                                    cert-manager takes; give one such as 720h
+                                    spec.tls.peer.certManager.renewBefore must be at least 5m, cert-manager's minimum;
+                                    use a value such as 720h
                             privateKey:
                               type: object
-                              description: Kind of the private keys. Each renewal makes a new key.
+                              description: Private key options. Each renewal generates a new key.
                               x-kubernetes-validations:
                                 - rule: >-
                                     !has(self.size) || (self.algorithm == 'RSA' ? self.size in [2048, 3072, 4096] :
                                     self.size in [256, 384, 521])
                                   message: >-
-                                    spec.tls.peer.certManager.privateKey.size does not fit the algorithm; give 256, 384
+                                    spec.tls.peer.certManager.privateKey.size is invalid for the algorithm; use 256, 384
                                     or 521 for ECDSA and 2048, 3072 or 4096 for RSA
                               properties:
                                 algorithm:
@@ -1778,407 +1774,403 @@ spec:
                                   default: ECDSA
                                   enum: [ECDSA, RSA]
                                   description: >-
-                                    ECDSA, or RSA if a client does not support ECDSA. Handshakes with RSA cost members
-                                    more.
+                                    ECDSA, or RSA for clients that do not support ECDSA. RSA handshakes are more
+                                    expensive for members.
                                 size:
                                   type: integer
                                   format: int32
                                   description: >-
-                                    Bits of the key: 256, 384 or 521 for ECDSA (256 when absent), 2048, 3072 or 4096 for
-                                    RSA (2048 when absent).
+                                    Key size in bits: 256 (default), 384 or 521 for ECDSA, and 2048 (default), 3072 or
+                                    4096 for RSA.
                 auth:
                   type: object
                   description: >-
-                    Users and permissions in etcd. When enabled, the user root has the password of the Secret, and an
-                    edit of the Secret changes it. You can turn it on and off at any time.
+                    etcd authentication, which you can enable or disable at any time. The root password comes from a
+                    Secret and changes when you update that Secret.
                   x-kubernetes-validations:
                     - rule: '!self.enabled || has(self.rootCredentialsSecretRef) || (has(self.rootWithoutPassword) && self.rootWithoutPassword)'
                       fieldPath: .rootCredentialsSecretRef
                       message: >-
-                        spec.auth.enabled needs spec.auth.rootCredentialsSecretRef, the Secret with root's password;
-                        name it
+                        spec.auth.enabled requires spec.auth.rootCredentialsSecretRef; specify the Secret with the root
+                        password
                     - rule: '!has(self.rootCredentialsSecretRef) || !has(self.rootWithoutPassword) || !self.rootWithoutPassword'
                       fieldPath: .rootWithoutPassword
                       message: >-
-                        spec.auth.rootWithoutPassword contradicts spec.auth.rootCredentialsSecretRef; remove one of them
+                        spec.auth.rootWithoutPassword and spec.auth.rootCredentialsSecretRef are mutually exclusive;
+                        remove one of them
                   properties:
                     enabled:
                       type: boolean
                       default: false
                       description: >-
-                        Whether clients must log in. Needs spec.tls.client, since passwords would otherwise be sent
-                        unencrypted.
+                        Whether clients must authenticate. Requires spec.tls.client, so that passwords are not sent in
+                        plaintext.
                     rootWithoutPassword:
                       type: boolean
                       description: >-
-                        For data that was taken over or restored, and whose user root has no password. The operator logs
-                        in with its client certificate, which needs the common name root. It cannot turn authentication
-                        on in this way.
+                        Set for taken-over or restored data whose root user has no password. The operator then
+                        authenticates with its client certificate, whose common name must be root. It cannot enable
+                        authentication in this mode.
                     rootCredentialsSecretRef:
                       type: object
                       required: [name]
-                      description: >-
-                        Secret of type kubernetes.io/basic-auth with root's password under the key password.
+                      description: Secret of type kubernetes.io/basic-auth with the root password in its password key.
                       properties:
                         name: {type: string, minLength: 1, maxLength: 253, description: Name of the Secret.}
                 defragmentation:
                   type: object
                   description: >-
-                    Defragments members whose database files have much free space, one at a time. The operator makes the
-                    EtcdDefragPolicy <name>-of-claim from these fields. When absent, it defragments only a full database,
-                    and on request.
+                    Scheduled defragmentation, one member at a time. The operator creates the EtcdDefragPolicy
+                    <name>-of-claim from these fields. If unset, members are defragmented only on request or when the
+                    database is full.
                   properties:
                     freeSpaceAbove:
                       x-kubernetes-int-or-string: true
                       maxLength: 32
                       pattern: ^\+?(\d+(\.\d*)?|\.\d+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?\d{1,2})?$
-                      description: Defragments a member with more free space than this in its database file. 200Mi when absent.
+                      description: >-
+                        Free space in a member's database file above which it is defragmented. Defaults to 200Mi.
                       x-kubernetes-validations:
                         - rule: quantity(string(self)).compareTo(quantity('0')) > 0
-                          message: 'spec.defragmentation.freeSpaceAbove must be > 0; remove it for 200Mi'
+                          message: spec.defragmentation.freeSpaceAbove must be > 0; omit it to use 200Mi
                     schedule:
                       type: string
                       minLength: 1
                       maxLength: 164
                       description: >-
-                        When the operator looks at the free space: a cron expression with five fields, in UTC. With
-                        "CRON_TZ=Europe/Berlin " before it, in that time zone. Every hour when absent.
-                    suspend: {type: boolean, description: 'While true, no run begins. Set it to turn off the default of a policy.'}
+                        When to check the free space, as a five-field cron expression in UTC. For another time zone, add
+                        a prefix such as "CRON_TZ=Europe/Berlin ". Defaults to hourly.
+                    suspend: {type: boolean, description: Suspends the schedule. Use it to opt out of a policy's default.}
                 networkPolicy:
                   type: object
                   description: >-
-                    Makes a NetworkPolicy that lets only some Pods connect to the members: other members, the operator, the
-                    Pods that take snapshots, and those named here. When absent, every Pod can connect. It needs a network
-                    plug-in that enforces NetworkPolicies. You can add, change and remove it at any time; no member restarts.
+                    Creates a NetworkPolicy that allows connections to members only from other members, the operator,
+                    snapshot Pods and the sources listed here. If unset, any Pod can connect. Requires a network plugin
+                    that enforces NetworkPolicies. You can add, change or remove it at any time without restarting
+                    members.
                   properties:
                     clients:
                       type: array
                       maxItems: 32
                       x-kubernetes-list-type: atomic
                       description: >-
-                        Who may connect as a client, on port 2379. When absent, all Pods in the namespace of the cluster.
-                        With an empty list, no application.
+                        Sources allowed to connect to the client port, 2379. Defaults to all Pods in the cluster's
+                        namespace. An empty list allows no applications.
                       items:
                         type: object
-                        description: Pods or addresses, as in a rule of a NetworkPolicy.
+                        description: Pods or IP addresses, as in a NetworkPolicyPeer.
                         x-kubernetes-validations:
                           - rule: has(self.ipBlock) != (has(self.podSelector) || has(self.namespaceSelector))
                             message: >-
-                              spec.networkPolicy.clients has an entry with both ipBlock and a selector, or with neither; give it
-                              ipBlock, or podSelector, namespaceSelector or both
+                              spec.networkPolicy.clients has an entry with both ipBlock and a selector, or with neither;
+                              set either ipBlock, or podSelector and/or namespaceSelector
                         properties:
                           podSelector:
                             type: object
                             x-kubernetes-map-type: atomic
                             description: >-
-                              Pods with these labels, in the namespaces of namespaceSelector, or without it in that of the
-                              cluster.
+                              Selects Pods in the namespaces matched by namespaceSelector, or in the cluster's namespace
+                              if that is unset.
                             properties:
                               matchLabels:
                                 type: object
-                                description: Labels that must all be present with these values.
-                                additionalProperties: {type: string, description: Value of the label.}
+                                description: Labels that must all match.
+                                additionalProperties: {type: string, description: Label value.}
                               matchExpressions:
                                 type: array
                                 maxItems: 16
                                 x-kubernetes-list-type: atomic
-                                description: Requirements that must all hold.
+                                description: Label selector requirements, which are ANDed.
                                 items:
                                   type: object
                                   required: [key, operator]
-                                  description: One requirement on a label.
+                                  description: A label selector requirement.
                                   properties:
-                                    key: {type: string, maxLength: 317, description: Name of the label.}
+                                    key: {type: string, maxLength: 317, description: Label key.}
                                     operator:
                                       type: string
                                       enum: [In, NotIn, Exists, DoesNotExist]
-                                      description: How the label is compared with the values.
+                                      description: Relationship of the key to the values.
                                     values:
                                       type: array
                                       maxItems: 64
                                       x-kubernetes-list-type: atomic
-                                      description: Values to compare with; none for Exists and DoesNotExist.
+                                      description: Values to compare with. Empty for Exists and DoesNotExist.
                                       items: {type: string, maxLength: 63, description: A value.}
                           namespaceSelector:
                             type: object
                             x-kubernetes-map-type: atomic
                             description: >-
-                              Namespaces with these labels. Each namespace has its name as label kubernetes.io/metadata.name.
+                              Selects namespaces by label. To match by name, use the label kubernetes.io/metadata.name.
                             properties:
                               matchLabels:
                                 type: object
-                                description: Labels that must all be present with these values.
-                                additionalProperties: {type: string, description: Value of the label.}
+                                description: Labels that must all match.
+                                additionalProperties: {type: string, description: Label value.}
                               matchExpressions:
                                 type: array
                                 maxItems: 16
                                 x-kubernetes-list-type: atomic
-                                description: Requirements that must all hold.
+                                description: Label selector requirements, which are ANDed.
                                 items:
                                   type: object
                                   required: [key, operator]
-                                  description: One requirement on a label.
+                                  description: A label selector requirement.
                                   properties:
-                                    key: {type: string, maxLength: 317, description: Name of the label.}
+                                    key: {type: string, maxLength: 317, description: Label key.}
                                     operator:
                                       type: string
                                       enum: [In, NotIn, Exists, DoesNotExist]
-                                      description: How the label is compared with the values.
+                                      description: Relationship of the key to the values.
                                     values:
                                       type: array
                                       maxItems: 64
                                       x-kubernetes-list-type: atomic
-                                      description: Values to compare with; none for Exists and DoesNotExist.
+                                      description: Values to compare with. Empty for Exists and DoesNotExist.
                                       items: {type: string, maxLength: 63, description: A value.}
                           ipBlock:
                             type: object
                             required: [cidr]
-                            description: Addresses outside of the Kubernetes cluster, or of nodes.
+                            description: IP range of nodes or of hosts outside the Kubernetes cluster.
                             properties:
                               cidr:
                                 type: string
                                 maxLength: 49
-                                description: 'The addresses, such as 192.0.2.0/24.'
+                                description: IP range in CIDR notation, such as 192.0.2.0/24.
                                 x-kubernetes-validations:
-                                  # Kubernetes 1.30 has neither isIP nor isCIDR. The last line limits the groups around "::".
+                                  # Kubernetes 1.30 has neither isIP nor isCIDR. The last line limits the number of groups around "::".
                                   - rule: >-
                                       self.matches(r'^((25[0-5]|(2[0-4]|1\d|[1-9]?)\d)\.){3}(25[0-5]|(2[0-4]|1\d|[1-9]?)\d)/(3[0-2]|[12]?\d)$') ||
                                       self.matches(r'(?i)^([\da-f]{1,4}(:[\da-f]{1,4}){5}:([\da-f]{1,4}:[\da-f]{1,4}|((25[0-5]|(2[0-4]|1\d|[1-9]?)\d)\.){3}(25[0-5]|(2[0-4]|1\d|[1-9]?)\d))|([\da-f]{1,4}(:[\da-f]{1,4})*)?::(([\da-f]{1,4}:)*([\da-f]{1,4}|((25[0-5]|(2[0-4]|1\d|[1-9]?)\d)\.){3}(25[0-5]|(2[0-4]|1\d|[1-9]?)\d)))?)/(12[0-8]|(1[01]|[1-9]?)\d)$') &&
                                       !(self.contains('::') && self.matches(r'^:*([^:]+:+){6}([^:]+:+[^:/]|\d+\.)'))
-                                    message: spec.networkPolicy.clients has a cidr that is none; write one such as 192.0.2.0/24
+                                    message: spec.networkPolicy.clients has an invalid cidr; use a value such as 192.0.2.0/24
                               except:
                                 type: array
                                 maxItems: 32
                                 x-kubernetes-list-type: atomic
-                                description: Addresses in cidr that are not meant.
-                                items: {type: string, maxLength: 49, description: 'Addresses, such as 192.0.2.0/28.'}
+                                description: Ranges to exclude from cidr.
+                                items: {type: string, maxLength: 49, description: 'A CIDR, such as 192.0.2.0/28.'}
                     metrics:
                       type: array
                       maxItems: 32
                       x-kubernetes-list-type: atomic
                       description: >-
-                        Who may read the metrics of members, on port 2381, such as the namespace of Prometheus. When absent,
-                        only the operator.
+                        Sources allowed to scrape the metrics port, 2381, such as the Prometheus namespace. If unset,
+                        only the operator can.
                       items:
                         type: object
-                        description: Pods or addresses, as in a rule of a NetworkPolicy.
+                        description: Pods or IP addresses, as in a NetworkPolicyPeer.
                         x-kubernetes-validations:
                           - rule: has(self.ipBlock) != (has(self.podSelector) || has(self.namespaceSelector))
                             message: >-
-                              spec.networkPolicy.metrics has an entry with both ipBlock and a selector, or with neither; give it
-                              ipBlock, or podSelector, namespaceSelector or both
+                              spec.networkPolicy.metrics has an entry with both ipBlock and a selector, or with neither;
+                              set either ipBlock, or podSelector and/or namespaceSelector
                         properties:
                           podSelector:
                             type: object
                             x-kubernetes-map-type: atomic
                             description: >-
-                              Pods with these labels, in the namespaces of namespaceSelector, or without it in that of the
-                              cluster.
+                              Selects Pods in the namespaces matched by namespaceSelector, or in the cluster's namespace
+                              if that is unset.
                             properties:
                               matchLabels:
                                 type: object
-                                description: Labels that must all be present with these values.
-                                additionalProperties: {type: string, description: Value of the label.}
+                                description: Labels that must all match.
+                                additionalProperties: {type: string, description: Label value.}
                               matchExpressions:
                                 type: array
                                 maxItems: 16
                                 x-kubernetes-list-type: atomic
-                                description: Requirements that must all hold.
+                                description: Label selector requirements, which are ANDed.
                                 items:
                                   type: object
                                   required: [key, operator]
-                                  description: One requirement on a label.
+                                  description: A label selector requirement.
                                   properties:
-                                    key: {type: string, maxLength: 317, description: Name of the label.}
+                                    key: {type: string, maxLength: 317, description: Label key.}
                                     operator:
                                       type: string
                                       enum: [In, NotIn, Exists, DoesNotExist]
-                                      description: How the label is compared with the values.
+                                      description: Relationship of the key to the values.
                                     values:
                                       type: array
                                       maxItems: 64
                                       x-kubernetes-list-type: atomic
-                                      description: Values to compare with; none for Exists and DoesNotExist.
+                                      description: Values to compare with. Empty for Exists and DoesNotExist.
                                       items: {type: string, maxLength: 63, description: A value.}
                           namespaceSelector:
                             type: object
                             x-kubernetes-map-type: atomic
                             description: >-
-                              Namespaces with these labels. Each namespace has its name as label kubernetes.io/metadata.name.
+                              Selects namespaces by label. To match by name, use the label kubernetes.io/metadata.name.
                             properties:
                               matchLabels:
                                 type: object
-                                description: Labels that must all be present with these values.
-                                additionalProperties: {type: string, description: Value of the label.}
+                                description: Labels that must all match.
+                                additionalProperties: {type: string, description: Label value.}
                               matchExpressions:
                                 type: array
                                 maxItems: 16
                                 x-kubernetes-list-type: atomic
-                                description: Requirements that must all hold.
+                                description: Label selector requirements, which are ANDed.
                                 items:
                                   type: object
                                   required: [key, operator]
-                                  description: One requirement on a label.
+                                  description: A label selector requirement.
                                   properties:
-                                    key: {type: string, maxLength: 317, description: Name of the label.}
+                                    key: {type: string, maxLength: 317, description: Label key.}
                                     operator:
                                       type: string
                                       enum: [In, NotIn, Exists, DoesNotExist]
-                                      description: How the label is compared with the values.
+                                      description: Relationship of the key to the values.
                                     values:
                                       type: array
                                       maxItems: 64
                                       x-kubernetes-list-type: atomic
-                                      description: Values to compare with; none for Exists and DoesNotExist.
+                                      description: Values to compare with. Empty for Exists and DoesNotExist.
                                       items: {type: string, maxLength: 63, description: A value.}
                           ipBlock:
                             type: object
                             required: [cidr]
-                            description: Addresses outside of the Kubernetes cluster, or of nodes.
+                            description: IP range of nodes or of hosts outside the Kubernetes cluster.
                             properties:
                               cidr:
                                 type: string
                                 maxLength: 49
-                                description: 'The addresses, such as 192.0.2.0/24.'
+                                description: IP range in CIDR notation, such as 192.0.2.0/24.
                                 x-kubernetes-validations:
-                                  # Kubernetes 1.30 has neither isIP nor isCIDR. The last line limits the groups around "::".
+                                  # Kubernetes 1.30 has neither isIP nor isCIDR. The last line limits the number of groups around "::".
                                   - rule: >-
                                       self.matches(r'^((25[0-5]|(2[0-4]|1\d|[1-9]?)\d)\.){3}(25[0-5]|(2[0-4]|1\d|[1-9]?)\d)/(3[0-2]|[12]?\d)$') ||
                                       self.matches(r'(?i)^([\da-f]{1,4}(:[\da-f]{1,4}){5}:([\da-f]{1,4}:[\da-f]{1,4}|((25[0-5]|(2[0-4]|1\d|[1-9]?)\d)\.){3}(25[0-5]|(2[0-4]|1\d|[1-9]?)\d))|([\da-f]{1,4}(:[\da-f]{1,4})*)?::(([\da-f]{1,4}:)*([\da-f]{1,4}|((25[0-5]|(2[0-4]|1\d|[1-9]?)\d)\.){3}(25[0-5]|(2[0-4]|1\d|[1-9]?)\d)))?)/(12[0-8]|(1[01]|[1-9]?)\d)$') &&
                                       !(self.contains('::') && self.matches(r'^:*([^:]+:+){6}([^:]+:+[^:/]|\d+\.)'))
-                                    message: spec.networkPolicy.metrics has a cidr that is none; write one such as 192.0.2.0/24
+                                    message: spec.networkPolicy.metrics has an invalid cidr; use a value such as 192.0.2.0/24
                               except:
                                 type: array
                                 maxItems: 32
                                 x-kubernetes-list-type: atomic
-                                description: Addresses in cidr that are not meant.
-                                items: {type: string, maxLength: 49, description: 'Addresses, such as 192.0.2.0/28.'}
+                                description: Ranges to exclude from cidr.
+                                items: {type: string, maxLength: 49, description: 'A CIDR, such as 192.0.2.0/28.'}
                 imagePullSecrets:
                   type: array
                   maxItems: 64
                   x-kubernetes-list-type: atomic
-                  description: Secrets for pulling the image, in the namespace of the cluster.
+                  description: Image pull Secrets in the cluster's namespace.
                   items:
                     type: object
                     x-kubernetes-map-type: atomic
-                    description: One Secret.
+                    description: A Secret reference.
                     properties:
-                      name: {type: string, maxLength: 253, description: Name of the Secret. An entry without a name has no effect.}
+                      name: {type: string, maxLength: 253, description: Name of the Secret. Entries without a name are ignored.}
                 image:
                   type: object
-                  description: Where the etcd image comes from.
+                  description: The etcd container image.
                   properties:
                     repository:
                       type: string
                       maxLength: 255
                       description: >-
-                        Repository of the image, without tag or digest: spec.version decides the tag. When absent, the
-                        operator uses the repository that it was installed with.
+                        Image repository without a tag or digest. The tag comes from spec.version. Defaults to the
+                        repository that the operator was installed with.
                       x-kubernetes-validations:
                         - rule: >-
                             self.matches('^([a-zA-Z0-9][-a-zA-Z0-9.]*(:[0-9]+)?/)?[a-z0-9]+([._-]+[a-z0-9]+)*(/[a-z0-9]+([._-]+[a-z0-9]+)*)*$')
                           message: >-
-                            spec.image.repository must be an image repository without tag or digest, such as
+                            spec.image.repository must be an image repository without a tag or digest, such as
                             registry.example.org/mirror/etcd; the tag comes from spec.version
                 progressDeadlineSeconds:
                   type: integer
                   format: int32
                   minimum: 1
                   description: >-
-                    Seconds after which the operator reports an unfinished change as late. It continues to work on the
-                    change. 600 when absent.
+                    Seconds after which an unfinished change is reported as DeadlineExceeded. The operator keeps working
+                    on it. Defaults to 600.
             status:
               type: object
-              description: The state of the cluster, as the runtime found it. Crossplane adds conditions.
+              description: Observed state of the cluster. Crossplane adds the conditions.
               properties:
                 observedGeneration:
                   type: integer
                   format: int64
                   description: >-
-                    The metadata.generation that this status describes. It is behind while the operator has not taken up
-                    a change yet.
+                    The metadata.generation that this status reflects. It lags until the operator has processed a
+                    change.
                 phase:
                   type: string
                   description: >-
-                    The state of the cluster in one word. Pending and Bootstrapping: it forms. Running: it is as you
-                    asked. Updating, Growing, Shrinking: a change of the claim is under way. Moving: a member leaves a
-                    node that is being drained. Restoring: it gets the data of a snapshot or survivor. Paused and
-                    Resuming: replicas is 0, or was. Degraded: a member is down that nobody stopped on purpose.
-                    QuorumLost and Failed: it needs help. The conditions say why.
-                members: {type: string, description: 'Members that serve / members asked for, as in 3/3.'}
+                    Summary of the cluster's state; see the conditions for details. Pending, Bootstrapping: first start.
+                    Running: matches the spec. Updating, Growing, Shrinking: a spec change is in progress. Moving: a
+                    member is leaving a drained node. Restoring: loading data from a snapshot or survivor. Paused,
+                    Resuming: scaled to or from 0. Degraded: a member is down unexpectedly. QuorumLost, Failed: needs
+                    your attention.
+                members: {type: string, description: 'Ready members / desired members, such as 3/3.'}
                 readyMembers:
                   type: integer
                   format: int32
-                  description: Number of members that serve clients. The scale subresource shows it as replicas.
+                  description: Number of members that serve clients. The scale subresource reports it as replicas.
                 selector:
                   type: string
-                  description: 'Label selector of the members'' Pods, for the scale subresource.'
+                  description: Label selector of the member Pods, for the scale subresource.
                 clusterID:
                   type: string
                   description: >-
-                    etcd's cluster ID in lower-case hex. Once it is set, the operator never bootstraps the cluster
-                    again.
+                    etcd cluster ID in lowercase hex. Once it is set, the operator never bootstraps the cluster again.
                 version:
                   type: string
-                  description: >-
-                    The etcd version that runs, or the lowest and the highest while members run different ones.
-                leader: {type: string, description: Name of the EtcdMember that leads.}
+                  description: Running etcd version, or the lowest and highest if members differ.
+                leader: {type: string, description: Name of the EtcdMember that is the leader.}
                 voters: {type: integer, format: int32, description: Members that etcd lists as voters.}
                 learners:
                   type: integer
                   format: int32
                   description: 'Members that etcd lists as learners, which do not vote yet.'
-                oldMembers: {type: integer, format: int32, description: Members of the cluster that is being taken over which have not left yet.}
+                oldMembers: {type: integer, format: int32, description: Old members that remain during a takeover.}
                 backups:
                   type: object
-                  description: >-
-                    The latest snapshots and proofs of spec.backup. The condition BackupHealthy says whether all is
-                    well.
+                  description: Latest snapshots and restore tests of spec.backup. See also the BackupHealthy condition.
                   properties:
-                    lastSnapshot: {type: string, description: The EtcdSnapshot that was last begun.}
+                    lastSnapshot: {type: string, description: Most recently started EtcdSnapshot.}
                     lastSuccessfulTime: {type: string, format: date-time, description: When the last complete snapshot was taken.}
-                    lastProofTime: {type: string, format: date-time, description: When the last proof ended.}
-                    lastProofResult: {type: string, description: 'Result of that proof: Passed, Failed or Blocked.'}
-                    lastProvenTime: {type: string, format: date-time, description: When a proof last passed.}
+                    lastProofTime: {type: string, format: date-time, description: When the last restore test finished.}
+                    lastProofResult: {type: string, description: 'Result of the last restore test: Passed, Failed or Blocked.'}
+                    lastProvenTime: {type: string, format: date-time, description: When a restore test last passed.}
                 policy:
                   type: object
-                  description: What the EtcdPolicies of the platform team mean for this cluster.
+                  description: Effect of EtcdPolicies on this cluster.
                   properties:
-                    matched: {type: array, items: {type: string}, description: The policies that are for this namespace.}
-                    given: {type: object, additionalProperties: {type: string}, description: 'Each field that the cluster has from a policy, with the name of that policy.'}
-                    violations: {type: object, additionalProperties: {type: string}, description: 'By policy: what its limits do not allow. Nothing happens to a cluster that exists.'}
-                    waiting: {type: object, additionalProperties: {type: string}, description: 'By policy: fields that the cluster gets with the next edit of its spec.'}
-                    audited: {type: object, additionalProperties: {type: string}, description: 'By policy in mode Audit: fields that the cluster would get in mode Enforce.'}
+                    matched: {type: array, items: {type: string}, description: Policies that select this namespace.}
+                    given: {type: object, additionalProperties: {type: string}, description: "Fields set by a policy, each with the policy's name."}
+                    violations: {type: object, additionalProperties: {type: string}, description: 'Limit violations, by policy. They do not affect an existing cluster.'}
+                    waiting: {type: object, additionalProperties: {type: string}, description: 'Fields that will be applied at the next spec edit, by policy.'}
+                    audited: {type: object, additionalProperties: {type: string}, description: 'Fields that policies in Audit mode would apply in Enforce mode, by policy.'}
                 connection:
                   type: object
-                  description: >-
-                    What an application needs to connect to this cluster: names of objects in the same namespace.
+                  description: Objects in the same namespace that applications need to connect to this cluster.
                   properties:
                     configMapName:
                       type: string
                       description: >-
-                        ConfigMap with the keys endpoints and, with TLS, ca.crt. Clients verify the members with ca.crt.
-                        While the CA changes, it contains the old and the new one.
+                        ConfigMap with the key endpoints and, with TLS, the key ca.crt for verifying members. During a
+                        CA rotation, ca.crt contains both the old and the new CA.
                     secretName:
                       type: string
                       description: >-
-                        Secret with the client certificate for applications: tls.crt, tls.key and ca.crt. It always has
-                        the certificate that members accept now. Present with spec.tls.client.certManager.consumer.
+                        Secret with the client certificate for applications (tls.crt, tls.key and ca.crt), always one
+                        that members currently accept. Set only with spec.tls.client.certManager.consumer.
                 caChange:
                   type: string
                   description: >-
-                    Phase of a change of the CA: TrustingBoth, Announcing, Delivering or DroppingOld. Absent while no CA
-                    changes.
+                    Phase of the CA rotation in progress, if any: TrustingBoth, Announcing, Delivering or DroppingOld.
                 certificatesExpireAt:
                   type: string
-                  description: When the first of the certificates in use expires, unless it is renewed before.
-                authEnabled: {type: boolean, description: Whether etcd asks clients to log in.}
+                  description: Earliest expiry time of the certificates in use.
+                authEnabled: {type: boolean, description: Whether etcd authentication is enabled.}
                 lastRecovery:
                   type: string
                   description: >-
-                    What the cluster continued with after it last lost its quorum, and what was lost. status.recovered
-                    of the EtcdQuorum lists every recovery.
+                    Source of the last recovery from quorum loss, and what was lost. The EtcdQuorum lists all recoveries
+                    in status.recovered.
                 lastHandledReconcileAt:
                   type: string
                   description: >-
-                    The last value of the annotation crossplane.io/reconcile-requested-at that Crossplane acted on.
+                    Last value of the crossplane.io/reconcile-requested-at annotation that Crossplane handled.

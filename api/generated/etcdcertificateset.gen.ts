@@ -3,59 +3,59 @@
 import type { ObjectMeta } from 'kubernetes-types/meta/v1.js';
 
 /**
- * A usage.
+ * A key usage.
  */
 export type EtcdCertificateSetCertificateSpecUsage =
   'digital signature' | 'key encipherment' | 'server auth' | 'client auth';
 /**
- * Algorithm of the key.
+ * Key algorithm.
  */
 export type EtcdCertificateSetCertificateSpecPrivateKeyAlgorithm = 'ECDSA' | 'RSA';
 /**
- * How the key is written.
+ * Key encoding.
  */
 export type EtcdCertificateSetCertificateSpecPrivateKeyEncoding = 'PKCS8';
 /**
- * Each renewal makes a new key.
+ * Each renewal generates a new key.
  */
 export type EtcdCertificateSetCertificateSpecPrivateKeyRotationPolicy = 'Always';
 export type EtcdCertificateSetCrossplaneCompositionUpdatePolicy = 'Automatic' | 'Manual';
 
 /**
- * EtcdCertificateSet lists the Certificates that cert-manager issues for one etcd cluster. It is only for reading: the operator writes it. It is an object of its own, so that a missing cert-manager cannot stop the EtcdCluster and its many updates cannot slow it.
+ * EtcdCertificateSet lists the cert-manager Certificates of one etcd cluster. It is managed by the operator; do not edit it. It is a separate resource so that a missing cert-manager cannot block the EtcdCluster and frequent Certificate updates cannot slow it down.
  */
 export interface EtcdCertificateSet {
   apiVersion: 'etcd-operator.cozystack.io/v1alpha2';
   kind: 'EtcdCertificateSet';
   metadata: ObjectMeta;
   /**
-   * What cert-manager should issue.
+   * Desired certificates.
    */
   spec: EtcdCertificateSetSpec;
   /**
-   * State of the certificates. Crossplane adds conditions.
+   * State of the certificates. Crossplane adds the conditions.
    */
   status?: EtcdCertificateSetStatus;
 }
 /**
- * Metadata of that Secret.
+ * Metadata of the Secret.
  */
 export interface EtcdCertificateSetCertificateSpecSecretTemplate {
   /**
-   * Its labels.
+   * Labels to set.
    */
   labels?: {
     /**
-     * Value of the label.
+     * Label value.
      */
     [k: string]: string;
   };
   /**
-   * Its annotations.
+   * Annotations to set.
    */
   annotations?: {
     /**
-     * Value of the annotation.
+     * Annotation value.
      */
     [k: string]: string;
   };
@@ -69,7 +69,7 @@ export interface EtcdCertificateSetCertificateSpecIssuerRef {
    */
   group?: string;
   /**
-   * Issuer, or ClusterIssuer.
+   * Issuer or ClusterIssuer.
    */
   kind?: string;
   /**
@@ -78,28 +78,28 @@ export interface EtcdCertificateSetCertificateSpecIssuerRef {
   name: string;
 }
 /**
- * Kind of the private key.
+ * Private key options.
  */
 export interface EtcdCertificateSetCertificateSpecPrivateKey {
   /**
-   * Algorithm of the key.
+   * Key algorithm.
    */
   algorithm?: EtcdCertificateSetCertificateSpecPrivateKeyAlgorithm;
   /**
-   * Bits of the key.
+   * Key size in bits.
    */
   size?: number;
   /**
-   * How the key is written.
+   * Key encoding.
    */
   encoding?: EtcdCertificateSetCertificateSpecPrivateKeyEncoding;
   /**
-   * Each renewal makes a new key.
+   * Each renewal generates a new key.
    */
   rotationPolicy?: EtcdCertificateSetCertificateSpecPrivateKeyRotationPolicy;
 }
 /**
- * The spec of a Certificate of cert-manager.io/v1. It has no fields but these.
+ * The supported subset of a cert-manager.io/v1 Certificate spec.
  */
 export interface EtcdCertificateSetCertificateSpec {
   /**
@@ -107,7 +107,7 @@ export interface EtcdCertificateSetCertificateSpec {
    */
   secretName: string;
   /**
-   * Metadata of that Secret.
+   * Metadata of the Secret.
    */
   secretTemplate?: EtcdCertificateSetCertificateSpecSecretTemplate;
   /**
@@ -131,56 +131,56 @@ export interface EtcdCertificateSetCertificateSpec {
    */
   ipAddresses?: string[];
   /**
-   * What the certificate may be used for.
+   * Key usages.
    *
-   * Items: A usage.
+   * Items: A key usage.
    */
   usages: EtcdCertificateSetCertificateSpecUsage[];
   /**
-   * Kind of the private key.
+   * Private key options.
    */
   privateKey?: EtcdCertificateSetCertificateSpecPrivateKey;
   /**
-   * How long the certificate is valid.
+   * Certificate lifetime.
    */
   duration?: string;
   /**
-   * How long before its end it is renewed.
+   * How long before expiry to renew.
    */
   renewBefore?: string;
   /**
-   * How many CertificateRequests are kept.
+   * Number of CertificateRequests to keep.
    */
   revisionHistoryLimit?: number;
 }
 /**
- * One Certificate.
+ * A Certificate.
  */
 export interface EtcdCertificateSetCertificate {
   /**
-   * Its name.
+   * Name of the Certificate.
    */
   name: string;
   /**
-   * Its labels.
+   * Labels to set.
    */
   labels?: {
     /**
-     * Value of the label.
+     * Label value.
      */
     [k: string]: string;
   };
   /**
-   * Its annotations.
+   * Annotations to set.
    */
   annotations?: {
     /**
-     * Value of the annotation.
+     * Annotation value.
      */
     [k: string]: string;
   };
   /**
-   * The spec of a Certificate of cert-manager.io/v1. It has no fields but these.
+   * The supported subset of a cert-manager.io/v1 Certificate spec.
    */
   spec: EtcdCertificateSetCertificateSpec;
 }
@@ -217,13 +217,13 @@ export interface EtcdCertificateSetCrossplane {
   resourceRefs?: EtcdCertificateSetCrossplaneResourceRef[];
 }
 /**
- * What cert-manager should issue.
+ * Desired certificates.
  */
 export interface EtcdCertificateSetSpec {
   /**
-   * The complete Certificates.
+   * Certificates to create.
    *
-   * Items: One Certificate.
+   * Items: A Certificate.
    */
   certificates: EtcdCertificateSetCertificate[];
   /**
@@ -240,7 +240,7 @@ export interface EtcdCertificateSetCondition {
   observedGeneration?: number;
 }
 /**
- * State of the certificates. Crossplane adds conditions.
+ * State of the certificates. Crossplane adds the conditions.
  */
 export interface EtcdCertificateSetStatus {
   /**

@@ -4,170 +4,170 @@ import type { Affinity, LocalObjectReference, ResourceRequirements, Toleration, 
 import type { ObjectMeta } from 'kubernetes-types/meta/v1.js';
 
 /**
- * Whether a snapshot may begin while the previous one still runs. Forbid when absent.
+ * Whether a snapshot may start while the previous one is still running. Defaults to Forbid.
  */
 export type EtcdClusterBackupConcurrencyPolicy = 'Forbid' | 'Allow';
 /**
- * When requests contain an additional checksum. WhenRequired when absent, since many servers refuse the checksums of WhenSupported.
+ * When to send additional request checksums. Defaults to WhenRequired, because many servers reject those of WhenSupported.
  */
 export type EtcdClusterBackupDestinationS3Checksums = 'WhenRequired' | 'WhenSupported';
 /**
- * AES256: the server uses its own keys. aws:kms: it uses a key of its key service.
+ * AES256 for server-managed keys, or aws:kms for a KMS key.
  */
 export type EtcdClusterBackupDestinationS3ServerSideEncryptionMode = 'AES256' | 'aws:kms';
 /**
- * When requests contain an additional checksum. WhenRequired when absent, since many servers refuse the checksums of WhenSupported.
+ * When to send additional request checksums. Defaults to WhenRequired, because many servers reject those of WhenSupported.
  */
 export type EtcdClusterBootstrapRestoreSourceS3Checksums = 'WhenRequired' | 'WhenSupported';
 /**
- * When requests contain an additional checksum. WhenRequired when absent, since many servers refuse the checksums of WhenSupported.
+ * When to send additional request checksums. Defaults to WhenRequired, because many servers reject those of WhenSupported.
  */
 export type EtcdClusterRecoverySourceS3Checksums = 'WhenRequired' | 'WhenSupported';
 /**
- * Empty: each member has a PersistentVolumeClaim. Memory: each member has a tmpfs, which is fast and uses the memory of its node. A tmpfs is lost with its Pod, so all data is lost if a majority of the Pods is lost at once.
+ * Empty for a PersistentVolumeClaim per member, or Memory for a tmpfs, which is fast but uses the node's memory. A tmpfs is lost with its Pod, so losing a majority of the Pods at once loses all data.
  */
 export type EtcdClusterStorageMedium = '' | 'Memory';
 /**
- * What happens to the volumes after the EtcdCluster was deleted. Delete: they are deleted, at once or after the time in retainFor. Retain: they stay until a person deletes them. While they stay, the same EtcdCluster applied again continues on their data. Delete when absent.
+ * What happens to the volumes when the EtcdCluster is deleted. Delete (the default) deletes them after retainFor. Retain keeps them until you delete them. While they exist, reapplying the same EtcdCluster resumes from their data.
  */
 export type EtcdClusterStorageRetention = 'Delete' | 'Retain';
 /**
- * Whether autoCompactionRetention counts time (periodic) or revisions (revision).
+ * Whether autoCompactionRetention is a duration (periodic) or a number of revisions (revision).
  */
 export type EtcdClusterOptionsAutoCompactionMode = 'periodic' | 'revision';
 /**
- * The least important lines that etcd writes into its log. info when absent.
+ * Minimum level of the messages that etcd logs. Defaults to info.
  */
 export type EtcdClusterOptionsLogLevel = 'debug' | 'info' | 'warn';
 /**
- * Which members the Service prefers: PreferClose and PreferSameZone those in the zone of the client, PreferSameNode those on its node, which needs Kubernetes 1.34. When absent, all alike.
+ * Routing preference of the Service. PreferClose and PreferSameZone prefer members in the client's zone, and PreferSameNode (Kubernetes 1.34 or later) those on its node. If unset, there is no preference.
  */
 export type EtcdClusterClientServiceTrafficDistribution = 'PreferClose' | 'PreferSameZone' | 'PreferSameNode';
 /**
- * Issuer, which is in the namespace of the cluster, or ClusterIssuer.
+ * Issuer (in the cluster's namespace) or ClusterIssuer.
  */
 export type EtcdClusterTlsClientCertManagerServerIssuerRefKind = 'Issuer' | 'ClusterIssuer';
 /**
- * Issuer, which is in the namespace of the cluster, or ClusterIssuer.
+ * Issuer (in the cluster's namespace) or ClusterIssuer.
  */
 export type EtcdClusterTlsClientCertManagerOperatorClientIssuerRefKind = 'Issuer' | 'ClusterIssuer';
 /**
- * ECDSA, or RSA if a client does not support ECDSA. Handshakes with RSA cost members more.
+ * ECDSA, or RSA for clients that do not support ECDSA. RSA handshakes are more expensive for members.
  */
 export type EtcdClusterTlsClientCertManagerPrivateKeyAlgorithm = 'ECDSA' | 'RSA';
 /**
- * Issuer, which is in the namespace of the cluster, or ClusterIssuer.
+ * Issuer (in the cluster's namespace) or ClusterIssuer.
  */
 export type EtcdClusterTlsPeerCertManagerIssuerRefKind = 'Issuer' | 'ClusterIssuer';
 /**
- * ECDSA, or RSA if a client does not support ECDSA. Handshakes with RSA cost members more.
+ * ECDSA, or RSA for clients that do not support ECDSA. RSA handshakes are more expensive for members.
  */
 export type EtcdClusterTlsPeerCertManagerPrivateKeyAlgorithm = 'ECDSA' | 'RSA';
 /**
- * How the label is compared with the values.
+ * Relationship of the key to the values.
  */
 export type EtcdClusterNetworkPolicyClientPodSelectorMatchExpressionOperator =
   'In' | 'NotIn' | 'Exists' | 'DoesNotExist';
 /**
- * How the label is compared with the values.
+ * Relationship of the key to the values.
  */
 export type EtcdClusterNetworkPolicyClientNamespaceSelectorMatchExpressionOperator =
   'In' | 'NotIn' | 'Exists' | 'DoesNotExist';
 /**
- * How the label is compared with the values.
+ * Relationship of the key to the values.
  */
 export type EtcdClusterNetworkPolicyMetricPodSelectorMatchExpressionOperator =
   'In' | 'NotIn' | 'Exists' | 'DoesNotExist';
 /**
- * How the label is compared with the values.
+ * Relationship of the key to the values.
  */
 export type EtcdClusterNetworkPolicyMetricNamespaceSelectorMatchExpressionOperator =
   'In' | 'NotIn' | 'Exists' | 'DoesNotExist';
 export type EtcdClusterCrossplaneCompositionUpdatePolicy = 'Automatic' | 'Manual';
 
 /**
- * EtcdCluster is one etcd cluster. You write it: apply it to make the cluster, edit it to change the cluster, delete it to delete the cluster.
+ * EtcdCluster describes an etcd cluster. The operator creates, updates and deletes the members to match it.
  */
 export interface EtcdCluster {
   apiVersion: 'etcd-operator.cozystack.io/v1alpha2';
   kind: 'EtcdCluster';
   metadata: ObjectMeta;
   /**
-   * What the cluster should be.
+   * Desired state of the cluster.
    */
   spec: EtcdClusterSpec;
   /**
-   * The state of the cluster, as the runtime found it. Crossplane adds conditions.
+   * Observed state of the cluster. Crossplane adds the conditions.
    */
   status?: EtcdClusterStatus;
 }
 /**
- * Which stored snapshots are kept, of those that this schedule took of this cluster. Each keep field keeps some; without any of them all are kept. Then maxAge and maxTotalSize delete more. The newest good snapshot is never deleted.
+ * Retention policy for the snapshots that this schedule took of this cluster. A snapshot is kept if any keep field selects it, or if none is set. maxAge and maxTotalSize are applied afterwards. The newest good snapshot is never deleted.
  */
 export interface EtcdClusterBackupRetention {
   /**
-   * Keeps this many of the newest snapshots.
+   * Number of most recent snapshots to keep.
    */
   keepLast?: number;
   /**
-   * Keeps the newest snapshot of each of this many days (UTC). Days without a snapshot do not count.
+   * Number of days (UTC) for which to keep the day's last snapshot. Days without a snapshot do not count.
    */
   keepDaily?: number;
   /**
-   * Keeps the newest snapshot of each of this many weeks (Monday to Sunday, UTC). Weeks without a snapshot do not count.
+   * Number of weeks (Monday to Sunday, UTC) for which to keep the week's last snapshot. Weeks without a snapshot do not count.
    */
   keepWeekly?: number;
   /**
-   * Deletes snapshots that are older. In minutes, hours or days, such as 90d.
+   * Maximum age of a snapshot, in minutes, hours or days, such as 90d.
    */
   maxAge?: string;
   /**
-   * Deletes the oldest snapshots while all together are larger. In bytes, or with Ki, Mi, Gi or Ti.
+   * Maximum total size, in bytes or with Ki, Mi, Gi or Ti. The oldest snapshots are deleted first.
    */
   maxTotalSize?: string;
 }
 /**
- * Proves that snapshots can be restored: restores them into a temporary etcd and compares its data with what was taken. When absent, a snapshot is proven only if its annotation etcd-operator.cozystack.io/prove asks for it.
+ * Restore tests, which restore a snapshot into a temporary etcd and compare the data with the original. If unset, a snapshot is tested only when you request it with the annotation etcd-operator.cozystack.io/prove.
  */
 export interface EtcdClusterBackupProof {
   /**
-   * Proves one of this many snapshots, beginning with the first. 1 proves every snapshot.
+   * Tests every Nth snapshot, starting with the first. 1 tests every snapshot.
    */
   every: number;
 }
 /**
- * Secret in the same namespace with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and, for temporary credentials, AWS_SESSION_TOKEN. When absent, the Pod logs in by the workload identity of serviceAccountName.
+ * Secret in the same namespace with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and, for temporary credentials, AWS_SESSION_TOKEN. If unset, the Pod uses the workload identity of serviceAccountName.
  */
 export interface EtcdClusterBackupDestinationS3CredentialsSecretRef {
   /**
-   * Its name.
+   * Object name.
    */
   name: string;
 }
 /**
- * Secret with ca.crt: CA certificates to trust for this server, in addition to the well-known ones.
+ * Secret whose ca.crt holds CAs to trust for this server, in addition to the public ones.
  */
 export interface EtcdClusterBackupDestinationS3CaBundleSecretRef {
   /**
-   * Its name.
+   * Object name.
    */
   name: string;
 }
 /**
- * Encryption that the server should use.
+ * Server-side encryption to request.
  */
 export interface EtcdClusterBackupDestinationS3ServerSideEncryption {
   /**
-   * AES256: the server uses its own keys. aws:kms: it uses a key of its key service.
+   * AES256 for server-managed keys, or aws:kms for a KMS key.
    */
   mode: EtcdClusterBackupDestinationS3ServerSideEncryptionMode;
   /**
-   * ID of the key in the key service.
+   * ID of the KMS key.
    */
   kmsKeyID?: string;
 }
 /**
- * A bucket of an S3-compatible server.
+ * An S3-compatible bucket.
  */
 export interface EtcdClusterBackupDestinationS3 {
   /**
@@ -175,39 +175,39 @@ export interface EtcdClusterBackupDestinationS3 {
    */
   endpoint: string;
   /**
-   * Name of the bucket. It must exist.
+   * Name of an existing bucket.
    */
   bucket: string;
   /**
-   * Prefix of the object's key. The whole key is <prefix>/<namespace>/<cluster>/<name>-<uid>.db. status.artifact.uri of the EtcdSnapshot shows it.
+   * Object key prefix. The full key is <prefix>/<namespace>/<cluster>/<name>-<uid>.db, as shown in the EtcdSnapshot's status.artifact.uri.
    */
   key?: string;
   /**
-   * Region for which requests are signed. us-east-1 when absent.
+   * Region used to sign requests. Defaults to us-east-1.
    */
   region?: string;
   /**
-   * Whether requests name the bucket in the path of the URL, not in its host name. True when absent.
+   * Whether to use path-style rather than virtual-hosted-style URLs. Defaults to true.
    */
   forcePathStyle?: boolean;
   /**
-   * Secret in the same namespace with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and, for temporary credentials, AWS_SESSION_TOKEN. When absent, the Pod logs in by the workload identity of serviceAccountName.
+   * Secret in the same namespace with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and, for temporary credentials, AWS_SESSION_TOKEN. If unset, the Pod uses the workload identity of serviceAccountName.
    */
   credentialsSecretRef?: EtcdClusterBackupDestinationS3CredentialsSecretRef;
   /**
-   * ServiceAccount of the Job's Pod, for a store that identifies Pods by it.
+   * ServiceAccount of the Job's Pod, for workload identity.
    */
   serviceAccountName?: string;
   /**
-   * Secret with ca.crt: CA certificates to trust for this server, in addition to the well-known ones.
+   * Secret whose ca.crt holds CAs to trust for this server, in addition to the public ones.
    */
   caBundleSecretRef?: EtcdClusterBackupDestinationS3CaBundleSecretRef;
   /**
-   * When requests contain an additional checksum. WhenRequired when absent, since many servers refuse the checksums of WhenSupported.
+   * When to send additional request checksums. Defaults to WhenRequired, because many servers reject those of WhenSupported.
    */
   checksums?: EtcdClusterBackupDestinationS3Checksums;
   /**
-   * Encryption that the server should use.
+   * Server-side encryption to request.
    */
   serverSideEncryption?: EtcdClusterBackupDestinationS3ServerSideEncryption;
 }
@@ -216,20 +216,20 @@ export interface EtcdClusterBackupDestinationS3 {
  */
 export interface EtcdClusterBackupDestinationPvc {
   /**
-   * Its name.
+   * Object name.
    */
   claimName: string;
   /**
-   * Folder on the volume below which the file is stored.
+   * Directory on the volume under which snapshots are stored.
    */
   subPath?: string;
 }
 /**
- * Secret in the same namespace. Its entry "key" has 32 random bytes in base64, which encrypt new snapshots. Every other entry is an older key of the same form, with which older snapshots can still be read.
+ * Secret in the same namespace. Its "key" entry holds 32 random bytes in base64 and encrypts new snapshots. Any other entries are previous keys in the same format, used to decrypt older snapshots.
  */
 export interface EtcdClusterBackupDestinationEncryptionKeySecretRef {
   /**
-   * Its name.
+   * Object name.
    */
   name: string;
 }
@@ -238,16 +238,16 @@ export interface EtcdClusterBackupDestinationEncryptionKeySecretRef {
  */
 export interface EtcdClusterBackupDestinationEncryption {
   /**
-   * Secret in the same namespace. Its entry "key" has 32 random bytes in base64, which encrypt new snapshots. Every other entry is an older key of the same form, with which older snapshots can still be read.
+   * Secret in the same namespace. Its "key" entry holds 32 random bytes in base64 and encrypts new snapshots. Any other entries are previous keys in the same format, used to decrypt older snapshots.
    */
   keySecretRef: EtcdClusterBackupDestinationEncryptionKeySecretRef;
 }
 /**
- * Where the snapshot is stored.
+ * Storage location for snapshots.
  */
 export interface EtcdClusterBackupDestination {
   /**
-   * A bucket of an S3-compatible server.
+   * An S3-compatible bucket.
    */
   s3?: EtcdClusterBackupDestinationS3;
   /**
@@ -260,62 +260,62 @@ export interface EtcdClusterBackupDestination {
   encryption?: EtcdClusterBackupDestinationEncryption;
 }
 /**
- * Takes snapshots of this cluster by a schedule, the first one as soon as the cluster serves. The operator makes an EtcdSnapshotSchedule of the same name from these fields.
+ * Scheduled snapshots of this cluster. The first is taken as soon as the cluster is available. The operator creates an EtcdSnapshotSchedule of the same name from these fields.
  */
 export interface EtcdClusterBackup {
   /**
-   * When snapshots are taken: a cron expression with five fields. "30 2 * * *" means 02:30 every night, "* /30 * * * *" means every half hour.
+   * Snapshot schedule as a five-field cron expression, such as "30 2 * * *" (daily at 02:30) or "* /30 * * * *" (every half hour).
    */
   schedule: string;
   /**
-   * Time zone of the schedule, such as Europe/Berlin. UTC when absent.
+   * Time zone of the schedule, such as Europe/Berlin. Defaults to UTC.
    */
   timeZone?: string;
   /**
-   * While true, the schedule takes no snapshots. Stored snapshots stay.
+   * Suspends the schedule. Stored snapshots are kept.
    */
   suspend?: boolean;
   /**
-   * How many seconds late a snapshot may begin, if the runtime or the cluster was unavailable at its time. 3600 when absent. If several times were missed, only the last one is made up for.
+   * Deadline in seconds for starting a snapshot that was missed because the operator or the cluster was unavailable. If several were missed, only the latest is taken. Defaults to 3600.
    */
   startingDeadlineSeconds?: number;
   /**
-   * Whether a snapshot may begin while the previous one still runs. Forbid when absent.
+   * Whether a snapshot may start while the previous one is still running. Defaults to Forbid.
    */
   concurrencyPolicy?: EtcdClusterBackupConcurrencyPolicy;
   /**
-   * Which stored snapshots are kept, of those that this schedule took of this cluster. Each keep field keeps some; without any of them all are kept. Then maxAge and maxTotalSize delete more. The newest good snapshot is never deleted.
+   * Retention policy for the snapshots that this schedule took of this cluster. A snapshot is kept if any keep field selects it, or if none is set. maxAge and maxTotalSize are applied afterwards. The newest good snapshot is never deleted.
    */
   retention?: EtcdClusterBackupRetention;
   /**
-   * Proves that snapshots can be restored: restores them into a temporary etcd and compares its data with what was taken. When absent, a snapshot is proven only if its annotation etcd-operator.cozystack.io/prove asks for it.
+   * Restore tests, which restore a snapshot into a temporary etcd and compare the data with the original. If unset, a snapshot is tested only when you request it with the annotation etcd-operator.cozystack.io/prove.
    */
   proof?: EtcdClusterBackupProof;
   /**
-   * Where the snapshot is stored.
+   * Storage location for snapshots.
    */
   destination: EtcdClusterBackupDestination;
 }
 /**
- * Secret in the same namespace with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and, for temporary credentials, AWS_SESSION_TOKEN. When absent, the Pod logs in by the workload identity of serviceAccountName.
+ * Secret in the same namespace with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and, for temporary credentials, AWS_SESSION_TOKEN. If unset, the Pod uses the workload identity of serviceAccountName.
  */
 export interface EtcdClusterBootstrapRestoreSourceS3CredentialsSecretRef {
   /**
-   * Its name.
+   * Object name.
    */
   name: string;
 }
 /**
- * Secret with ca.crt: CA certificates to trust for this server, in addition to the well-known ones.
+ * Secret whose ca.crt holds CAs to trust for this server, in addition to the public ones.
  */
 export interface EtcdClusterBootstrapRestoreSourceS3CaBundleSecretRef {
   /**
-   * Its name.
+   * Object name.
    */
   name: string;
 }
 /**
- * A bucket of an S3-compatible server.
+ * An S3-compatible bucket.
  */
 export interface EtcdClusterBootstrapRestoreSourceS3 {
   /**
@@ -323,35 +323,35 @@ export interface EtcdClusterBootstrapRestoreSourceS3 {
    */
   endpoint: string;
   /**
-   * Name of the bucket. It must exist.
+   * Name of an existing bucket.
    */
   bucket: string;
   /**
-   * The exact key of the object. status.artifact.uri of its EtcdSnapshot shows it.
+   * Full object key, as shown in the EtcdSnapshot's status.artifact.uri.
    */
   key: string;
   /**
-   * Region for which requests are signed. us-east-1 when absent.
+   * Region used to sign requests. Defaults to us-east-1.
    */
   region?: string;
   /**
-   * Whether requests name the bucket in the path of the URL, not in its host name. True when absent.
+   * Whether to use path-style rather than virtual-hosted-style URLs. Defaults to true.
    */
   forcePathStyle?: boolean;
   /**
-   * Secret in the same namespace with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and, for temporary credentials, AWS_SESSION_TOKEN. When absent, the Pod logs in by the workload identity of serviceAccountName.
+   * Secret in the same namespace with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and, for temporary credentials, AWS_SESSION_TOKEN. If unset, the Pod uses the workload identity of serviceAccountName.
    */
   credentialsSecretRef?: EtcdClusterBootstrapRestoreSourceS3CredentialsSecretRef;
   /**
-   * ServiceAccount of the Job's Pod, for a store that identifies Pods by it.
+   * ServiceAccount of the Job's Pod, for workload identity.
    */
   serviceAccountName?: string;
   /**
-   * Secret with ca.crt: CA certificates to trust for this server, in addition to the well-known ones.
+   * Secret whose ca.crt holds CAs to trust for this server, in addition to the public ones.
    */
   caBundleSecretRef?: EtcdClusterBootstrapRestoreSourceS3CaBundleSecretRef;
   /**
-   * When requests contain an additional checksum. WhenRequired when absent, since many servers refuse the checksums of WhenSupported.
+   * When to send additional request checksums. Defaults to WhenRequired, because many servers reject those of WhenSupported.
    */
   checksums?: EtcdClusterBootstrapRestoreSourceS3Checksums;
 }
@@ -360,38 +360,38 @@ export interface EtcdClusterBootstrapRestoreSourceS3 {
  */
 export interface EtcdClusterBootstrapRestoreSourcePvc {
   /**
-   * Its name.
+   * Object name.
    */
   claimName: string;
   /**
-   * The exact path of the file on the volume. status.artifact.uri of its EtcdSnapshot shows it.
+   * Path of the file on the volume, as shown in the EtcdSnapshot's status.artifact.uri.
    */
   subPath: string;
 }
 /**
- * Secret in the same namespace. Its entry "key" has 32 random bytes in base64, which encrypt new snapshots. Every other entry is an older key of the same form, with which older snapshots can still be read.
+ * Secret in the same namespace. Its "key" entry holds 32 random bytes in base64 and encrypts new snapshots. Any other entries are previous keys in the same format, used to decrypt older snapshots.
  */
 export interface EtcdClusterBootstrapRestoreSourceEncryptionKeySecretRef {
   /**
-   * Its name.
+   * Object name.
    */
   name: string;
 }
 /**
- * Decrypts the snapshot. When present, the snapshot must be encrypted. When absent, it must not be.
+ * Decrypts the snapshot. Must be set if, and only if, the snapshot is encrypted.
  */
 export interface EtcdClusterBootstrapRestoreSourceEncryption {
   /**
-   * Secret in the same namespace. Its entry "key" has 32 random bytes in base64, which encrypt new snapshots. Every other entry is an older key of the same form, with which older snapshots can still be read.
+   * Secret in the same namespace. Its "key" entry holds 32 random bytes in base64 and encrypts new snapshots. Any other entries are previous keys in the same format, used to decrypt older snapshots.
    */
   keySecretRef: EtcdClusterBootstrapRestoreSourceEncryptionKeySecretRef;
 }
 /**
- * Where the snapshot is stored.
+ * Storage location for snapshots.
  */
 export interface EtcdClusterBootstrapRestoreSource {
   /**
-   * A bucket of an S3-compatible server.
+   * An S3-compatible bucket.
    */
   s3?: EtcdClusterBootstrapRestoreSourceS3;
   /**
@@ -399,73 +399,73 @@ export interface EtcdClusterBootstrapRestoreSource {
    */
   pvc?: EtcdClusterBootstrapRestoreSourcePvc;
   /**
-   * Decrypts the snapshot. When present, the snapshot must be encrypted. When absent, it must not be.
+   * Decrypts the snapshot. Must be set if, and only if, the snapshot is encrypted.
    */
   encryption?: EtcdClusterBootstrapRestoreSourceEncryption;
 }
 /**
- * Begins with the data of a snapshot.
+ * Initializes the cluster from a snapshot.
  */
 export interface EtcdClusterBootstrapRestore {
   /**
-   * Where the snapshot is stored.
+   * Storage location for snapshots.
    */
   source: EtcdClusterBootstrapRestoreSource;
 }
 /**
- * The data that the cluster begins with. It is read once, when the cluster forms, and cannot change once the cluster has formed. When absent, the cluster begins empty.
+ * Initial data of the cluster. It is read only at bootstrap and is immutable afterwards. If unset, the cluster starts empty.
  */
 export interface EtcdClusterBootstrap {
   /**
-   * Begins with the data of a snapshot.
+   * Initializes the cluster from a snapshot.
    */
   restore?: EtcdClusterBootstrapRestore;
 }
 /**
- * Takes over an etcd cluster that runs already, with its data and without an interruption: new members join it, then its old members leave. Afterwards this field has no effect.
+ * Takes over a running etcd cluster and its data without downtime: new members join it, then the old members are removed. Has no effect once the takeover is complete.
  */
 export interface EtcdClusterTakeover {
   /**
-   * A Service in the same namespace that leads to all old members, usually the headless one of their StatefulSet. When absent, the Service with the name of this EtcdCluster, as the Go operator of this API makes it.
+   * Service in the same namespace that selects all old members, usually their StatefulSet's headless Service. Defaults to the name of this EtcdCluster, which is the name that cozystack/etcd-operator uses.
    */
   service?: string;
   /**
-   * etcd's ID of that cluster, in lower-case hex. With it you consent to the takeover. While it is absent, the operator only checks that cluster, and the condition Stalled shows its ID. Remove the ID again before the first old member has left, and the new members leave instead.
+   * ID of the existing cluster, in lowercase hex. Setting it confirms the takeover. While it is unset, the operator only checks the cluster and reports the ID in the Stalled condition. Removing it before the first old member has left cancels the takeover and removes the new members.
    */
   clusterID?: string;
   /**
-   * Set it if the old members run with --peer-auto-tls. Like them, the new members then check no certificate of a peer. When the last old member has left, they restart one by one and check them. Needs spec.tls.peer, with any CA.
+   * Set to true if the old members run with --peer-auto-tls. The new members then also skip peer certificate verification, and enable it in a rolling restart after the last old member has left. Requires spec.tls.peer, with any CA.
    */
   peerAutoTLS?: boolean;
   /**
-   * The only namespace in which to look for an older operator that still runs. When absent, such an operator in any namespace stops the takeover.
+   * Restricts the check for a previous operator that is still running to this namespace. If unset, such an operator in any namespace blocks the takeover.
    */
   operatorNamespace?: string;
   /**
-   * While true, no old member leaves. Old and new members then serve together until you remove this field.
+   * Postpones removing the old members. Old and new members serve together until you unset this field.
    */
   keepOldMembers?: boolean;
 }
 /**
- * Secret in the same namespace with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and, for temporary credentials, AWS_SESSION_TOKEN. When absent, the Pod logs in by the workload identity of serviceAccountName.
+ * Secret in the same namespace with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and, for temporary credentials, AWS_SESSION_TOKEN. If unset, the Pod uses the workload identity of serviceAccountName.
  */
 export interface EtcdClusterRecoverySourceS3CredentialsSecretRef {
   /**
-   * Its name.
+   * Object name.
    */
   name: string;
 }
 /**
- * Secret with ca.crt: CA certificates to trust for this server, in addition to the well-known ones.
+ * Secret whose ca.crt holds CAs to trust for this server, in addition to the public ones.
  */
 export interface EtcdClusterRecoverySourceS3CaBundleSecretRef {
   /**
-   * Its name.
+   * Object name.
    */
   name: string;
 }
 /**
- * A bucket of an S3-compatible server.
+ * An S3-compatible bucket.
  */
 export interface EtcdClusterRecoverySourceS3 {
   /**
@@ -473,35 +473,35 @@ export interface EtcdClusterRecoverySourceS3 {
    */
   endpoint: string;
   /**
-   * Name of the bucket. It must exist.
+   * Name of an existing bucket.
    */
   bucket: string;
   /**
-   * The exact key of the object. status.artifact.uri of its EtcdSnapshot shows it.
+   * Full object key, as shown in the EtcdSnapshot's status.artifact.uri.
    */
   key: string;
   /**
-   * Region for which requests are signed. us-east-1 when absent.
+   * Region used to sign requests. Defaults to us-east-1.
    */
   region?: string;
   /**
-   * Whether requests name the bucket in the path of the URL, not in its host name. True when absent.
+   * Whether to use path-style rather than virtual-hosted-style URLs. Defaults to true.
    */
   forcePathStyle?: boolean;
   /**
-   * Secret in the same namespace with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and, for temporary credentials, AWS_SESSION_TOKEN. When absent, the Pod logs in by the workload identity of serviceAccountName.
+   * Secret in the same namespace with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and, for temporary credentials, AWS_SESSION_TOKEN. If unset, the Pod uses the workload identity of serviceAccountName.
    */
   credentialsSecretRef?: EtcdClusterRecoverySourceS3CredentialsSecretRef;
   /**
-   * ServiceAccount of the Job's Pod, for a store that identifies Pods by it.
+   * ServiceAccount of the Job's Pod, for workload identity.
    */
   serviceAccountName?: string;
   /**
-   * Secret with ca.crt: CA certificates to trust for this server, in addition to the well-known ones.
+   * Secret whose ca.crt holds CAs to trust for this server, in addition to the public ones.
    */
   caBundleSecretRef?: EtcdClusterRecoverySourceS3CaBundleSecretRef;
   /**
-   * When requests contain an additional checksum. WhenRequired when absent, since many servers refuse the checksums of WhenSupported.
+   * When to send additional request checksums. Defaults to WhenRequired, because many servers reject those of WhenSupported.
    */
   checksums?: EtcdClusterRecoverySourceS3Checksums;
 }
@@ -510,38 +510,38 @@ export interface EtcdClusterRecoverySourceS3 {
  */
 export interface EtcdClusterRecoverySourcePvc {
   /**
-   * Its name.
+   * Object name.
    */
   claimName: string;
   /**
-   * The exact path of the file on the volume. status.artifact.uri of its EtcdSnapshot shows it.
+   * Path of the file on the volume, as shown in the EtcdSnapshot's status.artifact.uri.
    */
   subPath: string;
 }
 /**
- * Secret in the same namespace. Its entry "key" has 32 random bytes in base64, which encrypt new snapshots. Every other entry is an older key of the same form, with which older snapshots can still be read.
+ * Secret in the same namespace. Its "key" entry holds 32 random bytes in base64 and encrypts new snapshots. Any other entries are previous keys in the same format, used to decrypt older snapshots.
  */
 export interface EtcdClusterRecoverySourceEncryptionKeySecretRef {
   /**
-   * Its name.
+   * Object name.
    */
   name: string;
 }
 /**
- * Decrypts the snapshot. When present, the snapshot must be encrypted. When absent, it must not be.
+ * Decrypts the snapshot. Must be set if, and only if, the snapshot is encrypted.
  */
 export interface EtcdClusterRecoverySourceEncryption {
   /**
-   * Secret in the same namespace. Its entry "key" has 32 random bytes in base64, which encrypt new snapshots. Every other entry is an older key of the same form, with which older snapshots can still be read.
+   * Secret in the same namespace. Its "key" entry holds 32 random bytes in base64 and encrypts new snapshots. Any other entries are previous keys in the same format, used to decrypt older snapshots.
    */
   keySecretRef: EtcdClusterRecoverySourceEncryptionKeySecretRef;
 }
 /**
- * Where the snapshot is stored, if the namespace has no EtcdSnapshot for it.
+ * Location of the snapshot, if the namespace has no EtcdSnapshot for it.
  */
 export interface EtcdClusterRecoverySource {
   /**
-   * A bucket of an S3-compatible server.
+   * An S3-compatible bucket.
    */
   s3?: EtcdClusterRecoverySourceS3;
   /**
@@ -549,62 +549,62 @@ export interface EtcdClusterRecoverySource {
    */
   pvc?: EtcdClusterRecoverySourcePvc;
   /**
-   * Decrypts the snapshot. When present, the snapshot must be encrypted. When absent, it must not be.
+   * Decrypts the snapshot. Must be set if, and only if, the snapshot is encrypted.
    */
   encryption?: EtcdClusterRecoverySourceEncryption;
 }
 /**
- * Your consent to continue with one surviving member, or with a stored snapshot, when the quorum is lost for good. All other data is given up. The message of the condition Available prints what to write here, when its reason is QuorumLost or AllDataLost. The consent counts for one cluster ID only, so it may stay here after the recovery.
+ * Confirms recovery from one surviving member or a stored snapshot after permanent quorum loss. All other data is discarded. When the Available condition has reason QuorumLost or AllDataLost, its message shows the value to use. The confirmation applies to one cluster ID only, so it is safe to leave in place afterwards.
  */
 export interface EtcdClusterRecovery {
   /**
-   * Name of the EtcdMember whose data the cluster continues with.
+   * Name of the EtcdMember to recover from.
    */
   survivor?: string;
   /**
-   * Name of the EtcdSnapshot that the cluster continues with. It must be a snapshot of this cluster, in the same namespace.
+   * Name of the EtcdSnapshot to recover from. It must be a snapshot of this cluster, in the same namespace.
    */
   snapshot?: string;
   /**
-   * Where the snapshot is stored, if the namespace has no EtcdSnapshot for it.
+   * Location of the snapshot, if the namespace has no EtcdSnapshot for it.
    */
   source?: EtcdClusterRecoverySource;
   /**
-   * etcd's ID of the cluster that is given up, in lower-case hex. status.clusterID shows it.
+   * ID of the lost cluster in lowercase hex, as shown in status.clusterID.
    */
   clusterID: string;
   /**
-   * Accepts that the last acknowledged writes may be lost.
+   * Confirms that the most recent acknowledged writes may be lost.
    */
   acceptDataLoss: boolean;
 }
 /**
- * Where members keep their data.
+ * Data storage of the members.
  */
 export interface EtcdClusterStorage {
   /**
-   * Capacity for each member, as a quantity such as 8Gi: the size of its volume, or of its tmpfs. It can grow, but not shrink once the cluster has formed. 1Gi when absent.
+   * Size of each member's volume or tmpfs, such as 8Gi. After bootstrap it can only be increased. Defaults to 1Gi.
    */
   size?: number | string;
   /**
-   * Empty: each member has a PersistentVolumeClaim. Memory: each member has a tmpfs, which is fast and uses the memory of its node. A tmpfs is lost with its Pod, so all data is lost if a majority of the Pods is lost at once.
+   * Empty for a PersistentVolumeClaim per member, or Memory for a tmpfs, which is fast but uses the node's memory. A tmpfs is lost with its Pod, so losing a majority of the Pods at once loses all data.
    */
   medium?: EtcdClusterStorageMedium;
   /**
-   * StorageClass of the volumes. When absent, the default class. The empty string means no class, so a person must make the volumes beforehand. The field cannot be added, changed or removed once the cluster has formed.
+   * StorageClass of the volumes. If unset, the default class is used. An empty string means no class, so you must provision the volumes in advance. Cannot be added, changed or removed after bootstrap.
    */
   storageClassName?: string;
   /**
-   * What happens to the volumes after the EtcdCluster was deleted. Delete: they are deleted, at once or after the time in retainFor. Retain: they stay until a person deletes them. While they stay, the same EtcdCluster applied again continues on their data. Delete when absent.
+   * What happens to the volumes when the EtcdCluster is deleted. Delete (the default) deletes them after retainFor. Retain keeps them until you delete them. While they exist, reapplying the same EtcdCluster resumes from their data.
    */
   retention?: EtcdClusterStorageRetention;
   /**
-   * How long the volumes stay after the EtcdCluster was deleted: minutes, hours or days, such as 12h. 0h deletes them at once. 3d when absent, or 0h if retention is Delete. It has no effect if retention is Retain.
+   * How long to keep the volumes after the EtcdCluster is deleted, in minutes, hours or days, such as 12h. 0h deletes them immediately. Defaults to 3d, or to 0h if retention is set to Delete. Ignored if retention is Retain.
    */
   retainFor?: string;
 }
 /**
- * Labels and annotations for every object that is made for the cluster. The operator ignores keys of the group etcd-operator.cozystack.io and keys that it sets itself.
+ * Labels and annotations to add to every object created for the cluster. Keys under etcd-operator.cozystack.io and keys that the operator sets itself are ignored.
  */
 export interface EtcdClusterAdditionalMetadata {
   /**
@@ -612,68 +612,68 @@ export interface EtcdClusterAdditionalMetadata {
    */
   labels?: {
     /**
-     * Value of the label.
+     * Label value.
      */
     [k: string]: string;
   };
   /**
-   * Annotations. Their values may have 32768 characters in all.
+   * Annotations. Their values may total at most 32768 characters.
    */
   annotations?: {
     /**
-     * Value of the annotation.
+     * Annotation value.
      */
     [k: string]: string;
   };
 }
 /**
- * Settings of etcd. An absent one has the default that its description names, or else that of etcd.
+ * etcd configuration. Unset options use etcd's default unless their description states another.
  */
 export interface EtcdClusterOptions {
   /**
-   * Largest size of the database in bytes. At this size etcd refuses writes until space is freed. 0 means etcd's default of 2 GiB. If you set none, a cluster that starts empty gets a quota that fits storage.size, at most 2 GiB, and other clusters get 2 GiB.
+   * Maximum database size in bytes, at which etcd rejects writes until space is freed. 0 means etcd's default of 2 GiB. If unset, a cluster that starts empty gets a quota that fits storage.size, up to 2 GiB, and other clusters get 2 GiB.
    */
   quotaBackendBytes?: number;
   /**
-   * Whether autoCompactionRetention counts time (periodic) or revisions (revision).
+   * Whether autoCompactionRetention is a duration (periodic) or a number of revisions (revision).
    */
   autoCompactionMode?: EtcdClusterOptionsAutoCompactionMode;
   /**
-   * How much history etcd keeps when it compacts by itself. With mode periodic: a duration such as 30m or 1h30m, or a number of hours. With mode revision: a number of revisions. When 0 or absent, etcd does not compact by itself.
+   * History to keep during automatic compaction: in periodic mode a duration such as 30m or 1h30m, or a number of hours; in revision mode a number of revisions. If 0 or unset, automatic compaction is disabled.
    */
   autoCompactionRetention?: string;
   /**
-   * After this many committed transactions a member writes its raft state to disk and drops older log entries.
+   * Number of committed transactions after which a member saves a Raft snapshot and truncates its log.
    */
   snapshotCount?: number;
   /**
-   * Largest request that etcd accepts, in bytes. 1.5 MiB when absent. A large request delays all others, and many of them can make the leader lose its role. Clients have their own limits: etcd's Go client sends at most 2 MiB by default.
+   * Maximum request size in bytes. Defaults to 1.5 MiB. A large request delays all others, and many of them can cause a leader election. Clients have their own limits: etcd's Go client sends at most 2 MiB by default.
    */
   maxRequestBytes?: number;
   /**
-   * The least important lines that etcd writes into its log. info when absent.
+   * Minimum level of the messages that etcd logs. Defaults to info.
    */
   logLevel?: EtcdClusterOptionsLogLevel;
   /**
-   * How long members wait for a silent leader before they elect another one. 1000 when absent. More helps if slow disks or networks change the leader often. But after a loss of the leader, writes wait longer, and the shortest possible lease lasts one and a half times as long.
+   * How long members wait for an unresponsive leader before starting an election. Defaults to 1000. Increase it if slow disks or networks cause frequent leader changes. Writes then stall longer after a leader failure, and the minimum lease TTL is 1.5 times this value.
    */
   electionTimeoutMilliseconds?: number;
   /**
-   * Most operations in one transaction. 128 when absent. A large transaction delays all other requests.
+   * Maximum number of operations per transaction. Defaults to 128. A large transaction delays all other requests.
    */
   maxTxnOps?: number;
 }
 /**
- * Settings of the Service for clients.
+ * Configuration of the client Service.
  */
 export interface EtcdClusterClientService {
   /**
-   * Which members the Service prefers: PreferClose and PreferSameZone those in the zone of the client, PreferSameNode those on its node, which needs Kubernetes 1.34. When absent, all alike.
+   * Routing preference of the Service. PreferClose and PreferSameZone prefer members in the client's zone, and PreferSameNode (Kubernetes 1.34 or later) those on its node. If unset, there is no preference.
    */
   trafficDistribution?: EtcdClusterClientServiceTrafficDistribution;
 }
 /**
- * Secret with the certificate that members show to clients: tls.crt, tls.key and ca.crt. It must be valid for every member that the cluster can ever have, see docs/guides/tls.md. With operatorClientSecretRef, clients must show a certificate that this ca.crt has signed.
+ * Secret with the server certificate (tls.crt, tls.key and ca.crt). It must be valid for all current and future members; see docs/guides/tls.md. With operatorClientSecretRef, clients must present a certificate signed by this ca.crt.
  */
 export interface EtcdClusterTlsClientServerSecretRef {
   /**
@@ -682,7 +682,7 @@ export interface EtcdClusterTlsClientServerSecretRef {
   name: string;
 }
 /**
- * Secret with the certificate that the operator shows to members: tls.crt and tls.key. If it is present, mutual TLS is on: members refuse clients without a certificate.
+ * Secret with the operator's client certificate (tls.crt and tls.key). Setting it enables mutual TLS, so members reject clients without a certificate.
  */
 export interface EtcdClusterTlsClientOperatorClientSecretRef {
   /**
@@ -691,7 +691,7 @@ export interface EtcdClusterTlsClientOperatorClientSecretRef {
   name: string;
 }
 /**
- * Issuer of the certificate that members show to clients.
+ * Issuer of the server certificate.
  */
 export interface EtcdClusterTlsClientCertManagerServerIssuerRef {
   /**
@@ -699,12 +699,12 @@ export interface EtcdClusterTlsClientCertManagerServerIssuerRef {
    */
   name: string;
   /**
-   * Issuer, which is in the namespace of the cluster, or ClusterIssuer.
+   * Issuer (in the cluster's namespace) or ClusterIssuer.
    */
   kind?: EtcdClusterTlsClientCertManagerServerIssuerRefKind;
 }
 /**
- * Issuer of the certificate that the operator shows to members. If it is present, mutual TLS is on: members refuse clients without a certificate of this issuer.
+ * Issuer of the operator's client certificate. Setting it enables mutual TLS, so members reject clients without a certificate from this issuer.
  */
 export interface EtcdClusterTlsClientCertManagerOperatorClientIssuerRef {
   /**
@@ -712,92 +712,92 @@ export interface EtcdClusterTlsClientCertManagerOperatorClientIssuerRef {
    */
   name: string;
   /**
-   * Issuer, which is in the namespace of the cluster, or ClusterIssuer.
+   * Issuer (in the cluster's namespace) or ClusterIssuer.
    */
   kind?: EtcdClusterTlsClientCertManagerOperatorClientIssuerRefKind;
 }
 /**
- * Kind of the private keys. Each renewal makes a new key.
+ * Private key options. Each renewal generates a new key.
  */
 export interface EtcdClusterTlsClientCertManagerPrivateKey {
   /**
-   * ECDSA, or RSA if a client does not support ECDSA. Handshakes with RSA cost members more.
+   * ECDSA, or RSA for clients that do not support ECDSA. RSA handshakes are more expensive for members.
    */
   algorithm?: EtcdClusterTlsClientCertManagerPrivateKeyAlgorithm;
   /**
-   * Bits of the key: 256, 384 or 521 for ECDSA (256 when absent), 2048, 3072 or 4096 for RSA (2048 when absent).
+   * Key size in bits: 256 (default), 384 or 521 for ECDSA, and 2048 (default), 3072 or 4096 for RSA.
    */
   size?: number;
 }
 /**
- * Lets cert-manager also issue a client certificate for applications. status.connection.secretName names the Secret that has it.
+ * Also issues a client certificate for applications, stored in the Secret named in status.connection.secretName.
  */
 export interface EtcdClusterTlsClientCertManagerConsumer {
   /**
-   * Common name of the certificate. The name of the cluster when absent. With spec.auth, the application acts as the etcd user of this name. With root, every application that mounts the Secret may do everything.
+   * Common name of the certificate. Defaults to the cluster's name. With spec.auth, applications authenticate as the etcd user of this name, so root gives full access to every application that mounts the Secret.
    */
   commonName?: string;
 }
 /**
- * Lets cert-manager issue and renew the certificates.
+ * Uses cert-manager to issue and renew the certificates.
  */
 export interface EtcdClusterTlsClientCertManager {
   /**
-   * Issuer of the certificate that members show to clients.
+   * Issuer of the server certificate.
    */
   serverIssuerRef: EtcdClusterTlsClientCertManagerServerIssuerRef;
   /**
-   * Issuer of the certificate that the operator shows to members. If it is present, mutual TLS is on: members refuse clients without a certificate of this issuer.
+   * Issuer of the operator's client certificate. Setting it enables mutual TLS, so members reject clients without a certificate from this issuer.
    */
   operatorClientIssuerRef?: EtcdClusterTlsClientCertManagerOperatorClientIssuerRef;
   /**
-   * More names by which clients reach the members, such as that of a load balancer. The certificate always contains the names of the Services and of every member.
+   * Additional DNS names for the server certificate, such as that of a load balancer. The names of the Services and of every member are always included.
    *
-   * Items: A DNS name; its first label may be *.
+   * Items: A DNS name. The first label may be *.
    */
   dnsNames?: string[];
   /**
-   * More IP addresses by which clients reach the members.
+   * Additional IP addresses for the server certificate.
    *
    * Items: An IPv4 or IPv6 address.
    */
   ipAddresses?: string[];
   /**
-   * How long a certificate is valid. 2160h when absent. You can change it at any time; cert-manager then issues a new certificate.
+   * Certificate lifetime. You can change it at any time, and cert-manager then reissues the certificate. Defaults to 2160h.
    */
   duration?: string;
   /**
-   * How long before its end cert-manager renews a certificate. When absent, after two thirds of its life. No member restarts for a renewal.
+   * How long before expiry cert-manager renews a certificate. Defaults to a third of its lifetime. Renewal does not restart members.
    */
   renewBefore?: string;
   /**
-   * Kind of the private keys. Each renewal makes a new key.
+   * Private key options. Each renewal generates a new key.
    */
   privateKey?: EtcdClusterTlsClientCertManagerPrivateKey;
   /**
-   * Lets cert-manager also issue a client certificate for applications. status.connection.secretName names the Secret that has it.
+   * Also issues a client certificate for applications, stored in the Secret named in status.connection.secretName.
    */
   consumer?: EtcdClusterTlsClientCertManagerConsumer;
 }
 /**
- * TLS between clients and members, with certificates from your own Secret or from cert-manager. When absent, clients connect without encryption.
+ * TLS between clients and members, with certificates from your own Secret or from cert-manager. If unset, clients connect in plaintext.
  */
 export interface EtcdClusterTlsClient {
   /**
-   * Secret with the certificate that members show to clients: tls.crt, tls.key and ca.crt. It must be valid for every member that the cluster can ever have, see docs/guides/tls.md. With operatorClientSecretRef, clients must show a certificate that this ca.crt has signed.
+   * Secret with the server certificate (tls.crt, tls.key and ca.crt). It must be valid for all current and future members; see docs/guides/tls.md. With operatorClientSecretRef, clients must present a certificate signed by this ca.crt.
    */
   serverSecretRef?: EtcdClusterTlsClientServerSecretRef;
   /**
-   * Secret with the certificate that the operator shows to members: tls.crt and tls.key. If it is present, mutual TLS is on: members refuse clients without a certificate.
+   * Secret with the operator's client certificate (tls.crt and tls.key). Setting it enables mutual TLS, so members reject clients without a certificate.
    */
   operatorClientSecretRef?: EtcdClusterTlsClientOperatorClientSecretRef;
   /**
-   * Lets cert-manager issue and renew the certificates.
+   * Uses cert-manager to issue and renew the certificates.
    */
   certManager?: EtcdClusterTlsClientCertManager;
 }
 /**
- * Secret with the certificate that members show to each other: tls.crt, tls.key and ca.crt. It must be valid for every member that the cluster can ever have, see docs/guides/tls.md.
+ * Secret with the peer certificate (tls.crt, tls.key and ca.crt). It must be valid for all current and future members; see docs/guides/tls.md.
  */
 export interface EtcdClusterTlsPeerSecretRef {
   /**
@@ -806,7 +806,7 @@ export interface EtcdClusterTlsPeerSecretRef {
   name: string;
 }
 /**
- * Issuer of the certificate that members show to each other. Any process with a certificate of its CA can join as a member, so use this CA for nothing else.
+ * Issuer of the peer certificate. Use a dedicated CA, because any process with a certificate from it can join as a member.
  */
 export interface EtcdClusterTlsPeerCertManagerIssuerRef {
   /**
@@ -814,72 +814,72 @@ export interface EtcdClusterTlsPeerCertManagerIssuerRef {
    */
   name: string;
   /**
-   * Issuer, which is in the namespace of the cluster, or ClusterIssuer.
+   * Issuer (in the cluster's namespace) or ClusterIssuer.
    */
   kind?: EtcdClusterTlsPeerCertManagerIssuerRefKind;
 }
 /**
- * Kind of the private keys. Each renewal makes a new key.
+ * Private key options. Each renewal generates a new key.
  */
 export interface EtcdClusterTlsPeerCertManagerPrivateKey {
   /**
-   * ECDSA, or RSA if a client does not support ECDSA. Handshakes with RSA cost members more.
+   * ECDSA, or RSA for clients that do not support ECDSA. RSA handshakes are more expensive for members.
    */
   algorithm?: EtcdClusterTlsPeerCertManagerPrivateKeyAlgorithm;
   /**
-   * Bits of the key: 256, 384 or 521 for ECDSA (256 when absent), 2048, 3072 or 4096 for RSA (2048 when absent).
+   * Key size in bits: 256 (default), 384 or 521 for ECDSA, and 2048 (default), 3072 or 4096 for RSA.
    */
   size?: number;
 }
 /**
- * Lets cert-manager issue and renew the certificate.
+ * Uses cert-manager to issue and renew the certificate.
  */
 export interface EtcdClusterTlsPeerCertManager {
   /**
-   * Issuer of the certificate that members show to each other. Any process with a certificate of its CA can join as a member, so use this CA for nothing else.
+   * Issuer of the peer certificate. Use a dedicated CA, because any process with a certificate from it can join as a member.
    */
   issuerRef: EtcdClusterTlsPeerCertManagerIssuerRef;
   /**
-   * How long a certificate is valid. 2160h when absent. You can change it at any time; cert-manager then issues a new certificate.
+   * Certificate lifetime. You can change it at any time, and cert-manager then reissues the certificate. Defaults to 2160h.
    */
   duration?: string;
   /**
-   * How long before its end cert-manager renews a certificate. When absent, after two thirds of its life. No member restarts for a renewal.
+   * How long before expiry cert-manager renews a certificate. Defaults to a third of its lifetime. Renewal does not restart members.
    */
   renewBefore?: string;
   /**
-   * Kind of the private keys. Each renewal makes a new key.
+   * Private key options. Each renewal generates a new key.
    */
   privateKey?: EtcdClusterTlsPeerCertManagerPrivateKey;
 }
 /**
- * TLS between members. It is always mutual: a process without a certificate of the same CA cannot join. When absent, members connect to each other without encryption.
+ * TLS between members. It is always mutual, so a process without a certificate from the same CA cannot join. If unset, members communicate in plaintext.
  */
 export interface EtcdClusterTlsPeer {
   /**
-   * Secret with the certificate that members show to each other: tls.crt, tls.key and ca.crt. It must be valid for every member that the cluster can ever have, see docs/guides/tls.md.
+   * Secret with the peer certificate (tls.crt, tls.key and ca.crt). It must be valid for all current and future members; see docs/guides/tls.md.
    */
   secretRef?: EtcdClusterTlsPeerSecretRef;
   /**
-   * Lets cert-manager issue and renew the certificate.
+   * Uses cert-manager to issue and renew the certificate.
    */
   certManager?: EtcdClusterTlsPeerCertManager;
 }
 /**
- * Encrypts the connections of clients and the connections between members, each by its own field. You can turn it on in a running cluster, and change its Secrets and issuers. You cannot turn it off once the cluster has formed.
+ * TLS for client and peer connections, configured separately. You can enable TLS and change its Secrets and issuers on a running cluster, but cannot disable it after bootstrap.
  */
 export interface EtcdClusterTls {
   /**
-   * TLS between clients and members, with certificates from your own Secret or from cert-manager. When absent, clients connect without encryption.
+   * TLS between clients and members, with certificates from your own Secret or from cert-manager. If unset, clients connect in plaintext.
    */
   client?: EtcdClusterTlsClient;
   /**
-   * TLS between members. It is always mutual: a process without a certificate of the same CA cannot join. When absent, members connect to each other without encryption.
+   * TLS between members. It is always mutual, so a process without a certificate from the same CA cannot join. If unset, members communicate in plaintext.
    */
   peer?: EtcdClusterTlsPeer;
 }
 /**
- * Secret of type kubernetes.io/basic-auth with root's password under the key password.
+ * Secret of type kubernetes.io/basic-auth with the root password in its password key.
  */
 export interface EtcdClusterAuthRootCredentialsSecretRef {
   /**
@@ -888,282 +888,282 @@ export interface EtcdClusterAuthRootCredentialsSecretRef {
   name: string;
 }
 /**
- * Users and permissions in etcd. When enabled, the user root has the password of the Secret, and an edit of the Secret changes it. You can turn it on and off at any time.
+ * etcd authentication, which you can enable or disable at any time. The root password comes from a Secret and changes when you update that Secret.
  */
 export interface EtcdClusterAuth {
   /**
-   * Whether clients must log in. Needs spec.tls.client, since passwords would otherwise be sent unencrypted.
+   * Whether clients must authenticate. Requires spec.tls.client, so that passwords are not sent in plaintext.
    */
   enabled?: boolean;
   /**
-   * For data that was taken over or restored, and whose user root has no password. The operator logs in with its client certificate, which needs the common name root. It cannot turn authentication on in this way.
+   * Set for taken-over or restored data whose root user has no password. The operator then authenticates with its client certificate, whose common name must be root. It cannot enable authentication in this mode.
    */
   rootWithoutPassword?: boolean;
   /**
-   * Secret of type kubernetes.io/basic-auth with root's password under the key password.
+   * Secret of type kubernetes.io/basic-auth with the root password in its password key.
    */
   rootCredentialsSecretRef?: EtcdClusterAuthRootCredentialsSecretRef;
 }
 /**
- * Defragments members whose database files have much free space, one at a time. The operator makes the EtcdDefragPolicy <name>-of-claim from these fields. When absent, it defragments only a full database, and on request.
+ * Scheduled defragmentation, one member at a time. The operator creates the EtcdDefragPolicy <name>-of-claim from these fields. If unset, members are defragmented only on request or when the database is full.
  */
 export interface EtcdClusterDefragmentation {
   /**
-   * Defragments a member with more free space than this in its database file. 200Mi when absent.
+   * Free space in a member's database file above which it is defragmented. Defaults to 200Mi.
    */
   freeSpaceAbove?: number | string;
   /**
-   * When the operator looks at the free space: a cron expression with five fields, in UTC. With "CRON_TZ=Europe/Berlin " before it, in that time zone. Every hour when absent.
+   * When to check the free space, as a five-field cron expression in UTC. For another time zone, add a prefix such as "CRON_TZ=Europe/Berlin ". Defaults to hourly.
    */
   schedule?: string;
   /**
-   * While true, no run begins. Set it to turn off the default of a policy.
+   * Suspends the schedule. Use it to opt out of a policy's default.
    */
   suspend?: boolean;
 }
 /**
- * One requirement on a label.
+ * A label selector requirement.
  */
 export interface EtcdClusterNetworkPolicyClientPodSelectorMatchExpression {
   /**
-   * Name of the label.
+   * Label key.
    */
   key: string;
   /**
-   * How the label is compared with the values.
+   * Relationship of the key to the values.
    */
   operator: EtcdClusterNetworkPolicyClientPodSelectorMatchExpressionOperator;
   /**
-   * Values to compare with; none for Exists and DoesNotExist.
+   * Values to compare with. Empty for Exists and DoesNotExist.
    *
    * Items: A value.
    */
   values?: string[];
 }
 /**
- * Pods with these labels, in the namespaces of namespaceSelector, or without it in that of the cluster.
+ * Selects Pods in the namespaces matched by namespaceSelector, or in the cluster's namespace if that is unset.
  */
 export interface EtcdClusterNetworkPolicyClientPodSelector {
   /**
-   * Labels that must all be present with these values.
+   * Labels that must all match.
    */
   matchLabels?: {
     /**
-     * Value of the label.
+     * Label value.
      */
     [k: string]: string;
   };
   /**
-   * Requirements that must all hold.
+   * Label selector requirements, which are ANDed.
    *
-   * Items: One requirement on a label.
+   * Items: A label selector requirement.
    */
   matchExpressions?: EtcdClusterNetworkPolicyClientPodSelectorMatchExpression[];
 }
 /**
- * One requirement on a label.
+ * A label selector requirement.
  */
 export interface EtcdClusterNetworkPolicyClientNamespaceSelectorMatchExpression {
   /**
-   * Name of the label.
+   * Label key.
    */
   key: string;
   /**
-   * How the label is compared with the values.
+   * Relationship of the key to the values.
    */
   operator: EtcdClusterNetworkPolicyClientNamespaceSelectorMatchExpressionOperator;
   /**
-   * Values to compare with; none for Exists and DoesNotExist.
+   * Values to compare with. Empty for Exists and DoesNotExist.
    *
    * Items: A value.
    */
   values?: string[];
 }
 /**
- * Namespaces with these labels. Each namespace has its name as label kubernetes.io/metadata.name.
+ * Selects namespaces by label. To match by name, use the label kubernetes.io/metadata.name.
  */
 export interface EtcdClusterNetworkPolicyClientNamespaceSelector {
   /**
-   * Labels that must all be present with these values.
+   * Labels that must all match.
    */
   matchLabels?: {
     /**
-     * Value of the label.
+     * Label value.
      */
     [k: string]: string;
   };
   /**
-   * Requirements that must all hold.
+   * Label selector requirements, which are ANDed.
    *
-   * Items: One requirement on a label.
+   * Items: A label selector requirement.
    */
   matchExpressions?: EtcdClusterNetworkPolicyClientNamespaceSelectorMatchExpression[];
 }
 /**
- * Addresses outside of the Kubernetes cluster, or of nodes.
+ * IP range of nodes or of hosts outside the Kubernetes cluster.
  */
 export interface EtcdClusterNetworkPolicyClientIpBlock {
   /**
-   * The addresses, such as 192.0.2.0/24.
+   * IP range in CIDR notation, such as 192.0.2.0/24.
    */
   cidr: string;
   /**
-   * Addresses in cidr that are not meant.
+   * Ranges to exclude from cidr.
    *
-   * Items: Addresses, such as 192.0.2.0/28.
+   * Items: A CIDR, such as 192.0.2.0/28.
    */
   except?: string[];
 }
 /**
- * Pods or addresses, as in a rule of a NetworkPolicy.
+ * Pods or IP addresses, as in a NetworkPolicyPeer.
  */
 export interface EtcdClusterNetworkPolicyClient {
   /**
-   * Pods with these labels, in the namespaces of namespaceSelector, or without it in that of the cluster.
+   * Selects Pods in the namespaces matched by namespaceSelector, or in the cluster's namespace if that is unset.
    */
   podSelector?: EtcdClusterNetworkPolicyClientPodSelector;
   /**
-   * Namespaces with these labels. Each namespace has its name as label kubernetes.io/metadata.name.
+   * Selects namespaces by label. To match by name, use the label kubernetes.io/metadata.name.
    */
   namespaceSelector?: EtcdClusterNetworkPolicyClientNamespaceSelector;
   /**
-   * Addresses outside of the Kubernetes cluster, or of nodes.
+   * IP range of nodes or of hosts outside the Kubernetes cluster.
    */
   ipBlock?: EtcdClusterNetworkPolicyClientIpBlock;
 }
 /**
- * One requirement on a label.
+ * A label selector requirement.
  */
 export interface EtcdClusterNetworkPolicyMetricPodSelectorMatchExpression {
   /**
-   * Name of the label.
+   * Label key.
    */
   key: string;
   /**
-   * How the label is compared with the values.
+   * Relationship of the key to the values.
    */
   operator: EtcdClusterNetworkPolicyMetricPodSelectorMatchExpressionOperator;
   /**
-   * Values to compare with; none for Exists and DoesNotExist.
+   * Values to compare with. Empty for Exists and DoesNotExist.
    *
    * Items: A value.
    */
   values?: string[];
 }
 /**
- * Pods with these labels, in the namespaces of namespaceSelector, or without it in that of the cluster.
+ * Selects Pods in the namespaces matched by namespaceSelector, or in the cluster's namespace if that is unset.
  */
 export interface EtcdClusterNetworkPolicyMetricPodSelector {
   /**
-   * Labels that must all be present with these values.
+   * Labels that must all match.
    */
   matchLabels?: {
     /**
-     * Value of the label.
+     * Label value.
      */
     [k: string]: string;
   };
   /**
-   * Requirements that must all hold.
+   * Label selector requirements, which are ANDed.
    *
-   * Items: One requirement on a label.
+   * Items: A label selector requirement.
    */
   matchExpressions?: EtcdClusterNetworkPolicyMetricPodSelectorMatchExpression[];
 }
 /**
- * One requirement on a label.
+ * A label selector requirement.
  */
 export interface EtcdClusterNetworkPolicyMetricNamespaceSelectorMatchExpression {
   /**
-   * Name of the label.
+   * Label key.
    */
   key: string;
   /**
-   * How the label is compared with the values.
+   * Relationship of the key to the values.
    */
   operator: EtcdClusterNetworkPolicyMetricNamespaceSelectorMatchExpressionOperator;
   /**
-   * Values to compare with; none for Exists and DoesNotExist.
+   * Values to compare with. Empty for Exists and DoesNotExist.
    *
    * Items: A value.
    */
   values?: string[];
 }
 /**
- * Namespaces with these labels. Each namespace has its name as label kubernetes.io/metadata.name.
+ * Selects namespaces by label. To match by name, use the label kubernetes.io/metadata.name.
  */
 export interface EtcdClusterNetworkPolicyMetricNamespaceSelector {
   /**
-   * Labels that must all be present with these values.
+   * Labels that must all match.
    */
   matchLabels?: {
     /**
-     * Value of the label.
+     * Label value.
      */
     [k: string]: string;
   };
   /**
-   * Requirements that must all hold.
+   * Label selector requirements, which are ANDed.
    *
-   * Items: One requirement on a label.
+   * Items: A label selector requirement.
    */
   matchExpressions?: EtcdClusterNetworkPolicyMetricNamespaceSelectorMatchExpression[];
 }
 /**
- * Addresses outside of the Kubernetes cluster, or of nodes.
+ * IP range of nodes or of hosts outside the Kubernetes cluster.
  */
 export interface EtcdClusterNetworkPolicyMetricIpBlock {
   /**
-   * The addresses, such as 192.0.2.0/24.
+   * IP range in CIDR notation, such as 192.0.2.0/24.
    */
   cidr: string;
   /**
-   * Addresses in cidr that are not meant.
+   * Ranges to exclude from cidr.
    *
-   * Items: Addresses, such as 192.0.2.0/28.
+   * Items: A CIDR, such as 192.0.2.0/28.
    */
   except?: string[];
 }
 /**
- * Pods or addresses, as in a rule of a NetworkPolicy.
+ * Pods or IP addresses, as in a NetworkPolicyPeer.
  */
 export interface EtcdClusterNetworkPolicyMetric {
   /**
-   * Pods with these labels, in the namespaces of namespaceSelector, or without it in that of the cluster.
+   * Selects Pods in the namespaces matched by namespaceSelector, or in the cluster's namespace if that is unset.
    */
   podSelector?: EtcdClusterNetworkPolicyMetricPodSelector;
   /**
-   * Namespaces with these labels. Each namespace has its name as label kubernetes.io/metadata.name.
+   * Selects namespaces by label. To match by name, use the label kubernetes.io/metadata.name.
    */
   namespaceSelector?: EtcdClusterNetworkPolicyMetricNamespaceSelector;
   /**
-   * Addresses outside of the Kubernetes cluster, or of nodes.
+   * IP range of nodes or of hosts outside the Kubernetes cluster.
    */
   ipBlock?: EtcdClusterNetworkPolicyMetricIpBlock;
 }
 /**
- * Makes a NetworkPolicy that lets only some Pods connect to the members: other members, the operator, the Pods that take snapshots, and those named here. When absent, every Pod can connect. It needs a network plug-in that enforces NetworkPolicies. You can add, change and remove it at any time; no member restarts.
+ * Creates a NetworkPolicy that allows connections to members only from other members, the operator, snapshot Pods and the sources listed here. If unset, any Pod can connect. Requires a network plugin that enforces NetworkPolicies. You can add, change or remove it at any time without restarting members.
  */
 export interface EtcdClusterNetworkPolicy {
   /**
-   * Who may connect as a client, on port 2379. When absent, all Pods in the namespace of the cluster. With an empty list, no application.
+   * Sources allowed to connect to the client port, 2379. Defaults to all Pods in the cluster's namespace. An empty list allows no applications.
    *
-   * Items: Pods or addresses, as in a rule of a NetworkPolicy.
+   * Items: Pods or IP addresses, as in a NetworkPolicyPeer.
    */
   clients?: EtcdClusterNetworkPolicyClient[];
   /**
-   * Who may read the metrics of members, on port 2381, such as the namespace of Prometheus. When absent, only the operator.
+   * Sources allowed to scrape the metrics port, 2381, such as the Prometheus namespace. If unset, only the operator can.
    *
-   * Items: Pods or addresses, as in a rule of a NetworkPolicy.
+   * Items: Pods or IP addresses, as in a NetworkPolicyPeer.
    */
   metrics?: EtcdClusterNetworkPolicyMetric[];
 }
 /**
- * Where the etcd image comes from.
+ * The etcd container image.
  */
 export interface EtcdClusterImage {
   /**
-   * Repository of the image, without tag or digest: spec.version decides the tag. When absent, the operator uses the repository that it was installed with.
+   * Image repository without a tag or digest. The tag comes from spec.version. Defaults to the repository that the operator was installed with.
    */
   repository?: string;
 }
@@ -1200,113 +1200,113 @@ export interface EtcdClusterCrossplane {
   resourceRefs?: EtcdClusterCrossplaneResourceRef[];
 }
 /**
- * What the cluster should be.
+ * Desired state of the cluster.
  */
 export interface EtcdClusterSpec {
   /**
-   * Number of voting members, 0 to 9. Choose an odd number: 3 members survive the loss of one, 5 the loss of two. 0 pauses a cluster that has its data on volumes: its Pods are deleted, and each member keeps its identity and data.
+   * Number of voting members, 0 to 9. Use an odd number: 3 members tolerate one failure, and 5 tolerate two. 0 pauses a cluster that uses persistent volumes: its Pods are deleted, and each member keeps its identity and data.
    */
   replicas?: number;
   /**
-   * Takes snapshots of this cluster by a schedule, the first one as soon as the cluster serves. The operator makes an EtcdSnapshotSchedule of the same name from these fields.
+   * Scheduled snapshots of this cluster. The first is taken as soon as the cluster is available. The operator creates an EtcdSnapshotSchedule of the same name from these fields.
    */
   backup?: EtcdClusterBackup;
   /**
-   * The data that the cluster begins with. It is read once, when the cluster forms, and cannot change once the cluster has formed. When absent, the cluster begins empty.
+   * Initial data of the cluster. It is read only at bootstrap and is immutable afterwards. If unset, the cluster starts empty.
    */
   bootstrap?: EtcdClusterBootstrap;
   /**
-   * Takes over an etcd cluster that runs already, with its data and without an interruption: new members join it, then its old members leave. Afterwards this field has no effect.
+   * Takes over a running etcd cluster and its data without downtime: new members join it, then the old members are removed. Has no effect once the takeover is complete.
    */
   takeover?: EtcdClusterTakeover;
   /**
-   * Your consent to continue with one surviving member, or with a stored snapshot, when the quorum is lost for good. All other data is given up. The message of the condition Available prints what to write here, when its reason is QuorumLost or AllDataLost. The consent counts for one cluster ID only, so it may stay here after the recovery.
+   * Confirms recovery from one surviving member or a stored snapshot after permanent quorum loss. All other data is discarded. When the Available condition has reason QuorumLost or AllDataLost, its message shows the value to use. The confirmation applies to one cluster ID only, so it is safe to leave in place afterwards.
    */
   recovery?: EtcdClusterRecovery;
   /**
-   * The version of etcd that the members run: three numbers without a leading v. The tag of the image is the same with a leading v.
+   * etcd version as MAJOR.MINOR.PATCH, without a leading v. The image tag is this version with a leading v.
    */
   version: string;
   /**
-   * Where members keep their data.
+   * Data storage of the members.
    */
   storage?: EtcdClusterStorage;
   /**
-   * CPU and memory of each member's etcd container, as in a Pod. When absent, the operator requests 100m CPU and 128Mi memory and sets no limits.
+   * Compute resources of each member's etcd container. Defaults to requests of 100m CPU and 128Mi memory, with no limits.
    */
   resources?: ResourceRequirements;
   /**
-   * Where members may run, as in a Pod. When absent, members prefer nodes that hold no other member of the cluster.
+   * Scheduling constraints of the member Pods. By default, members prefer nodes that run no other member of the cluster.
    */
   affinity?: Affinity;
   /**
-   * How members are spread over zones, nodes and other places, as in a Pod. When absent, members are spread over zones as far as possible. A constraint without a labelSelector counts the members of this cluster.
+   * How member Pods are spread across topology domains. Defaults to a best-effort spread across zones. A constraint without a labelSelector counts the members of this cluster.
    */
   topologySpreadConstraints?: TopologySpreadConstraint[];
   /**
-   * Taints of nodes that members tolerate, as in a Pod.
+   * Tolerations of the member Pods.
    */
   tolerations?: Toleration[];
   /**
-   * Labels that a node must carry to run a member.
+   * Labels that a node must have to run a member.
    */
   nodeSelector?: {
     /**
-     * Value of the label.
+     * Label value.
      */
     [k: string]: string;
   };
   /**
-   * PriorityClass of the members' Pods.
+   * PriorityClass of the member Pods.
    */
   priorityClassName?: string;
   /**
-   * Labels and annotations for every object that is made for the cluster. The operator ignores keys of the group etcd-operator.cozystack.io and keys that it sets itself.
+   * Labels and annotations to add to every object created for the cluster. Keys under etcd-operator.cozystack.io and keys that the operator sets itself are ignored.
    */
   additionalMetadata?: EtcdClusterAdditionalMetadata;
   /**
-   * Settings of etcd. An absent one has the default that its description names, or else that of etcd.
+   * etcd configuration. Unset options use etcd's default unless their description states another.
    */
   options?: EtcdClusterOptions;
   /**
-   * Settings of etcd by the names of its flags, as in manifests for the Go operator of this API. Only flags that options has, too. If a setting is in both, options counts.
+   * etcd configuration by flag name, for compatibility with cozystack/etcd-operator manifests. Limited to flags that have an equivalent in options, which takes precedence.
    */
   extraArgs?: {
     /**
-     * Value of the flag.
+     * Flag value.
      */
     [k: string]: string;
   };
   /**
-   * Settings of the Service for clients.
+   * Configuration of the client Service.
    */
   clientService?: EtcdClusterClientService;
   /**
-   * Encrypts the connections of clients and the connections between members, each by its own field. You can turn it on in a running cluster, and change its Secrets and issuers. You cannot turn it off once the cluster has formed.
+   * TLS for client and peer connections, configured separately. You can enable TLS and change its Secrets and issuers on a running cluster, but cannot disable it after bootstrap.
    */
   tls?: EtcdClusterTls;
   /**
-   * Users and permissions in etcd. When enabled, the user root has the password of the Secret, and an edit of the Secret changes it. You can turn it on and off at any time.
+   * etcd authentication, which you can enable or disable at any time. The root password comes from a Secret and changes when you update that Secret.
    */
   auth?: EtcdClusterAuth;
   /**
-   * Defragments members whose database files have much free space, one at a time. The operator makes the EtcdDefragPolicy <name>-of-claim from these fields. When absent, it defragments only a full database, and on request.
+   * Scheduled defragmentation, one member at a time. The operator creates the EtcdDefragPolicy <name>-of-claim from these fields. If unset, members are defragmented only on request or when the database is full.
    */
   defragmentation?: EtcdClusterDefragmentation;
   /**
-   * Makes a NetworkPolicy that lets only some Pods connect to the members: other members, the operator, the Pods that take snapshots, and those named here. When absent, every Pod can connect. It needs a network plug-in that enforces NetworkPolicies. You can add, change and remove it at any time; no member restarts.
+   * Creates a NetworkPolicy that allows connections to members only from other members, the operator, snapshot Pods and the sources listed here. If unset, any Pod can connect. Requires a network plugin that enforces NetworkPolicies. You can add, change or remove it at any time without restarting members.
    */
   networkPolicy?: EtcdClusterNetworkPolicy;
   /**
-   * Secrets for pulling the image, in the namespace of the cluster.
+   * Image pull Secrets in the cluster's namespace.
    */
   imagePullSecrets?: LocalObjectReference[];
   /**
-   * Where the etcd image comes from.
+   * The etcd container image.
    */
   image?: EtcdClusterImage;
   /**
-   * Seconds after which the operator reports an unfinished change as late. It continues to work on the change. 600 when absent.
+   * Seconds after which an unfinished change is reported as DeadlineExceeded. The operator keeps working on it. Defaults to 600.
    */
   progressDeadlineSeconds?: number;
   /**
@@ -1315,11 +1315,11 @@ export interface EtcdClusterSpec {
   crossplane?: EtcdClusterCrossplane;
 }
 /**
- * The latest snapshots and proofs of spec.backup. The condition BackupHealthy says whether all is well.
+ * Latest snapshots and restore tests of spec.backup. See also the BackupHealthy condition.
  */
 export interface EtcdClusterBackups {
   /**
-   * The EtcdSnapshot that was last begun.
+   * Most recently started EtcdSnapshot.
    */
   lastSnapshot?: string;
   /**
@@ -1327,61 +1327,61 @@ export interface EtcdClusterBackups {
    */
   lastSuccessfulTime?: string;
   /**
-   * When the last proof ended.
+   * When the last restore test finished.
    */
   lastProofTime?: string;
   /**
-   * Result of that proof: Passed, Failed or Blocked.
+   * Result of the last restore test: Passed, Failed or Blocked.
    */
   lastProofResult?: string;
   /**
-   * When a proof last passed.
+   * When a restore test last passed.
    */
   lastProvenTime?: string;
 }
 /**
- * What the EtcdPolicies of the platform team mean for this cluster.
+ * Effect of EtcdPolicies on this cluster.
  */
 export interface EtcdClusterPolicy {
   /**
-   * The policies that are for this namespace.
+   * Policies that select this namespace.
    */
   matched?: string[];
   /**
-   * Each field that the cluster has from a policy, with the name of that policy.
+   * Fields set by a policy, each with the policy's name.
    */
   given?: {
     [k: string]: string;
   };
   /**
-   * By policy: what its limits do not allow. Nothing happens to a cluster that exists.
+   * Limit violations, by policy. They do not affect an existing cluster.
    */
   violations?: {
     [k: string]: string;
   };
   /**
-   * By policy: fields that the cluster gets with the next edit of its spec.
+   * Fields that will be applied at the next spec edit, by policy.
    */
   waiting?: {
     [k: string]: string;
   };
   /**
-   * By policy in mode Audit: fields that the cluster would get in mode Enforce.
+   * Fields that policies in Audit mode would apply in Enforce mode, by policy.
    */
   audited?: {
     [k: string]: string;
   };
 }
 /**
- * What an application needs to connect to this cluster: names of objects in the same namespace.
+ * Objects in the same namespace that applications need to connect to this cluster.
  */
 export interface EtcdClusterConnection {
   /**
-   * ConfigMap with the keys endpoints and, with TLS, ca.crt. Clients verify the members with ca.crt. While the CA changes, it contains the old and the new one.
+   * ConfigMap with the key endpoints and, with TLS, the key ca.crt for verifying members. During a CA rotation, ca.crt contains both the old and the new CA.
    */
   configMapName?: string;
   /**
-   * Secret with the client certificate for applications: tls.crt, tls.key and ca.crt. It always has the certificate that members accept now. Present with spec.tls.client.certManager.consumer.
+   * Secret with the client certificate for applications (tls.crt, tls.key and ca.crt), always one that members currently accept. Set only with spec.tls.client.certManager.consumer.
    */
   secretName?: string;
 }
@@ -1394,39 +1394,39 @@ export interface EtcdClusterCondition {
   observedGeneration?: number;
 }
 /**
- * The state of the cluster, as the runtime found it. Crossplane adds conditions.
+ * Observed state of the cluster. Crossplane adds the conditions.
  */
 export interface EtcdClusterStatus {
   /**
-   * The metadata.generation that this status describes. It is behind while the operator has not taken up a change yet.
+   * The metadata.generation that this status reflects. It lags until the operator has processed a change.
    */
   observedGeneration?: number;
   /**
-   * The state of the cluster in one word. Pending and Bootstrapping: it forms. Running: it is as you asked. Updating, Growing, Shrinking: a change of the claim is under way. Moving: a member leaves a node that is being drained. Restoring: it gets the data of a snapshot or survivor. Paused and Resuming: replicas is 0, or was. Degraded: a member is down that nobody stopped on purpose. QuorumLost and Failed: it needs help. The conditions say why.
+   * Summary of the cluster's state; see the conditions for details. Pending, Bootstrapping: first start. Running: matches the spec. Updating, Growing, Shrinking: a spec change is in progress. Moving: a member is leaving a drained node. Restoring: loading data from a snapshot or survivor. Paused, Resuming: scaled to or from 0. Degraded: a member is down unexpectedly. QuorumLost, Failed: needs your attention.
    */
   phase?: string;
   /**
-   * Members that serve / members asked for, as in 3/3.
+   * Ready members / desired members, such as 3/3.
    */
   members?: string;
   /**
-   * Number of members that serve clients. The scale subresource shows it as replicas.
+   * Number of members that serve clients. The scale subresource reports it as replicas.
    */
   readyMembers?: number;
   /**
-   * Label selector of the members' Pods, for the scale subresource.
+   * Label selector of the member Pods, for the scale subresource.
    */
   selector?: string;
   /**
-   * etcd's cluster ID in lower-case hex. Once it is set, the operator never bootstraps the cluster again.
+   * etcd cluster ID in lowercase hex. Once it is set, the operator never bootstraps the cluster again.
    */
   clusterID?: string;
   /**
-   * The etcd version that runs, or the lowest and the highest while members run different ones.
+   * Running etcd version, or the lowest and highest if members differ.
    */
   version?: string;
   /**
-   * Name of the EtcdMember that leads.
+   * Name of the EtcdMember that is the leader.
    */
   leader?: string;
   /**
@@ -1438,39 +1438,39 @@ export interface EtcdClusterStatus {
    */
   learners?: number;
   /**
-   * Members of the cluster that is being taken over which have not left yet.
+   * Old members that remain during a takeover.
    */
   oldMembers?: number;
   /**
-   * The latest snapshots and proofs of spec.backup. The condition BackupHealthy says whether all is well.
+   * Latest snapshots and restore tests of spec.backup. See also the BackupHealthy condition.
    */
   backups?: EtcdClusterBackups;
   /**
-   * What the EtcdPolicies of the platform team mean for this cluster.
+   * Effect of EtcdPolicies on this cluster.
    */
   policy?: EtcdClusterPolicy;
   /**
-   * What an application needs to connect to this cluster: names of objects in the same namespace.
+   * Objects in the same namespace that applications need to connect to this cluster.
    */
   connection?: EtcdClusterConnection;
   /**
-   * Phase of a change of the CA: TrustingBoth, Announcing, Delivering or DroppingOld. Absent while no CA changes.
+   * Phase of the CA rotation in progress, if any: TrustingBoth, Announcing, Delivering or DroppingOld.
    */
   caChange?: string;
   /**
-   * When the first of the certificates in use expires, unless it is renewed before.
+   * Earliest expiry time of the certificates in use.
    */
   certificatesExpireAt?: string;
   /**
-   * Whether etcd asks clients to log in.
+   * Whether etcd authentication is enabled.
    */
   authEnabled?: boolean;
   /**
-   * What the cluster continued with after it last lost its quorum, and what was lost. status.recovered of the EtcdQuorum lists every recovery.
+   * Source of the last recovery from quorum loss, and what was lost. The EtcdQuorum lists all recoveries in status.recovered.
    */
   lastRecovery?: string;
   /**
-   * The last value of the annotation crossplane.io/reconcile-requested-at that Crossplane acted on.
+   * Last value of the crossplane.io/reconcile-requested-at annotation that Crossplane handled.
    */
   lastHandledReconcileAt?: string;
   /**

@@ -3,15 +3,15 @@
 import type { ObjectMeta } from 'kubernetes-types/meta/v1.js';
 
 /**
- * Pending: it waits for the cluster or for another EtcdDefrag. Complete: no member failed.
+ * Pending: waiting for the cluster or another EtcdDefrag. Complete: no member failed.
  */
 export type EtcdDefragPhase = 'Pending' | 'Running' | 'Complete' | 'Failed';
 /**
- * Its role when the run began. A leader hands over to another member first.
+ * Role when the run started. A leader transfers leadership first.
  */
 export type EtcdDefragMemberRole = 'leader' | 'follower';
 /**
- * What became of it.
+ * Result for this member.
  */
 export type EtcdDefragMemberOutcome = 'Pending' | 'Skipped' | 'Defragmented' | 'Failed';
 /**
@@ -20,7 +20,7 @@ export type EtcdDefragMemberOutcome = 'Pending' | 'Skipped' | 'Defragmented' | '
 export type EtcdDefragConditionStatus = 'True' | 'False' | 'Unknown';
 
 /**
- * EtcdDefrag returns the free space in the database files of an EtcdCluster in its namespace, one member after the other. You write it. It runs once: for another run, make another EtcdDefrag. If you delete it, the member in work is finished, and the others stay as they are.
+ * EtcdDefrag reclaims free space in the database files of an EtcdCluster in the same namespace, one member at a time. It runs once, so create a new one for each run. If you delete it, the current member finishes and the rest are skipped.
  */
 export interface EtcdDefrag {
   apiVersion: 'etcd-operator.cozystack.io/v1alpha2';
@@ -40,28 +40,28 @@ export interface EtcdDefrag {
  */
 export interface EtcdDefragClusterRef {
   /**
-   * Its name.
+   * Name of the Certificate.
    */
   name: string;
 }
 /**
- * Which members are worth it. Each one does not answer while it works. When absent, those with more than 200Mi of free space in their database file.
+ * Selects the members to defragment. A member does not respond while it is being defragmented. Defaults to members with more than 200Mi free in their database file.
  */
 export interface EtcdDefragRule {
   /**
-   * While true, every member is defragmented, however little space that gives back.
+   * Defragments every member, regardless of how much space that reclaims.
    */
   all?: boolean;
   /**
-   * Defragments a member with more free space than this in its database file. 200Mi when absent.
+   * Free space in a member's database file above which it is defragmented. Defaults to 200Mi.
    */
   freeSpaceAbove?: number | string;
   /**
-   * Defragments a member also for less free space, from minReclaim on, if its database file fills more of the quota than this. In percent, such as 80%.
+   * Also defragments a member whose database file exceeds this percentage of the quota, such as 80%, if at least minReclaim is free.
    */
   quotaUsageAbove?: string;
   /**
-   * The least free space for which quotaUsageAbove defragments a member. 32Mi when absent.
+   * Minimum free space for quotaUsageAbove to apply. Defaults to 32Mi.
    */
   minReclaim?: number | string;
 }
@@ -74,11 +74,11 @@ export interface EtcdDefragSpec {
    */
   clusterRef: EtcdDefragClusterRef;
   /**
-   * Which members are worth it. Each one does not answer while it works. When absent, those with more than 200Mi of free space in their database file.
+   * Selects the members to defragment. A member does not respond while it is being defragmented. Defaults to members with more than 200Mi free in their database file.
    */
   rule?: EtcdDefragRule;
   /**
-   * Deletes this EtcdDefrag so many seconds after its end. When absent, it stays.
+   * Seconds after which a finished EtcdDefrag is deleted. If unset, it is kept.
    */
   ttlSecondsAfterFinished?: number;
 }
@@ -88,31 +88,31 @@ export interface EtcdDefragMember {
    */
   name: string;
   /**
-   * Its role when the run began. A leader hands over to another member first.
+   * Role when the run started. A leader transfers leadership first.
    */
   role?: EtcdDefragMemberRole;
   /**
-   * What became of it.
+   * Result for this member.
    */
   outcome?: EtcdDefragMemberOutcome;
   /**
-   * More about the outcome in one word: InProgress, BelowThreshold, MemberGone, RunFailed, or why it failed.
+   * Reason for the outcome: InProgress, BelowThreshold, MemberGone, RunFailed, or the cause of a failure.
    */
   reason?: string;
   /**
-   * Size of its database file before.
+   * Database file size before the run.
    */
   dbSizeBefore?: number;
   /**
-   * Size of its database file afterwards.
+   * Database file size after the run.
    */
   dbSizeAfter?: number;
   /**
-   * How much smaller the file became.
+   * Bytes reclaimed.
    */
   reclaimedBytes?: number;
   /**
-   * When the outcome was known.
+   * When the outcome was recorded.
    */
   finishedAt?: string;
 }
@@ -126,11 +126,11 @@ export interface EtcdDefragCondition {
    */
   status: EtcdDefragConditionStatus;
   /**
-   * The reason in one word. Events, logs and metrics use the same word.
+   * Machine-readable reason, also used in Events, logs and metrics.
    */
   reason: string;
   /**
-   * What happens or was found, and what to do.
+   * Human-readable details and next steps.
    */
   message?: string;
   /**
@@ -138,7 +138,7 @@ export interface EtcdDefragCondition {
    */
   lastTransitionTime: string;
   /**
-   * The metadata.generation that the condition describes.
+   * The metadata.generation that the condition reflects.
    */
   observedGeneration?: number;
 }
@@ -147,27 +147,27 @@ export interface EtcdDefragCondition {
  */
 export interface EtcdDefragStatus {
   /**
-   * Pending: it waits for the cluster or for another EtcdDefrag. Complete: no member failed.
+   * Pending: waiting for the cluster or another EtcdDefrag. Complete: no member failed.
    */
   phase?: EtcdDefragPhase;
   /**
-   * When the first member was looked at.
+   * When the first member was checked.
    */
   startedAt?: string;
   /**
-   * When it ended, complete or failed.
+   * When the run completed or failed.
    */
   completedAt?: string;
   /**
-   * How many members were defragmented.
+   * Number of members defragmented.
    */
   defragmented?: number;
   /**
-   * Each member that the cluster had at the beginning. The leader comes last.
+   * Members of the cluster when the run started, with the leader last.
    */
   members?: EtcdDefragMember[];
   /**
-   * The metadata.generation that this status describes.
+   * The metadata.generation that this status reflects.
    */
   observedGeneration?: number;
   /**

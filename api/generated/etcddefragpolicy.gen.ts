@@ -3,7 +3,7 @@
 import type { ObjectMeta } from 'kubernetes-types/meta/v1.js';
 
 /**
- * Whether an EtcdDefrag is made while the last one has not ended. Forbid when absent. With Allow, the new one waits for the end of the other.
+ * Whether to create an EtcdDefrag while the previous one is unfinished. With Allow, the new one waits for it. Defaults to Forbid.
  */
 export type EtcdDefragPolicyConcurrencyPolicy = 'Forbid' | 'Allow';
 /**
@@ -12,7 +12,7 @@ export type EtcdDefragPolicyConcurrencyPolicy = 'Forbid' | 'Allow';
 export type EtcdDefragPolicyConditionStatus = 'True' | 'False' | 'Unknown';
 
 /**
- * EtcdDefragPolicy makes EtcdDefrags for an EtcdCluster in its namespace by a cron schedule. You write it. The EtcdDefrags belong to it, so they are deleted together with it.
+ * EtcdDefragPolicy creates EtcdDefrags on a cron schedule for an EtcdCluster in the same namespace. It owns them, so deleting it deletes them too.
  */
 export interface EtcdDefragPolicy {
   apiVersion: 'etcd-operator.cozystack.io/v1alpha2';
@@ -23,7 +23,7 @@ export interface EtcdDefragPolicy {
    */
   spec: EtcdDefragPolicySpec;
   /**
-   * What became of the runs.
+   * Observed state of the schedule.
    */
   status?: EtcdDefragPolicyStatus;
 }
@@ -32,28 +32,28 @@ export interface EtcdDefragPolicy {
  */
 export interface EtcdDefragPolicyClusterRef {
   /**
-   * Its name.
+   * Name of the Certificate.
    */
   name: string;
 }
 /**
- * Which members are worth it. Each one does not answer while it works. When absent, those with more than 200Mi of free space in their database file.
+ * Selects the members to defragment. A member does not respond while it is being defragmented. Defaults to members with more than 200Mi free in their database file.
  */
 export interface EtcdDefragPolicyRule {
   /**
-   * While true, every member is defragmented, however little space that gives back.
+   * Defragments every member, regardless of how much space that reclaims.
    */
   all?: boolean;
   /**
-   * Defragments a member with more free space than this in its database file. 200Mi when absent.
+   * Free space in a member's database file above which it is defragmented. Defaults to 200Mi.
    */
   freeSpaceAbove?: number | string;
   /**
-   * Defragments a member also for less free space, from minReclaim on, if its database file fills more of the quota than this. In percent, such as 80%.
+   * Also defragments a member whose database file exceeds this percentage of the quota, such as 80%, if at least minReclaim is free.
    */
   quotaUsageAbove?: string;
   /**
-   * The least free space for which quotaUsageAbove defragments a member. 32Mi when absent.
+   * Minimum free space for quotaUsageAbove to apply. Defaults to 32Mi.
    */
   minReclaim?: number | string;
 }
@@ -66,37 +66,37 @@ export interface EtcdDefragPolicySpec {
    */
   clusterRef: EtcdDefragPolicyClusterRef;
   /**
-   * When runs begin: a cron expression with five fields, in UTC. "0 3 * * 0" means 03:00 each Sunday. With "CRON_TZ=Europe/Berlin " before it, in that time zone.
+   * Schedule as a five-field cron expression in UTC, such as "0 3 * * 0" (Sundays at 03:00). For another time zone, add a prefix such as "CRON_TZ=Europe/Berlin ".
    */
   schedule: string;
   /**
-   * While true, no run begins. One that has begun goes on. Times that pass meanwhile are not made up for.
+   * Suspends the schedule. A run in progress continues, and missed runs are skipped.
    */
   suspend?: boolean;
   /**
-   * Whether an EtcdDefrag is made while the last one has not ended. Forbid when absent. With Allow, the new one waits for the end of the other.
+   * Whether to create an EtcdDefrag while the previous one is unfinished. With Allow, the new one waits for it. Defaults to Forbid.
    */
   concurrencyPolicy?: EtcdDefragPolicyConcurrencyPolicy;
   /**
-   * How many seconds late a run may begin, if the runtime was unavailable or the last run had not ended at its time. Less than 10 counts as 10. When absent, until the next time of the schedule.
+   * Deadline in seconds for starting a run that was missed because the operator was unavailable or the previous run was unfinished. Values below 10 count as 10. Defaults to the next scheduled time.
    */
   startingDeadlineSeconds?: number;
   /**
-   * How many EtcdDefrags stay after their end. Older ones are deleted. All stay when absent.
+   * Number of finished EtcdDefrags to keep. If unset, all are kept.
    */
   historyLimit?: number;
   /**
-   * Which members are worth it. Each one does not answer while it works. When absent, those with more than 200Mi of free space in their database file.
+   * Selects the members to defragment. A member does not respond while it is being defragmented. Defaults to members with more than 200Mi free in their database file.
    */
   rule?: EtcdDefragPolicyRule;
   /**
-   * Deletes each EtcdDefrag so many seconds after its end. When absent, historyLimit decides alone.
+   * Seconds after which each finished EtcdDefrag is deleted. If unset, only historyLimit applies.
    */
   ttlSecondsAfterFinished?: number;
 }
 export interface EtcdDefragPolicyActive {
   /**
-   * Its name.
+   * Name of the Certificate.
    */
   name?: string;
 }
@@ -110,11 +110,11 @@ export interface EtcdDefragPolicyCondition {
    */
   status: EtcdDefragPolicyConditionStatus;
   /**
-   * The reason in one word. Events, logs and metrics use the same word.
+   * Machine-readable reason, also used in Events, logs and metrics.
    */
   reason: string;
   /**
-   * What happens or was found, and what to do.
+   * Human-readable details and next steps.
    */
   message?: string;
   /**
@@ -122,28 +122,28 @@ export interface EtcdDefragPolicyCondition {
    */
   lastTransitionTime: string;
   /**
-   * The metadata.generation that the condition describes.
+   * The metadata.generation that the condition reflects.
    */
   observedGeneration?: number;
 }
 /**
- * What became of the runs.
+ * Observed state of the schedule.
  */
 export interface EtcdDefragPolicyStatus {
   /**
-   * The last time of the schedule for which a run was made, or that was left out.
+   * Last scheduled time for which a run was created or skipped.
    */
   lastScheduleTime?: string;
   /**
-   * When a run was last complete.
+   * When a run last completed.
    */
   lastSuccessfulTime?: string;
   /**
-   * EtcdDefrags that have not ended.
+   * Unfinished EtcdDefrags.
    */
   active?: EtcdDefragPolicyActive[];
   /**
-   * The metadata.generation that this status describes.
+   * The metadata.generation that this status reflects.
    */
   observedGeneration?: number;
   /**

@@ -8,19 +8,19 @@ import type { PersistentVolumeClaimSpec, PodSpec } from 'kubernetes-types/core/v
  */
 export type EtcdMemberStorageMedium = '' | 'Memory';
 /**
- * What happens to the volume when the whole cluster is deleted. Retain also keeps the volume of a member that was replaced because its data was damaged. The volumes of other replaced members are always deleted.
+ * What happens to the volume when the cluster is deleted. Retain also keeps the volume of a member that was replaced because of damaged data. Volumes of other replaced members are always deleted.
  */
 export type EtcdMemberStorageRetention = 'Delete' | 'Retain';
 /**
- * Whether autoCompactionRetention counts time (periodic) or revisions (revision).
+ * Whether autoCompactionRetention is a duration (periodic) or a number of revisions (revision).
  */
 export type EtcdMemberOptionsAutoCompactionMode = 'periodic' | 'revision';
 /**
- * The least important lines that etcd writes into its log. info when absent.
+ * Minimum level of the messages that etcd logs. Defaults to info.
  */
 export type EtcdMemberOptionsLogLevel = 'debug' | 'info' | 'warn';
 /**
- * Phase of the present incarnation.
+ * Phase of the current incarnation.
  */
 export type EtcdMemberPhase =
   'Pending' | 'Provisioning' | 'Learner' | 'Voter' | 'Restarting' | 'Paused' | 'Leaving' | 'Removed' | 'Failed';
@@ -30,23 +30,23 @@ export type EtcdMemberPhase =
 export type EtcdMemberConditionStatus = 'True' | 'False' | 'Unknown';
 
 /**
- * EtcdMember is a slot for one member of an etcd cluster. It is only for reading: the operator writes it. At any time the slot has one incarnation: an etcd member ID, a Pod and a volume. Delete the EtcdMember to replace its incarnation.
+ * EtcdMember is a slot for one member of an etcd cluster. It is managed by the operator; do not edit it. The slot holds one incarnation at a time: an etcd member ID, a Pod and a volume. Delete the EtcdMember to replace its incarnation.
  */
 export interface EtcdMember {
   apiVersion: 'etcd-operator.cozystack.io/v1alpha2';
   kind: 'EtcdMember';
   metadata: ObjectMeta;
   /**
-   * What the member should be. The composition functions write all of it.
+   * Desired state of the member, written by the composition functions.
    */
   spec: EtcdMemberSpec;
   /**
-   * The state of the member, written by the runtime.
+   * Observed state of the member, written by the controller.
    */
   status?: EtcdMemberStatus;
 }
 /**
- * Where the member keeps its data.
+ * Data storage of the member.
  */
 export interface EtcdMemberStorage {
   /**
@@ -54,53 +54,53 @@ export interface EtcdMemberStorage {
    */
   medium: EtcdMemberStorageMedium;
   /**
-   * What happens to the volume when the whole cluster is deleted. Retain also keeps the volume of a member that was replaced because its data was damaged. The volumes of other replaced members are always deleted.
+   * What happens to the volume when the cluster is deleted. Retain also keeps the volume of a member that was replaced because of damaged data. Volumes of other replaced members are always deleted.
    */
   retention: EtcdMemberStorageRetention;
   /**
-   * How long the volume stays after the whole cluster was deleted, if retention is Delete. It is deleted at once when this is absent.
+   * How long to keep the volume after the cluster is deleted, if retention is Delete. If unset, it is deleted immediately.
    */
   retainFor?: string;
 }
 /**
- * Settings of etcd. For each one that is absent, etcd uses its own default.
+ * etcd configuration. Unset options use etcd's defaults.
  */
 export interface EtcdMemberOptions {
   /**
-   * Largest size of the database in bytes. At this size etcd refuses writes until space is freed. 0 means etcd's default of 2 GiB. If you set none, a cluster that starts empty gets a quota that fits storage.size, at most 2 GiB, and other clusters get 2 GiB.
+   * Maximum database size in bytes, at which etcd rejects writes until space is freed. 0 means etcd's default of 2 GiB. If unset, a cluster that starts empty gets a quota that fits storage.size, up to 2 GiB, and other clusters get 2 GiB.
    */
   quotaBackendBytes?: number;
   /**
-   * Whether autoCompactionRetention counts time (periodic) or revisions (revision).
+   * Whether autoCompactionRetention is a duration (periodic) or a number of revisions (revision).
    */
   autoCompactionMode?: EtcdMemberOptionsAutoCompactionMode;
   /**
-   * How much history etcd keeps when it compacts by itself. With mode periodic: a duration such as 30m or 1h30m, or a number of hours. With mode revision: a number of revisions. When 0 or absent, etcd does not compact by itself.
+   * History to keep during automatic compaction: in periodic mode a duration such as 30m or 1h30m, or a number of hours; in revision mode a number of revisions. If 0 or unset, automatic compaction is disabled.
    */
   autoCompactionRetention?: string;
   /**
-   * After this many committed transactions a member writes its raft state to disk and drops older log entries.
+   * Number of committed transactions after which a member saves a Raft snapshot and truncates its log.
    */
   snapshotCount?: number;
   /**
-   * Largest request that etcd accepts, in bytes. 1.5 MiB when absent. A large request delays all others, and many of them can make the leader lose its role. Clients have their own limits: etcd's Go client sends at most 2 MiB by default.
+   * Maximum request size in bytes. Defaults to 1.5 MiB. A large request delays all others, and many of them can cause a leader election. Clients have their own limits: etcd's Go client sends at most 2 MiB by default.
    */
   maxRequestBytes?: number;
   /**
-   * The least important lines that etcd writes into its log. info when absent.
+   * Minimum level of the messages that etcd logs. Defaults to info.
    */
   logLevel?: EtcdMemberOptionsLogLevel;
   /**
-   * How long members wait for a silent leader before they elect another one. 1000 when absent. More helps if slow disks or networks change the leader often. But after a loss of the leader, writes wait longer, and the shortest possible lease lasts one and a half times as long.
+   * How long members wait for an unresponsive leader before starting an election. Defaults to 1000. Increase it if slow disks or networks cause frequent leader changes. Writes then stall longer after a leader failure, and the minimum lease TTL is 1.5 times this value.
    */
   electionTimeoutMilliseconds?: number;
   /**
-   * Most operations in one transaction. 128 when absent. A large transaction delays all other requests.
+   * Maximum number of operations per transaction. Defaults to 128. A large transaction delays all other requests.
    */
   maxTxnOps?: number;
 }
 /**
- * Certificate that the member shows to clients. When absent, clients connect without encryption.
+ * Server certificate. If unset, clients connect in plaintext.
  */
 export interface EtcdMemberTlsClient {
   /**
@@ -108,16 +108,16 @@ export interface EtcdMemberTlsClient {
    */
   secretName: string;
   /**
-   * Whether clients must show a certificate.
+   * Whether clients must present a certificate.
    */
   mutual: boolean;
   /**
-   * Secret whose ca.crt has signed the clients' certificates. Present when mutual is true.
+   * Secret whose ca.crt verifies client certificates. Set when mutual is true.
    */
   clientCASecretName?: string;
 }
 /**
- * Certificate that the members show to each other. When absent, they connect without encryption.
+ * Peer certificate. If unset, members communicate in plaintext.
  */
 export interface EtcdMemberTlsPeer {
   /**
@@ -126,20 +126,20 @@ export interface EtcdMemberTlsPeer {
   secretName: string;
 }
 /**
- * The Secrets whose certificates the member uses. The template mounts them.
+ * Secrets with the member's certificates, which the template mounts.
  */
 export interface EtcdMemberTls {
   /**
-   * Certificate that the member shows to clients. When absent, clients connect without encryption.
+   * Server certificate. If unset, clients connect in plaintext.
    */
   client?: EtcdMemberTlsClient;
   /**
-   * Certificate that the members show to each other. When absent, they connect without encryption.
+   * Peer certificate. If unset, members communicate in plaintext.
    */
   peer?: EtcdMemberTlsPeer;
 }
 /**
- * The member's Pod without what differs between incarnations: name, hostname, the data volume of a PersistentVolumeClaim, and the configuration annotation.
+ * Template for the member's Pod. It omits what differs between incarnations: the name, hostname, PersistentVolumeClaim volume and configuration annotation.
  */
 export interface EtcdMemberTemplate {
   /**
@@ -152,11 +152,11 @@ export interface EtcdMemberTemplate {
   spec: PodSpec;
 }
 /**
- * The member's PersistentVolumeClaim without its name. Absent when the data is in memory.
+ * Template for the member's PersistentVolumeClaim. Unset for in-memory storage.
  */
 export interface EtcdMemberVolumeClaimTemplate {
   /**
-   * Labels and annotations of the claim.
+   * Labels and annotations of the PersistentVolumeClaim.
    */
   metadata: ObjectMeta;
   /**
@@ -179,7 +179,7 @@ export interface EtcdMemberResourceRef {
   name: string;
 }
 /**
- * What the member should be. The composition functions write all of it.
+ * Desired state of the member, written by the composition functions.
  */
 export interface EtcdMemberSpec {
   /**
@@ -187,15 +187,15 @@ export interface EtcdMemberSpec {
    */
   clusterName: string;
   /**
-   * The etcd version this member should run, without a leading v.
+   * Desired etcd version, without a leading v.
    */
   version: string;
   /**
-   * Where the member keeps its data.
+   * Data storage of the member.
    */
   storage: EtcdMemberStorage;
   /**
-   * Settings of etcd. For each one that is absent, etcd uses its own default.
+   * etcd configuration. Unset options use etcd's defaults.
    */
   options?: EtcdMemberOptions;
   /**
@@ -203,19 +203,19 @@ export interface EtcdMemberSpec {
    */
   derivedQuota?: boolean;
   /**
-   * The Secrets whose certificates the member uses. The template mounts them.
+   * Secrets with the member's certificates, which the template mounts.
    */
   tls?: EtcdMemberTls;
   /**
-   * The member's Pod without what differs between incarnations: name, hostname, the data volume of a PersistentVolumeClaim, and the configuration annotation.
+   * Template for the member's Pod. It omits what differs between incarnations: the name, hostname, PersistentVolumeClaim volume and configuration annotation.
    */
   template: EtcdMemberTemplate;
   /**
-   * The member's PersistentVolumeClaim without its name. Absent when the data is in memory.
+   * Template for the member's PersistentVolumeClaim. Unset for in-memory storage.
    */
   volumeClaimTemplate?: EtcdMemberVolumeClaimTemplate;
   /**
-   * The Pod, volume and Jobs of the present incarnation. The runtime writes them down before it makes them. crossplane resource trace reads this list.
+   * Pod, volume and Jobs of the current incarnation, for crossplane resource trace. The controller records them before creating them.
    */
   resourceRefs?: EtcdMemberResourceRef[];
 }
@@ -246,44 +246,44 @@ export interface EtcdMemberCondition {
    */
   status: EtcdMemberConditionStatus;
   /**
-   * The reason in one word. Events, logs and metrics use the same word.
+   * Machine-readable reason, also used in Events, logs and metrics.
    */
   reason: string;
   /**
-   * What was found, and what to do.
+   * Human-readable details and next steps.
    */
   message?: string;
   /**
-   * When status last changed.
+   * When the status last changed.
    */
   lastTransitionTime: string;
   /**
-   * The metadata.generation that the condition describes.
+   * The metadata.generation that the condition reflects.
    */
   observedGeneration?: number;
 }
 /**
- * The state of the member, written by the runtime.
+ * Observed state of the member, written by the controller.
  */
 export interface EtcdMemberStatus {
   /**
-   * Phase of the present incarnation.
+   * Phase of the current incarnation.
    */
   phase?: EtcdMemberPhase;
   /**
-   * The token in the names of the Pod, the volume and the etcd member.
+   * Random suffix in the names of the Pod, the volume and the etcd member.
    */
   incarnation?: string;
   /**
-   * etcd's member ID in lower-case hex.
+   * etcd member ID in lowercase hex.
    */
   memberID?: string;
   /**
-   * etcd's cluster ID in lower-case hex. Once it is set, the operator never bootstraps the cluster again.
+   * etcd cluster ID in lowercase hex. Once it is set, the operator never bootstraps the cluster again.
    */
   clusterID?: string;
   /**
-   * UID of the EtcdCluster to which the member first belonged.
+   * UID of the EtcdCluster that the member originally belonged to.
    */
   clusterUID?: string;
   /**
@@ -291,11 +291,11 @@ export interface EtcdMemberStatus {
    */
   podName?: string;
   /**
-   * UID of the Pod. Data in memory is lost with this Pod.
+   * UID of the Pod. In-memory data is lost with this Pod.
    */
   podUID?: string;
   /**
-   * Name of the PersistentVolumeClaim. Absent when the data is in memory.
+   * Name of the PersistentVolumeClaim. Unset for in-memory storage.
    */
   pvcName?: string;
   /**
@@ -303,11 +303,11 @@ export interface EtcdMemberStatus {
    */
   isVoter?: boolean;
   /**
-   * Whether the member leads.
+   * Whether the member is the leader.
    */
   isLeader?: boolean;
   /**
-   * The etcd version that runs.
+   * Running etcd version.
    */
   version?: string;
   /**
@@ -315,11 +315,11 @@ export interface EtcdMemberStatus {
    */
   readyDetails?: EtcdMemberReadyDetails;
   /**
-   * The metadata.generation that this status describes.
+   * The metadata.generation that this status reflects.
    */
   observedGeneration?: number;
   /**
-   * Ready: the member may serve clients. Synced: the runtime could do what the spec asks.
+   * Ready: the member can serve clients. Synced: the controller was able to apply the spec.
    */
   conditions?: EtcdMemberCondition[];
 }

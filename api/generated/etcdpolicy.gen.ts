@@ -4,152 +4,152 @@ import type { EtcdClusterSpec } from './etcdcluster.gen.ts';
 import type { LabelSelector, ObjectMeta } from 'kubernetes-types/meta/v1.js';
 
 /**
- * Enforce: the API server refuses what the limits do not allow, and clusters get the defaults and patches. Audit: nothing is refused and nothing given. Users see warnings, and the status of each EtcdCluster lists what the policy would do.
+ * Enforce: the API server rejects limit violations, and defaults and patches are applied. Audit: nothing is rejected or applied, but users see warnings and each EtcdCluster's status lists what the policy would do.
  */
 export type EtcdPolicyMode = 'Audit' | 'Enforce';
 /**
- * What a change of defaults and patches does to clusters that exist. Keep: nothing, until a user edits the claim. Change: they get it at once, which restarts their members one at a time.
+ * When changed defaults and patches reach existing clusters. Keep: at the next edit of the EtcdCluster. Change: immediately, with a rolling restart.
  */
 export type EtcdPolicyExisting = 'Keep' | 'Change';
 /**
- * The kind to change. EtcdCluster is the claim with its defaults; the claim itself stays as it is. The other kinds are what the operator makes from it.
+ * Kind to patch. EtcdCluster means the spec with defaults applied; the stored object is not modified. The other kinds are objects that the operator creates from it.
  */
 export type EtcdPolicyPatchTarget = 'EtcdCluster' | 'EtcdMember' | 'Service' | 'EtcdSnapshotSchedule';
 /**
- * What to do.
+ * Operation to perform.
  */
 export type EtcdPolicyPatchOperationOp = 'add' | 'remove' | 'replace' | 'move' | 'copy' | 'test';
 
 /**
- * EtcdPolicy says what the EtcdClusters of some namespaces get, and what they may ask for. The platform team writes it. The claim of a user never changes: its status.policy lists what came from which policy.
+ * EtcdPolicy sets defaults, patches and limits for the EtcdClusters in selected namespaces. It is typically maintained by a platform team. Policies never modify an EtcdCluster's spec; its status.policy lists what each policy contributed.
  */
 export interface EtcdPolicy {
   apiVersion: 'etcd-operator.cozystack.io/v1alpha2';
   kind: 'EtcdPolicy';
   metadata: ObjectMeta;
   /**
-   * What the policy is for, what it gives, and what it limits.
+   * Scope, defaults, limits and patches of the policy.
    */
   spec: EtcdPolicySpec;
   /**
-   * How many EtcdClusters the policy concerns. The runtime counts them every five minutes.
+   * Counts of the affected EtcdClusters, updated every five minutes.
    */
   status?: EtcdPolicyStatus;
 }
 /**
- * The EtcdClusters that the policy is for. When absent, all.
+ * EtcdClusters that the policy applies to. Defaults to all.
  */
 export interface EtcdPolicyMatch {
   /**
-   * Selects namespaces by their labels. When absent, all.
+   * Selects namespaces by label. Defaults to all.
    */
   namespaces?: LabelSelector;
 }
 /**
- * The allowed versions of etcd.
+ * Allowed etcd versions.
  */
 export interface EtcdPolicyLimitsVersions {
   /**
-   * The lowest version, such as 3.5.24.
+   * Lower bound (inclusive), such as 3.5.24.
    */
   from?: string;
   /**
-   * The first version that is too new, such as 3.7.0.
+   * Upper bound (exclusive), such as 3.7.0.
    */
   below?: string;
 }
 /**
- * What users may write. An absent limit allows everything, and an empty list allows nothing. Limits do not judge what policies give. Patterns may have one * for any text, and {namespace} for the name of the namespace.
+ * Limits on what users may specify. An unset limit allows everything, and an empty list allows nothing. Values set by policies are exempt. Patterns may contain one * wildcard, and {namespace} for the namespace name.
  */
 export interface EtcdPolicyLimits {
   /**
-   * The allowed versions of etcd.
+   * Allowed etcd versions.
    */
   versions?: EtcdPolicyLimitsVersions;
   /**
-   * The allowed numbers of members. A claim without replicas asks for 3, so with another list its user has to set the field.
+   * Allowed member counts. replicas defaults to 3, so users must set it explicitly if the list excludes 3.
    */
   replicas?: number[];
   /**
-   * The largest storage.size.
+   * Maximum storage.size.
    */
   storageSize?: number | string;
   /**
-   * The most memory that a member may request or have as its limit.
+   * Maximum memory request or limit of a member.
    */
   memory?: number | string;
   /**
-   * The most CPU that a member may request or have as its limit.
+   * Maximum CPU request or limit of a member.
    */
   cpu?: number | string;
   /**
-   * The allowed storage.storageClassName.
+   * Allowed values of storage.storageClassName.
    */
   storageClasses?: string[];
   /**
-   * The allowed image.repository, without a tag.
+   * Allowed values of image.repository, without a tag.
    */
   imageRepositories?: string[];
   /**
-   * The allowed priorityClassName.
+   * Allowed values of priorityClassName.
    */
   priorityClasses?: string[];
   /**
-   * The taints that may be tolerated, by key. A toleration without a key tolerates every taint, and counts as *.
+   * Taint keys that may be tolerated. A toleration without a key tolerates every taint and counts as *.
    */
   tolerations?: string[];
   /**
-   * The labels by which nodes may be selected, in nodeSelector and in affinity.
+   * Node labels allowed in nodeSelector and affinity.
    */
   nodeLabels?: string[];
   /**
-   * The namespaces that affinity may name. Its own namespace needs no entry, unless the claim writes its name. A namespaceSelector counts as *.
+   * Namespaces allowed in affinity. The cluster's own namespace needs an entry only if the spec lists it by name. A namespaceSelector counts as *.
    */
   affinityNamespaces?: string[];
   /**
-   * The keys of labels and annotations in additionalMetadata.
+   * Label and annotation keys allowed in additionalMetadata.
    */
   metadata?: string[];
   /**
-   * The issuers of certificates, as KIND/NAME, such as Issuer/* or ClusterIssuer/etcd.
+   * Allowed certificate issuers as KIND/NAME, such as Issuer/* or ClusterIssuer/etcd.
    */
   issuers?: string[];
   /**
-   * The DNS names and IP addresses that certificates may have in addition to those of the cluster.
+   * DNS names and IP addresses allowed in certificates, in addition to the cluster's own.
    */
   certificateNames?: string[];
   /**
-   * The names of the Secrets that may be named, for certificates, passwords, image registries and stores.
+   * Secrets that may be referenced for certificates, passwords, image registries and snapshot stores.
    */
   secrets?: string[];
   /**
-   * The URLs of S3 servers for snapshots.
+   * Allowed S3 endpoint URLs for snapshots.
    */
   storeEndpoints?: string[];
   /**
-   * How snapshots may log in to an S3 server: Secret, ServiceAccount, or Node for the identity of the machine.
+   * Allowed ways to authenticate to S3: Secret, ServiceAccount, or Node for the node's identity.
    */
   storeIdentities?: string[];
   /**
-   * The ServiceAccounts with which snapshots may log in to an S3 server.
+   * ServiceAccounts allowed for authenticating to S3.
    */
   serviceAccounts?: string[];
   /**
-   * Fields that an EtcdCluster must have, from its user or from a policy, such as tls.client. The claim says so in its conditions; the API server cannot check it.
+   * Fields that must be set by the user or a policy, such as tls.client. The API server cannot check this, so violations are reported in the EtcdCluster's conditions.
    */
   required?: string[];
 }
 export interface EtcdPolicyPatchOperation {
   /**
-   * What to do.
+   * Operation to perform.
    */
   op: EtcdPolicyPatchOperationOp;
   /**
-   * Where: a JSON pointer such as /spec/nodeSelector/disk.
+   * JSON pointer to the target, such as /spec/nodeSelector/disk.
    */
   path: string;
   /**
-   * The JSON pointer from which move and copy take the value.
+   * JSON pointer to the source, for move and copy.
    */
   from?: string;
   /**
@@ -159,61 +159,61 @@ export interface EtcdPolicyPatchOperation {
 }
 export interface EtcdPolicyPatch {
   /**
-   * The kind to change. EtcdCluster is the claim with its defaults; the claim itself stays as it is. The other kinds are what the operator makes from it.
+   * Kind to patch. EtcdCluster means the spec with defaults applied; the stored object is not modified. The other kinds are objects that the operator creates from it.
    */
   target: EtcdPolicyPatchTarget;
   /**
-   * Operations of a JSON patch (RFC 6902).
+   * JSON Patch (RFC 6902) operations.
    */
   operations: EtcdPolicyPatchOperation[];
 }
 /**
- * What the policy is for, what it gives, and what it limits.
+ * Scope, defaults, limits and patches of the policy.
  */
 export interface EtcdPolicySpec {
   /**
-   * Enforce: the API server refuses what the limits do not allow, and clusters get the defaults and patches. Audit: nothing is refused and nothing given. Users see warnings, and the status of each EtcdCluster lists what the policy would do.
+   * Enforce: the API server rejects limit violations, and defaults and patches are applied. Audit: nothing is rejected or applied, but users see warnings and each EtcdCluster's status lists what the policy would do.
    */
   mode: EtcdPolicyMode;
   /**
-   * If two policies give the same field, the one with the higher order wins. If that is equal, the one whose name comes later in the alphabet.
+   * Precedence when policies set the same field. The higher order wins, and on a tie the name that sorts last.
    */
   order?: number;
   /**
-   * What a change of defaults and patches does to clusters that exist. Keep: nothing, until a user edits the claim. Change: they get it at once, which restarts their members one at a time.
+   * When changed defaults and patches reach existing clusters. Keep: at the next edit of the EtcdCluster. Change: immediately, with a rolling restart.
    */
   existing?: EtcdPolicyExisting;
   /**
-   * The EtcdClusters that the policy is for. When absent, all.
+   * EtcdClusters that the policy applies to. Defaults to all.
    */
   match?: EtcdPolicyMatch;
   /**
-   * Fields of spec that an EtcdCluster gets if its user wrote none. Maps such as resources and nodeSelector are filled key by key. Lists, tls.client, tls.peer, affinity and backup.destination are given as a whole or not at all.
+   * Defaults for fields that an EtcdCluster's spec leaves unset. Maps such as resources and nodeSelector are merged by key. Lists, tls.client, tls.peer, affinity and backup.destination are atomic.
    */
   defaults?: Partial<EtcdClusterSpec>;
   /**
-   * What users may write. An absent limit allows everything, and an empty list allows nothing. Limits do not judge what policies give. Patterns may have one * for any text, and {namespace} for the name of the namespace.
+   * Limits on what users may specify. An unset limit allows everything, and an empty list allows nothing. Values set by policies are exempt. Patterns may contain one * wildcard, and {namespace} for the namespace name.
    */
   limits?: EtcdPolicyLimits;
   /**
-   * Changes for what defaults cannot say. All operations of a patch apply, or none. If a test operation fails, the patch is not meant for this object.
+   * Patches for changes that defaults cannot express. Each patch applies atomically, and is skipped for objects where a test operation fails.
    */
   patches?: EtcdPolicyPatch[];
 }
 /**
- * How many EtcdClusters the policy concerns. The runtime counts them every five minutes.
+ * Counts of the affected EtcdClusters, updated every five minutes.
  */
 export interface EtcdPolicyStatus {
   /**
-   * EtcdClusters in the namespaces that the policy is for.
+   * EtcdClusters in the selected namespaces.
    */
   matched?: number;
   /**
-   * Those that have something which a limit does not allow.
+   * Matched clusters that violate a limit.
    */
   violating?: number;
   /**
-   * Those that keep former defaults or patches, and get the present ones with their next edit.
+   * Matched clusters that keep earlier defaults or patches until their next edit.
    */
   waiting?: number;
 }

@@ -7,23 +7,23 @@ import type { ObjectMeta } from 'kubernetes-types/meta/v1.js';
  */
 export type EtcdQuorumMedium = '' | 'Memory';
 /**
- * When requests contain an additional checksum. WhenRequired when absent, since many servers refuse the checksums of WhenSupported.
+ * When to send additional request checksums. Defaults to WhenRequired, because many servers reject those of WhenSupported.
  */
 export type EtcdQuorumRestoreSourceS3Checksums = 'WhenRequired' | 'WhenSupported';
 /**
- * When requests contain an additional checksum. WhenRequired when absent, since many servers refuse the checksums of WhenSupported.
+ * When to send additional request checksums. Defaults to WhenRequired, because many servers reject those of WhenSupported.
  */
 export type EtcdQuorumRecoverySourceS3Checksums = 'WhenRequired' | 'WhenSupported';
 /**
- * Secret if the user makes the Secrets, CertManager if cert-manager does.
+ * Secret if the user provides the Secrets, or CertManager.
  */
 export type EtcdQuorumTlsClientSource = 'Secret' | 'CertManager';
 /**
- * Secret if the user makes the Secret, CertManager if cert-manager does.
+ * Secret if the user provides the Secret, or CertManager.
  */
 export type EtcdQuorumTlsPeerSource = 'Secret' | 'CertManager';
 /**
- * The state of the cluster in one word. Updating, Growing, Shrinking, Moving, Restoring and Resuming are changes that somebody planned. Degraded is a loss that nobody planned.
+ * Summary of the cluster's state. Updating, Growing, Shrinking, Moving, Restoring and Resuming are planned changes, whereas Degraded is an unplanned failure.
  */
 export type EtcdQuorumPhase =
   | 'Pending'
@@ -40,11 +40,11 @@ export type EtcdQuorumPhase =
   | 'Resuming'
   | 'Failed';
 /**
- * Complete: the cluster serves the restored data. Failed: the cluster has its own data.
+ * Complete: the cluster serves the restored data. Failed: it keeps its previous data.
  */
 export type EtcdQuorumPastRestoreOutcome = 'Complete' | 'Failed';
 /**
- * Where the revision was read: at the client port; at the metrics port if the member has restarted since; or, as a lower bound, from the annotation of a volume that was copied from another namespace.
+ * Where the revision was read: the client port, the metrics port if the member has since restarted, or, as a lower bound, the annotation of a volume copied from another namespace.
  */
 export type EtcdQuorumSurvivorSource = 'status' | 'metrics' | 'volume';
 /**
@@ -52,7 +52,7 @@ export type EtcdQuorumSurvivorSource = 'status' | 'metrics' | 'volume';
  */
 export type EtcdQuorumFurthestKind = 'Survivor' | 'Snapshot';
 /**
- * TrustingBoth: members restart to trust the former authority and the new one. Announcing: clients are given time to learn of both. Delivering: members are given the new certificate. DroppingOld: members restart to trust the new authority alone.
+ * TrustingBoth: members restart to trust the old and the new CA. Announcing: clients get time to pick up both. Delivering: members receive the new certificate. DroppingOld: members restart to trust only the new CA.
  */
 export type EtcdQuorumCaChangePhase = 'TrustingBoth' | 'Announcing' | 'Delivering' | 'DroppingOld';
 export type EtcdQuorumCaChangeCertificate = 'server' | 'client' | 'peer' | 'consumer';
@@ -62,41 +62,41 @@ export type EtcdQuorumCaChangeCertificate = 'server' | 'client' | 'peer' | 'cons
 export type EtcdQuorumConditionStatus = 'True' | 'False' | 'Unknown';
 
 /**
- * EtcdQuorum is the operator's record of one etcd cluster: its identity, the change that is under way, the last decision and its reason. It is only for reading: the operator writes it.
+ * EtcdQuorum is the operator's record of one etcd cluster: its identity, current operation and last decision. It is managed by the operator; do not edit it.
  */
 export interface EtcdQuorum {
   apiVersion: 'etcd-operator.cozystack.io/v1alpha2';
   kind: 'EtcdQuorum';
   metadata: ObjectMeta;
   /**
-   * What the cluster as a whole should be.
+   * Desired state of the cluster as a whole.
    */
   spec: EtcdQuorumSpec;
   /**
-   * The state of the cluster. The composition functions copy parts of it into the status of the EtcdCluster.
+   * Observed state of the cluster. The composition functions copy parts of it to the EtcdCluster's status.
    */
   status?: EtcdQuorumStatus;
 }
 /**
- * Secret in the same namespace with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and, for temporary credentials, AWS_SESSION_TOKEN. When absent, the Pod logs in by the workload identity of serviceAccountName.
+ * Secret in the same namespace with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and, for temporary credentials, AWS_SESSION_TOKEN. If unset, the Pod uses the workload identity of serviceAccountName.
  */
 export interface EtcdQuorumRestoreSourceS3CredentialsSecretRef {
   /**
-   * Its name.
+   * Object name.
    */
   name: string;
 }
 /**
- * Secret with ca.crt: CA certificates to trust for this server, in addition to the well-known ones.
+ * Secret whose ca.crt holds CAs to trust for this server, in addition to the public ones.
  */
 export interface EtcdQuorumRestoreSourceS3CaBundleSecretRef {
   /**
-   * Its name.
+   * Object name.
    */
   name: string;
 }
 /**
- * A bucket of an S3-compatible server.
+ * An S3-compatible bucket.
  */
 export interface EtcdQuorumRestoreSourceS3 {
   /**
@@ -104,35 +104,35 @@ export interface EtcdQuorumRestoreSourceS3 {
    */
   endpoint: string;
   /**
-   * Name of the bucket. It must exist.
+   * Name of an existing bucket.
    */
   bucket: string;
   /**
-   * The exact key of the object. status.artifact.uri of its EtcdSnapshot shows it.
+   * Full object key, as shown in the EtcdSnapshot's status.artifact.uri.
    */
   key: string;
   /**
-   * Region for which requests are signed. us-east-1 when absent.
+   * Region used to sign requests. Defaults to us-east-1.
    */
   region?: string;
   /**
-   * Whether requests name the bucket in the path of the URL, not in its host name. True when absent.
+   * Whether to use path-style rather than virtual-hosted-style URLs. Defaults to true.
    */
   forcePathStyle?: boolean;
   /**
-   * Secret in the same namespace with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and, for temporary credentials, AWS_SESSION_TOKEN. When absent, the Pod logs in by the workload identity of serviceAccountName.
+   * Secret in the same namespace with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and, for temporary credentials, AWS_SESSION_TOKEN. If unset, the Pod uses the workload identity of serviceAccountName.
    */
   credentialsSecretRef?: EtcdQuorumRestoreSourceS3CredentialsSecretRef;
   /**
-   * ServiceAccount of the Job's Pod, for a store that identifies Pods by it.
+   * ServiceAccount of the Job's Pod, for workload identity.
    */
   serviceAccountName?: string;
   /**
-   * Secret with ca.crt: CA certificates to trust for this server, in addition to the well-known ones.
+   * Secret whose ca.crt holds CAs to trust for this server, in addition to the public ones.
    */
   caBundleSecretRef?: EtcdQuorumRestoreSourceS3CaBundleSecretRef;
   /**
-   * When requests contain an additional checksum. WhenRequired when absent, since many servers refuse the checksums of WhenSupported.
+   * When to send additional request checksums. Defaults to WhenRequired, because many servers reject those of WhenSupported.
    */
   checksums?: EtcdQuorumRestoreSourceS3Checksums;
 }
@@ -141,38 +141,38 @@ export interface EtcdQuorumRestoreSourceS3 {
  */
 export interface EtcdQuorumRestoreSourcePvc {
   /**
-   * Its name.
+   * Object name.
    */
   claimName: string;
   /**
-   * The exact path of the file on the volume. status.artifact.uri of its EtcdSnapshot shows it.
+   * Path of the file on the volume, as shown in the EtcdSnapshot's status.artifact.uri.
    */
   subPath: string;
 }
 /**
- * Secret in the same namespace. Its entry "key" has 32 random bytes in base64, which encrypt new snapshots. Every other entry is an older key of the same form, with which older snapshots can still be read.
+ * Secret in the same namespace. Its "key" entry holds 32 random bytes in base64 and encrypts new snapshots. Any other entries are previous keys in the same format, used to decrypt older snapshots.
  */
 export interface EtcdQuorumRestoreSourceEncryptionKeySecretRef {
   /**
-   * Its name.
+   * Object name.
    */
   name: string;
 }
 /**
- * Decrypts the snapshot. When present, the snapshot must be encrypted. When absent, it must not be.
+ * Decrypts the snapshot. Must be set if, and only if, the snapshot is encrypted.
  */
 export interface EtcdQuorumRestoreSourceEncryption {
   /**
-   * Secret in the same namespace. Its entry "key" has 32 random bytes in base64, which encrypt new snapshots. Every other entry is an older key of the same form, with which older snapshots can still be read.
+   * Secret in the same namespace. Its "key" entry holds 32 random bytes in base64 and encrypts new snapshots. Any other entries are previous keys in the same format, used to decrypt older snapshots.
    */
   keySecretRef: EtcdQuorumRestoreSourceEncryptionKeySecretRef;
 }
 /**
- * Where the snapshot is stored.
+ * Storage location for snapshots.
  */
 export interface EtcdQuorumRestoreSource {
   /**
-   * A bucket of an S3-compatible server.
+   * An S3-compatible bucket.
    */
   s3?: EtcdQuorumRestoreSourceS3;
   /**
@@ -180,37 +180,37 @@ export interface EtcdQuorumRestoreSource {
    */
   pvc?: EtcdQuorumRestoreSourcePvc;
   /**
-   * Decrypts the snapshot. When present, the snapshot must be encrypted. When absent, it must not be.
+   * Decrypts the snapshot. Must be set if, and only if, the snapshot is encrypted.
    */
   encryption?: EtcdQuorumRestoreSourceEncryption;
 }
 /**
- * Begins with the data of a snapshot.
+ * Initializes the cluster from a snapshot.
  */
 export interface EtcdQuorumRestore {
   /**
-   * Where the snapshot is stored.
+   * Storage location for snapshots.
    */
   source: EtcdQuorumRestoreSource;
 }
 /**
- * The etcd cluster to take over, and a person's consent.
+ * The etcd cluster to take over, and the user's confirmation.
  */
 export interface EtcdQuorumTakeover {
   /**
-   * Name of the Service that leads to all old members.
+   * Name of the Service that selects all old members.
    */
   service?: string;
   /**
-   * ID of the cluster. Absent without consent.
+   * ID of the cluster. Unset until the user confirms.
    */
   clusterID?: string;
   /**
-   * Whether the old members make their own certificates for each other.
+   * Whether the old members use self-signed peer certificates.
    */
   peerAutoTLS?: boolean;
   /**
-   * The only namespace in which an older operator counts.
+   * The only namespace to check for a previous operator.
    */
   operatorNamespace?: string;
   /**
@@ -218,30 +218,30 @@ export interface EtcdQuorumTakeover {
    */
   snapshotFirst?: boolean;
   /**
-   * Whether the old members stay for now.
+   * Whether removing the old members is postponed.
    */
   keepOldMembers?: boolean;
 }
 /**
- * Secret in the same namespace with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and, for temporary credentials, AWS_SESSION_TOKEN. When absent, the Pod logs in by the workload identity of serviceAccountName.
+ * Secret in the same namespace with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and, for temporary credentials, AWS_SESSION_TOKEN. If unset, the Pod uses the workload identity of serviceAccountName.
  */
 export interface EtcdQuorumRecoverySourceS3CredentialsSecretRef {
   /**
-   * Its name.
+   * Object name.
    */
   name: string;
 }
 /**
- * Secret with ca.crt: CA certificates to trust for this server, in addition to the well-known ones.
+ * Secret whose ca.crt holds CAs to trust for this server, in addition to the public ones.
  */
 export interface EtcdQuorumRecoverySourceS3CaBundleSecretRef {
   /**
-   * Its name.
+   * Object name.
    */
   name: string;
 }
 /**
- * A bucket of an S3-compatible server.
+ * An S3-compatible bucket.
  */
 export interface EtcdQuorumRecoverySourceS3 {
   /**
@@ -249,35 +249,35 @@ export interface EtcdQuorumRecoverySourceS3 {
    */
   endpoint: string;
   /**
-   * Name of the bucket. It must exist.
+   * Name of an existing bucket.
    */
   bucket: string;
   /**
-   * The exact key of the object. status.artifact.uri of its EtcdSnapshot shows it.
+   * Full object key, as shown in the EtcdSnapshot's status.artifact.uri.
    */
   key: string;
   /**
-   * Region for which requests are signed. us-east-1 when absent.
+   * Region used to sign requests. Defaults to us-east-1.
    */
   region?: string;
   /**
-   * Whether requests name the bucket in the path of the URL, not in its host name. True when absent.
+   * Whether to use path-style rather than virtual-hosted-style URLs. Defaults to true.
    */
   forcePathStyle?: boolean;
   /**
-   * Secret in the same namespace with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and, for temporary credentials, AWS_SESSION_TOKEN. When absent, the Pod logs in by the workload identity of serviceAccountName.
+   * Secret in the same namespace with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and, for temporary credentials, AWS_SESSION_TOKEN. If unset, the Pod uses the workload identity of serviceAccountName.
    */
   credentialsSecretRef?: EtcdQuorumRecoverySourceS3CredentialsSecretRef;
   /**
-   * ServiceAccount of the Job's Pod, for a store that identifies Pods by it.
+   * ServiceAccount of the Job's Pod, for workload identity.
    */
   serviceAccountName?: string;
   /**
-   * Secret with ca.crt: CA certificates to trust for this server, in addition to the well-known ones.
+   * Secret whose ca.crt holds CAs to trust for this server, in addition to the public ones.
    */
   caBundleSecretRef?: EtcdQuorumRecoverySourceS3CaBundleSecretRef;
   /**
-   * When requests contain an additional checksum. WhenRequired when absent, since many servers refuse the checksums of WhenSupported.
+   * When to send additional request checksums. Defaults to WhenRequired, because many servers reject those of WhenSupported.
    */
   checksums?: EtcdQuorumRecoverySourceS3Checksums;
 }
@@ -286,38 +286,38 @@ export interface EtcdQuorumRecoverySourceS3 {
  */
 export interface EtcdQuorumRecoverySourcePvc {
   /**
-   * Its name.
+   * Object name.
    */
   claimName: string;
   /**
-   * The exact path of the file on the volume. status.artifact.uri of its EtcdSnapshot shows it.
+   * Path of the file on the volume, as shown in the EtcdSnapshot's status.artifact.uri.
    */
   subPath: string;
 }
 /**
- * Secret in the same namespace. Its entry "key" has 32 random bytes in base64, which encrypt new snapshots. Every other entry is an older key of the same form, with which older snapshots can still be read.
+ * Secret in the same namespace. Its "key" entry holds 32 random bytes in base64 and encrypts new snapshots. Any other entries are previous keys in the same format, used to decrypt older snapshots.
  */
 export interface EtcdQuorumRecoverySourceEncryptionKeySecretRef {
   /**
-   * Its name.
+   * Object name.
    */
   name: string;
 }
 /**
- * Decrypts the snapshot. When present, the snapshot must be encrypted. When absent, it must not be.
+ * Decrypts the snapshot. Must be set if, and only if, the snapshot is encrypted.
  */
 export interface EtcdQuorumRecoverySourceEncryption {
   /**
-   * Secret in the same namespace. Its entry "key" has 32 random bytes in base64, which encrypt new snapshots. Every other entry is an older key of the same form, with which older snapshots can still be read.
+   * Secret in the same namespace. Its "key" entry holds 32 random bytes in base64 and encrypts new snapshots. Any other entries are previous keys in the same format, used to decrypt older snapshots.
    */
   keySecretRef: EtcdQuorumRecoverySourceEncryptionKeySecretRef;
 }
 /**
- * Where the snapshot is stored, if the namespace has no EtcdSnapshot for it.
+ * Location of the snapshot, if the namespace has no EtcdSnapshot for it.
  */
 export interface EtcdQuorumRecoverySource {
   /**
-   * A bucket of an S3-compatible server.
+   * An S3-compatible bucket.
    */
   s3?: EtcdQuorumRecoverySourceS3;
   /**
@@ -325,70 +325,70 @@ export interface EtcdQuorumRecoverySource {
    */
   pvc?: EtcdQuorumRecoverySourcePvc;
   /**
-   * Decrypts the snapshot. When present, the snapshot must be encrypted. When absent, it must not be.
+   * Decrypts the snapshot. Must be set if, and only if, the snapshot is encrypted.
    */
   encryption?: EtcdQuorumRecoverySourceEncryption;
 }
 /**
- * A person's consent to continue with one survivor of this lost cluster, or with a stored snapshot.
+ * The user's confirmation to recover the lost cluster from a survivor or a stored snapshot.
  */
 export interface EtcdQuorumRecovery {
   /**
-   * Name of the EtcdMember whose data the cluster continues with.
+   * Name of the EtcdMember to recover from.
    */
   survivor?: string;
   /**
-   * Name of the EtcdSnapshot that the cluster continues with.
+   * Name of the EtcdSnapshot to recover from.
    */
   snapshot?: string;
   /**
-   * Where the snapshot is stored, if the namespace has no EtcdSnapshot for it.
+   * Location of the snapshot, if the namespace has no EtcdSnapshot for it.
    */
   source?: EtcdQuorumRecoverySource;
   /**
-   * ID of the cluster that is given up.
+   * ID of the lost cluster.
    */
   clusterID: string;
   /**
-   * Accepts that the last acknowledged writes may be lost.
+   * Confirms that the most recent acknowledged writes may be lost.
    */
   acceptDataLoss: boolean;
 }
 /**
- * TLS between clients and members. When absent, clients connect without encryption.
+ * TLS between clients and members. If unset, clients connect in plaintext.
  */
 export interface EtcdQuorumTlsClient {
   /**
-   * Secret if the user makes the Secrets, CertManager if cert-manager does.
+   * Secret if the user provides the Secrets, or CertManager.
    */
   source: EtcdQuorumTlsClientSource;
   /**
-   * Secret with the certificate that members show to clients. The runtime verifies members with its ca.crt.
+   * Secret with the server certificate. The controller verifies members with its ca.crt.
    */
   serverSecretName: string;
   /**
-   * Whether clients must show a certificate.
+   * Whether clients must present a certificate.
    */
   mutual: boolean;
   /**
-   * Secret whose ca.crt has signed the clients' certificates. Present when mutual is true.
+   * Secret whose ca.crt verifies client certificates. Set when mutual is true.
    */
   clientCASecretName?: string;
   /**
-   * Secret with the certificate that the runtime shows to members. Present when mutual is true.
+   * Secret with the operator's client certificate. Set when mutual is true.
    */
   operatorClientSecretName?: string;
   /**
-   * Secret with the certificate for applications. Present if the EtcdCluster asks for one.
+   * Secret with the client certificate for applications, if the EtcdCluster requests one.
    */
   consumerSecretName?: string;
 }
 /**
- * TLS between members. When absent, they connect without encryption.
+ * TLS between members. If unset, they communicate in plaintext.
  */
 export interface EtcdQuorumTlsPeer {
   /**
-   * Secret if the user makes the Secret, CertManager if cert-manager does.
+   * Secret if the user provides the Secret, or CertManager.
    */
   source: EtcdQuorumTlsPeerSource;
   /**
@@ -397,33 +397,33 @@ export interface EtcdQuorumTlsPeer {
   secretName: string;
 }
 /**
- * Which certificates the cluster uses and where they come from.
+ * The cluster's certificates and their sources.
  */
 export interface EtcdQuorumTls {
   /**
-   * TLS between clients and members. When absent, clients connect without encryption.
+   * TLS between clients and members. If unset, clients connect in plaintext.
    */
   client?: EtcdQuorumTlsClient;
   /**
-   * TLS between members. When absent, they connect without encryption.
+   * TLS between members. If unset, they communicate in plaintext.
    */
   peer?: EtcdQuorumTlsPeer;
 }
 /**
- * Users and permissions in etcd. Absent means not enabled.
+ * etcd authentication. Disabled if unset.
  */
 export interface EtcdQuorumAuth {
   /**
-   * Whether clients must log in.
+   * Whether clients must authenticate.
    */
   enabled: boolean;
   /**
-   * Secret of type kubernetes.io/basic-auth with the password of root. Present when enabled is true.
+   * Secret of type kubernetes.io/basic-auth with the root password. Set when enabled is true.
    */
   rootCredentialsSecretName?: string;
 }
 /**
- * Labels and annotations that the user wants on every object. The runtime puts these on the PodDisruptionBudget.
+ * The user's labels and annotations for every object. The controller applies these to the PodDisruptionBudget.
  */
 export interface EtcdQuorumAdditionalMetadata {
   /**
@@ -445,28 +445,28 @@ export interface EtcdQuorumPolicyGiven {
    */
   name: string;
   /**
-   * Its order.
+   * Order of the policy.
    */
   order: number;
   /**
-   * Its defaults.
+   * Defaults of the policy.
    */
   defaults?: object;
   /**
-   * Its patches.
+   * Patches of the policy.
    */
   patches?: object[];
 }
 /**
- * What the EtcdPolicies made of the claim when it was last accepted. The cluster keeps this shape while a change is refused, and when policies are deleted.
+ * The last accepted spec and the policies applied to it. The cluster keeps this configuration while a change is rejected, and when policies are deleted.
  */
 export interface EtcdQuorumPolicy {
   /**
-   * The spec of the EtcdCluster as its user wrote it.
+   * The EtcdCluster's spec as the user wrote it.
    */
   claim: object;
   /**
-   * The defaults and patches that the cluster has from policies. They may be older than those in the policies now.
+   * Defaults and patches applied from policies, which may have changed since.
    */
   given?: EtcdQuorumPolicyGiven[];
 }
@@ -485,15 +485,15 @@ export interface EtcdQuorumResourceRef {
   name: string;
 }
 /**
- * What the cluster as a whole should be.
+ * Desired state of the cluster as a whole.
  */
 export interface EtcdQuorumSpec {
   /**
-   * Number of voters asked for.
+   * Desired number of voters.
    */
   replicas: number;
   /**
-   * The etcd version asked for.
+   * Desired etcd version.
    */
   version: string;
   /**
@@ -501,64 +501,64 @@ export interface EtcdQuorumSpec {
    */
   medium: EtcdQuorumMedium;
   /**
-   * Seconds after which an unfinished change is reported as late.
+   * Seconds after which an unfinished change is reported as DeadlineExceeded.
    */
   progressDeadlineSeconds?: number;
   /**
-   * Begins with the data of a snapshot.
+   * Initializes the cluster from a snapshot.
    */
   restore?: EtcdQuorumRestore;
   /**
-   * The etcd cluster to take over, and a person's consent.
+   * The etcd cluster to take over, and the user's confirmation.
    */
   takeover?: EtcdQuorumTakeover;
   /**
-   * A person's consent to continue with one survivor of this lost cluster, or with a stored snapshot.
+   * The user's confirmation to recover the lost cluster from a survivor or a stored snapshot.
    */
   recovery?: EtcdQuorumRecovery;
   /**
-   * Which certificates the cluster uses and where they come from.
+   * The cluster's certificates and their sources.
    */
   tls?: EtcdQuorumTls;
   /**
-   * Users and permissions in etcd. Absent means not enabled.
+   * etcd authentication. Disabled if unset.
    */
   auth?: EtcdQuorumAuth;
   /**
-   * Labels and annotations that the user wants on every object. The runtime puts these on the PodDisruptionBudget.
+   * The user's labels and annotations for every object. The controller applies these to the PodDisruptionBudget.
    */
   additionalMetadata?: EtcdQuorumAdditionalMetadata;
   /**
-   * What the EtcdPolicies made of the claim when it was last accepted. The cluster keeps this shape while a change is refused, and when policies are deleted.
+   * The last accepted spec and the policies applied to it. The cluster keeps this configuration while a change is rejected, and when policies are deleted.
    */
   policy?: EtcdQuorumPolicy;
   /**
-   * The PodDisruptionBudget and Jobs of the cluster, written by the runtime. crossplane resource trace reads this list.
+   * PodDisruptionBudget and Jobs of the cluster, recorded by the controller for crossplane resource trace.
    */
   resourceRefs?: EtcdQuorumResourceRef[];
 }
 export interface EtcdQuorumTakingOverSnapshotFrom {
   /**
-   * Its name.
+   * Name of the Certificate.
    */
   member: string;
   /**
-   * Where it serves clients.
+   * Client URL of the member.
    */
   url: string;
 }
 export interface EtcdQuorumTakingOverOldMember {
   /**
-   * etcd's ID of the member.
+   * etcd member ID.
    */
   id: string;
   /**
-   * Its name in etcd.
+   * etcd member name.
    */
   name: string;
 }
 /**
- * The takeover of an etcd cluster that ran before this one. The runtime writes it before the first new member joins.
+ * The takeover in progress, recorded before the first new member joins.
  */
 export interface EtcdQuorumTakingOver {
   /**
@@ -566,23 +566,23 @@ export interface EtcdQuorumTakingOver {
    */
   clusterID: string;
   /**
-   * When the takeover began.
+   * When the takeover started.
    */
   since: string;
   /**
-   * How many members the cluster had then.
+   * Number of members at that time.
    */
   size: number;
   /**
-   * The value of spec.takeover.peerAutoTLS that was checked before the takeover began.
+   * The value of spec.takeover.peerAutoTLS that was validated before the takeover started.
    */
   peerAutoTLS?: boolean;
   /**
-   * The old members from which snapshots are taken until a new member serves.
+   * Old members to take snapshots from until a new member is ready.
    */
   snapshotFrom?: EtcdQuorumTakingOverSnapshotFrom[];
   /**
-   * Those that have not left yet.
+   * Old members that remain.
    */
   oldMembers: EtcdQuorumTakingOverOldMember[];
 }
@@ -592,20 +592,20 @@ export interface EtcdQuorumBootstrapMember {
    */
   name: string;
   /**
-   * Token of its incarnation.
+   * Token of the member's incarnation.
    */
   incarnation: string;
 }
 /**
- * The present attempt to form the cluster. The runtime writes all of it at once, before it makes any Pod or volume. It does not read the number of members again until the cluster ID is known.
+ * The current bootstrap attempt, recorded atomically before any Pod or volume is created. Changes to the member count are ignored until the cluster ID is known.
  */
 export interface EtcdQuorumBootstrap {
   /**
-   * Number of the attempt.
+   * Attempt number.
    */
   attempt: number;
   /**
-   * etcd's initial-cluster-token; unique to the attempt.
+   * etcd's initial-cluster-token, unique to the attempt.
    */
   token: string;
   /**
@@ -613,16 +613,16 @@ export interface EtcdQuorumBootstrap {
    */
   startedAt: string;
   /**
-   * Why the attempt was given up. While this is set, the runtime deletes its Pods and volumes. Then it records the next attempt.
+   * Why the attempt was abandoned. While this is set, the controller deletes the attempt's Pods and volumes, and then records the next attempt.
    */
   abandoned?: string;
   /**
-   * The members of the attempt.
+   * Members of the attempt.
    */
   members: EtcdQuorumBootstrapMember[];
 }
 /**
- * The members of a deleted EtcdCluster of this name, whose volumes stayed. They come back with their data. Absent once the volumes belong to this cluster again.
+ * Members that are resuming from the retained volumes of a deleted EtcdCluster of this name. Cleared once the volumes belong to this cluster.
  */
 export interface EtcdQuorumReturning {
   /**
@@ -635,32 +635,32 @@ export interface EtcdQuorumReturning {
   deletedAt: string;
 }
 /**
- * The snapshot that this cluster began with.
+ * The snapshot that this cluster was bootstrapped from.
  */
 export interface EtcdQuorumRestored {
   /**
-   * When the restored cluster had formed.
+   * When the restored cluster finished bootstrapping.
    */
   at: string;
   /**
-   * Where the snapshot is stored.
+   * Storage location for snapshots.
    */
   uri: string;
   /**
-   * SHA-256 of the stored bytes.
+   * SHA-256 of the stored snapshot.
    */
   sha256?: string;
   /**
-   * The revision up to which the snapshot has data, by its manifest. 0 if it has no manifest.
+   * Revision of the snapshot according to its manifest, or 0 without a manifest.
    */
   revisionBefore: string;
   /**
-   * The revision at which the restored cluster continued.
+   * Revision at which the restored cluster started.
    */
   revisionAfter: string;
 }
 /**
- * What was found when etcd opened the restored snapshot on the new volume.
+ * Result of opening the restored snapshot with etcd on the new volume.
  */
 export interface EtcdQuorumRestoringVerified {
   /**
@@ -668,40 +668,40 @@ export interface EtcdQuorumRestoringVerified {
    */
   at: string;
   /**
-   * The last revision in it.
+   * Last revision in the snapshot.
    */
   revision: string;
   /**
-   * Number of keys in it.
+   * Number of keys in the snapshot.
    */
   keys: string;
   /**
-   * SHA-256 of the stored bytes.
+   * SHA-256 of the stored snapshot.
    */
   sha256: string;
   /**
-   * Size of the stored bytes.
+   * Size of the stored snapshot.
    */
   sizeBytes?: number;
   /**
-   * Version of the etcd it was taken from.
+   * etcd version of the snapshot's source.
    */
   etcdVersion?: string;
   /**
-   * ID of the cluster it was taken from.
+   * ID of the snapshot's source cluster.
    */
   clusterID?: string;
   /**
-   * etcd's hash of the keys, if the manifest has one to compare it with.
+   * etcd's hash of the keys, if the manifest has one to compare with.
    */
   hash?: string;
 }
 /**
- * The EtcdRestore that is under way. The runtime writes this before it makes anything for the restore. Until operation is RestoreInPlace, the cluster serves its own data and changes as usual.
+ * The EtcdRestore in progress, recorded before anything is created for it. Until the operation is RestoreInPlace, the cluster serves its existing data and is reconciled as usual.
  */
 export interface EtcdQuorumRestoring {
   /**
-   * Identifies it in events, logs and traces.
+   * ID of the restore in Events, logs and traces.
    */
   id: string;
   /**
@@ -709,15 +709,15 @@ export interface EtcdQuorumRestoring {
    */
   restore: string;
   /**
-   * Its UID.
+   * UID of the EtcdRestore.
    */
   restoreUID: string;
   /**
-   * Where the snapshot is stored.
+   * Storage location for snapshots.
    */
   uri: string;
   /**
-   * The cluster whose data is replaced.
+   * ID of the cluster whose data is replaced.
    */
   clusterID: string;
   /**
@@ -725,40 +725,40 @@ export interface EtcdQuorumRestoring {
    */
   target: string;
   /**
-   * Token of its incarnation.
+   * Token of the member's incarnation.
    */
   incarnation: string;
   /**
-   * Number that is added to the revisions of the snapshot, so that no revision is used twice.
+   * Amount added to the snapshot's revision so that no revision is reused.
    */
   bump: string;
   /**
-   * When it began.
+   * Start time.
    */
   since: string;
   /**
-   * What was found when etcd opened the restored snapshot on the new volume.
+   * Result of opening the restored snapshot with etcd on the new volume.
    */
   verified?: EtcdQuorumRestoringVerified;
   /**
-   * The last revision of the data that is replaced.
+   * Last revision of the data being replaced.
    */
   revisionBefore?: string;
   /**
-   * When the runtime had proof that every member of the replaced cluster had ended.
+   * When all members of the replaced cluster were confirmed stopped.
    */
   stoppedAt?: string;
   /**
-   * Why the restore was given up. While this is set, the runtime deletes what it made for the restore.
+   * Why the restore was abandoned. While this is set, the controller deletes the objects it created for the restore.
    */
   failed?: string;
   /**
-   * The reason in one word.
+   * Machine-readable reason for the failure.
    */
   failedReason?: string;
 }
 /**
- * What was found when etcd opened the restored snapshot on the new volume.
+ * Result of opening the restored snapshot with etcd on the new volume.
  */
 export interface EtcdQuorumPastRestoreVerified {
   /**
@@ -766,37 +766,37 @@ export interface EtcdQuorumPastRestoreVerified {
    */
   at: string;
   /**
-   * The last revision in it.
+   * Last revision in the snapshot.
    */
   revision: string;
   /**
-   * Number of keys in it.
+   * Number of keys in the snapshot.
    */
   keys: string;
   /**
-   * SHA-256 of the stored bytes.
+   * SHA-256 of the stored snapshot.
    */
   sha256: string;
   /**
-   * Size of the stored bytes.
+   * Size of the stored snapshot.
    */
   sizeBytes?: number;
   /**
-   * Version of the etcd it was taken from.
+   * etcd version of the snapshot's source.
    */
   etcdVersion?: string;
   /**
-   * ID of the cluster it was taken from.
+   * ID of the snapshot's source cluster.
    */
   clusterID?: string;
   /**
-   * etcd's hash of the keys, if the manifest has one to compare it with.
+   * etcd's hash of the keys, if the manifest has one to compare with.
    */
   hash?: string;
 }
 export interface EtcdQuorumPastRestore {
   /**
-   * Identifies it in events and logs.
+   * ID of the restore in Events and logs.
    */
   id: string;
   /**
@@ -804,97 +804,97 @@ export interface EtcdQuorumPastRestore {
    */
   restore: string;
   /**
-   * Its UID.
+   * UID of the EtcdRestore.
    */
   restoreUID: string;
   /**
-   * Where the snapshot is stored.
+   * Storage location for snapshots.
    */
   uri: string;
   /**
-   * Complete: the cluster serves the restored data. Failed: the cluster has its own data.
+   * Complete: the cluster serves the restored data. Failed: it keeps its previous data.
    */
   outcome: EtcdQuorumPastRestoreOutcome;
   /**
-   * Why it failed.
+   * Reason for the failure.
    */
   reason?: string;
   /**
-   * Why it failed.
+   * Reason for the failure.
    */
   message?: string;
   /**
-   * When it began.
+   * Start time.
    */
   since: string;
   /**
-   * When it ended.
+   * Finish time.
    */
   at: string;
   /**
-   * When the runtime had proof that every member of the replaced cluster had ended.
+   * When all members of the replaced cluster were confirmed stopped.
    */
   stoppedAt?: string;
   /**
-   * The cluster whose data was to be replaced.
+   * ID of the cluster whose data was to be replaced.
    */
   lostClusterID: string;
   /**
-   * The cluster that replaced it.
+   * ID of the cluster that replaced it.
    */
   clusterID?: string;
   /**
-   * The last revision of the replaced data.
+   * Last revision of the replaced data.
    */
   revisionBefore?: string;
   /**
-   * The revision at which the restored data continued.
+   * Revision at which the restored cluster started.
    */
   revisionAfter?: string;
   /**
-   * What was found when etcd opened the restored snapshot on the new volume.
+   * Result of opening the restored snapshot with etcd on the new volume.
    */
   verified?: EtcdQuorumPastRestoreVerified;
 }
 /**
- * A consent that was in the claim before quorum was lost. It does not count. Absent once a person has taken it out of the claim.
+ * A recovery confirmation that was in the spec before quorum was lost, and is therefore ignored. Cleared once it is removed from the spec.
  */
 export interface EtcdQuorumLossPriorConsent {
   /**
-   * The EtcdMember that it names.
+   * The EtcdMember it refers to.
    */
   survivor?: string;
   /**
-   * The EtcdSnapshot that it names.
+   * The EtcdSnapshot it refers to.
    */
   snapshot?: string;
   /**
-   * Where the stored snapshot is that it names.
+   * URI of the snapshot it refers to.
    */
   uri?: string;
   /**
-   * The cluster that it names.
+   * The cluster ID it refers to.
    */
   clusterID: string;
 }
 /**
- * The present loss of quorum. Absent as soon as there is a quorum again.
+ * The current quorum loss. Cleared as soon as quorum returns.
  */
 export interface EtcdQuorumLoss {
   /**
-   * When the runtime found that quorum was lost.
+   * When the quorum loss was detected.
    */
   since: string;
   /**
-   * The last revision that the cluster is known to have reached. It may have reached a later one. Absent when unknown.
+   * Last revision that the cluster is known to have reached, if any. The actual revision may be higher.
    */
   lastRevision?: string;
   /**
-   * When this process of the runtime last saw a member at that revision. Absent when the revision comes from a record.
+   * When the current controller process last observed a member at that revision. Unset if the revision comes from a stored record.
    */
   lastSeenAt?: string;
   /**
-   * A consent that was in the claim before quorum was lost. It does not count. Absent once a person has taken it out of the claim.
+   * A recovery confirmation that was in the spec before quorum was lost, and is therefore ignored. Cleared once it is removed from the spec.
    */
   priorConsent?: EtcdQuorumLossPriorConsent;
 }
@@ -904,19 +904,19 @@ export interface EtcdQuorumSurvivor {
    */
   member: string;
   /**
-   * The last revision of its data.
+   * Last revision of the member's data.
    */
   revision: string;
   /**
-   * Where the revision was read: at the client port; at the metrics port if the member has restarted since; or, as a lower bound, from the annotation of a volume that was copied from another namespace.
+   * Where the revision was read: the client port, the metrics port if the member has since restarted, or, as a lower bound, the annotation of a volume copied from another namespace.
    */
   source: EtcdQuorumSurvivorSource;
   /**
-   * Whether clients can read its data now, by serializable reads.
+   * Whether the member currently serves serializable reads.
    */
   readable: boolean;
   /**
-   * Whether it is a learner. A cluster cannot be recovered from a learner.
+   * Whether the member is a learner. A cluster cannot be recovered from a learner.
    */
   learner: boolean;
 }
@@ -930,16 +930,16 @@ export interface EtcdQuorumSnapshot {
    */
   revision: string;
   /**
-   * When the snapshot was taken. It does not contain later writes.
+   * When the snapshot was taken. Later writes are not included.
    */
   takenAt?: string;
   /**
-   * Where it is stored.
+   * URI of the snapshot.
    */
   uri: string;
 }
 /**
- * The survivor or stored snapshot with the latest revision while quorum is lost. Absent when there is none.
+ * The survivor or stored snapshot with the highest revision during quorum loss, if any.
  */
 export interface EtcdQuorumFurthest {
   /**
@@ -947,112 +947,112 @@ export interface EtcdQuorumFurthest {
    */
   kind: EtcdQuorumFurthestKind;
   /**
-   * Name of the EtcdMember or of the EtcdSnapshot.
+   * Name of the EtcdMember or EtcdSnapshot.
    */
   name: string;
   /**
-   * The last revision of its data.
+   * Last revision of the member's data.
    */
   revision: string;
 }
 /**
- * What was lost, as far as it is known.
+ * The data that was lost, as far as is known.
  */
 export interface EtcdQuorumRecoveredLost {
   /**
-   * What was lost, in one sentence.
+   * One-sentence summary of the loss.
    */
   message: string;
   /**
-   * The first revision that was lost.
+   * First lost revision.
    */
   fromRevision?: string;
   /**
-   * The last revision that is known to be lost. Later ones may be lost, too. Absent when unknown.
+   * Last revision known to be lost, if any. Later ones may also be lost.
    */
   toRevision?: string;
   /**
-   * When the snapshot was taken. What was written after it is lost.
+   * When the snapshot was taken. Later writes are lost.
    */
   since?: string;
   /**
-   * When quorum was found to be lost.
+   * When the quorum loss was detected.
    */
   until?: string;
 }
 export interface EtcdQuorumRecovered {
   /**
-   * Identifies the operation in events and logs.
+   * ID of the operation in Events and logs.
    */
   id: string;
   /**
-   * When the recovered member answered.
+   * When the recovered member responded.
    */
   at: string;
   /**
-   * The EtcdMember whose data the cluster continued with. Absent if that was a stored snapshot.
+   * EtcdMember that the cluster was recovered from. Unset for a recovery from a snapshot.
    */
   survivor?: string;
   /**
-   * Name of the EtcdSnapshot that the cluster continued with, if there is one.
+   * EtcdSnapshot that the cluster was recovered from, if any.
    */
   etcdSnapshot?: string;
   /**
-   * Where the snapshot is stored that the cluster continued with.
+   * URI of the snapshot that the cluster was recovered from.
    */
   uri?: string;
   /**
-   * The cluster that was given up.
+   * ID of the lost cluster.
    */
   lostClusterID: string;
   /**
-   * The cluster that replaced it.
+   * ID of the cluster that replaced it.
    */
   clusterID: string;
   /**
-   * The last revision of the survivor's data or of the snapshot.
+   * Last revision of the survivor or snapshot.
    */
   revisionBefore: string;
   /**
-   * The revision at which the new cluster began. etcd tells watchers of older revisions that these are compacted.
+   * Revision at which the new cluster started. etcd reports older revisions to watchers as compacted.
    */
   revisionAfter: string;
   /**
-   * SHA-256 of the snapshot that was saved from the survivor, or taken from the store.
+   * SHA-256 of the snapshot saved from the survivor or fetched from the store.
    */
   snapshot?: string;
   /**
-   * What was lost, as far as it is known.
+   * The data that was lost, as far as is known.
    */
   lost?: EtcdQuorumRecoveredLost;
   /**
-   * When all members had equal data.
+   * When all members were verified to have the same data.
    */
   verifiedAt?: string;
   /**
-   * etcd's hash of the data (HashKV) that all members had, and its revision. Above 32 MiB it is the number of keys.
+   * etcd's hash of that data (HashKV) and its revision. Above 32 MiB, the number of keys is used instead.
    */
   verifiedHash?: string;
 }
 /**
- * The change of a certificate authority that is under way.
+ * The CA rotation in progress.
  */
 export interface EtcdQuorumCaChange {
   /**
-   * When it began.
+   * Start time.
    */
   since?: string;
   /**
-   * TrustingBoth: members restart to trust the former authority and the new one. Announcing: clients are given time to learn of both. Delivering: members are given the new certificate. DroppingOld: members restart to trust the new authority alone.
+   * TrustingBoth: members restart to trust the old and the new CA. Announcing: clients get time to pick up both. Delivering: members receive the new certificate. DroppingOld: members restart to trust only the new CA.
    */
   phase: EtcdQuorumCaChangePhase;
   /**
-   * Which certificates get a new authority.
+   * Certificates whose CA is being rotated.
    */
   certificates: EtcdQuorumCaChangeCertificate[];
 }
 /**
- * For RecoverQuorum and Restore: the data that the cluster continues with, and how far the work is.
+ * Data source and progress of a RecoverQuorum or Restore operation.
  */
 export interface EtcdQuorumOperationRecovery {
   /**
@@ -1060,23 +1060,23 @@ export interface EtcdQuorumOperationRecovery {
    */
   source: string;
   /**
-   * The cluster that is given up; empty for a Restore.
+   * ID of the lost cluster. Empty for a Restore.
    */
   clusterID: string;
   /**
-   * The revision of the survivor or of the snapshot: first the expected one, later the one that was found in the data.
+   * Revision of the survivor or snapshot: initially the expected one, later the one found in the data.
    */
   revision: string;
   /**
-   * SHA-256 of the snapshot: the one in its EtcdSnapshot if there is one, otherwise the one that was found.
+   * SHA-256 of the snapshot, from its EtcdSnapshot if there is one and otherwise as computed.
    */
   snapshot?: string;
   /**
-   * Where the snapshot is stored, as s3 or pvc. Absent when the cluster continues with a survivor.
+   * Location of the snapshot (s3 or pvc). Unset when recovering from a survivor.
    */
   location?: object;
   /**
-   * Name of its EtcdSnapshot.
+   * Name of the EtcdSnapshot.
    */
   etcdSnapshot?: string;
   /**
@@ -1084,94 +1084,94 @@ export interface EtcdQuorumOperationRecovery {
    */
   takenAt?: string;
   /**
-   * The incarnation of the lost cluster whose slot the new member takes.
+   * Incarnation of the lost cluster whose slot the new member takes.
    */
   replaces?: string;
   /**
-   * The last revision that the lost cluster is known to have reached.
+   * Last revision that the lost cluster is known to have reached.
    */
   lastRevision?: string;
   /**
-   * When the first Pod of the lost cluster was asked to end.
+   * When termination of the lost cluster's first Pod was requested.
    */
   fencedSince?: string;
 }
 /**
- * The change that is under way. The runtime writes it here before its first call that changes etcd's member list.
+ * The operation in progress, recorded before the first call that changes etcd's membership.
  */
 export interface EtcdQuorumOperation {
   /**
-   * Identifies the operation in events, logs and traces.
+   * ID of the operation in Events, logs and traces.
    */
   id: string;
   /**
-   * AddMember, RemoveMember, ReplaceMember and so on.
+   * Kind of operation, such as AddMember, RemoveMember or ReplaceMember.
    */
   kind: string;
   /**
-   * Name of the EtcdMember that it changes.
+   * Name of the affected EtcdMember.
    */
   target?: string;
   /**
-   * The step that it has reached.
+   * Current step.
    */
   step: string;
   /**
-   * When it began.
+   * Start time.
    */
   since: string;
   /**
-   * etcd's ID of that member.
+   * etcd member ID of the target.
    */
   memberID?: string;
   /**
-   * Token of the incarnation that it makes.
+   * Token of the incarnation being created.
    */
   incarnation?: string;
   /**
-   * For RecoverQuorum and Restore: the data that the cluster continues with, and how far the work is.
+   * Data source and progress of a RecoverQuorum or Restore operation.
    */
   recovery?: EtcdQuorumOperationRecovery;
   /**
-   * Why the runtime changes the member.
+   * Why the operation was started.
    */
   why?: string;
   /**
-   * The reason of the problem that it repairs. Absent when it repairs none.
+   * Reason of the problem being repaired. Unset unless this is a repair.
    */
   cause?: string;
 }
 export interface EtcdQuorumPastChange {
   /**
-   * The ID that the operation had.
+   * ID of the operation.
    */
   id: string;
   /**
-   * AddMember, RemoveMember, ReplaceMember and so on.
+   * Kind of operation, such as AddMember, RemoveMember or ReplaceMember.
    */
   kind: string;
   /**
-   * Name of the EtcdMember that it changed.
+   * Name of the affected EtcdMember.
    */
   target?: string;
   /**
-   * Why the runtime did it. For a recovery or a restore that was given up: why it was given up.
+   * Why the operation was started or, for an abandoned recovery or restore, why it was abandoned.
    */
   why?: string;
   /**
-   * How it ended: joined, removed, emptied, recovered, restored or abandoned. Emptied means that the old member has left, and a new one takes its place.
+   * One of joined, removed, emptied, recovered, restored or abandoned. emptied means that the old member has left and a new one will take its slot.
    */
   outcome: string;
   /**
-   * When it began.
+   * Start time.
    */
   since: string;
   /**
-   * When it ended.
+   * Finish time.
    */
   at: string;
   /**
-   * ID of its OpenTelemetry trace, if the runtime sends traces.
+   * OpenTelemetry trace ID, if tracing is enabled.
    */
   traceID?: string;
 }
@@ -1181,36 +1181,36 @@ export interface EtcdQuorumRepair {
    */
   member: string;
   /**
-   * The problem, as one of the reasons.
+   * Reason of the repaired problem.
    */
   cause: string;
   /**
-   * Repairs in a row.
+   * Number of consecutive repairs.
    */
   count: number;
   /**
-   * When the last one began.
+   * When the last repair started.
    */
   lastTime: string;
 }
 /**
- * The last decision that had consequences.
+ * The planner's last significant decision.
  */
 export interface EtcdQuorumDecision {
   /**
-   * When it was made. A decision is written only along with other news, so it can be old.
+   * Time of the decision. It can be old, because a decision is written only along with other status changes.
    */
   at?: string;
   /**
-   * The rule that decided.
+   * The planner rule that matched.
    */
   rule?: string;
   /**
-   * What was seen, in one line.
+   * One-line summary of the observed state.
    */
   seen?: string;
   /**
-   * What the runtime does or waits for.
+   * What the controller is doing or waiting for.
    */
   next?: string;
 }
@@ -1268,7 +1268,7 @@ export interface EtcdQuorumConditionDetail {
 }
 export interface EtcdQuorumCondition {
   /**
-   * The condition.
+   * Condition type.
    */
   type: string;
   /**
@@ -1276,40 +1276,40 @@ export interface EtcdQuorumCondition {
    */
   status: EtcdQuorumConditionStatus;
   /**
-   * The reason in one word. Events, logs and metrics use the same word.
+   * Machine-readable reason, also used in Events, logs and metrics.
    */
   reason: string;
   /**
-   * What was found, and what to do.
+   * Human-readable details and next steps.
    */
   message?: string;
   /**
-   * When status last changed.
+   * When the status last changed.
    */
   lastTransitionTime: string;
   /**
-   * The metadata.generation that the condition describes.
+   * The metadata.generation that the condition reflects.
    */
   observedGeneration?: number;
 }
 /**
- * The state of the cluster. The composition functions copy parts of it into the status of the EtcdCluster.
+ * Observed state of the cluster. The composition functions copy parts of it to the EtcdCluster's status.
  */
 export interface EtcdQuorumStatus {
   /**
-   * etcd's cluster ID in lower-case hex. Once it is set, the operator never bootstraps the cluster again.
+   * etcd cluster ID in lowercase hex. Once it is set, the operator never bootstraps the cluster again.
    */
   clusterID?: string;
   /**
-   * UID of the EtcdCluster for which this record was made.
+   * UID of the EtcdCluster that this record was created for.
    */
   clusterUID?: string;
   /**
-   * The state of the cluster in one word. Updating, Growing, Shrinking, Moving, Restoring and Resuming are changes that somebody planned. Degraded is a loss that nobody planned.
+   * Summary of the cluster's state. Updating, Growing, Shrinking, Moving, Restoring and Resuming are planned changes, whereas Degraded is an unplanned failure.
    */
   phase?: EtcdQuorumPhase;
   /**
-   * Members that serve / members asked for, as in 3/3.
+   * Ready members / desired members, such as 3/3.
    */
   members?: string;
   /**
@@ -1317,11 +1317,11 @@ export interface EtcdQuorumStatus {
    */
   readyMembers?: number;
   /**
-   * The etcd version that runs, or the lowest and the highest while members run different ones.
+   * Running etcd version, or the lowest and highest if members differ.
    */
   version?: string;
   /**
-   * Name of the EtcdMember that leads.
+   * Name of the EtcdMember that is the leader.
    */
   leader?: string;
   /**
@@ -1333,83 +1333,83 @@ export interface EtcdQuorumStatus {
    */
   learners?: string[];
   /**
-   * The takeover of an etcd cluster that ran before this one. The runtime writes it before the first new member joins.
+   * The takeover in progress, recorded before the first new member joins.
    */
   takingOver?: EtcdQuorumTakingOver;
   /**
-   * A lower minor version, such as 3.5, for which etcd has rewritten the data of every member. Members get a lower version only after that.
+   * Lower minor version, such as 3.5, to which etcd has migrated every member's data. Members are downgraded only after this is set.
    */
   downgradableTo?: string;
   /**
-   * The present attempt to form the cluster. The runtime writes all of it at once, before it makes any Pod or volume. It does not read the number of members again until the cluster ID is known.
+   * The current bootstrap attempt, recorded atomically before any Pod or volume is created. Changes to the member count are ignored until the cluster ID is known.
    */
   bootstrap?: EtcdQuorumBootstrap;
   /**
-   * The members of a deleted EtcdCluster of this name, whose volumes stayed. They come back with their data. Absent once the volumes belong to this cluster again.
+   * Members that are resuming from the retained volumes of a deleted EtcdCluster of this name. Cleared once the volumes belong to this cluster.
    */
   returning?: EtcdQuorumReturning;
   /**
-   * The snapshot that this cluster began with.
+   * The snapshot that this cluster was bootstrapped from.
    */
   restored?: EtcdQuorumRestored;
   /**
-   * The EtcdRestore that is under way. The runtime writes this before it makes anything for the restore. Until operation is RestoreInPlace, the cluster serves its own data and changes as usual.
+   * The EtcdRestore in progress, recorded before anything is created for it. Until the operation is RestoreInPlace, the cluster serves its existing data and is reconciled as usual.
    */
   restoring?: EtcdQuorumRestoring;
   /**
-   * EtcdRestores that have ended, newest last.
+   * Finished EtcdRestores, newest last.
    */
   pastRestores?: EtcdQuorumPastRestore[];
   /**
-   * The present loss of quorum. Absent as soon as there is a quorum again.
+   * The current quorum loss. Cleared as soon as quorum returns.
    */
   loss?: EtcdQuorumLoss;
   /**
-   * Members that still answer while quorum is lost. The one with the most data comes first.
+   * Members that still respond during quorum loss, most up to date first.
    */
   survivors?: EtcdQuorumSurvivor[];
   /**
-   * Stored snapshots of this cluster while quorum is lost. The one with the most data comes first.
+   * Stored snapshots of this cluster during quorum loss, most up to date first.
    */
   snapshots?: EtcdQuorumSnapshot[];
   /**
-   * The survivor or stored snapshot with the latest revision while quorum is lost. Absent when there is none.
+   * The survivor or stored snapshot with the highest revision during quorum loss, if any.
    */
   furthest?: EtcdQuorumFurthest;
   /**
-   * Recoveries from lost quorum, newest last.
+   * Past recoveries from quorum loss, newest last.
    */
   recovered?: EtcdQuorumRecovered[];
   /**
-   * The change of a certificate authority that is under way.
+   * The CA rotation in progress.
    */
   caChange?: EtcdQuorumCaChange;
   /**
-   * When the first of the certificates in use expires, unless it is renewed before.
+   * Earliest expiry time of the certificates in use.
    */
   certificatesExpireAt?: string;
   /**
-   * Whether etcd asks clients to log in.
+   * Whether etcd authentication is enabled.
    */
   authEnabled?: boolean;
   /**
-   * CA certificates (PEM) with which clients verify the members, from ca.crt of the server Secret. While the CA changes, the old and the new one. Absent without client TLS.
+   * CA certificates (PEM) for verifying members, from ca.crt of the server Secret. Contains the old and the new CA during a rotation. Unset without client TLS.
    */
   clientCA?: string;
   /**
-   * The change that is under way. The runtime writes it here before its first call that changes etcd's member list.
+   * The operation in progress, recorded before the first call that changes etcd's membership.
    */
   operation?: EtcdQuorumOperation;
   /**
-   * The last operations that have ended, newest last. The write that ends an operation also adds it here. Kubernetes deletes events after an hour, and these stay.
+   * Recently finished operations, newest last. Each is added in the update that finishes it and, unlike Events, does not expire after an hour.
    */
   pastChanges?: EtcdQuorumPastChange[];
   /**
-   * Repairs that count towards the limit for one member and one cause. A repair no longer counts once the member was healthy for an hour after it. The annotation etcd-operator.cozystack.io/retry on the EtcdMember starts the count anew.
+   * Repairs that count towards the limit per member and cause. A repair stops counting once the member has been healthy for an hour. The annotation etcd-operator.cozystack.io/retry on the EtcdMember resets the count.
    */
   repairs?: EtcdQuorumRepair[];
   /**
-   * The last decision that had consequences.
+   * The planner's last significant decision.
    */
   decision?: EtcdQuorumDecision;
   /**
@@ -1417,11 +1417,11 @@ export interface EtcdQuorumStatus {
    */
   conditionDetails?: EtcdQuorumConditionDetail[];
   /**
-   * The metadata.generation that this status describes.
+   * The metadata.generation that this status reflects.
    */
   observedGeneration?: number;
   /**
-   * Ready and Synced; Available, Progressing, Degraded and Stalled, which the EtcdCluster repeats; with TLS or authentication also CertificatesValid and SecurityEnforced.
+   * Ready and Synced; Available, Progressing, Degraded and Stalled, which are copied to the EtcdCluster; and, with TLS or authentication, CertificatesValid and SecurityEnforced.
    */
   conditions?: EtcdQuorumCondition[];
 }

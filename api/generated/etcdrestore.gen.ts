@@ -3,11 +3,11 @@
 import type { ObjectMeta } from 'kubernetes-types/meta/v1.js';
 
 /**
- * When requests contain an additional checksum. WhenRequired when absent, since many servers refuse the checksums of WhenSupported.
+ * When to send additional request checksums. Defaults to WhenRequired, because many servers reject those of WhenSupported.
  */
 export type EtcdRestoreSourceS3Checksums = 'WhenRequired' | 'WhenSupported';
 /**
- * Until Verifying ends, the cluster is not touched. During Switching it serves no client. During Joining it serves the restored data, while the other members join. Failed means that the cluster has its own data.
+ * The cluster is untouched until Verifying ends, and unavailable during Switching. During Joining it serves the restored data while the other members join. Failed means that it keeps its previous data.
  */
 export type EtcdRestorePhase = 'Pending' | 'Verifying' | 'Switching' | 'Joining' | 'Complete' | 'Failed';
 /**
@@ -16,14 +16,14 @@ export type EtcdRestorePhase = 'Pending' | 'Verifying' | 'Switching' | 'Joining'
 export type EtcdRestoreConditionStatus = 'True' | 'False' | 'Unknown';
 
 /**
- * EtcdRestore replaces the data of a running EtcdCluster in its namespace by that of a snapshot. You write it. The runtime verifies the snapshot first, while the cluster serves. The spec cannot change: for another restore, make another EtcdRestore. If you delete it before it is complete, the cluster returns to its own data. If you delete it later, the volumes with the replaced data are deleted.
+ * EtcdRestore replaces the data of a running EtcdCluster in the same namespace with a snapshot. The operator verifies the snapshot first, while the cluster keeps serving. The spec is immutable, so create a new EtcdRestore for each restore. Deleting it before it completes returns the cluster to its previous data. Deleting it afterwards deletes the volumes with the replaced data.
  */
 export interface EtcdRestore {
   apiVersion: 'etcd-operator.cozystack.io/v1alpha2';
   kind: 'EtcdRestore';
   metadata: ObjectMeta;
   /**
-   * What to restore, and your consent to the loss of data.
+   * The snapshot to restore, and your confirmation of the data loss.
    */
   spec: EtcdRestoreSpec;
   /**
@@ -36,39 +36,39 @@ export interface EtcdRestore {
  */
 export interface EtcdRestoreClusterRef {
   /**
-   * Its name.
+   * Name of the Certificate.
    */
   name: string;
 }
 /**
- * A complete EtcdSnapshot in the same namespace. The stored data must match its status. An encrypted snapshot is read with the keys in the Secret that encrypted it, or in the Secret of the field encryption.
+ * A complete EtcdSnapshot in the same namespace, whose status the stored data must match. An encrypted snapshot is decrypted with the Secret that encrypted it, or with the one specified in encryption.
  */
 export interface EtcdRestoreSourceSnapshotRef {
   /**
-   * Its name.
+   * Object name.
    */
   name: string;
 }
 /**
- * Secret in the same namespace with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and, for temporary credentials, AWS_SESSION_TOKEN. When absent, the Pod logs in by the workload identity of serviceAccountName.
+ * Secret in the same namespace with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and, for temporary credentials, AWS_SESSION_TOKEN. If unset, the Pod uses the workload identity of serviceAccountName.
  */
 export interface EtcdRestoreSourceS3CredentialsSecretRef {
   /**
-   * Its name.
+   * Object name.
    */
   name: string;
 }
 /**
- * Secret with ca.crt: CA certificates to trust for this server, in addition to the well-known ones.
+ * Secret whose ca.crt holds CAs to trust for this server, in addition to the public ones.
  */
 export interface EtcdRestoreSourceS3CaBundleSecretRef {
   /**
-   * Its name.
+   * Object name.
    */
   name: string;
 }
 /**
- * A bucket of an S3-compatible server.
+ * An S3-compatible bucket.
  */
 export interface EtcdRestoreSourceS3 {
   /**
@@ -76,35 +76,35 @@ export interface EtcdRestoreSourceS3 {
    */
   endpoint: string;
   /**
-   * Name of the bucket. It must exist.
+   * Name of an existing bucket.
    */
   bucket: string;
   /**
-   * The exact key of the object. status.artifact.uri of its EtcdSnapshot shows it.
+   * Full object key, as shown in the EtcdSnapshot's status.artifact.uri.
    */
   key: string;
   /**
-   * Region for which requests are signed. us-east-1 when absent.
+   * Region used to sign requests. Defaults to us-east-1.
    */
   region?: string;
   /**
-   * Whether requests name the bucket in the path of the URL, not in its host name. True when absent.
+   * Whether to use path-style rather than virtual-hosted-style URLs. Defaults to true.
    */
   forcePathStyle?: boolean;
   /**
-   * Secret in the same namespace with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and, for temporary credentials, AWS_SESSION_TOKEN. When absent, the Pod logs in by the workload identity of serviceAccountName.
+   * Secret in the same namespace with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and, for temporary credentials, AWS_SESSION_TOKEN. If unset, the Pod uses the workload identity of serviceAccountName.
    */
   credentialsSecretRef?: EtcdRestoreSourceS3CredentialsSecretRef;
   /**
-   * ServiceAccount of the Job's Pod, for a store that identifies Pods by it.
+   * ServiceAccount of the Job's Pod, for workload identity.
    */
   serviceAccountName?: string;
   /**
-   * Secret with ca.crt: CA certificates to trust for this server, in addition to the well-known ones.
+   * Secret whose ca.crt holds CAs to trust for this server, in addition to the public ones.
    */
   caBundleSecretRef?: EtcdRestoreSourceS3CaBundleSecretRef;
   /**
-   * When requests contain an additional checksum. WhenRequired when absent, since many servers refuse the checksums of WhenSupported.
+   * When to send additional request checksums. Defaults to WhenRequired, because many servers reject those of WhenSupported.
    */
   checksums?: EtcdRestoreSourceS3Checksums;
 }
@@ -113,29 +113,29 @@ export interface EtcdRestoreSourceS3 {
  */
 export interface EtcdRestoreSourcePvc {
   /**
-   * Its name.
+   * Object name.
    */
   claimName: string;
   /**
-   * The exact path of the file on the volume. status.artifact.uri of its EtcdSnapshot shows it.
+   * Path of the file on the volume, as shown in the EtcdSnapshot's status.artifact.uri.
    */
   subPath: string;
 }
 /**
- * Secret in the same namespace. Its entry "key" has 32 random bytes in base64, which encrypt new snapshots. Every other entry is an older key of the same form, with which older snapshots can still be read.
+ * Secret in the same namespace. Its "key" entry holds 32 random bytes in base64 and encrypts new snapshots. Any other entries are previous keys in the same format, used to decrypt older snapshots.
  */
 export interface EtcdRestoreSourceEncryptionKeySecretRef {
   /**
-   * Its name.
+   * Object name.
    */
   name: string;
 }
 /**
- * Decrypts the snapshot. When present, the snapshot must be encrypted. When absent, it must not be.
+ * Decrypts the snapshot. Must be set if, and only if, the snapshot is encrypted.
  */
 export interface EtcdRestoreSourceEncryption {
   /**
-   * Secret in the same namespace. Its entry "key" has 32 random bytes in base64, which encrypt new snapshots. Every other entry is an older key of the same form, with which older snapshots can still be read.
+   * Secret in the same namespace. Its "key" entry holds 32 random bytes in base64 and encrypts new snapshots. Any other entries are previous keys in the same format, used to decrypt older snapshots.
    */
   keySecretRef: EtcdRestoreSourceEncryptionKeySecretRef;
 }
@@ -144,11 +144,11 @@ export interface EtcdRestoreSourceEncryption {
  */
 export interface EtcdRestoreSource {
   /**
-   * A complete EtcdSnapshot in the same namespace. The stored data must match its status. An encrypted snapshot is read with the keys in the Secret that encrypted it, or in the Secret of the field encryption.
+   * A complete EtcdSnapshot in the same namespace, whose status the stored data must match. An encrypted snapshot is decrypted with the Secret that encrypted it, or with the one specified in encryption.
    */
   snapshotRef?: EtcdRestoreSourceSnapshotRef;
   /**
-   * A bucket of an S3-compatible server.
+   * An S3-compatible bucket.
    */
   s3?: EtcdRestoreSourceS3;
   /**
@@ -156,12 +156,12 @@ export interface EtcdRestoreSource {
    */
   pvc?: EtcdRestoreSourcePvc;
   /**
-   * Decrypts the snapshot. When present, the snapshot must be encrypted. When absent, it must not be.
+   * Decrypts the snapshot. Must be set if, and only if, the snapshot is encrypted.
    */
   encryption?: EtcdRestoreSourceEncryption;
 }
 /**
- * What to restore, and your consent to the loss of data.
+ * The snapshot to restore, and your confirmation of the data loss.
  */
 export interface EtcdRestoreSpec {
   /**
@@ -169,11 +169,11 @@ export interface EtcdRestoreSpec {
    */
   clusterRef: EtcdRestoreClusterRef;
   /**
-   * etcd's ID of the cluster whose data is given up, in lower-case hex. The restored cluster has another ID. So nothing happens when the same EtcdRestore is applied again, for example from Git.
+   * ID of the cluster whose data is replaced, in lowercase hex. The restored cluster gets a new ID, so reapplying the same EtcdRestore, for example from Git, has no effect.
    */
   clusterID: string;
   /**
-   * Accepts the loss of everything that was written after the snapshot.
+   * Confirms that everything written after the snapshot will be lost.
    */
   acceptDataLoss: boolean;
   /**
@@ -182,7 +182,7 @@ export interface EtcdRestoreSpec {
   source: EtcdRestoreSource;
 }
 /**
- * What was found when etcd opened the restored snapshot on a new volume.
+ * Result of opening the restored snapshot with etcd on a new volume.
  */
 export interface EtcdRestoreVerified {
   /**
@@ -190,31 +190,31 @@ export interface EtcdRestoreVerified {
    */
   at: string;
   /**
-   * The last revision in it, decimal.
+   * Last revision in the snapshot, in decimal.
    */
   revision: string;
   /**
-   * Number of keys in it, decimal.
+   * Number of keys in the snapshot, in decimal.
    */
   keys: string;
   /**
-   * SHA-256 of the stored bytes.
+   * SHA-256 of the stored snapshot.
    */
   sha256: string;
   /**
-   * Size of the stored bytes.
+   * Size of the stored snapshot.
    */
   sizeBytes?: number;
   /**
-   * Version of the etcd it was taken from; absent without a manifest.
+   * etcd version of the snapshot's source. Unset without a manifest.
    */
   etcdVersion?: string;
   /**
-   * ID of the cluster it was taken from; absent without a manifest.
+   * ID of the snapshot's source cluster. Unset without a manifest.
    */
   clusterID?: string;
   /**
-   * etcd's hash of the keys, if the manifest has one to compare it with.
+   * etcd's hash of the keys, if the manifest has one to compare with.
    */
   hash?: string;
 }
@@ -223,15 +223,15 @@ export interface EtcdRestoreVerified {
  */
 export interface EtcdRestoreBefore {
   /**
-   * etcd's cluster ID.
+   * etcd cluster ID.
    */
   clusterID?: string;
   /**
-   * Its last revision, decimal.
+   * Last revision, in decimal.
    */
   revision?: string;
   /**
-   * PersistentVolumeClaims that still hold it. They are kept until this EtcdRestore is deleted.
+   * PersistentVolumeClaims with the replaced data, kept until this EtcdRestore is deleted.
    *
    * Items: Name of the PersistentVolumeClaim.
    */
@@ -242,11 +242,11 @@ export interface EtcdRestoreBefore {
  */
 export interface EtcdRestoreAfter {
   /**
-   * etcd's cluster ID.
+   * etcd cluster ID.
    */
   clusterID?: string;
   /**
-   * The revision at which it continued. All earlier revisions are compacted, and etcd tells watchers so.
+   * Revision at which the restored cluster started. etcd reports earlier revisions to watchers as compacted.
    */
   revision?: string;
 }
@@ -260,11 +260,11 @@ export interface EtcdRestoreCondition {
    */
   status: EtcdRestoreConditionStatus;
   /**
-   * The reason in one word. Events, logs and metrics use the same word.
+   * Machine-readable reason, also used in Events, logs and metrics.
    */
   reason: string;
   /**
-   * What was found, and what to do.
+   * Human-readable details and next steps.
    */
   message?: string;
   /**
@@ -272,7 +272,7 @@ export interface EtcdRestoreCondition {
    */
   lastTransitionTime: string;
   /**
-   * The metadata.generation that the condition describes.
+   * The metadata.generation that the condition reflects.
    */
   observedGeneration?: number;
 }
@@ -281,15 +281,15 @@ export interface EtcdRestoreCondition {
  */
 export interface EtcdRestoreStatus {
   /**
-   * Until Verifying ends, the cluster is not touched. During Switching it serves no client. During Joining it serves the restored data, while the other members join. Failed means that the cluster has its own data.
+   * The cluster is untouched until Verifying ends, and unavailable during Switching. During Joining it serves the restored data while the other members join. Failed means that it keeps its previous data.
    */
   phase?: EtcdRestorePhase;
   /**
-   * Where the snapshot is stored: s3://bucket/key or pvc://claim/path.
+   * URI of the snapshot: s3://bucket/key or pvc://claim/path.
    */
   uri?: string;
   /**
-   * What was found when etcd opened the restored snapshot on a new volume.
+   * Result of opening the restored snapshot with etcd on a new volume.
    */
   verified?: EtcdRestoreVerified;
   /**
@@ -305,27 +305,27 @@ export interface EtcdRestoreStatus {
    */
   lost?: string;
   /**
-   * When the members stopped serving the data that is replaced.
+   * When the members stopped serving the replaced data.
    */
   stoppedAt?: string;
   /**
-   * When the cluster began to serve the restored data.
+   * When the cluster started serving the restored data.
    */
   servedAt?: string;
   /**
-   * When it began.
+   * Start time.
    */
   startTime?: string;
   /**
-   * When it ended, complete or failed.
+   * When the run completed or failed.
    */
   completionTime?: string;
   /**
-   * The metadata.generation that this status describes.
+   * The metadata.generation that this status reflects.
    */
   observedGeneration?: number;
   /**
-   * Ready, with the reason.
+   * The Ready condition.
    */
   conditions?: EtcdRestoreCondition[];
 }

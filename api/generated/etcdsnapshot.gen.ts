@@ -3,19 +3,19 @@
 import type { ObjectMeta } from 'kubernetes-types/meta/v1.js';
 
 /**
- * When requests contain an additional checksum. WhenRequired when absent, since many servers refuse the checksums of WhenSupported.
+ * When to send additional request checksums. Defaults to WhenRequired, because many servers reject those of WhenSupported.
  */
 export type EtcdSnapshotDestinationS3Checksums = 'WhenRequired' | 'WhenSupported';
 /**
- * AES256: the server uses its own keys. aws:kms: it uses a key of its key service.
+ * AES256 for server-managed keys, or aws:kms for a KMS key.
  */
 export type EtcdSnapshotDestinationS3ServerSideEncryptionMode = 'AES256' | 'aws:kms';
 /**
- * Complete only after the stored object was verified and its manifest was written.
+ * Complete only after the stored object is verified and its manifest is written.
  */
 export type EtcdSnapshotPhase = 'Pending' | 'Started' | 'Complete' | 'Failed';
 /**
- * Passed: the snapshot can be restored and has the data that was taken. Failed: it cannot be restored, or its data differs. Blocked: the proof could not find out.
+ * Passed: the snapshot is restorable and its data matches. Failed: it is not restorable, or its data differs. Blocked: the test was inconclusive.
  */
 export type EtcdSnapshotProofResult = 'Passed' | 'Failed' | 'Blocked';
 /**
@@ -24,14 +24,14 @@ export type EtcdSnapshotProofResult = 'Passed' | 'Failed' | 'Blocked';
 export type EtcdSnapshotConditionStatus = 'True' | 'False' | 'Unknown';
 
 /**
- * EtcdSnapshot is one snapshot of an EtcdCluster in its namespace. You write it, or an EtcdSnapshotSchedule does. The spec cannot change: for another snapshot, make another EtcdSnapshot. Deleting it deletes no stored data. To prove that it can be restored, set its annotation etcd-operator.cozystack.io/prove to a new value.
+ * EtcdSnapshot is a snapshot of an EtcdCluster in the same namespace. You create it directly or through an EtcdSnapshotSchedule. The spec is immutable, so create a new EtcdSnapshot for each snapshot. Deleting it does not delete the stored data. To run a restore test, set the annotation etcd-operator.cozystack.io/prove to a new value.
  */
 export interface EtcdSnapshot {
   apiVersion: 'etcd-operator.cozystack.io/v1alpha2';
   kind: 'EtcdSnapshot';
   metadata: ObjectMeta;
   /**
-   * What to take and where to put it.
+   * Source cluster and destination of the snapshot.
    */
   spec: EtcdSnapshotSpec;
   /**
@@ -44,43 +44,43 @@ export interface EtcdSnapshot {
  */
 export interface EtcdSnapshotClusterRef {
   /**
-   * Its name.
+   * Name of the Certificate.
    */
   name: string;
 }
 /**
- * Secret in the same namespace with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and, for temporary credentials, AWS_SESSION_TOKEN. When absent, the Pod logs in by the workload identity of serviceAccountName.
+ * Secret in the same namespace with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and, for temporary credentials, AWS_SESSION_TOKEN. If unset, the Pod uses the workload identity of serviceAccountName.
  */
 export interface EtcdSnapshotDestinationS3CredentialsSecretRef {
   /**
-   * Its name.
+   * Object name.
    */
   name: string;
 }
 /**
- * Secret with ca.crt: CA certificates to trust for this server, in addition to the well-known ones.
+ * Secret whose ca.crt holds CAs to trust for this server, in addition to the public ones.
  */
 export interface EtcdSnapshotDestinationS3CaBundleSecretRef {
   /**
-   * Its name.
+   * Object name.
    */
   name: string;
 }
 /**
- * Encryption that the server should use.
+ * Server-side encryption to request.
  */
 export interface EtcdSnapshotDestinationS3ServerSideEncryption {
   /**
-   * AES256: the server uses its own keys. aws:kms: it uses a key of its key service.
+   * AES256 for server-managed keys, or aws:kms for a KMS key.
    */
   mode: EtcdSnapshotDestinationS3ServerSideEncryptionMode;
   /**
-   * ID of the key in the key service.
+   * ID of the KMS key.
    */
   kmsKeyID?: string;
 }
 /**
- * A bucket of an S3-compatible server.
+ * An S3-compatible bucket.
  */
 export interface EtcdSnapshotDestinationS3 {
   /**
@@ -88,39 +88,39 @@ export interface EtcdSnapshotDestinationS3 {
    */
   endpoint: string;
   /**
-   * Name of the bucket. It must exist.
+   * Name of an existing bucket.
    */
   bucket: string;
   /**
-   * Prefix of the object's key. The whole key is <prefix>/<namespace>/<cluster>/<name>-<uid>.db. status.artifact.uri of the EtcdSnapshot shows it.
+   * Object key prefix. The full key is <prefix>/<namespace>/<cluster>/<name>-<uid>.db, as shown in the EtcdSnapshot's status.artifact.uri.
    */
   key?: string;
   /**
-   * Region for which requests are signed. us-east-1 when absent.
+   * Region used to sign requests. Defaults to us-east-1.
    */
   region?: string;
   /**
-   * Whether requests name the bucket in the path of the URL, not in its host name. True when absent.
+   * Whether to use path-style rather than virtual-hosted-style URLs. Defaults to true.
    */
   forcePathStyle?: boolean;
   /**
-   * Secret in the same namespace with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and, for temporary credentials, AWS_SESSION_TOKEN. When absent, the Pod logs in by the workload identity of serviceAccountName.
+   * Secret in the same namespace with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and, for temporary credentials, AWS_SESSION_TOKEN. If unset, the Pod uses the workload identity of serviceAccountName.
    */
   credentialsSecretRef?: EtcdSnapshotDestinationS3CredentialsSecretRef;
   /**
-   * ServiceAccount of the Job's Pod, for a store that identifies Pods by it.
+   * ServiceAccount of the Job's Pod, for workload identity.
    */
   serviceAccountName?: string;
   /**
-   * Secret with ca.crt: CA certificates to trust for this server, in addition to the well-known ones.
+   * Secret whose ca.crt holds CAs to trust for this server, in addition to the public ones.
    */
   caBundleSecretRef?: EtcdSnapshotDestinationS3CaBundleSecretRef;
   /**
-   * When requests contain an additional checksum. WhenRequired when absent, since many servers refuse the checksums of WhenSupported.
+   * When to send additional request checksums. Defaults to WhenRequired, because many servers reject those of WhenSupported.
    */
   checksums?: EtcdSnapshotDestinationS3Checksums;
   /**
-   * Encryption that the server should use.
+   * Server-side encryption to request.
    */
   serverSideEncryption?: EtcdSnapshotDestinationS3ServerSideEncryption;
 }
@@ -129,20 +129,20 @@ export interface EtcdSnapshotDestinationS3 {
  */
 export interface EtcdSnapshotDestinationPvc {
   /**
-   * Its name.
+   * Object name.
    */
   claimName: string;
   /**
-   * Folder on the volume below which the file is stored.
+   * Directory on the volume under which snapshots are stored.
    */
   subPath?: string;
 }
 /**
- * Secret in the same namespace. Its entry "key" has 32 random bytes in base64, which encrypt new snapshots. Every other entry is an older key of the same form, with which older snapshots can still be read.
+ * Secret in the same namespace. Its "key" entry holds 32 random bytes in base64 and encrypts new snapshots. Any other entries are previous keys in the same format, used to decrypt older snapshots.
  */
 export interface EtcdSnapshotDestinationEncryptionKeySecretRef {
   /**
-   * Its name.
+   * Object name.
    */
   name: string;
 }
@@ -151,16 +151,16 @@ export interface EtcdSnapshotDestinationEncryptionKeySecretRef {
  */
 export interface EtcdSnapshotDestinationEncryption {
   /**
-   * Secret in the same namespace. Its entry "key" has 32 random bytes in base64, which encrypt new snapshots. Every other entry is an older key of the same form, with which older snapshots can still be read.
+   * Secret in the same namespace. Its "key" entry holds 32 random bytes in base64 and encrypts new snapshots. Any other entries are previous keys in the same format, used to decrypt older snapshots.
    */
   keySecretRef: EtcdSnapshotDestinationEncryptionKeySecretRef;
 }
 /**
- * Where the snapshot is stored.
+ * Storage location for snapshots.
  */
 export interface EtcdSnapshotDestination {
   /**
-   * A bucket of an S3-compatible server.
+   * An S3-compatible bucket.
    */
   s3?: EtcdSnapshotDestinationS3;
   /**
@@ -173,7 +173,7 @@ export interface EtcdSnapshotDestination {
   encryption?: EtcdSnapshotDestinationEncryption;
 }
 /**
- * What to take and where to put it.
+ * Source cluster and destination of the snapshot.
  */
 export interface EtcdSnapshotSpec {
   /**
@@ -181,7 +181,7 @@ export interface EtcdSnapshotSpec {
    */
   clusterRef: EtcdSnapshotClusterRef;
   /**
-   * Where the snapshot is stored.
+   * Storage location for snapshots.
    */
   destination: EtcdSnapshotDestination;
 }
@@ -190,137 +190,137 @@ export interface EtcdSnapshotSpec {
  */
 export interface EtcdSnapshotArtifact {
   /**
-   * Where it is stored: s3://bucket/key or pvc://claim/path.
+   * URI of the snapshot: s3://bucket/key or pvc://claim/path.
    */
   uri: string;
   /**
-   * Its size.
+   * Size in bytes.
    */
   sizeBytes?: number;
   /**
-   * sha256:<hex> of the stored bytes.
+   * Checksum of the stored object, as sha256:<hex>.
    */
   checksum?: string;
   /**
-   * ID of the key with which it is encrypted. Absent when it is not encrypted.
+   * ID of the encryption key. Unset if the snapshot is not encrypted.
    */
   encryptionKeyID?: string;
 }
 /**
- * What the schedule's retention did after this snapshot was stored.
+ * Result of applying the schedule's retention policy after this snapshot was stored.
  */
 export interface EtcdSnapshotRetention {
   /**
-   * Snapshots whose stored data it removed.
+   * Snapshots whose stored data was deleted.
    *
    * Items: Name of the EtcdSnapshot.
    */
   removed?: string[];
   /**
-   * Number of stored snapshots of the schedule that stay.
+   * Number of the schedule's snapshots that remain.
    */
   count?: number;
   /**
-   * Size of all of them together.
+   * Total size of the remaining snapshots.
    */
   sizeBytes?: number;
   /**
-   * When the oldest of them was taken.
+   * When the oldest remaining snapshot was taken.
    */
   oldest?: string;
   /**
-   * Why the retention could not delete everything. It tries again after the next snapshot.
+   * Why some snapshots could not be deleted. Deletion is retried after the next snapshot.
    */
   error?: string;
 }
 export interface EtcdSnapshotProofSpacePrefixe {
   /**
-   * The first two parts of a path, such as /registry/pods/, or more parts if nearly all bytes have the same two. Keys that have no such prefix or belong to a small one count for the part that they share. That part is empty for keys without a slash.
+   * The first two path segments, such as /registry/pods/, or more if nearly all data shares those two. Keys with no such prefix or a small one are counted under the part they have in common, which is empty for keys without a slash.
    */
   prefix: string;
   /**
-   * Bytes of these keys and their present values.
+   * Size of these keys and their current values.
    */
   sizeBytes: number;
   /**
-   * Number of these keys.
+   * Number of keys.
    */
   keys: number;
   /**
-   * How often these keys were written, since each was created.
+   * Total writes to these keys since each was created.
    */
   writes: number;
 }
 /**
- * Which keys take the space. Absent if that could not be measured.
+ * Space usage by key prefix. Unset if it could not be measured.
  */
 export interface EtcdSnapshotProofSpace {
   /**
-   * Bytes of all keys and their present values. Older versions of the keys take space as well, until they are compacted.
+   * Size of all keys and their current values. Older revisions use additional space until they are compacted.
    */
   sizeBytes: number;
   /**
-   * The prefixes with the most bytes, largest first.
+   * The largest prefixes, in descending order of size.
    */
   prefixes: EtcdSnapshotProofSpacePrefixe[];
 }
 /**
- * The last proof that ended. A proof restores the stored data into a temporary etcd and compares it with the manifest.
+ * The last finished restore test, which restores the snapshot into a temporary etcd and compares the data with the manifest.
  */
 export interface EtcdSnapshotProof {
   /**
-   * The value of the annotation that asked for it.
+   * Value of the annotation that requested the test.
    */
   request: string;
   /**
-   * Passed: the snapshot can be restored and has the data that was taken. Failed: it cannot be restored, or its data differs. Blocked: the proof could not find out.
+   * Passed: the snapshot is restorable and its data matches. Failed: it is not restorable, or its data differs. Blocked: the test was inconclusive.
    */
   result: EtcdSnapshotProofResult;
   /**
-   * The reason in one word. Conditions, events, logs and metrics use the same word.
+   * Machine-readable reason, also used in conditions, Events, logs and metrics.
    */
   reason: string;
   /**
-   * What was found, and what to do.
+   * Human-readable details and next steps.
    */
   message?: string;
   /**
-   * When its Job was made.
+   * When the test's Job was created.
    */
   startTime?: string;
   /**
-   * When it ended.
+   * Finish time.
    */
   time: string;
   /**
-   * Version of the etcd that served the restored data.
+   * etcd version that served the restored data.
    */
   etcdVersion?: string;
   /**
-   * Revision of the restored data, decimal.
+   * Revision of the restored data, in decimal.
    */
   revision?: string;
   /**
-   * Keys at the revision of the manifest, decimal.
+   * Number of keys at the manifest's revision, in decimal.
    */
   keys?: string;
   /**
-   * etcd's hash of the key space at that revision.
+   * etcd's hash of the keyspace at that revision.
    */
   hash?: number;
   /**
-   * Which keys take the space. Absent if that could not be measured.
+   * Space usage by key prefix. Unset if it could not be measured.
    */
   space?: EtcdSnapshotProofSpace;
   /**
-   * What was equal to the manifest. Older manifests contain less to compare.
+   * Properties that matched the manifest. Older manifests have fewer to compare.
    *
    * Items: sha256, revision, keys or hashKv.
    */
   compared?: string[];
 }
 /**
- * Progress while the snapshot is taken.
+ * Progress of a running snapshot.
  */
 export interface EtcdSnapshotProgress {
   /**
@@ -328,15 +328,15 @@ export interface EtcdSnapshotProgress {
    */
   bytes?: number;
   /**
-   * Size of the database when it began.
+   * Database size at the start.
    */
   expectedBytes?: number;
   /**
-   * Average speed since it began.
+   * Average throughput since the start.
    */
   bytesPerSecond?: number;
   /**
-   * When these numbers were read.
+   * When the progress was sampled.
    */
   time?: string;
 }
@@ -350,11 +350,11 @@ export interface EtcdSnapshotCondition {
    */
   status: EtcdSnapshotConditionStatus;
   /**
-   * The reason in one word. Events, logs and metrics use the same word.
+   * Machine-readable reason, also used in Events, logs and metrics.
    */
   reason: string;
   /**
-   * What was found, and what to do.
+   * Human-readable details and next steps.
    */
   message?: string;
   /**
@@ -362,7 +362,7 @@ export interface EtcdSnapshotCondition {
    */
   lastTransitionTime: string;
   /**
-   * The metadata.generation that the condition describes.
+   * The metadata.generation that the condition reflects.
    */
   observedGeneration?: number;
 }
@@ -371,7 +371,7 @@ export interface EtcdSnapshotCondition {
  */
 export interface EtcdSnapshotStatus {
   /**
-   * Complete only after the stored object was verified and its manifest was written.
+   * Complete only after the stored object is verified and its manifest is written.
    */
   phase?: EtcdSnapshotPhase;
   /**
@@ -379,43 +379,43 @@ export interface EtcdSnapshotStatus {
    */
   artifact?: EtcdSnapshotArtifact;
   /**
-   * The snapshot contains everything up to this revision, decimal.
+   * Revision up to which the snapshot is complete, in decimal.
    */
   revision?: string;
   /**
-   * etcd version of the member that it was taken from.
+   * etcd version of the source member.
    */
   etcdVersion?: string;
   /**
-   * etcd's cluster ID.
+   * etcd cluster ID.
    */
   clusterID?: string;
   /**
-   * The EtcdMember that it was taken from.
+   * EtcdMember that the snapshot was taken from.
    */
   member?: string;
   /**
-   * etcd's ID of that member.
+   * etcd member ID of the target.
    */
   memberID?: string;
   /**
-   * What the schedule's retention did after this snapshot was stored.
+   * Result of applying the schedule's retention policy after this snapshot was stored.
    */
   retention?: EtcdSnapshotRetention;
   /**
-   * The last proof that ended. A proof restores the stored data into a temporary etcd and compares it with the manifest.
+   * The last finished restore test, which restores the snapshot into a temporary etcd and compares the data with the manifest.
    */
   proof?: EtcdSnapshotProof;
   /**
-   * Progress while the snapshot is taken.
+   * Progress of a running snapshot.
    */
   progress?: EtcdSnapshotProgress;
   /**
-   * When its Job was made.
+   * When the test's Job was created.
    */
   startTime?: string;
   /**
-   * When it ended, complete or failed.
+   * When the run completed or failed.
    */
   completionTime?: string;
   /**
@@ -423,7 +423,7 @@ export interface EtcdSnapshotStatus {
    */
   duration?: string;
   /**
-   * The image of the operator when the snapshot was stored. `kubectl etcd snapshot download` reads it with this image.
+   * Operator image at the time the snapshot was stored. `kubectl etcd snapshot download` uses it to read the snapshot.
    */
   agentImage?: string;
   /**
@@ -431,11 +431,11 @@ export interface EtcdSnapshotStatus {
    */
   jobName?: string;
   /**
-   * The metadata.generation that this status describes.
+   * The metadata.generation that this status reflects.
    */
   observedGeneration?: number;
   /**
-   * Ready, and Proven once a proof was asked for.
+   * Ready, and Proven once a restore test has been requested.
    */
   conditions?: EtcdSnapshotCondition[];
 }

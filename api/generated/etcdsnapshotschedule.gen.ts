@@ -3,19 +3,19 @@
 import type { ObjectMeta } from 'kubernetes-types/meta/v1.js';
 
 /**
- * Whether a snapshot may begin while the previous one still runs. Forbid when absent.
+ * Whether a snapshot may start while the previous one is still running. Defaults to Forbid.
  */
 export type EtcdSnapshotScheduleConcurrencyPolicy = 'Forbid' | 'Allow';
 /**
- * When requests contain an additional checksum. WhenRequired when absent, since many servers refuse the checksums of WhenSupported.
+ * When to send additional request checksums. Defaults to WhenRequired, because many servers reject those of WhenSupported.
  */
 export type EtcdSnapshotScheduleDestinationS3Checksums = 'WhenRequired' | 'WhenSupported';
 /**
- * AES256: the server uses its own keys. aws:kms: it uses a key of its key service.
+ * AES256 for server-managed keys, or aws:kms for a KMS key.
  */
 export type EtcdSnapshotScheduleDestinationS3ServerSideEncryptionMode = 'AES256' | 'aws:kms';
 /**
- * Passed: the snapshot can be restored and has the data that was taken. Failed: it cannot be restored, or its data differs. Blocked: the proof could not find out.
+ * Passed: the snapshot is restorable and its data matches. Failed: it is not restorable, or its data differs. Blocked: the test was inconclusive.
  */
 export type EtcdSnapshotScheduleLastProofResult = 'Passed' | 'Failed' | 'Blocked';
 /**
@@ -24,14 +24,14 @@ export type EtcdSnapshotScheduleLastProofResult = 'Passed' | 'Failed' | 'Blocked
 export type EtcdSnapshotScheduleConditionStatus = 'True' | 'False' | 'Unknown';
 
 /**
- * EtcdSnapshotSchedule takes snapshots of an EtcdCluster in its namespace by a cron schedule, the first one as soon as the cluster serves. You write it, or the operator makes it from spec.backup of the EtcdCluster. Its retention deletes old snapshots. Deleting the schedule deletes neither snapshots nor stored data.
+ * EtcdSnapshotSchedule takes snapshots of an EtcdCluster in the same namespace on a cron schedule. The first is taken as soon as the cluster is available, and old ones are deleted according to the retention policy. You create it directly or through the EtcdCluster's spec.backup. Deleting it deletes neither EtcdSnapshots nor stored data.
  */
 export interface EtcdSnapshotSchedule {
   apiVersion: 'etcd-operator.cozystack.io/v1alpha2';
   kind: 'EtcdSnapshotSchedule';
   metadata: ObjectMeta;
   /**
-   * What to take, when, where to put it, and how long to keep it.
+   * Source cluster, schedule, destination and retention of the snapshots.
    */
   spec: EtcdSnapshotScheduleSpec;
   /**
@@ -44,77 +44,77 @@ export interface EtcdSnapshotSchedule {
  */
 export interface EtcdSnapshotScheduleClusterRef {
   /**
-   * Its name.
+   * Name of the Certificate.
    */
   name: string;
 }
 /**
- * Which stored snapshots are kept, of those that this schedule took of this cluster. Each keep field keeps some; without any of them all are kept. Then maxAge and maxTotalSize delete more. The newest good snapshot is never deleted.
+ * Retention policy for the snapshots that this schedule took of this cluster. A snapshot is kept if any keep field selects it, or if none is set. maxAge and maxTotalSize are applied afterwards. The newest good snapshot is never deleted.
  */
 export interface EtcdSnapshotScheduleRetention {
   /**
-   * Keeps this many of the newest snapshots.
+   * Number of most recent snapshots to keep.
    */
   keepLast?: number;
   /**
-   * Keeps the newest snapshot of each of this many days (UTC). Days without a snapshot do not count.
+   * Number of days (UTC) for which to keep the day's last snapshot. Days without a snapshot do not count.
    */
   keepDaily?: number;
   /**
-   * Keeps the newest snapshot of each of this many weeks (Monday to Sunday, UTC). Weeks without a snapshot do not count.
+   * Number of weeks (Monday to Sunday, UTC) for which to keep the week's last snapshot. Weeks without a snapshot do not count.
    */
   keepWeekly?: number;
   /**
-   * Deletes snapshots that are older. In minutes, hours or days, such as 90d.
+   * Maximum age of a snapshot, in minutes, hours or days, such as 90d.
    */
   maxAge?: string;
   /**
-   * Deletes the oldest snapshots while all together are larger. In bytes, or with Ki, Mi, Gi or Ti.
+   * Maximum total size, in bytes or with Ki, Mi, Gi or Ti. The oldest snapshots are deleted first.
    */
   maxTotalSize?: string;
 }
 /**
- * Proves that snapshots can be restored: restores them into a temporary etcd and compares its data with what was taken. When absent, a snapshot is proven only if its annotation etcd-operator.cozystack.io/prove asks for it.
+ * Restore tests, which restore a snapshot into a temporary etcd and compare the data with the original. If unset, a snapshot is tested only when you request it with the annotation etcd-operator.cozystack.io/prove.
  */
 export interface EtcdSnapshotScheduleProof {
   /**
-   * Proves one of this many snapshots, beginning with the first. 1 proves every snapshot.
+   * Tests every Nth snapshot, starting with the first. 1 tests every snapshot.
    */
   every: number;
 }
 /**
- * Secret in the same namespace with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and, for temporary credentials, AWS_SESSION_TOKEN. When absent, the Pod logs in by the workload identity of serviceAccountName.
+ * Secret in the same namespace with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and, for temporary credentials, AWS_SESSION_TOKEN. If unset, the Pod uses the workload identity of serviceAccountName.
  */
 export interface EtcdSnapshotScheduleDestinationS3CredentialsSecretRef {
   /**
-   * Its name.
+   * Object name.
    */
   name: string;
 }
 /**
- * Secret with ca.crt: CA certificates to trust for this server, in addition to the well-known ones.
+ * Secret whose ca.crt holds CAs to trust for this server, in addition to the public ones.
  */
 export interface EtcdSnapshotScheduleDestinationS3CaBundleSecretRef {
   /**
-   * Its name.
+   * Object name.
    */
   name: string;
 }
 /**
- * Encryption that the server should use.
+ * Server-side encryption to request.
  */
 export interface EtcdSnapshotScheduleDestinationS3ServerSideEncryption {
   /**
-   * AES256: the server uses its own keys. aws:kms: it uses a key of its key service.
+   * AES256 for server-managed keys, or aws:kms for a KMS key.
    */
   mode: EtcdSnapshotScheduleDestinationS3ServerSideEncryptionMode;
   /**
-   * ID of the key in the key service.
+   * ID of the KMS key.
    */
   kmsKeyID?: string;
 }
 /**
- * A bucket of an S3-compatible server.
+ * An S3-compatible bucket.
  */
 export interface EtcdSnapshotScheduleDestinationS3 {
   /**
@@ -122,39 +122,39 @@ export interface EtcdSnapshotScheduleDestinationS3 {
    */
   endpoint: string;
   /**
-   * Name of the bucket. It must exist.
+   * Name of an existing bucket.
    */
   bucket: string;
   /**
-   * Prefix of the object's key. The whole key is <prefix>/<namespace>/<cluster>/<name>-<uid>.db. status.artifact.uri of the EtcdSnapshot shows it.
+   * Object key prefix. The full key is <prefix>/<namespace>/<cluster>/<name>-<uid>.db, as shown in the EtcdSnapshot's status.artifact.uri.
    */
   key?: string;
   /**
-   * Region for which requests are signed. us-east-1 when absent.
+   * Region used to sign requests. Defaults to us-east-1.
    */
   region?: string;
   /**
-   * Whether requests name the bucket in the path of the URL, not in its host name. True when absent.
+   * Whether to use path-style rather than virtual-hosted-style URLs. Defaults to true.
    */
   forcePathStyle?: boolean;
   /**
-   * Secret in the same namespace with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and, for temporary credentials, AWS_SESSION_TOKEN. When absent, the Pod logs in by the workload identity of serviceAccountName.
+   * Secret in the same namespace with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and, for temporary credentials, AWS_SESSION_TOKEN. If unset, the Pod uses the workload identity of serviceAccountName.
    */
   credentialsSecretRef?: EtcdSnapshotScheduleDestinationS3CredentialsSecretRef;
   /**
-   * ServiceAccount of the Job's Pod, for a store that identifies Pods by it.
+   * ServiceAccount of the Job's Pod, for workload identity.
    */
   serviceAccountName?: string;
   /**
-   * Secret with ca.crt: CA certificates to trust for this server, in addition to the well-known ones.
+   * Secret whose ca.crt holds CAs to trust for this server, in addition to the public ones.
    */
   caBundleSecretRef?: EtcdSnapshotScheduleDestinationS3CaBundleSecretRef;
   /**
-   * When requests contain an additional checksum. WhenRequired when absent, since many servers refuse the checksums of WhenSupported.
+   * When to send additional request checksums. Defaults to WhenRequired, because many servers reject those of WhenSupported.
    */
   checksums?: EtcdSnapshotScheduleDestinationS3Checksums;
   /**
-   * Encryption that the server should use.
+   * Server-side encryption to request.
    */
   serverSideEncryption?: EtcdSnapshotScheduleDestinationS3ServerSideEncryption;
 }
@@ -163,20 +163,20 @@ export interface EtcdSnapshotScheduleDestinationS3 {
  */
 export interface EtcdSnapshotScheduleDestinationPvc {
   /**
-   * Its name.
+   * Object name.
    */
   claimName: string;
   /**
-   * Folder on the volume below which the file is stored.
+   * Directory on the volume under which snapshots are stored.
    */
   subPath?: string;
 }
 /**
- * Secret in the same namespace. Its entry "key" has 32 random bytes in base64, which encrypt new snapshots. Every other entry is an older key of the same form, with which older snapshots can still be read.
+ * Secret in the same namespace. Its "key" entry holds 32 random bytes in base64 and encrypts new snapshots. Any other entries are previous keys in the same format, used to decrypt older snapshots.
  */
 export interface EtcdSnapshotScheduleDestinationEncryptionKeySecretRef {
   /**
-   * Its name.
+   * Object name.
    */
   name: string;
 }
@@ -185,16 +185,16 @@ export interface EtcdSnapshotScheduleDestinationEncryptionKeySecretRef {
  */
 export interface EtcdSnapshotScheduleDestinationEncryption {
   /**
-   * Secret in the same namespace. Its entry "key" has 32 random bytes in base64, which encrypt new snapshots. Every other entry is an older key of the same form, with which older snapshots can still be read.
+   * Secret in the same namespace. Its "key" entry holds 32 random bytes in base64 and encrypts new snapshots. Any other entries are previous keys in the same format, used to decrypt older snapshots.
    */
   keySecretRef: EtcdSnapshotScheduleDestinationEncryptionKeySecretRef;
 }
 /**
- * Where the snapshot is stored.
+ * Storage location for snapshots.
  */
 export interface EtcdSnapshotScheduleDestination {
   /**
-   * A bucket of an S3-compatible server.
+   * An S3-compatible bucket.
    */
   s3?: EtcdSnapshotScheduleDestinationS3;
   /**
@@ -207,7 +207,7 @@ export interface EtcdSnapshotScheduleDestination {
   encryption?: EtcdSnapshotScheduleDestinationEncryption;
 }
 /**
- * What to take, when, where to put it, and how long to keep it.
+ * Source cluster, schedule, destination and retention of the snapshots.
  */
 export interface EtcdSnapshotScheduleSpec {
   /**
@@ -215,40 +215,40 @@ export interface EtcdSnapshotScheduleSpec {
    */
   clusterRef: EtcdSnapshotScheduleClusterRef;
   /**
-   * When snapshots are taken: a cron expression with five fields. "30 2 * * *" means 02:30 every night, "* /30 * * * *" means every half hour.
+   * Snapshot schedule as a five-field cron expression, such as "30 2 * * *" (daily at 02:30) or "* /30 * * * *" (every half hour).
    */
   schedule: string;
   /**
-   * Time zone of the schedule, such as Europe/Berlin. UTC when absent.
+   * Time zone of the schedule, such as Europe/Berlin. Defaults to UTC.
    */
   timeZone?: string;
   /**
-   * While true, the schedule takes no snapshots. Stored snapshots stay.
+   * Suspends the schedule. Stored snapshots are kept.
    */
   suspend?: boolean;
   /**
-   * How many seconds late a snapshot may begin, if the runtime or the cluster was unavailable at its time. 3600 when absent. If several times were missed, only the last one is made up for.
+   * Deadline in seconds for starting a snapshot that was missed because the operator or the cluster was unavailable. If several were missed, only the latest is taken. Defaults to 3600.
    */
   startingDeadlineSeconds?: number;
   /**
-   * Whether a snapshot may begin while the previous one still runs. Forbid when absent.
+   * Whether a snapshot may start while the previous one is still running. Defaults to Forbid.
    */
   concurrencyPolicy?: EtcdSnapshotScheduleConcurrencyPolicy;
   /**
-   * Which stored snapshots are kept, of those that this schedule took of this cluster. Each keep field keeps some; without any of them all are kept. Then maxAge and maxTotalSize delete more. The newest good snapshot is never deleted.
+   * Retention policy for the snapshots that this schedule took of this cluster. A snapshot is kept if any keep field selects it, or if none is set. maxAge and maxTotalSize are applied afterwards. The newest good snapshot is never deleted.
    */
   retention?: EtcdSnapshotScheduleRetention;
   /**
-   * Proves that snapshots can be restored: restores them into a temporary etcd and compares its data with what was taken. When absent, a snapshot is proven only if its annotation etcd-operator.cozystack.io/prove asks for it.
+   * Restore tests, which restore a snapshot into a temporary etcd and compare the data with the original. If unset, a snapshot is tested only when you request it with the annotation etcd-operator.cozystack.io/prove.
    */
   proof?: EtcdSnapshotScheduleProof;
   /**
-   * Where the snapshot is stored.
+   * Storage location for snapshots.
    */
   destination: EtcdSnapshotScheduleDestination;
 }
 /**
- * The last proof of one of its snapshots.
+ * The last restore test of one of the schedule's snapshots.
  */
 export interface EtcdSnapshotScheduleLastProof {
   /**
@@ -256,24 +256,24 @@ export interface EtcdSnapshotScheduleLastProof {
    */
   snapshot: string;
   /**
-   * Passed: the snapshot can be restored and has the data that was taken. Failed: it cannot be restored, or its data differs. Blocked: the proof could not find out.
+   * Passed: the snapshot is restorable and its data matches. Failed: it is not restorable, or its data differs. Blocked: the test was inconclusive.
    */
   result: EtcdSnapshotScheduleLastProofResult;
   /**
-   * The reason in one word. Conditions, events, logs and metrics use the same word.
+   * Machine-readable reason, also used in conditions, Events, logs and metrics.
    */
   reason: string;
   /**
-   * What was found, and what to do.
+   * Human-readable details and next steps.
    */
   message?: string;
   /**
-   * When it ended.
+   * Finish time.
    */
   time: string;
 }
 /**
- * What is stored after the last retention.
+ * Snapshots that remained after retention was last applied.
  */
 export interface EtcdSnapshotScheduleStored {
   /**
@@ -281,11 +281,11 @@ export interface EtcdSnapshotScheduleStored {
    */
   count?: number;
   /**
-   * Size of all of them together.
+   * Total size of the remaining snapshots.
    */
   sizeBytes?: number;
   /**
-   * When the oldest of them was taken.
+   * When the oldest remaining snapshot was taken.
    */
   oldest?: string;
 }
@@ -299,11 +299,11 @@ export interface EtcdSnapshotScheduleCondition {
    */
   status: EtcdSnapshotScheduleConditionStatus;
   /**
-   * The reason in one word. Events, logs and metrics use the same word.
+   * Machine-readable reason, also used in Events, logs and metrics.
    */
   reason: string;
   /**
-   * What was found, and what to do.
+   * Human-readable details and next steps.
    */
   message?: string;
   /**
@@ -311,7 +311,7 @@ export interface EtcdSnapshotScheduleCondition {
    */
   lastTransitionTime: string;
   /**
-   * The metadata.generation that the condition describes.
+   * The metadata.generation that the condition reflects.
    */
   observedGeneration?: number;
 }
@@ -320,7 +320,7 @@ export interface EtcdSnapshotScheduleCondition {
  */
 export interface EtcdSnapshotScheduleStatus {
   /**
-   * The time of the schedule for which a snapshot was last begun.
+   * Scheduled time of the most recently started snapshot.
    */
   lastScheduleTime?: string;
   /**
@@ -328,31 +328,31 @@ export interface EtcdSnapshotScheduleStatus {
    */
   lastSuccessfulTime?: string;
   /**
-   * Name of the EtcdSnapshot that was last begun.
+   * Name of the most recently started EtcdSnapshot.
    */
   lastSnapshot?: string;
   /**
-   * Snapshots that were begun after the one that was last proven.
+   * Number of snapshots started since the last tested one.
    */
   snapshotsSinceProof?: number;
   /**
-   * When a proof last passed.
+   * When a restore test last passed.
    */
   lastProvenTime?: string;
   /**
-   * The last proof of one of its snapshots.
+   * The last restore test of one of the schedule's snapshots.
    */
   lastProof?: EtcdSnapshotScheduleLastProof;
   /**
-   * What is stored after the last retention.
+   * Snapshots that remained after retention was last applied.
    */
   stored?: EtcdSnapshotScheduleStored;
   /**
-   * The metadata.generation that this status describes.
+   * The metadata.generation that this status reflects.
    */
   observedGeneration?: number;
   /**
-   * Active: the schedule runs. BackupHealthy: there is a good snapshot that is not too old, and the last proof passed. Ready: both.
+   * Active: the schedule is running. BackupHealthy: a recent good snapshot exists and the last restore test passed. Ready: both.
    */
   conditions?: EtcdSnapshotScheduleCondition[];
 }

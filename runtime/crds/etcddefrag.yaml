@@ -20,15 +20,15 @@ spec:
       additionalPrinterColumns:
         - {name: Cluster, type: string, jsonPath: .spec.clusterRef.name}
         - {name: Phase, type: string, jsonPath: .status.phase}
-        - {name: Defragmented, type: integer, jsonPath: .status.defragmented, description: How many members were defragmented.}
+        - {name: Defragmented, type: integer, jsonPath: .status.defragmented, description: Number of members defragmented.}
         - {name: Reason, type: string, priority: 1, jsonPath: '.status.conditions[?(@.type=="Ready")].reason'}
         - {name: Age, type: date, jsonPath: .metadata.creationTimestamp}
       schema:
         openAPIV3Schema:
           description: >-
-            EtcdDefrag returns the free space in the database files of an EtcdCluster in its namespace, one member after
-            the other. You write it. It runs once: for another run, make another EtcdDefrag. If you delete it, the member
-            in work is finished, and the others stay as they are.
+            EtcdDefrag reclaims free space in the database files of an EtcdCluster in the same namespace, one member at
+            a time. It runs once, so create a new one for each run. If you delete it, the current member finishes and
+            the rest are skipped.
           type: object
           required: [spec]
           properties:
@@ -42,38 +42,39 @@ spec:
               x-kubernetes-validations:
                 - rule: self.clusterRef == oldSelf.clusterRef
                   fieldPath: .clusterRef
-                  message: spec.clusterRef cannot change; make another EtcdDefrag
+                  message: spec.clusterRef is immutable; create a new EtcdDefrag
                 - rule: has(self.rule) == has(oldSelf.rule) && (!has(self.rule) || self.rule == oldSelf.rule)
-                  message: spec.rule cannot change; make another EtcdDefrag
+                  message: spec.rule is immutable; create a new EtcdDefrag
               properties:
                 clusterRef:
                   type: object
                   description: The EtcdCluster, in the same namespace.
                   required: [name]
                   properties:
-                    name: {type: string, minLength: 1, maxLength: 63, description: Its name.}
+                    name: {type: string, minLength: 1, maxLength: 63, description: Name of the Certificate.}
                 rule:
                   type: object
                   description: >-
-                    Which members are worth it. Each one does not answer while it works. When absent, those with more than
-                    200Mi of free space in their database file.
+                    Selects the members to defragment. A member does not respond while it is being defragmented.
+                    Defaults to members with more than 200Mi free in their database file.
                   x-kubernetes-validations:
                     - rule: '!has(self.all) || !self.all || !(has(self.freeSpaceAbove) || has(self.quotaUsageAbove) || has(self.minReclaim))'
                       fieldPath: .all
-                      message: spec.rule.all defragments every member, so it cannot stand beside freeSpaceAbove, quotaUsageAbove or minReclaim; remove it or them
+                      message: spec.rule.all defragments every member, so it cannot be combined with freeSpaceAbove, quotaUsageAbove or minReclaim; remove it or them
                     - rule: '!has(self.minReclaim) || has(self.quotaUsageAbove)'
                       fieldPath: .minReclaim
-                      message: spec.rule.minReclaim has an effect only with quotaUsageAbove; set that too, or remove minReclaim
+                      message: spec.rule.minReclaim requires quotaUsageAbove; set both, or remove minReclaim
                     - rule: '!has(self.minReclaim) || !has(self.freeSpaceAbove) || quantity(string(self.minReclaim)).compareTo(quantity(string(self.freeSpaceAbove))) <= 0'
                       fieldPath: .minReclaim
-                      message: spec.rule.minReclaim must not be above spec.rule.freeSpaceAbove; lower it
+                      message: spec.rule.minReclaim must not exceed spec.rule.freeSpaceAbove; lower it
                   properties:
-                    all: {type: boolean, description: 'While true, every member is defragmented, however little space that gives back.'}
+                    all: {type: boolean, description: 'Defragments every member, regardless of how much space that reclaims.'}
                     freeSpaceAbove:
                       x-kubernetes-int-or-string: true
                       maxLength: 32
                       pattern: ^\+?(\d+(\.\d*)?|\.\d+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?\d{1,2})?$
-                      description: Defragments a member with more free space than this in its database file. 200Mi when absent.
+                      description: >-
+                        Free space in a member's database file above which it is defragmented. Defaults to 200Mi.
                       x-kubernetes-validations:
                         - rule: quantity(string(self)).compareTo(quantity('0')) > 0
                           message: 'spec.rule.freeSpaceAbove must be > 0; to defragment every member, set spec.rule.all'
@@ -82,32 +83,32 @@ spec:
                       maxLength: 3
                       pattern: ^[1-9][0-9]?%$
                       description: >-
-                        Defragments a member also for less free space, from minReclaim on, if its database file fills more
-                        of the quota than this. In percent, such as 80%.
+                        Also defragments a member whose database file exceeds this percentage of the quota, such as 80%,
+                        if at least minReclaim is free.
                     minReclaim:
                       x-kubernetes-int-or-string: true
                       maxLength: 32
                       pattern: ^\+?(\d+(\.\d*)?|\.\d+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?\d{1,2})?$
-                      description: The least free space for which quotaUsageAbove defragments a member. 32Mi when absent.
+                      description: Minimum free space for quotaUsageAbove to apply. Defaults to 32Mi.
                       x-kubernetes-validations:
                         - rule: quantity(string(self)).compareTo(quantity('0')) > 0
-                          message: 'spec.rule.minReclaim must be > 0; remove it for 32Mi'
+                          message: spec.rule.minReclaim must be > 0; omit it to use 32Mi
                 ttlSecondsAfterFinished:
                   type: integer
                   format: int32
                   minimum: 0
-                  description: Deletes this EtcdDefrag so many seconds after its end. When absent, it stays.
+                  description: Seconds after which a finished EtcdDefrag is deleted. If unset, it is kept.
             status:
               type: object
               description: Progress and result.
               properties:
-                phase: {type: string, enum: [Pending, Running, Complete, Failed], description: 'Pending: it waits for the cluster or for another EtcdDefrag. Complete: no member failed.'}
-                startedAt: {type: string, format: date-time, description: When the first member was looked at.}
-                completedAt: {type: string, format: date-time, description: 'When it ended, complete or failed.'}
-                defragmented: {type: integer, format: int32, description: How many members were defragmented.}
+                phase: {type: string, enum: [Pending, Running, Complete, Failed], description: 'Pending: waiting for the cluster or another EtcdDefrag. Complete: no member failed.'}
+                startedAt: {type: string, format: date-time, description: When the first member was checked.}
+                completedAt: {type: string, format: date-time, description: When the run completed or failed.}
+                defragmented: {type: integer, format: int32, description: Number of members defragmented.}
                 members:
                   type: array
-                  description: Each member that the cluster had at the beginning. The leader comes last.
+                  description: Members of the cluster when the run started, with the leader last.
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys: [name]
                   items:
@@ -115,14 +116,14 @@ spec:
                     required: [name]
                     properties:
                       name: {type: string, description: Name of the EtcdMember.}
-                      role: {type: string, enum: [leader, follower], description: 'Its role when the run began. A leader hands over to another member first.'}
-                      outcome: {type: string, enum: [Pending, Skipped, Defragmented, Failed], description: What became of it.}
-                      reason: {type: string, description: 'More about the outcome in one word: InProgress, BelowThreshold, MemberGone, RunFailed, or why it failed.'}
-                      dbSizeBefore: {type: integer, format: int64, description: Size of its database file before.}
-                      dbSizeAfter: {type: integer, format: int64, description: Size of its database file afterwards.}
-                      reclaimedBytes: {type: integer, format: int64, description: How much smaller the file became.}
-                      finishedAt: {type: string, format: date-time, description: When the outcome was known.}
-                observedGeneration: {type: integer, format: int64, description: The metadata.generation that this status describes.}
+                      role: {type: string, enum: [leader, follower], description: Role when the run started. A leader transfers leadership first.}
+                      outcome: {type: string, enum: [Pending, Skipped, Defragmented, Failed], description: Result for this member.}
+                      reason: {type: string, description: 'Reason for the outcome: InProgress, BelowThreshold, MemberGone, RunFailed, or the cause of a failure.'}
+                      dbSizeBefore: {type: integer, format: int64, description: Database file size before the run.}
+                      dbSizeAfter: {type: integer, format: int64, description: Database file size after the run.}
+                      reclaimedBytes: {type: integer, format: int64, description: Bytes reclaimed.}
+                      finishedAt: {type: string, format: date-time, description: When the outcome was recorded.}
+                observedGeneration: {type: integer, format: int64, description: The metadata.generation that this status reflects.}
                 conditions:
                   type: array
                   description: Ready is True when every member is done.
@@ -134,7 +135,7 @@ spec:
                     properties:
                       type: {type: string, description: Ready.}
                       status: {type: string, enum: ['True', 'False', Unknown], description: 'True, False or Unknown.'}
-                      reason: {type: string, description: 'The reason in one word. Events, logs and metrics use the same word.'}
-                      message: {type: string, description: 'What happens or was found, and what to do.'}
+                      reason: {type: string, description: 'Machine-readable reason, also used in Events, logs and metrics.'}
+                      message: {type: string, description: Human-readable details and next steps.}
                       lastTransitionTime: {type: string, format: date-time, description: When the status last changed.}
-                      observedGeneration: {type: integer, format: int64, description: The metadata.generation that the condition describes.}
+                      observedGeneration: {type: integer, format: int64, description: The metadata.generation that the condition reflects.}

@@ -27,13 +27,13 @@ spec:
       schema:
         openAPIV3Schema:
           description: >-
-            EtcdDefragPolicy makes EtcdDefrags for an EtcdCluster in its namespace by a cron schedule. You write it. The
-            EtcdDefrags belong to it, so they are deleted together with it.
+            EtcdDefragPolicy creates EtcdDefrags on a cron schedule for an EtcdCluster in the same namespace. It owns
+            them, so deleting it deletes them too.
           type: object
           required: [spec]
           x-kubernetes-validations:
             - rule: size(self.metadata.name) <= 242
-              message: metadata.name may have at most 242 characters, since the names of EtcdDefrags consist of it and a time
+              message: metadata.name must be at most 242 characters, because EtcdDefrag names add a timestamp to it
           properties:
             apiVersion: {type: string}
             kind: {type: string}
@@ -48,55 +48,56 @@ spec:
                   description: The EtcdCluster, in the same namespace.
                   required: [name]
                   properties:
-                    name: {type: string, minLength: 1, maxLength: 63, description: Its name.}
+                    name: {type: string, minLength: 1, maxLength: 63, description: Name of the Certificate.}
                 schedule:
                   type: string
                   minLength: 1
                   maxLength: 164
                   description: >-
-                    When runs begin: a cron expression with five fields, in UTC. "0 3 * * 0" means 03:00 each Sunday. With
-                    "CRON_TZ=Europe/Berlin " before it, in that time zone.
-                suspend: {type: boolean, description: 'While true, no run begins. One that has begun goes on. Times that pass meanwhile are not made up for.'}
+                    Schedule as a five-field cron expression in UTC, such as "0 3 * * 0" (Sundays at 03:00). For another
+                    time zone, add a prefix such as "CRON_TZ=Europe/Berlin ".
+                suspend: {type: boolean, description: 'Suspends the schedule. A run in progress continues, and missed runs are skipped.'}
                 concurrencyPolicy:
                   type: string
                   enum: [Forbid, Allow]
                   description: >-
-                    Whether an EtcdDefrag is made while the last one has not ended. Forbid when absent. With Allow, the new
-                    one waits for the end of the other.
+                    Whether to create an EtcdDefrag while the previous one is unfinished. With Allow, the new one waits
+                    for it. Defaults to Forbid.
                 startingDeadlineSeconds:
                   type: integer
                   format: int64
                   minimum: 0
                   description: >-
-                    How many seconds late a run may begin, if the runtime was unavailable or the last run had not ended at
-                    its time. Less than 10 counts as 10. When absent, until the next time of the schedule.
+                    Deadline in seconds for starting a run that was missed because the operator was unavailable or the
+                    previous run was unfinished. Values below 10 count as 10. Defaults to the next scheduled time.
                 historyLimit:
                   type: integer
                   format: int32
                   minimum: 0
-                  description: How many EtcdDefrags stay after their end. Older ones are deleted. All stay when absent.
+                  description: Number of finished EtcdDefrags to keep. If unset, all are kept.
                 rule:
                   type: object
                   description: >-
-                    Which members are worth it. Each one does not answer while it works. When absent, those with more than
-                    200Mi of free space in their database file.
+                    Selects the members to defragment. A member does not respond while it is being defragmented.
+                    Defaults to members with more than 200Mi free in their database file.
                   x-kubernetes-validations:
                     - rule: '!has(self.all) || !self.all || !(has(self.freeSpaceAbove) || has(self.quotaUsageAbove) || has(self.minReclaim))'
                       fieldPath: .all
-                      message: spec.rule.all defragments every member, so it cannot stand beside freeSpaceAbove, quotaUsageAbove or minReclaim; remove it or them
+                      message: spec.rule.all defragments every member, so it cannot be combined with freeSpaceAbove, quotaUsageAbove or minReclaim; remove it or them
                     - rule: '!has(self.minReclaim) || has(self.quotaUsageAbove)'
                       fieldPath: .minReclaim
-                      message: spec.rule.minReclaim has an effect only with quotaUsageAbove; set that too, or remove minReclaim
+                      message: spec.rule.minReclaim requires quotaUsageAbove; set both, or remove minReclaim
                     - rule: '!has(self.minReclaim) || !has(self.freeSpaceAbove) || quantity(string(self.minReclaim)).compareTo(quantity(string(self.freeSpaceAbove))) <= 0'
                       fieldPath: .minReclaim
-                      message: spec.rule.minReclaim must not be above spec.rule.freeSpaceAbove; lower it
+                      message: spec.rule.minReclaim must not exceed spec.rule.freeSpaceAbove; lower it
                   properties:
-                    all: {type: boolean, description: 'While true, every member is defragmented, however little space that gives back.'}
+                    all: {type: boolean, description: 'Defragments every member, regardless of how much space that reclaims.'}
                     freeSpaceAbove:
                       x-kubernetes-int-or-string: true
                       maxLength: 32
                       pattern: ^\+?(\d+(\.\d*)?|\.\d+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?\d{1,2})?$
-                      description: Defragments a member with more free space than this in its database file. 200Mi when absent.
+                      description: >-
+                        Free space in a member's database file above which it is defragmented. Defaults to 200Mi.
                       x-kubernetes-validations:
                         - rule: quantity(string(self)).compareTo(quantity('0')) > 0
                           message: 'spec.rule.freeSpaceAbove must be > 0; to defragment every member, set spec.rule.all'
@@ -105,36 +106,37 @@ spec:
                       maxLength: 3
                       pattern: ^[1-9][0-9]?%$
                       description: >-
-                        Defragments a member also for less free space, from minReclaim on, if its database file fills more
-                        of the quota than this. In percent, such as 80%.
+                        Also defragments a member whose database file exceeds this percentage of the quota, such as 80%,
+                        if at least minReclaim is free.
                     minReclaim:
                       x-kubernetes-int-or-string: true
                       maxLength: 32
                       pattern: ^\+?(\d+(\.\d*)?|\.\d+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?\d{1,2})?$
-                      description: The least free space for which quotaUsageAbove defragments a member. 32Mi when absent.
+                      description: Minimum free space for quotaUsageAbove to apply. Defaults to 32Mi.
                       x-kubernetes-validations:
                         - rule: quantity(string(self)).compareTo(quantity('0')) > 0
-                          message: 'spec.rule.minReclaim must be > 0; remove it for 32Mi'
+                          message: spec.rule.minReclaim must be > 0; omit it to use 32Mi
                 ttlSecondsAfterFinished:
                   type: integer
                   format: int32
                   minimum: 0
-                  description: Deletes each EtcdDefrag so many seconds after its end. When absent, historyLimit decides alone.
+                  description: >-
+                    Seconds after which each finished EtcdDefrag is deleted. If unset, only historyLimit applies.
             status:
               type: object
-              description: What became of the runs.
+              description: Observed state of the schedule.
               properties:
-                lastScheduleTime: {type: string, format: date-time, description: 'The last time of the schedule for which a run was made, or that was left out.'}
-                lastSuccessfulTime: {type: string, format: date-time, description: When a run was last complete.}
+                lastScheduleTime: {type: string, format: date-time, description: Last scheduled time for which a run was created or skipped.}
+                lastSuccessfulTime: {type: string, format: date-time, description: When a run last completed.}
                 active:
                   type: array
-                  description: EtcdDefrags that have not ended.
+                  description: Unfinished EtcdDefrags.
                   x-kubernetes-list-type: atomic
                   items:
                     type: object
                     properties:
-                      name: {type: string, description: Its name.}
-                observedGeneration: {type: integer, format: int64, description: The metadata.generation that this status describes.}
+                      name: {type: string, description: Name of the Certificate.}
+                observedGeneration: {type: integer, format: int64, description: The metadata.generation that this status reflects.}
                 conditions:
                   type: array
                   description: Active, and Ready with the same value.
@@ -146,7 +148,7 @@ spec:
                     properties:
                       type: {type: string, description: Active or Ready.}
                       status: {type: string, enum: ['True', 'False', Unknown], description: 'True, False or Unknown.'}
-                      reason: {type: string, description: 'The reason in one word. Events, logs and metrics use the same word.'}
-                      message: {type: string, description: 'What happens or was found, and what to do.'}
+                      reason: {type: string, description: 'Machine-readable reason, also used in Events, logs and metrics.'}
+                      message: {type: string, description: Human-readable details and next steps.}
                       lastTransitionTime: {type: string, format: date-time, description: When the status last changed.}
-                      observedGeneration: {type: integer, format: int64, description: The metadata.generation that the condition describes.}
+                      observedGeneration: {type: integer, format: int64, description: The metadata.generation that the condition reflects.}

@@ -20,7 +20,7 @@ spec:
       additionalPrinterColumns:
         - {name: Cluster, type: string, jsonPath: .spec.clusterName}
         - {name: Phase, type: string, jsonPath: .status.phase}
-        - {name: Version, type: string, jsonPath: .status.version, description: The etcd version that runs.}
+        - {name: Version, type: string, jsonPath: .status.version, description: Running etcd version.}
         - {name: Leader, type: boolean, jsonPath: .status.isLeader}
         - {name: Ready, type: string, jsonPath: '.status.conditions[?(@.type=="Ready")].status'}
         - {name: Reason, type: string, jsonPath: '.status.conditions[?(@.type=="Ready")].reason'}
@@ -30,33 +30,33 @@ spec:
       schema:
         openAPIV3Schema:
           description: >-
-            EtcdMember is a slot for one member of an etcd cluster. It is only for reading: the operator writes it. At
-            any time the slot has one incarnation: an etcd member ID, a Pod and a volume. Delete the EtcdMember to
+            EtcdMember is a slot for one member of an etcd cluster. It is managed by the operator; do not edit it. The
+            slot holds one incarnation at a time: an etcd member ID, a Pod and a volume. Delete the EtcdMember to
             replace its incarnation.
           type: object
           required: [spec]
-          # The rule is here, because only here can it read the status.
+          # This rule is at the root because only root rules can read the status.
           x-kubernetes-validations:
             - rule: >-
                 !has(self.status) || !has(self.status.clusterID) || !has(oldSelf.spec.storage.medium) ||
                 (has(self.spec.storage.medium) && self.spec.storage.medium == oldSelf.spec.storage.medium)
               fieldPath: .spec.storage.medium
-              message: storage.medium cannot change once the cluster has formed
+              message: storage.medium is immutable after bootstrap
           properties:
             apiVersion: {type: string}
             kind: {type: string}
             metadata: {type: object}
             spec:
               type: object
-              description: What the member should be. The composition functions write all of it.
+              description: Desired state of the member, written by the composition functions.
               required: [clusterName, version, storage]
-              # The Go operator has members of this kind with other fields. Here and below unknown fields are preserved: the first write
-              # would drop them, and that operator could not use its members again. Fields that its members lack are required of new
-              # members only. Otherwise the API server would refuse to remove the finalizer of those members.
+              # cozystack/etcd-operator uses this kind with different fields. Unknown fields are preserved here and below,
+              # or the first write would prune them and that operator could not use its members again. Fields that its
+              # members lack are required only on creation, or the API server would reject removing their finalizers.
               x-kubernetes-preserve-unknown-fields: true
               x-kubernetes-validations:
                 - rule: self.clusterName == oldSelf.clusterName
-                  message: clusterName cannot change; a member belongs to one cluster for life
+                  message: clusterName is immutable; a member cannot move to another cluster
                 - rule: oldSelf.hasValue() || has(self.template)
                   optionalOldSelf: true
                   message: template is required
@@ -70,10 +70,10 @@ spec:
                   type: string
                   maxLength: 32
                   pattern: ^\d+\.\d+\.\d+$
-                  description: The etcd version this member should run, without a leading v.
+                  description: Desired etcd version, without a leading v.
                 storage:
                   type: object
-                  description: Where the member keeps its data.
+                  description: Data storage of the member.
                   x-kubernetes-preserve-unknown-fields: true
                   x-kubernetes-validations:
                     - rule: oldSelf.hasValue() || has(self.medium)
@@ -91,19 +91,18 @@ spec:
                       type: string
                       enum: [Delete, Retain]
                       description: >-
-                        What happens to the volume when the whole cluster is deleted. Retain also keeps the volume of a
-                        member that was replaced because its data was damaged. The volumes of other replaced members are
-                        always deleted.
+                        What happens to the volume when the cluster is deleted. Retain also keeps the volume of a member
+                        that was replaced because of damaged data. Volumes of other replaced members are always deleted.
                     retainFor:
                       type: string
                       maxLength: 10
                       pattern: ^[0-9]{1,9}(m|h|d)$
                       description: >-
-                        How long the volume stays after the whole cluster was deleted, if retention is Delete. It is
-                        deleted at once when this is absent.
+                        How long to keep the volume after the cluster is deleted, if retention is Delete. If unset, it
+                        is deleted immediately.
                 options:
                   type: object
-                  description: Settings of etcd. For each one that is absent, etcd uses its own default.
+                  description: etcd configuration. Unset options use etcd's defaults.
                   x-kubernetes-preserve-unknown-fields: true
                   # npm run generate writes these from api/etcd-options.ts.
                   properties:
@@ -113,67 +112,67 @@ spec:
                       minimum: 0
                       maximum: 9007199254740991
                       description: >-
-                        Largest size of the database in bytes. At this size etcd refuses writes until space is freed. 0
-                        means etcd's default of 2 GiB. If you set none, a cluster that starts empty gets a quota that
-                        fits storage.size, at most 2 GiB, and other clusters get 2 GiB.
+                        Maximum database size in bytes, at which etcd rejects writes until space is freed. 0 means
+                        etcd's default of 2 GiB. If unset, a cluster that starts empty gets a quota that fits
+                        storage.size, up to 2 GiB, and other clusters get 2 GiB.
                     autoCompactionMode:
                       type: string
                       enum:
                         - periodic
                         - revision
-                      description: Whether autoCompactionRetention counts time (periodic) or revisions (revision).
+                      description: Whether autoCompactionRetention is a duration (periodic) or a number of revisions (revision).
                     autoCompactionRetention:
                       type: string
                       maxLength: 64
                       pattern: ^([0-9]+|([0-9]+([.][0-9]*)?(ns|us|µs|ms|s|m|h))+)$
                       description: >-
-                        How much history etcd keeps when it compacts by itself. With mode periodic: a duration such as
-                        30m or 1h30m, or a number of hours. With mode revision: a number of revisions. When 0 or absent,
-                        etcd does not compact by itself.
+                        History to keep during automatic compaction: in periodic mode a duration such as 30m or 1h30m,
+                        or a number of hours; in revision mode a number of revisions. If 0 or unset, automatic
+                        compaction is disabled.
                       x-kubernetes-validations:
                         - rule: self.matches('^([0-9]+|([0-9]+([.][0-9]*)?(ns|us|µs|ms|s|m|h))+)$')
                           message: >-
-                            spec.options.autoCompactionRetention must be a duration or a bare number; write 30m or
-                            1h30m, or a number of hours (mode periodic) or revisions (mode revision)
+                            spec.options.autoCompactionRetention must be a duration or a number; use 30m or 1h30m, or a
+                            number of hours (mode periodic) or revisions (mode revision)
                     snapshotCount:
                       type: integer
                       format: int64
                       minimum: 1
                       maximum: 9007199254740991
-                      description: >-
-                        After this many committed transactions a member writes its raft state to disk and drops older
-                        log entries.
+                      description: Number of committed transactions after which a member saves a Raft snapshot and
+                        truncates its log.
                     maxRequestBytes:
                       type: integer
                       format: int64
                       minimum: 65536
                       maximum: 10485760
                       description: >-
-                        Largest request that etcd accepts, in bytes. 1.5 MiB when absent. A large request delays all
-                        others, and many of them can make the leader lose its role. Clients have their own limits:
-                        etcd's Go client sends at most 2 MiB by default.
+                        Maximum request size in bytes. Defaults to 1.5 MiB. A large request delays all others, and many
+                        of them can cause a leader election. Clients have their own limits: etcd's Go client sends at
+                        most 2 MiB by default.
                     logLevel:
                       type: string
                       enum:
                         - debug
                         - info
                         - warn
-                      description: The least important lines that etcd writes into its log. info when absent.
+                      description: Minimum level of the messages that etcd logs. Defaults to info.
                     electionTimeoutMilliseconds:
                       type: integer
                       format: int64
                       minimum: 1000
                       maximum: 10000
                       description: >-
-                        How long members wait for a silent leader before they elect another one. 1000 when absent. More
-                        helps if slow disks or networks change the leader often. But after a loss of the leader, writes
-                        wait longer, and the shortest possible lease lasts one and a half times as long.
+                        How long members wait for an unresponsive leader before starting an election. Defaults to 1000.
+                        Increase it if slow disks or networks cause frequent leader changes. Writes then stall longer
+                        after a leader failure, and the minimum lease TTL is 1.5 times this value.
                     maxTxnOps:
                       type: integer
                       format: int64
                       minimum: 1
                       maximum: 100000
-                      description: Most operations in one transaction. 128 when absent. A large transaction delays all
+                      description: >-
+                        Maximum number of operations per transaction. Defaults to 128. A large transaction delays all
                         other requests.
                 derivedQuota:
                   type: boolean
@@ -182,30 +181,28 @@ spec:
                     sets none. Such a quota is lifted before the member starts on existing data that may exceed it.
                 tls:
                   type: object
-                  description: The Secrets whose certificates the member uses. The template mounts them.
+                  description: Secrets with the member's certificates, which the template mounts.
                   x-kubernetes-preserve-unknown-fields: true
                   properties:
                     client:
                       type: object
                       required: [secretName, mutual]
-                      description: >-
-                        Certificate that the member shows to clients. When absent, clients connect without encryption.
+                      description: Server certificate. If unset, clients connect in plaintext.
                       properties:
                         secretName: {type: string, maxLength: 253, description: 'Secret with tls.crt, tls.key and ca.crt.'}
-                        mutual: {type: boolean, description: Whether clients must show a certificate.}
-                        clientCASecretName: {type: string, maxLength: 253, description: 'Secret whose ca.crt has signed the clients'' certificates. Present when mutual is true.'}
+                        mutual: {type: boolean, description: Whether clients must present a certificate.}
+                        clientCASecretName: {type: string, maxLength: 253, description: Secret whose ca.crt verifies client certificates. Set when mutual is true.}
                     peer:
                       type: object
                       required: [secretName]
-                      description: >-
-                        Certificate that the members show to each other. When absent, they connect without encryption.
+                      description: Peer certificate. If unset, members communicate in plaintext.
                       properties:
                         secretName: {type: string, maxLength: 253, description: 'Secret with tls.crt, tls.key and ca.crt.'}
                 template:
                   type: object
                   description: >-
-                    The member's Pod without what differs between incarnations: name, hostname, the data volume of a
-                    PersistentVolumeClaim, and the configuration annotation.
+                    Template for the member's Pod. It omits what differs between incarnations: the name, hostname,
+                    PersistentVolumeClaim volume and configuration annotation.
                   required: [metadata, spec]
                   properties:
                     metadata:
@@ -218,13 +215,13 @@ spec:
                       description: The PodSpec.
                 volumeClaimTemplate:
                   type: object
-                  description: The member's PersistentVolumeClaim without its name. Absent when the data is in memory.
+                  description: Template for the member's PersistentVolumeClaim. Unset for in-memory storage.
                   required: [metadata, spec]
                   properties:
                     metadata:
                       type: object
                       x-kubernetes-preserve-unknown-fields: true
-                      description: Labels and annotations of the claim.
+                      description: Labels and annotations of the PersistentVolumeClaim.
                     spec:
                       type: object
                       x-kubernetes-preserve-unknown-fields: true
@@ -233,8 +230,8 @@ spec:
                   type: array
                   maxItems: 32
                   description: >-
-                    The Pod, volume and Jobs of the present incarnation. The runtime writes them down before it makes
-                    them. crossplane resource trace reads this list.
+                    Pod, volume and Jobs of the current incarnation, for crossplane resource trace. The controller
+                    records them before creating them.
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys: [kind, name]
                   items:
@@ -246,23 +243,23 @@ spec:
                       name: {type: string, maxLength: 253, description: 'Name of the object, in the same namespace.'}
             status:
               type: object
-              description: The state of the member, written by the runtime.
+              description: Observed state of the member, written by the controller.
               x-kubernetes-preserve-unknown-fields: true
               properties:
                 phase:
                   type: string
                   enum: [Pending, Provisioning, Learner, Voter, Restarting, Paused, Leaving, Removed, Failed]
-                  description: Phase of the present incarnation.
-                incarnation: {type: string, description: 'The token in the names of the Pod, the volume and the etcd member.'}
-                memberID: {type: string, description: etcd's member ID in lower-case hex.}
-                clusterID: {type: string, description: 'etcd''s cluster ID in lower-case hex. Once it is set, the operator never bootstraps the cluster again.'}
-                clusterUID: {type: string, description: UID of the EtcdCluster to which the member first belonged.}
+                  description: Phase of the current incarnation.
+                incarnation: {type: string, description: 'Random suffix in the names of the Pod, the volume and the etcd member.'}
+                memberID: {type: string, description: etcd member ID in lowercase hex.}
+                clusterID: {type: string, description: 'etcd cluster ID in lowercase hex. Once it is set, the operator never bootstraps the cluster again.'}
+                clusterUID: {type: string, description: UID of the EtcdCluster that the member originally belonged to.}
                 podName: {type: string, description: Name of the Pod.}
-                podUID: {type: string, description: UID of the Pod. Data in memory is lost with this Pod.}
-                pvcName: {type: string, description: Name of the PersistentVolumeClaim. Absent when the data is in memory.}
+                podUID: {type: string, description: UID of the Pod. In-memory data is lost with this Pod.}
+                pvcName: {type: string, description: Name of the PersistentVolumeClaim. Unset for in-memory storage.}
                 isVoter: {type: boolean, description: Whether etcd lists the member as a voter.}
-                isLeader: {type: boolean, description: Whether the member leads.}
-                version: {type: string, description: The etcd version that runs.}
+                isLeader: {type: boolean, description: Whether the member is the leader.}
+                version: {type: string, description: Running etcd version.}
                 readyDetails:
                   type: object
                   description: >-
@@ -272,10 +269,10 @@ spec:
                     node: {type: string, description: 'The unavailable node that hosts the Pod or its volume.'}
                     etcdReachable: {type: boolean, description: 'Set with reason NodeLost. True if etcd on that node still responds, which means that the machine is running and its Node must not be deleted.'}
                     messageWithoutReplacement: {type: string, description: 'The message as it applies while no member can be replaced, for example without a quorum. Absent if it is the same.'}
-                observedGeneration: {type: integer, format: int64, description: The metadata.generation that this status describes.}
+                observedGeneration: {type: integer, format: int64, description: The metadata.generation that this status reflects.}
                 conditions:
                   type: array
-                  description: 'Ready: the member may serve clients. Synced: the runtime could do what the spec asks.'
+                  description: 'Ready: the member can serve clients. Synced: the controller was able to apply the spec.'
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys: [type]
                   items:
@@ -284,7 +281,7 @@ spec:
                     properties:
                       type: {type: string, description: Ready or Synced.}
                       status: {type: string, enum: ["True", "False", Unknown], description: 'True, False or Unknown.'}
-                      reason: {type: string, description: 'The reason in one word. Events, logs and metrics use the same word.'}
-                      message: {type: string, description: 'What was found, and what to do.'}
-                      lastTransitionTime: {type: string, format: date-time, description: When status last changed.}
-                      observedGeneration: {type: integer, format: int64, description: The metadata.generation that the condition describes.}
+                      reason: {type: string, description: 'Machine-readable reason, also used in Events, logs and metrics.'}
+                      message: {type: string, description: Human-readable details and next steps.}
+                      lastTransitionTime: {type: string, format: date-time, description: When the status last changed.}
+                      observedGeneration: {type: integer, format: int64, description: The metadata.generation that the condition reflects.}

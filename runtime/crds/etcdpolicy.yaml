@@ -20,15 +20,16 @@ spec:
       additionalPrinterColumns:
         - {name: Mode, type: string, jsonPath: .spec.mode}
         - {name: Order, type: integer, jsonPath: .spec.order}
-        - {name: Matched, type: integer, jsonPath: .status.matched, description: EtcdClusters in the namespaces that it is for.}
-        - {name: Violating, type: integer, jsonPath: .status.violating, description: Those of them that have something which a limit does not allow.}
-        - {name: Waiting, type: integer, jsonPath: .status.waiting, description: Those of them that get something new with their next edit.}
+        - {name: Matched, type: integer, jsonPath: .status.matched, description: EtcdClusters in the selected namespaces.}
+        - {name: Violating, type: integer, jsonPath: .status.violating, description: Matched clusters that violate a limit.}
+        - {name: Waiting, type: integer, jsonPath: .status.waiting, description: Matched clusters with changes pending until their next edit.}
         - {name: Age, type: date, jsonPath: .metadata.creationTimestamp}
       schema:
         openAPIV3Schema:
           description: >-
-            EtcdPolicy says what the EtcdClusters of some namespaces get, and what they may ask for. The platform team
-            writes it. The claim of a user never changes: its status.policy lists what came from which policy.
+            EtcdPolicy sets defaults, patches and limits for the EtcdClusters in selected namespaces. It is typically
+            maintained by a platform team. Policies never modify an EtcdCluster's spec; its status.policy lists what
+            each policy contributed.
           type: object
           required: [spec]
           properties:
@@ -37,147 +38,146 @@ spec:
             metadata: {type: object}
             spec:
               type: object
-              description: What the policy is for, what it gives, and what it limits.
+              description: Scope, defaults, limits and patches of the policy.
               required: [mode]
               properties:
                 mode:
                   type: string
                   enum: [Audit, Enforce]
                   description: >-
-                    Enforce: the API server refuses what the limits do not allow, and clusters get the defaults and
-                    patches. Audit: nothing is refused and nothing given. Users see warnings, and the status of each
-                    EtcdCluster lists what the policy would do.
+                    Enforce: the API server rejects limit violations, and defaults and patches are applied. Audit:
+                    nothing is rejected or applied, but users see warnings and each EtcdCluster's status lists what the
+                    policy would do.
                 order:
                   type: integer
                   format: int32
                   default: 0
                   description: >-
-                    If two policies give the same field, the one with the higher order wins. If that is equal, the one
-                    whose name comes later in the alphabet.
+                    Precedence when policies set the same field. The higher order wins, and on a tie the name that sorts
+                    last.
                 existing:
                   type: string
                   enum: [Keep, Change]
                   default: Keep
                   description: >-
-                    What a change of defaults and patches does to clusters that exist. Keep: nothing, until a user edits
-                    the claim. Change: they get it at once, which restarts their members one at a time.
+                    When changed defaults and patches reach existing clusters. Keep: at the next edit of the
+                    EtcdCluster. Change: immediately, with a rolling restart.
                 match:
                   type: object
-                  description: The EtcdClusters that the policy is for. When absent, all.
+                  description: EtcdClusters that the policy applies to. Defaults to all.
                   properties:
                     namespaces:
                       type: object
-                      description: Selects namespaces by their labels. When absent, all.
+                      description: Selects namespaces by label. Defaults to all.
                       properties:
                         matchLabels:
                           type: object
                           maxProperties: 16
-                          description: Labels that the namespace must have with these values.
+                          description: Labels that must all match.
                           additionalProperties: {type: string, maxLength: 63}
                         matchExpressions:
                           type: array
                           maxItems: 16
-                          description: Rules that must all hold for the labels of the namespace.
+                          description: Label selector requirements, which are ANDed.
                           items:
                             type: object
                             required: [key, operator]
                             properties:
-                              key: {type: string, maxLength: 317, description: Key of the label.}
-                              operator: {type: string, enum: [In, NotIn, Exists, DoesNotExist], description: What must hold for the label.}
+                              key: {type: string, maxLength: 317, description: Label key.}
+                              operator: {type: string, enum: [In, NotIn, Exists, DoesNotExist], description: Relationship of the key to the values.}
                               values:
                                 type: array
                                 maxItems: 32
-                                description: The values for In and NotIn.
+                                description: Values for In and NotIn.
                                 items: {type: string, maxLength: 63}
                 defaults:
                   type: object
                   description: >-
-                    Fields of spec that an EtcdCluster gets if its user wrote none. Maps such as resources and
-                    nodeSelector are filled key by key. Lists, tls.client, tls.peer, affinity and backup.destination are
-                    given as a whole or not at all.
+                    Defaults for fields that an EtcdCluster's spec leaves unset. Maps such as resources and nodeSelector
+                    are merged by key. Lists, tls.client, tls.peer, affinity and backup.destination are atomic.
                   # Generated by npm run generate from spec of xrds/etcdcluster.yaml
                   properties:
                     backup:
                       type: object
-                      description: Takes snapshots of this cluster by a schedule, the first one as soon as the cluster serves. The operator makes an EtcdSnapshotSchedule of the same name from these fields.
+                      description: Scheduled snapshots of this cluster. The first is taken as soon as the cluster is available. The operator creates an EtcdSnapshotSchedule of the same name from these fields.
                       required: [schedule, destination]
                       properties:
-                        schedule: {type: string, minLength: 1, maxLength: 100, description: 'When snapshots are taken: a cron expression with five fields. "30 2 * * *" means 02:30 every night, "*/30 * * * *" means every half hour.'}
-                        timeZone: {type: string, minLength: 1, maxLength: 64, description: 'Time zone of the schedule, such as Europe/Berlin. UTC when absent.'}
-                        suspend: {type: boolean, description: 'While true, the schedule takes no snapshots. Stored snapshots stay.'}
-                        startingDeadlineSeconds: {type: integer, format: int64, minimum: 10, maximum: 2592000, description: 'How many seconds late a snapshot may begin, if the runtime or the cluster was unavailable at its time. 3600 when absent. If several times were missed, only the last one is made up for.'}
-                        concurrencyPolicy: {type: string, enum: [Forbid, Allow], description: Whether a snapshot may begin while the previous one still runs. Forbid when absent.}
+                        schedule: {type: string, minLength: 1, maxLength: 100, description: 'Snapshot schedule as a five-field cron expression, such as "30 2 * * *" (daily at 02:30) or "*/30 * * * *" (every half hour).'}
+                        timeZone: {type: string, minLength: 1, maxLength: 64, description: 'Time zone of the schedule, such as Europe/Berlin. Defaults to UTC.'}
+                        suspend: {type: boolean, description: Suspends the schedule. Stored snapshots are kept.}
+                        startingDeadlineSeconds: {type: integer, format: int64, minimum: 10, maximum: 2592000, description: 'Deadline in seconds for starting a snapshot that was missed because the operator or the cluster was unavailable. If several were missed, only the latest is taken. Defaults to 3600.'}
+                        concurrencyPolicy: {type: string, enum: [Forbid, Allow], description: Whether a snapshot may start while the previous one is still running. Defaults to Forbid.}
                         retention:
                           type: object
-                          description: Which stored snapshots are kept, of those that this schedule took of this cluster. Each keep field keeps some; without any of them all are kept. Then maxAge and maxTotalSize delete more. The newest good snapshot is never deleted.
+                          description: Retention policy for the snapshots that this schedule took of this cluster. A snapshot is kept if any keep field selects it, or if none is set. maxAge and maxTotalSize are applied afterwards. The newest good snapshot is never deleted.
                           properties:
-                            keepLast: {type: integer, format: int32, minimum: 0, maximum: 1000, description: Keeps this many of the newest snapshots.}
-                            keepDaily: {type: integer, format: int32, minimum: 0, maximum: 1000, description: Keeps the newest snapshot of each of this many days (UTC). Days without a snapshot do not count.}
-                            keepWeekly: {type: integer, format: int32, minimum: 0, maximum: 1000, description: 'Keeps the newest snapshot of each of this many weeks (Monday to Sunday, UTC). Weeks without a snapshot do not count.'}
-                            maxAge: {type: string, maxLength: 20, pattern: '^[1-9][0-9]{0,8}(m|h|d)$', description: 'Deletes snapshots that are older. In minutes, hours or days, such as 90d.'}
-                            maxTotalSize: {type: string, maxLength: 24, pattern: '^[1-9][0-9]{0,14}(Ki|Mi|Gi|Ti)?$', description: 'Deletes the oldest snapshots while all together are larger. In bytes, or with Ki, Mi, Gi or Ti.'}
+                            keepLast: {type: integer, format: int32, minimum: 0, maximum: 1000, description: Number of most recent snapshots to keep.}
+                            keepDaily: {type: integer, format: int32, minimum: 0, maximum: 1000, description: Number of days (UTC) for which to keep the day's last snapshot. Days without a snapshot do not count.}
+                            keepWeekly: {type: integer, format: int32, minimum: 0, maximum: 1000, description: "Number of weeks (Monday to Sunday, UTC) for which to keep the week's last snapshot. Weeks without a snapshot do not count."}
+                            maxAge: {type: string, maxLength: 20, pattern: '^[1-9][0-9]{0,8}(m|h|d)$', description: 'Maximum age of a snapshot, in minutes, hours or days, such as 90d.'}
+                            maxTotalSize: {type: string, maxLength: 24, pattern: '^[1-9][0-9]{0,14}(Ki|Mi|Gi|Ti)?$', description: 'Maximum total size, in bytes or with Ki, Mi, Gi or Ti. The oldest snapshots are deleted first.'}
                         proof:
                           type: object
-                          description: 'Proves that snapshots can be restored: restores them into a temporary etcd and compares its data with what was taken. When absent, a snapshot is proven only if its annotation etcd-operator.cozystack.io/prove asks for it.'
+                          description: Restore tests, which restore a snapshot into a temporary etcd and compare the data with the original. If unset, a snapshot is tested only when you request it with the annotation etcd-operator.cozystack.io/prove.
                           required: [every]
                           properties:
-                            every: {type: integer, format: int32, minimum: 1, maximum: 1000, description: 'Proves one of this many snapshots, beginning with the first. 1 proves every snapshot.'}
+                            every: {type: integer, format: int32, minimum: 1, maximum: 1000, description: 'Tests every Nth snapshot, starting with the first. 1 tests every snapshot.'}
                         destination:
                           type: object
-                          description: Where the snapshot is stored.
+                          description: Storage location for snapshots.
                           x-kubernetes-validations:
                             - rule: '[has(self.s3), has(self.pvc)].filter(given, given).size() == 1'
-                              message: spec.defaults.backup.destination must have exactly one of s3 and pvc; add the one that is meant, or take the others out
+                              message: spec.defaults.backup.destination must have exactly one of s3 and pvc; set one and remove any others
                           properties:
                             s3:
                               type: object
-                              description: A bucket of an S3-compatible server.
+                              description: An S3-compatible bucket.
                               required: [endpoint, bucket]
                               x-kubernetes-validations:
                                 - rule: self.endpoint.startsWith('https://') || self.endpoint.startsWith('http://')
                                   fieldPath: .endpoint
-                                  message: spec.defaults.backup.destination.s3.endpoint must be a URL; write it like https://s3.example.org
+                                  message: spec.defaults.backup.destination.s3.endpoint must be a URL; use the form https://s3.example.org
                                 - rule: '!self.endpoint.contains("@")'
                                   fieldPath: .endpoint
-                                  message: spec.defaults.backup.destination.s3.endpoint must not contain a user or a password; put the credentials into the Secret of credentialsSecretRef
+                                  message: spec.defaults.backup.destination.s3.endpoint must not contain a username or password; use credentialsSecretRef for credentials
                               properties:
                                 endpoint: {type: string, minLength: 1, maxLength: 512, description: 'URL of the server, such as https://s3.example.org.'}
-                                bucket: {type: string, minLength: 1, maxLength: 255, description: Name of the bucket. It must exist.}
-                                key: {type: string, maxLength: 512, description: Prefix of the object's key. The whole key is <prefix>/<namespace>/<cluster>/<name>-<uid>.db. status.artifact.uri of the EtcdSnapshot shows it.}
-                                region: {type: string, maxLength: 64, description: Region for which requests are signed. us-east-1 when absent.}
-                                forcePathStyle: {type: boolean, description: 'Whether requests name the bucket in the path of the URL, not in its host name. True when absent.'}
+                                bucket: {type: string, minLength: 1, maxLength: 255, description: Name of an existing bucket.}
+                                key: {type: string, maxLength: 512, description: "Object key prefix. The full key is <prefix>/<namespace>/<cluster>/<name>-<uid>.db, as shown in the EtcdSnapshot's status.artifact.uri."}
+                                region: {type: string, maxLength: 64, description: Region used to sign requests. Defaults to us-east-1.}
+                                forcePathStyle: {type: boolean, description: Whether to use path-style rather than virtual-hosted-style URLs. Defaults to true.}
                                 credentialsSecretRef:
                                   type: object
-                                  description: Secret in the same namespace with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and, for temporary credentials, AWS_SESSION_TOKEN. When absent, the Pod logs in by the workload identity of serviceAccountName.
+                                  description: Secret in the same namespace with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and, for temporary credentials, AWS_SESSION_TOKEN. If unset, the Pod uses the workload identity of serviceAccountName.
                                   required: [name]
                                   properties:
-                                    name: {type: string, minLength: 1, maxLength: 253, description: Its name.}
-                                serviceAccountName: {type: string, maxLength: 253, description: "ServiceAccount of the Job's Pod, for a store that identifies Pods by it."}
+                                    name: {type: string, minLength: 1, maxLength: 253, description: Object name.}
+                                serviceAccountName: {type: string, maxLength: 253, description: "ServiceAccount of the Job's Pod, for workload identity."}
                                 caBundleSecretRef:
                                   type: object
-                                  description: 'Secret with ca.crt: CA certificates to trust for this server, in addition to the well-known ones.'
+                                  description: Secret whose ca.crt holds CAs to trust for this server, in addition to the public ones.
                                   required: [name]
                                   properties:
-                                    name: {type: string, minLength: 1, maxLength: 253, description: Its name.}
-                                checksums: {type: string, enum: [WhenRequired, WhenSupported], description: 'When requests contain an additional checksum. WhenRequired when absent, since many servers refuse the checksums of WhenSupported.'}
+                                    name: {type: string, minLength: 1, maxLength: 253, description: Object name.}
+                                checksums: {type: string, enum: [WhenRequired, WhenSupported], description: 'When to send additional request checksums. Defaults to WhenRequired, because many servers reject those of WhenSupported.'}
                                 serverSideEncryption:
                                   type: object
-                                  description: Encryption that the server should use.
+                                  description: Server-side encryption to request.
                                   required: [mode]
                                   x-kubernetes-validations:
                                     - rule: "!has(self.kmsKeyID) || self.mode == 'aws:kms'"
                                       fieldPath: .kmsKeyID
-                                      message: spec.defaults.backup.destination.s3.serverSideEncryption.kmsKeyID has an effect only with mode aws:kms; set that mode, or remove kmsKeyID
+                                      message: spec.defaults.backup.destination.s3.serverSideEncryption.kmsKeyID requires mode aws:kms; set that mode, or remove kmsKeyID
                                   properties:
-                                    mode: {type: string, enum: [AES256, aws:kms], description: 'AES256: the server uses its own keys. aws:kms: it uses a key of its key service.'}
-                                    kmsKeyID: {type: string, maxLength: 2048, description: ID of the key in the key service.}
+                                    mode: {type: string, enum: [AES256, aws:kms], description: 'AES256 for server-managed keys, or aws:kms for a KMS key.'}
+                                    kmsKeyID: {type: string, maxLength: 2048, description: ID of the KMS key.}
                             pvc:
                               type: object
                               description: A PersistentVolumeClaim in the same namespace.
                               required: [claimName]
                               properties:
-                                claimName: {type: string, minLength: 1, maxLength: 253, description: Its name.}
-                                subPath: {type: string, maxLength: 512, description: Folder on the volume below which the file is stored.}
+                                claimName: {type: string, minLength: 1, maxLength: 253, description: Object name.}
+                                subPath: {type: string, maxLength: 512, description: Directory on the volume under which snapshots are stored.}
                             encryption:
                               type: object
                               description: Encrypts the database before it leaves the Pod, in addition to any encryption by the store.
@@ -185,368 +185,362 @@ spec:
                               properties:
                                 keySecretRef:
                                   type: object
-                                  description: Secret in the same namespace. Its entry "key" has 32 random bytes in base64, which encrypt new snapshots. Every other entry is an older key of the same form, with which older snapshots can still be read.
+                                  description: Secret in the same namespace. Its "key" entry holds 32 random bytes in base64 and encrypts new snapshots. Any other entries are previous keys in the same format, used to decrypt older snapshots.
                                   required: [name]
                                   properties:
-                                    name: {type: string, minLength: 1, maxLength: 253, description: Its name.}
+                                    name: {type: string, minLength: 1, maxLength: 253, description: Object name.}
                     storage:
                       type: object
-                      description: Where members keep their data.
+                      description: Data storage of the members.
                       properties:
                         size:
                           x-kubernetes-int-or-string: true
                           maxLength: 32
                           pattern: ^\+?(\d+(\.\d*)?|\.\d+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?\d{1,2})?$
-                          description: 'Capacity for each member, as a quantity such as 8Gi: the size of its volume, or of its tmpfs. It can grow, but not shrink once the cluster has formed. 1Gi when absent.'
+                          description: Size of each member's volume or tmpfs, such as 8Gi. After bootstrap it can only be increased. Defaults to 1Gi.
                           x-kubernetes-validations:
                             - rule: quantity(string(self)).compareTo(quantity('0')) > 0
-                              message: spec.defaults.storage.size must be > 0; give the capacity of one member, such as 8Gi
-                        storageClassName: {type: string, maxLength: 253, description: 'StorageClass of the volumes. When absent, the default class. The empty string means no class, so a person must make the volumes beforehand. The field cannot be added, changed or removed once the cluster has formed.'}
-                        retention: {type: string, enum: [Delete, Retain], description: 'What happens to the volumes after the EtcdCluster was deleted. Delete: they are deleted, at once or after the time in retainFor. Retain: they stay until a person deletes them. While they stay, the same EtcdCluster applied again continues on their data. Delete when absent.'}
-                        retainFor: {type: string, maxLength: 10, pattern: '^[0-9]{1,9}(m|h|d)$', description: 'How long the volumes stay after the EtcdCluster was deleted: minutes, hours or days, such as 12h. 0h deletes them at once. 3d when absent, or 0h if retention is Delete. It has no effect if retention is Retain.'}
+                              message: spec.defaults.storage.size must be > 0; set the capacity of one member, such as 8Gi
+                        storageClassName: {type: string, maxLength: 253, description: 'StorageClass of the volumes. If unset, the default class is used. An empty string means no class, so you must provision the volumes in advance. Cannot be added, changed or removed after bootstrap.'}
+                        retention: {type: string, enum: [Delete, Retain], description: 'What happens to the volumes when the EtcdCluster is deleted. Delete (the default) deletes them after retainFor. Retain keeps them until you delete them. While they exist, reapplying the same EtcdCluster resumes from their data.'}
+                        retainFor: {type: string, maxLength: 10, pattern: '^[0-9]{1,9}(m|h|d)$', description: 'How long to keep the volumes after the EtcdCluster is deleted, in minutes, hours or days, such as 12h. 0h deletes them immediately. Defaults to 3d, or to 0h if retention is set to Delete. Ignored if retention is Retain.'}
                     resources:
                       type: object
-                      description: CPU and memory of each member's etcd container, as in a Pod. When absent, the operator requests 100m CPU and 128Mi memory and sets no limits.
+                      description: Compute resources of each member's etcd container. Defaults to requests of 100m CPU and 128Mi memory, with no limits.
                       x-kubernetes-validations:
                         - rule: "!has(self.limits) || !has(self.requests) || ['cpu', 'memory', 'ephemeral-storage'].all(name, !(name in self.requests) || !(name in self.limits) || quantity(string(self.requests[name])).compareTo(quantity(string(self.limits[name]))) <= 0)"
-                          message: spec.defaults.resources.requests must not be above spec.defaults.resources.limits for the same resource; lower the request or raise the limit
+                          message: spec.defaults.resources.requests must not exceed spec.defaults.resources.limits for the same resource; lower the request or raise the limit
                       properties:
-                        requests: {type: object, maxProperties: 16, description: 'What the scheduler reserves for a member, by name of the resource.', additionalProperties: {x-kubernetes-int-or-string: true, maxLength: 32, minimum: 0, pattern: '^\+?(\d+(\.\d*)?|\.\d+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?\d{1,2})?$', description: A quantity such as 500m or 1Gi.}}
-                        limits: {type: object, maxProperties: 16, description: 'The most that a member may use, by name of the resource. With storage.medium Memory, the operator adds storage.size to the memory limit, since the data counts as memory.', additionalProperties: {x-kubernetes-int-or-string: true, maxLength: 32, minimum: 0, pattern: '^\+?(\d+(\.\d*)?|\.\d+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?\d{1,2})?$', description: A quantity such as 500m or 1Gi.}}
+                        requests: {type: object, maxProperties: 16, description: Resource requests of each member., additionalProperties: {x-kubernetes-int-or-string: true, maxLength: 32, minimum: 0, pattern: '^\+?(\d+(\.\d*)?|\.\d+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?\d{1,2})?$', description: A quantity such as 500m or 1Gi.}}
+                        limits: {type: object, maxProperties: 16, description: 'Resource limits of each member. With storage.medium Memory, the operator adds storage.size to the memory limit, because the data counts as memory usage.', additionalProperties: {x-kubernetes-int-or-string: true, maxLength: 32, minimum: 0, pattern: '^\+?(\d+(\.\d*)?|\.\d+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?\d{1,2})?$', description: A quantity such as 500m or 1Gi.}}
                     affinity:
                       type: object
-                      description: Where members may run, as in a Pod. When absent, members prefer nodes that hold no other member of the cluster.
+                      description: Scheduling constraints of the member Pods. By default, members prefer nodes that run no other member of the cluster.
                       properties:
                         nodeAffinity:
                           type: object
-                          description: Nodes that members need or prefer.
+                          description: Node affinity rules.
                           properties:
                             requiredDuringSchedulingIgnoredDuringExecution:
                               type: object
                               required: [nodeSelectorTerms]
                               x-kubernetes-map-type: atomic
-                              description: Nodes a member may be placed on.
+                              description: Requirements that a node must meet to run a member.
                               properties:
-                                nodeSelectorTerms: {type: array, maxItems: 64, x-kubernetes-list-type: atomic, description: Alternatives; a node has to meet one of them., items: {type: object, x-kubernetes-map-type: atomic, description: One alternative., properties: {matchExpressions: {type: array, maxItems: 64, x-kubernetes-list-type: atomic, description: Requirements on labels of the node; all must hold., items: {type: object, required: [key, operator], description: One requirement on a node., properties: {key: {type: string, maxLength: 317, description: Name of the label or field.}, operator: {type: string, enum: [In, NotIn, Exists, DoesNotExist, Gt, Lt], description: How it is compared with the values.}, values: {type: array, maxItems: 1024, x-kubernetes-list-type: atomic, description: 'Values to compare with; one integer for Gt and Lt, none for Exists and DoesNotExist.', items: {type: string, maxLength: 253, description: A value.}}}}}, matchFields: {type: array, maxItems: 64, x-kubernetes-list-type: atomic, description: 'Requirements on fields of the node, such as metadata.name; all must hold.', items: {type: object, required: [key, operator], description: One requirement on a node., properties: {key: {type: string, maxLength: 317, description: Name of the label or field.}, operator: {type: string, enum: [In, NotIn, Exists, DoesNotExist, Gt, Lt], description: How it is compared with the values.}, values: {type: array, maxItems: 1024, x-kubernetes-list-type: atomic, description: 'Values to compare with; one integer for Gt and Lt, none for Exists and DoesNotExist.', items: {type: string, maxLength: 253, description: A value.}}}}}}}}
-                            preferredDuringSchedulingIgnoredDuringExecution: {type: array, maxItems: 64, x-kubernetes-list-type: atomic, description: Nodes that are better; the one with the highest sum of weights is chosen., items: {type: object, required: [weight, preference], description: A kind of node and its weight., properties: {weight: {type: integer, format: int32, minimum: 1, maximum: 100, description: 'Weight, 1 to 100.'}, preference: {type: object, x-kubernetes-map-type: atomic, description: The kind of node., properties: {matchExpressions: {type: array, maxItems: 64, x-kubernetes-list-type: atomic, description: Requirements on labels of the node; all must hold., items: {type: object, required: [key, operator], description: One requirement on a node., properties: {key: {type: string, maxLength: 317, description: Name of the label or field.}, operator: {type: string, enum: [In, NotIn, Exists, DoesNotExist, Gt, Lt], description: How it is compared with the values.}, values: {type: array, maxItems: 1024, x-kubernetes-list-type: atomic, description: 'Values to compare with; one integer for Gt and Lt, none for Exists and DoesNotExist.', items: {type: string, maxLength: 253, description: A value.}}}}}, matchFields: {type: array, maxItems: 64, x-kubernetes-list-type: atomic, description: 'Requirements on fields of the node, such as metadata.name; all must hold.', items: {type: object, required: [key, operator], description: One requirement on a node., properties: {key: {type: string, maxLength: 317, description: Name of the label or field.}, operator: {type: string, enum: [In, NotIn, Exists, DoesNotExist, Gt, Lt], description: How it is compared with the values.}, values: {type: array, maxItems: 1024, x-kubernetes-list-type: atomic, description: 'Values to compare with; one integer for Gt and Lt, none for Exists and DoesNotExist.', items: {type: string, maxLength: 253, description: A value.}}}}}}}}}}
+                                nodeSelectorTerms: {type: array, maxItems: 64, x-kubernetes-list-type: atomic, description: 'Node selector terms, which are ORed.', items: {type: object, x-kubernetes-map-type: atomic, description: A node selector term., properties: {matchExpressions: {type: array, maxItems: 64, x-kubernetes-list-type: atomic, description: 'Requirements on node labels, which are ANDed.', items: {type: object, required: [key, operator], description: A node selector requirement., properties: {key: {type: string, maxLength: 317, description: Label key or field name.}, operator: {type: string, enum: [In, NotIn, Exists, DoesNotExist, Gt, Lt], description: Relationship of the key to the values.}, values: {type: array, maxItems: 1024, x-kubernetes-list-type: atomic, description: 'Values to compare with: one integer for Gt and Lt, empty for Exists and DoesNotExist.', items: {type: string, maxLength: 253, description: A value.}}}}}, matchFields: {type: array, maxItems: 64, x-kubernetes-list-type: atomic, description: 'Requirements on node fields such as metadata.name, which are ANDed.', items: {type: object, required: [key, operator], description: A node selector requirement., properties: {key: {type: string, maxLength: 317, description: Label key or field name.}, operator: {type: string, enum: [In, NotIn, Exists, DoesNotExist, Gt, Lt], description: Relationship of the key to the values.}, values: {type: array, maxItems: 1024, x-kubernetes-list-type: atomic, description: 'Values to compare with: one integer for Gt and Lt, empty for Exists and DoesNotExist.', items: {type: string, maxLength: 253, description: A value.}}}}}}}}
+                            preferredDuringSchedulingIgnoredDuringExecution: {type: array, maxItems: 64, x-kubernetes-list-type: atomic, description: Node preferences. The node with the highest sum of weights is preferred., items: {type: object, required: [weight, preference], description: A weighted node selector term., properties: {weight: {type: integer, format: int32, minimum: 1, maximum: 100, description: 'Weight, 1 to 100.'}, preference: {type: object, x-kubernetes-map-type: atomic, description: The node selector term., properties: {matchExpressions: {type: array, maxItems: 64, x-kubernetes-list-type: atomic, description: 'Requirements on node labels, which are ANDed.', items: {type: object, required: [key, operator], description: A node selector requirement., properties: {key: {type: string, maxLength: 317, description: Label key or field name.}, operator: {type: string, enum: [In, NotIn, Exists, DoesNotExist, Gt, Lt], description: Relationship of the key to the values.}, values: {type: array, maxItems: 1024, x-kubernetes-list-type: atomic, description: 'Values to compare with: one integer for Gt and Lt, empty for Exists and DoesNotExist.', items: {type: string, maxLength: 253, description: A value.}}}}}, matchFields: {type: array, maxItems: 64, x-kubernetes-list-type: atomic, description: 'Requirements on node fields such as metadata.name, which are ANDed.', items: {type: object, required: [key, operator], description: A node selector requirement., properties: {key: {type: string, maxLength: 317, description: Label key or field name.}, operator: {type: string, enum: [In, NotIn, Exists, DoesNotExist, Gt, Lt], description: Relationship of the key to the values.}, values: {type: array, maxItems: 1024, x-kubernetes-list-type: atomic, description: 'Values to compare with: one integer for Gt and Lt, empty for Exists and DoesNotExist.', items: {type: string, maxLength: 253, description: A value.}}}}}}}}}}
                         podAffinity:
                           type: object
-                          description: Pods that members need or prefer to be near.
+                          description: Rules for co-locating members with other Pods.
                           properties:
-                            requiredDuringSchedulingIgnoredDuringExecution: {type: array, maxItems: 64, x-kubernetes-list-type: atomic, description: Terms that must all hold when a member is placed (near such Pods)., items: {type: object, required: [topologyKey], description: One condition on the Pods of a place., properties: {topologyKey: {type: string, maxLength: 317, description: 'Node label whose equal values make one place, such as kubernetes.io/hostname.'}, labelSelector: {type: object, x-kubernetes-map-type: atomic, description: 'Pods that the term applies to. An empty selector selects all Pods, an absent one none.', properties: {matchLabels: {type: object, maxProperties: 64, description: Labels that must all be present with these values., additionalProperties: {type: string, maxLength: 253, description: Value of the label.}}, matchExpressions: {type: array, maxItems: 64, x-kubernetes-list-type: atomic, description: Requirements that must all hold., items: {type: object, required: [key, operator], description: One requirement on a label., properties: {key: {type: string, maxLength: 317, description: Name of the label.}, operator: {type: string, enum: [In, NotIn, Exists, DoesNotExist], description: How the label is compared with the values.}, values: {type: array, maxItems: 1024, x-kubernetes-list-type: atomic, description: Values to compare with; none for Exists and DoesNotExist., items: {type: string, maxLength: 253, description: A value.}}}}}}}, matchLabelKeys: {type: array, maxItems: 64, x-kubernetes-list-type: atomic, description: Label keys whose values are taken from the member's own Pod and added to labelSelector., items: {type: string, maxLength: 317, description: A label key.}}, mismatchLabelKeys: {type: array, maxItems: 64, x-kubernetes-list-type: atomic, description: "Label keys whose values, taken from the member's own Pod, the other Pods must not have.", items: {type: string, maxLength: 317, description: A label key.}}, namespaces: {type: array, maxItems: 64, x-kubernetes-list-type: atomic, description: Namespaces of those Pods; the cluster's own when neither this nor namespaceSelector is given., items: {type: string, maxLength: 253, description: A namespace.}}, namespaceSelector: {type: object, x-kubernetes-map-type: atomic, description: 'Namespaces of those Pods, in addition to the field namespaces. An empty selector selects all namespaces, an absent one none.', properties: {matchLabels: {type: object, maxProperties: 64, description: Labels that must all be present with these values., additionalProperties: {type: string, maxLength: 253, description: Value of the label.}}, matchExpressions: {type: array, maxItems: 64, x-kubernetes-list-type: atomic, description: Requirements that must all hold., items: {type: object, required: [key, operator], description: One requirement on a label., properties: {key: {type: string, maxLength: 317, description: Name of the label.}, operator: {type: string, enum: [In, NotIn, Exists, DoesNotExist], description: How the label is compared with the values.}, values: {type: array, maxItems: 1024, x-kubernetes-list-type: atomic, description: Values to compare with; none for Exists and DoesNotExist., items: {type: string, maxLength: 253, description: A value.}}}}}}}}}}
-                            preferredDuringSchedulingIgnoredDuringExecution: {type: array, maxItems: 64, x-kubernetes-list-type: atomic, description: Terms that should hold (near such Pods); the node with the highest sum of weights is chosen., items: {type: object, required: [weight, podAffinityTerm], description: A condition and its weight., properties: {weight: {type: integer, format: int32, minimum: 1, maximum: 100, description: 'Weight, 1 to 100.'}, podAffinityTerm: {type: object, required: [topologyKey], description: The condition on the Pods of a place., properties: {topologyKey: {type: string, maxLength: 317, description: 'Node label whose equal values make one place, such as kubernetes.io/hostname.'}, labelSelector: {type: object, x-kubernetes-map-type: atomic, description: 'Pods that the term applies to. An empty selector selects all Pods, an absent one none.', properties: {matchLabels: {type: object, maxProperties: 64, description: Labels that must all be present with these values., additionalProperties: {type: string, maxLength: 253, description: Value of the label.}}, matchExpressions: {type: array, maxItems: 64, x-kubernetes-list-type: atomic, description: Requirements that must all hold., items: {type: object, required: [key, operator], description: One requirement on a label., properties: {key: {type: string, maxLength: 317, description: Name of the label.}, operator: {type: string, enum: [In, NotIn, Exists, DoesNotExist], description: How the label is compared with the values.}, values: {type: array, maxItems: 1024, x-kubernetes-list-type: atomic, description: Values to compare with; none for Exists and DoesNotExist., items: {type: string, maxLength: 253, description: A value.}}}}}}}, matchLabelKeys: {type: array, maxItems: 64, x-kubernetes-list-type: atomic, description: Label keys whose values are taken from the member's own Pod and added to labelSelector., items: {type: string, maxLength: 317, description: A label key.}}, mismatchLabelKeys: {type: array, maxItems: 64, x-kubernetes-list-type: atomic, description: "Label keys whose values, taken from the member's own Pod, the other Pods must not have.", items: {type: string, maxLength: 317, description: A label key.}}, namespaces: {type: array, maxItems: 64, x-kubernetes-list-type: atomic, description: Namespaces of those Pods; the cluster's own when neither this nor namespaceSelector is given., items: {type: string, maxLength: 253, description: A namespace.}}, namespaceSelector: {type: object, x-kubernetes-map-type: atomic, description: 'Namespaces of those Pods, in addition to the field namespaces. An empty selector selects all namespaces, an absent one none.', properties: {matchLabels: {type: object, maxProperties: 64, description: Labels that must all be present with these values., additionalProperties: {type: string, maxLength: 253, description: Value of the label.}}, matchExpressions: {type: array, maxItems: 64, x-kubernetes-list-type: atomic, description: Requirements that must all hold., items: {type: object, required: [key, operator], description: One requirement on a label., properties: {key: {type: string, maxLength: 317, description: Name of the label.}, operator: {type: string, enum: [In, NotIn, Exists, DoesNotExist], description: How the label is compared with the values.}, values: {type: array, maxItems: 1024, x-kubernetes-list-type: atomic, description: Values to compare with; none for Exists and DoesNotExist., items: {type: string, maxLength: 253, description: A value.}}}}}}}}}}}}
+                            requiredDuringSchedulingIgnoredDuringExecution: {type: array, maxItems: 64, x-kubernetes-list-type: atomic, description: Affinity terms that must all be satisfied to schedule a member., items: {type: object, required: [topologyKey], description: A Pod affinity term., properties: {topologyKey: {type: string, maxLength: 317, description: 'Node label that defines the topology domain, such as kubernetes.io/hostname.'}, labelSelector: {type: object, x-kubernetes-map-type: atomic, description: 'Pods that the term applies to. An empty selector matches all Pods, and an unset one matches none.', properties: {matchLabels: {type: object, maxProperties: 64, description: Labels that must all match., additionalProperties: {type: string, maxLength: 253, description: Label value.}}, matchExpressions: {type: array, maxItems: 64, x-kubernetes-list-type: atomic, description: 'Label selector requirements, which are ANDed.', items: {type: object, required: [key, operator], description: A label selector requirement., properties: {key: {type: string, maxLength: 317, description: Label key.}, operator: {type: string, enum: [In, NotIn, Exists, DoesNotExist], description: Relationship of the key to the values.}, values: {type: array, maxItems: 1024, x-kubernetes-list-type: atomic, description: Values to compare with. Empty for Exists and DoesNotExist., items: {type: string, maxLength: 253, description: A value.}}}}}}}, matchLabelKeys: {type: array, maxItems: 64, x-kubernetes-list-type: atomic, description: Keys of the member Pod's labels that are merged into labelSelector as "key in (value)"., items: {type: string, maxLength: 317, description: A label key.}}, mismatchLabelKeys: {type: array, maxItems: 64, x-kubernetes-list-type: atomic, description: Keys of the member Pod's labels that are merged into labelSelector as "key notin (value)"., items: {type: string, maxLength: 317, description: A label key.}}, namespaces: {type: array, maxItems: 64, x-kubernetes-list-type: atomic, description: Namespaces that the term applies to. Defaults to the cluster's namespace unless namespaceSelector is set., items: {type: string, maxLength: 253, description: A namespace.}}, namespaceSelector: {type: object, x-kubernetes-map-type: atomic, description: 'Selects namespaces in addition to those listed in namespaces. An empty selector matches all, and an unset one matches none.', properties: {matchLabels: {type: object, maxProperties: 64, description: Labels that must all match., additionalProperties: {type: string, maxLength: 253, description: Label value.}}, matchExpressions: {type: array, maxItems: 64, x-kubernetes-list-type: atomic, description: 'Label selector requirements, which are ANDed.', items: {type: object, required: [key, operator], description: A label selector requirement., properties: {key: {type: string, maxLength: 317, description: Label key.}, operator: {type: string, enum: [In, NotIn, Exists, DoesNotExist], description: Relationship of the key to the values.}, values: {type: array, maxItems: 1024, x-kubernetes-list-type: atomic, description: Values to compare with. Empty for Exists and DoesNotExist., items: {type: string, maxLength: 253, description: A value.}}}}}}}}}}
+                            preferredDuringSchedulingIgnoredDuringExecution: {type: array, maxItems: 64, x-kubernetes-list-type: atomic, description: Preferred affinity terms. The node with the highest sum of weights is preferred., items: {type: object, required: [weight, podAffinityTerm], description: A weighted Pod affinity term., properties: {weight: {type: integer, format: int32, minimum: 1, maximum: 100, description: 'Weight, 1 to 100.'}, podAffinityTerm: {type: object, required: [topologyKey], description: The Pod affinity term., properties: {topologyKey: {type: string, maxLength: 317, description: 'Node label that defines the topology domain, such as kubernetes.io/hostname.'}, labelSelector: {type: object, x-kubernetes-map-type: atomic, description: 'Pods that the term applies to. An empty selector matches all Pods, and an unset one matches none.', properties: {matchLabels: {type: object, maxProperties: 64, description: Labels that must all match., additionalProperties: {type: string, maxLength: 253, description: Label value.}}, matchExpressions: {type: array, maxItems: 64, x-kubernetes-list-type: atomic, description: 'Label selector requirements, which are ANDed.', items: {type: object, required: [key, operator], description: A label selector requirement., properties: {key: {type: string, maxLength: 317, description: Label key.}, operator: {type: string, enum: [In, NotIn, Exists, DoesNotExist], description: Relationship of the key to the values.}, values: {type: array, maxItems: 1024, x-kubernetes-list-type: atomic, description: Values to compare with. Empty for Exists and DoesNotExist., items: {type: string, maxLength: 253, description: A value.}}}}}}}, matchLabelKeys: {type: array, maxItems: 64, x-kubernetes-list-type: atomic, description: Keys of the member Pod's labels that are merged into labelSelector as "key in (value)"., items: {type: string, maxLength: 317, description: A label key.}}, mismatchLabelKeys: {type: array, maxItems: 64, x-kubernetes-list-type: atomic, description: Keys of the member Pod's labels that are merged into labelSelector as "key notin (value)"., items: {type: string, maxLength: 317, description: A label key.}}, namespaces: {type: array, maxItems: 64, x-kubernetes-list-type: atomic, description: Namespaces that the term applies to. Defaults to the cluster's namespace unless namespaceSelector is set., items: {type: string, maxLength: 253, description: A namespace.}}, namespaceSelector: {type: object, x-kubernetes-map-type: atomic, description: 'Selects namespaces in addition to those listed in namespaces. An empty selector matches all, and an unset one matches none.', properties: {matchLabels: {type: object, maxProperties: 64, description: Labels that must all match., additionalProperties: {type: string, maxLength: 253, description: Label value.}}, matchExpressions: {type: array, maxItems: 64, x-kubernetes-list-type: atomic, description: 'Label selector requirements, which are ANDed.', items: {type: object, required: [key, operator], description: A label selector requirement., properties: {key: {type: string, maxLength: 317, description: Label key.}, operator: {type: string, enum: [In, NotIn, Exists, DoesNotExist], description: Relationship of the key to the values.}, values: {type: array, maxItems: 1024, x-kubernetes-list-type: atomic, description: Values to compare with. Empty for Exists and DoesNotExist., items: {type: string, maxLength: 253, description: A value.}}}}}}}}}}}}
                         podAntiAffinity:
                           type: object
-                          description: Pods that members must or should stay away from.
+                          description: Rules for keeping members apart from other Pods.
                           properties:
-                            requiredDuringSchedulingIgnoredDuringExecution: {type: array, maxItems: 64, x-kubernetes-list-type: atomic, description: Terms that must all hold when a member is placed (away from such Pods)., items: {type: object, required: [topologyKey], description: One condition on the Pods of a place., properties: {topologyKey: {type: string, maxLength: 317, description: 'Node label whose equal values make one place, such as kubernetes.io/hostname.'}, labelSelector: {type: object, x-kubernetes-map-type: atomic, description: 'Pods that the term applies to. An empty selector selects all Pods, an absent one none.', properties: {matchLabels: {type: object, maxProperties: 64, description: Labels that must all be present with these values., additionalProperties: {type: string, maxLength: 253, description: Value of the label.}}, matchExpressions: {type: array, maxItems: 64, x-kubernetes-list-type: atomic, description: Requirements that must all hold., items: {type: object, required: [key, operator], description: One requirement on a label., properties: {key: {type: string, maxLength: 317, description: Name of the label.}, operator: {type: string, enum: [In, NotIn, Exists, DoesNotExist], description: How the label is compared with the values.}, values: {type: array, maxItems: 1024, x-kubernetes-list-type: atomic, description: Values to compare with; none for Exists and DoesNotExist., items: {type: string, maxLength: 253, description: A value.}}}}}}}, matchLabelKeys: {type: array, maxItems: 64, x-kubernetes-list-type: atomic, description: Label keys whose values are taken from the member's own Pod and added to labelSelector., items: {type: string, maxLength: 317, description: A label key.}}, mismatchLabelKeys: {type: array, maxItems: 64, x-kubernetes-list-type: atomic, description: "Label keys whose values, taken from the member's own Pod, the other Pods must not have.", items: {type: string, maxLength: 317, description: A label key.}}, namespaces: {type: array, maxItems: 64, x-kubernetes-list-type: atomic, description: Namespaces of those Pods; the cluster's own when neither this nor namespaceSelector is given., items: {type: string, maxLength: 253, description: A namespace.}}, namespaceSelector: {type: object, x-kubernetes-map-type: atomic, description: 'Namespaces of those Pods, in addition to the field namespaces. An empty selector selects all namespaces, an absent one none.', properties: {matchLabels: {type: object, maxProperties: 64, description: Labels that must all be present with these values., additionalProperties: {type: string, maxLength: 253, description: Value of the label.}}, matchExpressions: {type: array, maxItems: 64, x-kubernetes-list-type: atomic, description: Requirements that must all hold., items: {type: object, required: [key, operator], description: One requirement on a label., properties: {key: {type: string, maxLength: 317, description: Name of the label.}, operator: {type: string, enum: [In, NotIn, Exists, DoesNotExist], description: How the label is compared with the values.}, values: {type: array, maxItems: 1024, x-kubernetes-list-type: atomic, description: Values to compare with; none for Exists and DoesNotExist., items: {type: string, maxLength: 253, description: A value.}}}}}}}}}}
-                            preferredDuringSchedulingIgnoredDuringExecution: {type: array, maxItems: 64, x-kubernetes-list-type: atomic, description: Terms that should hold (away from such Pods); the node with the highest sum of weights is chosen., items: {type: object, required: [weight, podAffinityTerm], description: A condition and its weight., properties: {weight: {type: integer, format: int32, minimum: 1, maximum: 100, description: 'Weight, 1 to 100.'}, podAffinityTerm: {type: object, required: [topologyKey], description: The condition on the Pods of a place., properties: {topologyKey: {type: string, maxLength: 317, description: 'Node label whose equal values make one place, such as kubernetes.io/hostname.'}, labelSelector: {type: object, x-kubernetes-map-type: atomic, description: 'Pods that the term applies to. An empty selector selects all Pods, an absent one none.', properties: {matchLabels: {type: object, maxProperties: 64, description: Labels that must all be present with these values., additionalProperties: {type: string, maxLength: 253, description: Value of the label.}}, matchExpressions: {type: array, maxItems: 64, x-kubernetes-list-type: atomic, description: Requirements that must all hold., items: {type: object, required: [key, operator], description: One requirement on a label., properties: {key: {type: string, maxLength: 317, description: Name of the label.}, operator: {type: string, enum: [In, NotIn, Exists, DoesNotExist], description: How the label is compared with the values.}, values: {type: array, maxItems: 1024, x-kubernetes-list-type: atomic, description: Values to compare with; none for Exists and DoesNotExist., items: {type: string, maxLength: 253, description: A value.}}}}}}}, matchLabelKeys: {type: array, maxItems: 64, x-kubernetes-list-type: atomic, description: Label keys whose values are taken from the member's own Pod and added to labelSelector., items: {type: string, maxLength: 317, description: A label key.}}, mismatchLabelKeys: {type: array, maxItems: 64, x-kubernetes-list-type: atomic, description: "Label keys whose values, taken from the member's own Pod, the other Pods must not have.", items: {type: string, maxLength: 317, description: A label key.}}, namespaces: {type: array, maxItems: 64, x-kubernetes-list-type: atomic, description: Namespaces of those Pods; the cluster's own when neither this nor namespaceSelector is given., items: {type: string, maxLength: 253, description: A namespace.}}, namespaceSelector: {type: object, x-kubernetes-map-type: atomic, description: 'Namespaces of those Pods, in addition to the field namespaces. An empty selector selects all namespaces, an absent one none.', properties: {matchLabels: {type: object, maxProperties: 64, description: Labels that must all be present with these values., additionalProperties: {type: string, maxLength: 253, description: Value of the label.}}, matchExpressions: {type: array, maxItems: 64, x-kubernetes-list-type: atomic, description: Requirements that must all hold., items: {type: object, required: [key, operator], description: One requirement on a label., properties: {key: {type: string, maxLength: 317, description: Name of the label.}, operator: {type: string, enum: [In, NotIn, Exists, DoesNotExist], description: How the label is compared with the values.}, values: {type: array, maxItems: 1024, x-kubernetes-list-type: atomic, description: Values to compare with; none for Exists and DoesNotExist., items: {type: string, maxLength: 253, description: A value.}}}}}}}}}}}}
-                    topologySpreadConstraints: {type: array, maxItems: 64, x-kubernetes-list-type: atomic, description: 'How members are spread over zones, nodes and other places, as in a Pod. When absent, members are spread over zones as far as possible. A constraint without a labelSelector counts the members of this cluster.', items: {type: object, required: [maxSkew, topologyKey, whenUnsatisfiable], description: One constraint on the spread., properties: {maxSkew: {type: integer, format: int32, minimum: 1, description: Largest difference in the number of members between two places.}, topologyKey: {type: string, maxLength: 317, description: 'Node label whose equal values make one place, such as topology.kubernetes.io/zone.'}, whenUnsatisfiable: {type: string, enum: [DoNotSchedule, ScheduleAnyway], description: Whether a member waits (DoNotSchedule) or is placed anyway (ScheduleAnyway).}, minDomains: {type: integer, format: int32, minimum: 1, description: Number of places that must exist; only with DoNotSchedule.}, nodeAffinityPolicy: {type: string, enum: [Honor, Ignore], description: "Whether nodes that nodeSelector and affinity exclude count (Ignore) or not (Honor, Kubernetes' default)."}, nodeTaintsPolicy: {type: string, enum: [Honor, Ignore], description: "Whether nodes with taints that members do not tolerate count (Ignore, Kubernetes' default) or not (Honor)."}, labelSelector: {type: object, x-kubernetes-map-type: atomic, description: 'Pods that are counted. An empty selector selects all Pods, an absent one none.', properties: {matchLabels: {type: object, maxProperties: 64, description: Labels that must all be present with these values., additionalProperties: {type: string, maxLength: 253, description: Value of the label.}}, matchExpressions: {type: array, maxItems: 64, x-kubernetes-list-type: atomic, description: Requirements that must all hold., items: {type: object, required: [key, operator], description: One requirement on a label., properties: {key: {type: string, maxLength: 317, description: Name of the label.}, operator: {type: string, enum: [In, NotIn, Exists, DoesNotExist], description: How the label is compared with the values.}, values: {type: array, maxItems: 1024, x-kubernetes-list-type: atomic, description: Values to compare with; none for Exists and DoesNotExist., items: {type: string, maxLength: 253, description: A value.}}}}}}}, matchLabelKeys: {type: array, maxItems: 64, x-kubernetes-list-type: atomic, description: Label keys whose values are taken from the member's own Pod and added to labelSelector., items: {type: string, maxLength: 317, description: A label key.}}}}}
-                    tolerations: {type: array, maxItems: 64, x-kubernetes-list-type: atomic, description: 'Taints of nodes that members tolerate, as in a Pod.', items: {type: object, description: One toleration., properties: {key: {type: string, maxLength: 317, description: Key of the taint; empty tolerates every key and needs operator Exists.}, operator: {type: string, enum: ['', Exists, Equal, Lt, Gt], description: "How value is compared with the taint's: Equal when absent; Exists takes any value; Lt and Gt compare integers where the API server allows them."}, value: {type: string, maxLength: 253, description: Value of the taint; none with Exists.}, effect: {type: string, enum: ['', NoSchedule, PreferNoSchedule, NoExecute], description: Effect of the taint; empty tolerates every effect.}, tolerationSeconds: {type: integer, format: int64, description: Seconds a member stays on a node with a NoExecute taint; absent means for ever.}}}}
-                    nodeSelector: {type: object, maxProperties: 64, description: Labels that a node must carry to run a member., x-kubernetes-validations: [{rule: "self.all(key, key.matches('^([a-z0-9]([-a-z0-9.]*[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?$'))", message: "spec.defaults.nodeSelector has a key that is not a label name; use letters, digits, '-', '_' and '.', with an optional DNS prefix and '/'"}], additionalProperties: {type: string, maxLength: 63, pattern: '^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$', description: Value of the label.}}
-                    priorityClassName: {type: string, maxLength: 253, description: PriorityClass of the members' Pods.}
+                            requiredDuringSchedulingIgnoredDuringExecution: {type: array, maxItems: 64, x-kubernetes-list-type: atomic, description: Anti-affinity terms that must all be satisfied to schedule a member., items: {type: object, required: [topologyKey], description: A Pod affinity term., properties: {topologyKey: {type: string, maxLength: 317, description: 'Node label that defines the topology domain, such as kubernetes.io/hostname.'}, labelSelector: {type: object, x-kubernetes-map-type: atomic, description: 'Pods that the term applies to. An empty selector matches all Pods, and an unset one matches none.', properties: {matchLabels: {type: object, maxProperties: 64, description: Labels that must all match., additionalProperties: {type: string, maxLength: 253, description: Label value.}}, matchExpressions: {type: array, maxItems: 64, x-kubernetes-list-type: atomic, description: 'Label selector requirements, which are ANDed.', items: {type: object, required: [key, operator], description: A label selector requirement., properties: {key: {type: string, maxLength: 317, description: Label key.}, operator: {type: string, enum: [In, NotIn, Exists, DoesNotExist], description: Relationship of the key to the values.}, values: {type: array, maxItems: 1024, x-kubernetes-list-type: atomic, description: Values to compare with. Empty for Exists and DoesNotExist., items: {type: string, maxLength: 253, description: A value.}}}}}}}, matchLabelKeys: {type: array, maxItems: 64, x-kubernetes-list-type: atomic, description: Keys of the member Pod's labels that are merged into labelSelector as "key in (value)"., items: {type: string, maxLength: 317, description: A label key.}}, mismatchLabelKeys: {type: array, maxItems: 64, x-kubernetes-list-type: atomic, description: Keys of the member Pod's labels that are merged into labelSelector as "key notin (value)"., items: {type: string, maxLength: 317, description: A label key.}}, namespaces: {type: array, maxItems: 64, x-kubernetes-list-type: atomic, description: Namespaces that the term applies to. Defaults to the cluster's namespace unless namespaceSelector is set., items: {type: string, maxLength: 253, description: A namespace.}}, namespaceSelector: {type: object, x-kubernetes-map-type: atomic, description: 'Selects namespaces in addition to those listed in namespaces. An empty selector matches all, and an unset one matches none.', properties: {matchLabels: {type: object, maxProperties: 64, description: Labels that must all match., additionalProperties: {type: string, maxLength: 253, description: Label value.}}, matchExpressions: {type: array, maxItems: 64, x-kubernetes-list-type: atomic, description: 'Label selector requirements, which are ANDed.', items: {type: object, required: [key, operator], description: A label selector requirement., properties: {key: {type: string, maxLength: 317, description: Label key.}, operator: {type: string, enum: [In, NotIn, Exists, DoesNotExist], description: Relationship of the key to the values.}, values: {type: array, maxItems: 1024, x-kubernetes-list-type: atomic, description: Values to compare with. Empty for Exists and DoesNotExist., items: {type: string, maxLength: 253, description: A value.}}}}}}}}}}
+                            preferredDuringSchedulingIgnoredDuringExecution: {type: array, maxItems: 64, x-kubernetes-list-type: atomic, description: Preferred anti-affinity terms. The node with the highest sum of weights is preferred., items: {type: object, required: [weight, podAffinityTerm], description: A weighted Pod affinity term., properties: {weight: {type: integer, format: int32, minimum: 1, maximum: 100, description: 'Weight, 1 to 100.'}, podAffinityTerm: {type: object, required: [topologyKey], description: The Pod affinity term., properties: {topologyKey: {type: string, maxLength: 317, description: 'Node label that defines the topology domain, such as kubernetes.io/hostname.'}, labelSelector: {type: object, x-kubernetes-map-type: atomic, description: 'Pods that the term applies to. An empty selector matches all Pods, and an unset one matches none.', properties: {matchLabels: {type: object, maxProperties: 64, description: Labels that must all match., additionalProperties: {type: string, maxLength: 253, description: Label value.}}, matchExpressions: {type: array, maxItems: 64, x-kubernetes-list-type: atomic, description: 'Label selector requirements, which are ANDed.', items: {type: object, required: [key, operator], description: A label selector requirement., properties: {key: {type: string, maxLength: 317, description: Label key.}, operator: {type: string, enum: [In, NotIn, Exists, DoesNotExist], description: Relationship of the key to the values.}, values: {type: array, maxItems: 1024, x-kubernetes-list-type: atomic, description: Values to compare with. Empty for Exists and DoesNotExist., items: {type: string, maxLength: 253, description: A value.}}}}}}}, matchLabelKeys: {type: array, maxItems: 64, x-kubernetes-list-type: atomic, description: Keys of the member Pod's labels that are merged into labelSelector as "key in (value)"., items: {type: string, maxLength: 317, description: A label key.}}, mismatchLabelKeys: {type: array, maxItems: 64, x-kubernetes-list-type: atomic, description: Keys of the member Pod's labels that are merged into labelSelector as "key notin (value)"., items: {type: string, maxLength: 317, description: A label key.}}, namespaces: {type: array, maxItems: 64, x-kubernetes-list-type: atomic, description: Namespaces that the term applies to. Defaults to the cluster's namespace unless namespaceSelector is set., items: {type: string, maxLength: 253, description: A namespace.}}, namespaceSelector: {type: object, x-kubernetes-map-type: atomic, description: 'Selects namespaces in addition to those listed in namespaces. An empty selector matches all, and an unset one matches none.', properties: {matchLabels: {type: object, maxProperties: 64, description: Labels that must all match., additionalProperties: {type: string, maxLength: 253, description: Label value.}}, matchExpressions: {type: array, maxItems: 64, x-kubernetes-list-type: atomic, description: 'Label selector requirements, which are ANDed.', items: {type: object, required: [key, operator], description: A label selector requirement., properties: {key: {type: string, maxLength: 317, description: Label key.}, operator: {type: string, enum: [In, NotIn, Exists, DoesNotExist], description: Relationship of the key to the values.}, values: {type: array, maxItems: 1024, x-kubernetes-list-type: atomic, description: Values to compare with. Empty for Exists and DoesNotExist., items: {type: string, maxLength: 253, description: A value.}}}}}}}}}}}}
+                    topologySpreadConstraints: {type: array, maxItems: 64, x-kubernetes-list-type: atomic, description: How member Pods are spread across topology domains. Defaults to a best-effort spread across zones. A constraint without a labelSelector counts the members of this cluster., items: {type: object, required: [maxSkew, topologyKey, whenUnsatisfiable], description: A topology spread constraint., properties: {maxSkew: {type: integer, format: int32, minimum: 1, description: Maximum difference in the number of members between two domains.}, topologyKey: {type: string, maxLength: 317, description: 'Node label that defines the topology domain, such as topology.kubernetes.io/zone.'}, whenUnsatisfiable: {type: string, enum: [DoNotSchedule, ScheduleAnyway], description: Whether a member that violates the constraint stays pending (DoNotSchedule) or is scheduled (ScheduleAnyway).}, minDomains: {type: integer, format: int32, minimum: 1, description: Minimum number of eligible domains. Requires DoNotSchedule.}, nodeAffinityPolicy: {type: string, enum: [Honor, Ignore], description: 'Whether the skew includes nodes that nodeSelector and affinity exclude (Ignore) or not (Honor, the default).'}, nodeTaintsPolicy: {type: string, enum: [Honor, Ignore], description: 'Whether the skew includes nodes with untolerated taints (Ignore, the default) or not (Honor).'}, labelSelector: {type: object, x-kubernetes-map-type: atomic, description: Pods to count. An empty selector matches all Pods. Defaults to the members of this cluster., properties: {matchLabels: {type: object, maxProperties: 64, description: Labels that must all match., additionalProperties: {type: string, maxLength: 253, description: Label value.}}, matchExpressions: {type: array, maxItems: 64, x-kubernetes-list-type: atomic, description: 'Label selector requirements, which are ANDed.', items: {type: object, required: [key, operator], description: A label selector requirement., properties: {key: {type: string, maxLength: 317, description: Label key.}, operator: {type: string, enum: [In, NotIn, Exists, DoesNotExist], description: Relationship of the key to the values.}, values: {type: array, maxItems: 1024, x-kubernetes-list-type: atomic, description: Values to compare with. Empty for Exists and DoesNotExist., items: {type: string, maxLength: 253, description: A value.}}}}}}}, matchLabelKeys: {type: array, maxItems: 64, x-kubernetes-list-type: atomic, description: Keys of the member Pod's labels that are merged into labelSelector as "key in (value)"., items: {type: string, maxLength: 317, description: A label key.}}}}}
+                    tolerations: {type: array, maxItems: 64, x-kubernetes-list-type: atomic, description: Tolerations of the member Pods., items: {type: object, description: A toleration., properties: {key: {type: string, maxLength: 317, description: Taint key. Empty matches all keys and requires operator Exists.}, operator: {type: string, enum: ['', Exists, Equal, Lt, Gt], description: "How value is compared with the taint's value. Exists matches any value, and Lt and Gt compare integers if the API server supports them. Defaults to Equal."}, value: {type: string, maxLength: 253, description: Taint value. Must be empty with Exists.}, effect: {type: string, enum: ['', NoSchedule, PreferNoSchedule, NoExecute], description: Taint effect. Empty matches all effects.}, tolerationSeconds: {type: integer, format: int64, description: 'Seconds for which a NoExecute taint is tolerated. If unset, it is tolerated indefinitely.'}}}}
+                    nodeSelector: {type: object, maxProperties: 64, description: Labels that a node must have to run a member., x-kubernetes-validations: [{rule: "self.all(key, key.matches('^([a-z0-9]([-a-z0-9.]*[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?$'))", message: "spec.defaults.nodeSelector has an invalid label key; use letters, digits, '-', '_' and '.', with an optional DNS prefix and '/'"}], additionalProperties: {type: string, maxLength: 63, pattern: '^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$', description: Label value.}}
+                    priorityClassName: {type: string, maxLength: 253, description: PriorityClass of the member Pods.}
                     additionalMetadata:
                       type: object
-                      description: Labels and annotations for every object that is made for the cluster. The operator ignores keys of the group etcd-operator.cozystack.io and keys that it sets itself.
+                      description: Labels and annotations to add to every object created for the cluster. Keys under etcd-operator.cozystack.io and keys that the operator sets itself are ignored.
                       properties:
-                        labels: {type: object, maxProperties: 64, description: Labels., x-kubernetes-validations: [{rule: "self.all(key, key.matches('^([a-z0-9]([-a-z0-9.]*[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?$'))", message: "spec.defaults.additionalMetadata.labels has a key that is not a label name; use letters, digits, '-', '_' and '.', with an optional DNS prefix and '/'"}], additionalProperties: {type: string, maxLength: 63, pattern: '^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$', description: Value of the label.}}
-                        annotations: {type: object, maxProperties: 64, description: Annotations. Their values may have 32768 characters in all., x-kubernetes-validations: [{rule: "self.all(key, key.matches('^([a-z0-9]([-a-z0-9.]*[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?$'))", message: "spec.defaults.additionalMetadata.annotations has a key that is not an annotation name; use letters, digits, '-', '_' and '.', with an optional DNS prefix and '/'"}, {rule: 'self.map(key, self[key].size()).sum() <= 32768', message: 'spec.defaults.additionalMetadata.annotations has values of more than 32768 characters in all, which are copied to every object of the cluster; shorten them'}], additionalProperties: {type: string, maxLength: 32768, description: Value of the annotation.}}
+                        labels: {type: object, maxProperties: 64, description: Labels., x-kubernetes-validations: [{rule: "self.all(key, key.matches('^([a-z0-9]([-a-z0-9.]*[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?$'))", message: "spec.defaults.additionalMetadata.labels has an invalid key; use letters, digits, '-', '_' and '.', with an optional DNS prefix and '/'"}], additionalProperties: {type: string, maxLength: 63, pattern: '^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$', description: Label value.}}
+                        annotations: {type: object, maxProperties: 64, description: Annotations. Their values may total at most 32768 characters., x-kubernetes-validations: [{rule: "self.all(key, key.matches('^([a-z0-9]([-a-z0-9.]*[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?$'))", message: "spec.defaults.additionalMetadata.annotations has an invalid key; use letters, digits, '-', '_' and '.', with an optional DNS prefix and '/'"}, {rule: 'self.map(key, self[key].size()).sum() <= 32768', message: 'spec.defaults.additionalMetadata.annotations values must not total more than 32768 characters, because they are copied to every object of the cluster; shorten them'}], additionalProperties: {type: string, maxLength: 32768, description: Annotation value.}}
                     options:
                       type: object
-                      description: Settings of etcd. An absent one has the default that its description names, or else that of etcd.
+                      description: etcd configuration. Unset options use etcd's default unless their description states another.
                       x-kubernetes-validations:
                         - rule: "!has(self.autoCompactionMode) || self.autoCompactionMode != 'revision' || !has(self.autoCompactionRetention) || self.autoCompactionRetention.matches('^[0-9]+$')"
                           fieldPath: .autoCompactionRetention
-                          message: spec.defaults.options.autoCompactionRetention must be a bare number of revisions when autoCompactionMode is revision; give one such as 1000, or use mode periodic for a duration
+                          message: spec.defaults.options.autoCompactionRetention must be a number of revisions when autoCompactionMode is revision; use a number such as 1000, or mode periodic for a duration
                       properties:
-                        quotaBackendBytes: {type: integer, format: int64, minimum: 0, maximum: 9007199254740991, description: "Largest size of the database in bytes. At this size etcd refuses writes until space is freed. 0 means etcd's default of 2 GiB. If you set none, a cluster that starts empty gets a quota that fits storage.size, at most 2 GiB, and other clusters get 2 GiB."}
-                        autoCompactionMode: {type: string, enum: [periodic, revision], description: Whether autoCompactionRetention counts time (periodic) or revisions (revision).}
-                        autoCompactionRetention: {type: string, maxLength: 64, pattern: '^([0-9]+|([0-9]+([.][0-9]*)?(ns|us|µs|ms|s|m|h))+)$', description: 'How much history etcd keeps when it compacts by itself. With mode periodic: a duration such as 30m or 1h30m, or a number of hours. With mode revision: a number of revisions. When 0 or absent, etcd does not compact by itself.', x-kubernetes-validations: [{rule: "self.matches('^([0-9]+|([0-9]+([.][0-9]*)?(ns|us|µs|ms|s|m|h))+)$')", message: 'spec.defaults.options.autoCompactionRetention must be a duration or a bare number; write 30m or 1h30m, or a number of hours (mode periodic) or revisions (mode revision)'}]}
-                        snapshotCount: {type: integer, format: int64, minimum: 1, maximum: 9007199254740991, description: After this many committed transactions a member writes its raft state to disk and drops older log entries.}
-                        maxRequestBytes: {type: integer, format: int64, minimum: 65536, maximum: 10485760, description: "Largest request that etcd accepts, in bytes. 1.5 MiB when absent. A large request delays all others, and many of them can make the leader lose its role. Clients have their own limits: etcd's Go client sends at most 2 MiB by default."}
-                        logLevel: {type: string, enum: [debug, info, warn], description: The least important lines that etcd writes into its log. info when absent.}
-                        electionTimeoutMilliseconds: {type: integer, format: int64, minimum: 1000, maximum: 10000, description: 'How long members wait for a silent leader before they elect another one. 1000 when absent. More helps if slow disks or networks change the leader often. But after a loss of the leader, writes wait longer, and the shortest possible lease lasts one and a half times as long.'}
-                        maxTxnOps: {type: integer, format: int64, minimum: 1, maximum: 100000, description: Most operations in one transaction. 128 when absent. A large transaction delays all other requests.}
-                    extraArgs: {type: object, maxProperties: 32, description: 'Settings of etcd by the names of its flags, as in manifests for the Go operator of this API. Only flags that options has, too. If a setting is in both, options counts.', x-kubernetes-validations: [{rule: "self.all(flag, flag in ['quota-backend-bytes', 'auto-compaction-mode', 'auto-compaction-retention', 'snapshot-count', 'max-request-bytes', 'log-level', 'election-timeout', 'max-txn-ops', 'experimental-initial-corrupt-check', 'strict-reconfig-check'])", message: 'spec.defaults.extraArgs may have only quota-backend-bytes, auto-compaction-mode, auto-compaction-retention, snapshot-count, max-request-bytes, log-level, election-timeout, max-txn-ops; take the others out. The operator sets them itself: certificates by spec.defaults.tls, passwords by spec.defaults.auth'}, {rule: "!('quota-backend-bytes' in self) || (self['quota-backend-bytes'].matches('^[0-9]{1,16}$') && int(self['quota-backend-bytes']) >= 0 && int(self['quota-backend-bytes']) <= 9007199254740991)", message: "spec.defaults.extraArgs has a wrong quota-backend-bytes; give a whole number of bytes, 0 for etcd's default (a negative number would switch the quota off)"}, {rule: "!('auto-compaction-mode' in self) || (self['auto-compaction-mode'] in ['periodic', 'revision'])", message: spec.defaults.extraArgs has a wrong auto-compaction-mode; give periodic or revision}, {rule: "!('auto-compaction-retention' in self) || (self['auto-compaction-retention'].matches('^([0-9]+|([0-9]+([.][0-9]*)?(ns|us|µs|ms|s|m|h))+)$'))", message: 'spec.defaults.extraArgs has a wrong auto-compaction-retention; give a duration such as 30m or 1h30m, or a whole number'}, {rule: "!('snapshot-count' in self) || (self['snapshot-count'].matches('^[0-9]{1,16}$') && int(self['snapshot-count']) >= 1 && int(self['snapshot-count']) <= 9007199254740991)", message: 'spec.defaults.extraArgs has a wrong snapshot-count; give a whole number of transactions, at least 1'}, {rule: "!('max-request-bytes' in self) || (self['max-request-bytes'].matches('^[0-9]{1,16}$') && int(self['max-request-bytes']) >= 65536 && int(self['max-request-bytes']) <= 10485760)", message: spec.defaults.extraArgs has a wrong max-request-bytes; give a whole number of bytes from 65536 (64 KiB) to 10485760 (10 MiB)}, {rule: "!('log-level' in self) || (self['log-level'] in ['debug', 'info', 'warn'])", message: 'spec.defaults.extraArgs has a wrong log-level; give debug, info or warn'}, {rule: "!('election-timeout' in self) || (self['election-timeout'].matches('^[0-9]{1,16}$') && int(self['election-timeout']) >= 1000 && int(self['election-timeout']) <= 10000)", message: spec.defaults.extraArgs has a wrong election-timeout; give a whole number of milliseconds from 1000 to 10000}, {rule: "!('max-txn-ops' in self) || (self['max-txn-ops'].matches('^[0-9]{1,16}$') && int(self['max-txn-ops']) >= 1 && int(self['max-txn-ops']) <= 100000)", message: spec.defaults.extraArgs has a wrong max-txn-ops; give a whole number of operations from 1 to 100000}, {rule: "!('experimental-initial-corrupt-check' in self) || self['experimental-initial-corrupt-check'] == 'true'", message: 'spec.defaults.extraArgs has a wrong experimental-initial-corrupt-check; give true, since every member needs it, or take it out'}, {rule: "!('strict-reconfig-check' in self) || self['strict-reconfig-check'] == 'true'", message: 'spec.defaults.extraArgs has a wrong strict-reconfig-check; give true, since every member needs it, or take it out'}], additionalProperties: {type: string, maxLength: 64, description: Value of the flag.}}
+                        quotaBackendBytes: {type: integer, format: int64, minimum: 0, maximum: 9007199254740991, description: "Maximum database size in bytes, at which etcd rejects writes until space is freed. 0 means etcd's default of 2 GiB. If unset, a cluster that starts empty gets a quota that fits storage.size, up to 2 GiB, and other clusters get 2 GiB."}
+                        autoCompactionMode: {type: string, enum: [periodic, revision], description: Whether autoCompactionRetention is a duration (periodic) or a number of revisions (revision).}
+                        autoCompactionRetention: {type: string, maxLength: 64, pattern: '^([0-9]+|([0-9]+([.][0-9]*)?(ns|us|µs|ms|s|m|h))+)$', description: 'History to keep during automatic compaction: in periodic mode a duration such as 30m or 1h30m, or a number of hours; in revision mode a number of revisions. If 0 or unset, automatic compaction is disabled.', x-kubernetes-validations: [{rule: "self.matches('^([0-9]+|([0-9]+([.][0-9]*)?(ns|us|µs|ms|s|m|h))+)$')", message: 'spec.defaults.options.autoCompactionRetention must be a duration or a number; use 30m or 1h30m, or a number of hours (mode periodic) or revisions (mode revision)'}]}
+                        snapshotCount: {type: integer, format: int64, minimum: 1, maximum: 9007199254740991, description: Number of committed transactions after which a member saves a Raft snapshot and truncates its log.}
+                        maxRequestBytes: {type: integer, format: int64, minimum: 65536, maximum: 10485760, description: "Maximum request size in bytes. Defaults to 1.5 MiB. A large request delays all others, and many of them can cause a leader election. Clients have their own limits: etcd's Go client sends at most 2 MiB by default."}
+                        logLevel: {type: string, enum: [debug, info, warn], description: Minimum level of the messages that etcd logs. Defaults to info.}
+                        electionTimeoutMilliseconds: {type: integer, format: int64, minimum: 1000, maximum: 10000, description: 'How long members wait for an unresponsive leader before starting an election. Defaults to 1000. Increase it if slow disks or networks cause frequent leader changes. Writes then stall longer after a leader failure, and the minimum lease TTL is 1.5 times this value.'}
+                        maxTxnOps: {type: integer, format: int64, minimum: 1, maximum: 100000, description: Maximum number of operations per transaction. Defaults to 128. A large transaction delays all other requests.}
+                    extraArgs: {type: object, maxProperties: 32, description: 'etcd configuration by flag name, for compatibility with cozystack/etcd-operator manifests. Limited to flags that have an equivalent in options, which takes precedence.', x-kubernetes-validations: [{rule: "self.all(flag, flag in ['quota-backend-bytes', 'auto-compaction-mode', 'auto-compaction-retention', 'snapshot-count', 'max-request-bytes', 'log-level', 'election-timeout', 'max-txn-ops', 'experimental-initial-corrupt-check', 'strict-reconfig-check'])", message: 'spec.defaults.extraArgs supports only quota-backend-bytes, auto-compaction-mode, auto-compaction-retention, snapshot-count, max-request-bytes, log-level, election-timeout, max-txn-ops; remove the other flags, which the operator manages. Use spec.defaults.tls for certificates and spec.defaults.auth for passwords'}, {rule: "!('quota-backend-bytes' in self) || (self['quota-backend-bytes'].matches('^[0-9]{1,16}$') && int(self['quota-backend-bytes']) >= 0 && int(self['quota-backend-bytes']) <= 9007199254740991)", message: "spec.defaults.extraArgs has an invalid quota-backend-bytes; use a whole number of bytes, or 0 for etcd's default (a negative number would disable the quota)"}, {rule: "!('auto-compaction-mode' in self) || (self['auto-compaction-mode'] in ['periodic', 'revision'])", message: spec.defaults.extraArgs has an invalid auto-compaction-mode; use periodic or revision}, {rule: "!('auto-compaction-retention' in self) || (self['auto-compaction-retention'].matches('^([0-9]+|([0-9]+([.][0-9]*)?(ns|us|µs|ms|s|m|h))+)$'))", message: 'spec.defaults.extraArgs has an invalid auto-compaction-retention; use a duration such as 30m or 1h30m, or a whole number'}, {rule: "!('snapshot-count' in self) || (self['snapshot-count'].matches('^[0-9]{1,16}$') && int(self['snapshot-count']) >= 1 && int(self['snapshot-count']) <= 9007199254740991)", message: 'spec.defaults.extraArgs has an invalid snapshot-count; use a whole number of transactions, at least 1'}, {rule: "!('max-request-bytes' in self) || (self['max-request-bytes'].matches('^[0-9]{1,16}$') && int(self['max-request-bytes']) >= 65536 && int(self['max-request-bytes']) <= 10485760)", message: spec.defaults.extraArgs has an invalid max-request-bytes; use a whole number of bytes from 65536 (64 KiB) to 10485760 (10 MiB)}, {rule: "!('log-level' in self) || (self['log-level'] in ['debug', 'info', 'warn'])", message: 'spec.defaults.extraArgs has an invalid log-level; use debug, info or warn'}, {rule: "!('election-timeout' in self) || (self['election-timeout'].matches('^[0-9]{1,16}$') && int(self['election-timeout']) >= 1000 && int(self['election-timeout']) <= 10000)", message: spec.defaults.extraArgs has an invalid election-timeout; use a whole number of milliseconds from 1000 to 10000}, {rule: "!('max-txn-ops' in self) || (self['max-txn-ops'].matches('^[0-9]{1,16}$') && int(self['max-txn-ops']) >= 1 && int(self['max-txn-ops']) <= 100000)", message: spec.defaults.extraArgs has an invalid max-txn-ops; use a whole number of operations from 1 to 100000}, {rule: "!('experimental-initial-corrupt-check' in self) || self['experimental-initial-corrupt-check'] == 'true'", message: 'spec.defaults.extraArgs has an invalid experimental-initial-corrupt-check; every member requires true, so use that or remove the flag'}, {rule: "!('strict-reconfig-check' in self) || self['strict-reconfig-check'] == 'true'", message: 'spec.defaults.extraArgs has an invalid strict-reconfig-check; every member requires true, so use that or remove the flag'}], additionalProperties: {type: string, maxLength: 64, description: Flag value.}}
                     clientService:
                       type: object
-                      description: Settings of the Service for clients.
+                      description: Configuration of the client Service.
                       properties:
-                        trafficDistribution: {type: string, enum: [PreferClose, PreferSameZone, PreferSameNode], description: 'Which members the Service prefers: PreferClose and PreferSameZone those in the zone of the client, PreferSameNode those on its node, which needs Kubernetes 1.34. When absent, all alike.'}
+                        trafficDistribution: {type: string, enum: [PreferClose, PreferSameZone, PreferSameNode], description: "Routing preference of the Service. PreferClose and PreferSameZone prefer members in the client's zone, and PreferSameNode (Kubernetes 1.34 or later) those on its node. If unset, there is no preference."}
                     tls:
                       type: object
-                      description: Encrypts the connections of clients and the connections between members, each by its own field. You can turn it on in a running cluster, and change its Secrets and issuers. You cannot turn it off once the cluster has formed.
+                      description: TLS for client and peer connections, configured separately. You can enable TLS and change its Secrets and issuers on a running cluster, but cannot disable it after bootstrap.
                       properties:
                         client:
                           type: object
-                          description: TLS between clients and members, with certificates from your own Secret or from cert-manager. When absent, clients connect without encryption.
+                          description: TLS between clients and members, with certificates from your own Secret or from cert-manager. If unset, clients connect in plaintext.
                           x-kubernetes-validations:
                             - rule: has(self.serverSecretRef) != has(self.certManager)
-                              message: spec.defaults.tls.client needs exactly one of serverSecretRef and certManager; name the Secret that holds the server's certificate, or the issuer that cert-manager gets it from
+                              message: spec.defaults.tls.client requires exactly one of serverSecretRef and certManager; specify the Secret with the server certificate, or a cert-manager issuer
                             - rule: '!has(self.operatorClientSecretRef) || !has(self.certManager)'
                               fieldPath: .operatorClientSecretRef
-                              message: spec.defaults.tls.client.operatorClientSecretRef cannot be used with certManager; remove it and name certManager.operatorClientIssuerRef instead
+                              message: spec.defaults.tls.client.operatorClientSecretRef cannot be used with certManager; set certManager.operatorClientIssuerRef instead
                           properties:
                             serverSecretRef:
                               type: object
                               required: [name]
-                              description: 'Secret with the certificate that members show to clients: tls.crt, tls.key and ca.crt. It must be valid for every member that the cluster can ever have, see docs/guides/tls.md. With operatorClientSecretRef, clients must show a certificate that this ca.crt has signed.'
+                              description: Secret with the server certificate (tls.crt, tls.key and ca.crt). It must be valid for all current and future members; see docs/guides/tls.md. With operatorClientSecretRef, clients must present a certificate signed by this ca.crt.
                               properties:
                                 name: {type: string, minLength: 1, maxLength: 253, description: Name of the Secret.}
                             operatorClientSecretRef:
                               type: object
                               required: [name]
-                              description: 'Secret with the certificate that the operator shows to members: tls.crt and tls.key. If it is present, mutual TLS is on: members refuse clients without a certificate.'
+                              description: Secret with the operator's client certificate (tls.crt and tls.key). Setting it enables mutual TLS, so members reject clients without a certificate.
                               properties:
                                 name: {type: string, minLength: 1, maxLength: 253, description: Name of the Secret.}
                             certManager:
                               type: object
                               required: [serverIssuerRef]
-                              description: Lets cert-manager issue and renew the certificates.
+                              description: Uses cert-manager to issue and renew the certificates.
                               x-kubernetes-validations:
                                 - rule: "!has(self.renewBefore) || duration(self.renewBefore) < duration(has(self.duration) ? self.duration : '2160h')"
                                   fieldPath: .renewBefore
-                                  message: spec.defaults.tls.client.certManager.renewBefore must be shorter than duration (2160h when absent), or a certificate would be old when it is issued; lower it or raise duration
+                                  message: spec.defaults.tls.client.certManager.renewBefore must be shorter than duration (default 2160h), or certificates would be due for renewal when issued; lower it or raise duration
                                 - rule: '!has(self.consumer) || has(self.operatorClientIssuerRef)'
                                   fieldPath: .consumer
-                                  message: spec.defaults.tls.client.certManager.consumer is useful only if members ask clients for a certificate; name operatorClientIssuerRef, or remove consumer
+                                  message: spec.defaults.tls.client.certManager.consumer requires mutual TLS; set operatorClientIssuerRef, or remove consumer
                               properties:
                                 serverIssuerRef:
                                   type: object
                                   required: [name]
-                                  description: Issuer of the certificate that members show to clients.
+                                  description: Issuer of the server certificate.
                                   properties:
                                     name: {type: string, minLength: 1, maxLength: 253, description: Name of the issuer.}
-                                    kind: {type: string, default: Issuer, enum: [Issuer, ClusterIssuer], description: 'Issuer, which is in the namespace of the cluster, or ClusterIssuer.'}
+                                    kind: {type: string, default: Issuer, enum: [Issuer, ClusterIssuer], description: Issuer (in the cluster's namespace) or ClusterIssuer.}
                                 operatorClientIssuerRef:
                                   type: object
                                   required: [name]
-                                  description: 'Issuer of the certificate that the operator shows to members. If it is present, mutual TLS is on: members refuse clients without a certificate of this issuer.'
+                                  description: Issuer of the operator's client certificate. Setting it enables mutual TLS, so members reject clients without a certificate from this issuer.
                                   properties:
                                     name: {type: string, minLength: 1, maxLength: 253, description: Name of the issuer.}
-                                    kind: {type: string, default: Issuer, enum: [Issuer, ClusterIssuer], description: 'Issuer, which is in the namespace of the cluster, or ClusterIssuer.'}
-                                dnsNames: {type: array, maxItems: 32, x-kubernetes-list-type: set, description: 'More names by which clients reach the members, such as that of a load balancer. The certificate always contains the names of the Services and of every member.', items: {type: string, minLength: 1, maxLength: 253, pattern: '^(\*\.)?([a-z0-9]([-a-z0-9]*[a-z0-9])?\.)*[a-z0-9]([-a-z0-9]*[a-z0-9])?$', description: A DNS name; its first label may be *.}}
-                                ipAddresses: {type: array, maxItems: 32, x-kubernetes-list-type: set, description: More IP addresses by which clients reach the members., items: {type: string, minLength: 1, maxLength: 45, description: An IPv4 or IPv6 address., x-kubernetes-validations: [{rule: "self.matches(r'^((25[0-5]|(2[0-4]|1\\d|[1-9]?)\\d)\\.){3}(25[0-5]|(2[0-4]|1\\d|[1-9]?)\\d)$') || self.matches(r'(?i)^([\\da-f]{1,4}(:[\\da-f]{1,4}){5}:([\\da-f]{1,4}:[\\da-f]{1,4}|((25[0-5]|(2[0-4]|1\\d|[1-9]?)\\d)\\.){3}(25[0-5]|(2[0-4]|1\\d|[1-9]?)\\d))|([\\da-f]{1,4}(:[\\da-f]{1,4})*)?::(([\\da-f]{1,4}:)*([\\da-f]{1,4}|((25[0-5]|(2[0-4]|1\\d|[1-9]?)\\d)\\.){3}(25[0-5]|(2[0-4]|1\\d|[1-9]?)\\d)))?)$') && !(self.contains('::') && self.matches(r'^:*([^:]+:+){6}([^:]+:+[^:/]|\\d+\\.)'))", message: 'spec.defaults.tls.client.certManager.ipAddresses has a value that is no IP address; write one such as 203.0.113.7, and names under dnsNames'}]}}
-                                duration: {type: string, maxLength: 32, pattern: ^(\d+(h|m|s))+$, description: How long a certificate is valid. 2160h when absent. You can change it at any time; cert-manager then issues a new certificate., x-kubernetes-validations: [{rule: duration(self) >= duration('1h'), message: 'spec.defaults.tls.client.certManager.duration must be at least 1h, the least that cert-manager issues; give one such as 2160h'}]}
-                                renewBefore: {type: string, maxLength: 32, pattern: ^(\d+(h|m|s))+$, description: 'How long before its end cert-manager renews a certificate. When absent, after two thirds of its life. No member restarts for a renewal.', x-kubernetes-validations: [{rule: duration(self) >= duration('5m'), message: 'spec.defaults.tls.client.certManager.renewBefore must be at least 5m, the least that cert-manager takes; give one such as 720h'}]}
+                                    kind: {type: string, default: Issuer, enum: [Issuer, ClusterIssuer], description: Issuer (in the cluster's namespace) or ClusterIssuer.}
+                                dnsNames: {type: array, maxItems: 32, x-kubernetes-list-type: set, description: 'Additional DNS names for the server certificate, such as that of a load balancer. The names of the Services and of every member are always included.', items: {type: string, minLength: 1, maxLength: 253, pattern: '^(\*\.)?([a-z0-9]([-a-z0-9]*[a-z0-9])?\.)*[a-z0-9]([-a-z0-9]*[a-z0-9])?$', description: A DNS name. The first label may be *.}}
+                                ipAddresses: {type: array, maxItems: 32, x-kubernetes-list-type: set, description: Additional IP addresses for the server certificate., items: {type: string, minLength: 1, maxLength: 45, description: An IPv4 or IPv6 address., x-kubernetes-validations: [{rule: "self.matches(r'^((25[0-5]|(2[0-4]|1\\d|[1-9]?)\\d)\\.){3}(25[0-5]|(2[0-4]|1\\d|[1-9]?)\\d)$') || self.matches(r'(?i)^([\\da-f]{1,4}(:[\\da-f]{1,4}){5}:([\\da-f]{1,4}:[\\da-f]{1,4}|((25[0-5]|(2[0-4]|1\\d|[1-9]?)\\d)\\.){3}(25[0-5]|(2[0-4]|1\\d|[1-9]?)\\d))|([\\da-f]{1,4}(:[\\da-f]{1,4})*)?::(([\\da-f]{1,4}:)*([\\da-f]{1,4}|((25[0-5]|(2[0-4]|1\\d|[1-9]?)\\d)\\.){3}(25[0-5]|(2[0-4]|1\\d|[1-9]?)\\d)))?)$') && !(self.contains('::') && self.matches(r'^:*([^:]+:+){6}([^:]+:+[^:/]|\\d+\\.)'))", message: 'spec.defaults.tls.client.certManager.ipAddresses has an invalid IP address; use a value such as 203.0.113.7, and list names under dnsNames'}]}}
+                                duration: {type: string, maxLength: 32, pattern: ^(\d+(h|m|s))+$, description: 'Certificate lifetime. You can change it at any time, and cert-manager then reissues the certificate. Defaults to 2160h.', x-kubernetes-validations: [{rule: duration(self) >= duration('1h'), message: "spec.defaults.tls.client.certManager.duration must be at least 1h, cert-manager's minimum; use a value such as 2160h"}]}
+                                renewBefore: {type: string, maxLength: 32, pattern: ^(\d+(h|m|s))+$, description: How long before expiry cert-manager renews a certificate. Defaults to a third of its lifetime. Renewal does not restart members., x-kubernetes-validations: [{rule: duration(self) >= duration('5m'), message: "spec.defaults.tls.client.certManager.renewBefore must be at least 5m, cert-manager's minimum; use a value such as 720h"}]}
                                 privateKey:
                                   type: object
-                                  description: Kind of the private keys. Each renewal makes a new key.
+                                  description: Private key options. Each renewal generates a new key.
                                   x-kubernetes-validations:
                                     - rule: "!has(self.size) || (self.algorithm == 'RSA' ? self.size in [2048, 3072, 4096] : self.size in [256, 384, 521])"
-                                      message: spec.defaults.tls.client.certManager.privateKey.size does not fit the algorithm; give 256, 384 or 521 for ECDSA and 2048, 3072 or 4096 for RSA
+                                      message: spec.defaults.tls.client.certManager.privateKey.size is invalid for the algorithm; use 256, 384 or 521 for ECDSA and 2048, 3072 or 4096 for RSA
                                   properties:
-                                    algorithm: {type: string, default: ECDSA, enum: [ECDSA, RSA], description: 'ECDSA, or RSA if a client does not support ECDSA. Handshakes with RSA cost members more.'}
-                                    size: {type: integer, format: int32, description: 'Bits of the key: 256, 384 or 521 for ECDSA (256 when absent), 2048, 3072 or 4096 for RSA (2048 when absent).'}
+                                    algorithm: {type: string, default: ECDSA, enum: [ECDSA, RSA], description: 'ECDSA, or RSA for clients that do not support ECDSA. RSA handshakes are more expensive for members.'}
+                                    size: {type: integer, format: int32, description: 'Key size in bits: 256 (default), 384 or 521 for ECDSA, and 2048 (default), 3072 or 4096 for RSA.'}
                                 consumer:
                                   type: object
-                                  description: Lets cert-manager also issue a client certificate for applications. status.connection.secretName names the Secret that has it.
+                                  description: Also issues a client certificate for applications, stored in the Secret named in status.connection.secretName.
                                   properties:
-                                    commonName: {type: string, minLength: 1, maxLength: 64, description: 'Common name of the certificate. The name of the cluster when absent. With spec.auth, the application acts as the etcd user of this name. With root, every application that mounts the Secret may do everything.'}
+                                    commonName: {type: string, minLength: 1, maxLength: 64, description: "Common name of the certificate. Defaults to the cluster's name. With spec.auth, applications authenticate as the etcd user of this name, so root gives full access to every application that mounts the Secret."}
                         peer:
                           type: object
-                          description: 'TLS between members. It is always mutual: a process without a certificate of the same CA cannot join. When absent, members connect to each other without encryption.'
+                          description: TLS between members. It is always mutual, so a process without a certificate from the same CA cannot join. If unset, members communicate in plaintext.
                           x-kubernetes-validations:
                             - rule: has(self.secretRef) != has(self.certManager)
-                              message: spec.defaults.tls.peer needs exactly one of secretRef and certManager; name the Secret that holds the members' certificate, or the issuer that cert-manager gets it from
+                              message: spec.defaults.tls.peer requires exactly one of secretRef and certManager; specify the Secret with the peer certificate, or a cert-manager issuer
                           properties:
                             secretRef:
                               type: object
                               required: [name]
-                              description: 'Secret with the certificate that members show to each other: tls.crt, tls.key and ca.crt. It must be valid for every member that the cluster can ever have, see docs/guides/tls.md.'
+                              description: Secret with the peer certificate (tls.crt, tls.key and ca.crt). It must be valid for all current and future members; see docs/guides/tls.md.
                               properties:
                                 name: {type: string, minLength: 1, maxLength: 253, description: Name of the Secret.}
                             certManager:
                               type: object
                               required: [issuerRef]
-                              description: Lets cert-manager issue and renew the certificate.
+                              description: Uses cert-manager to issue and renew the certificate.
                               x-kubernetes-validations:
                                 - rule: "!has(self.renewBefore) || duration(self.renewBefore) < duration(has(self.duration) ? self.duration : '2160h')"
                                   fieldPath: .renewBefore
-                                  message: spec.defaults.tls.peer.certManager.renewBefore must be shorter than duration (2160h when absent), or a certificate would be old when it is issued; lower it or raise duration
+                                  message: spec.defaults.tls.peer.certManager.renewBefore must be shorter than duration (default 2160h), or certificates would be due for renewal when issued; lower it or raise duration
                               properties:
                                 issuerRef:
                                   type: object
                                   required: [name]
-                                  description: Issuer of the certificate that members show to each other. Any process with a certificate of its CA can join as a member, so use this CA for nothing else.
+                                  description: Issuer of the peer certificate. Use a dedicated CA, because any process with a certificate from it can join as a member.
                                   properties:
                                     name: {type: string, minLength: 1, maxLength: 253, description: Name of the issuer.}
-                                    kind: {type: string, default: Issuer, enum: [Issuer, ClusterIssuer], description: 'Issuer, which is in the namespace of the cluster, or ClusterIssuer.'}
-                                duration: {type: string, maxLength: 32, pattern: ^(\d+(h|m|s))+$, description: How long a certificate is valid. 2160h when absent. You can change it at any time; cert-manager then issues a new certificate., x-kubernetes-validations: [{rule: duration(self) >= duration('1h'), message: 'spec.defaults.tls.peer.certManager.duration must be at least 1h, the least that cert-manager issues; give one such as 2160h'}]}
-                                renewBefore: {type: string, maxLength: 32, pattern: ^(\d+(h|m|s))+$, description: 'How long before its end cert-manager renews a certificate. When absent, after two thirds of its life. No member restarts for a renewal.', x-kubernetes-validations: [{rule: duration(self) >= duration('5m'), message: 'spec.defaults.tls.peer.certManager.renewBefore must be at least 5m, the least that cert-manager takes; give one such as 720h'}]}
+                                    kind: {type: string, default: Issuer, enum: [Issuer, ClusterIssuer], description: Issuer (in the cluster's namespace) or ClusterIssuer.}
+                                duration: {type: string, maxLength: 32, pattern: ^(\d+(h|m|s))+$, description: 'Certificate lifetime. You can change it at any time, and cert-manager then reissues the certificate. Defaults to 2160h.', x-kubernetes-validations: [{rule: duration(self) >= duration('1h'), message: "spec.defaults.tls.peer.certManager.duration must be at least 1h, cert-manager's minimum; use a value such as 2160h"}]}
+                                renewBefore: {type: string, maxLength: 32, pattern: ^(\d+(h|m|s))+$, description: How long before expiry cert-manager renews a certificate. Defaults to a third of its lifetime. Renewal does not restart members., x-kubernetes-validations: [{rule: duration(self) >= duration('5m'), message: "spec.defaults.tls.peer.certManager.renewBefore must be at least 5m, cert-manager's minimum; use a value such as 720h"}]}
                                 privateKey:
                                   type: object
-                                  description: Kind of the private keys. Each renewal makes a new key.
+                                  description: Private key options. Each renewal generates a new key.
                                   x-kubernetes-validations:
                                     - rule: "!has(self.size) || (self.algorithm == 'RSA' ? self.size in [2048, 3072, 4096] : self.size in [256, 384, 521])"
-                                      message: spec.defaults.tls.peer.certManager.privateKey.size does not fit the algorithm; give 256, 384 or 521 for ECDSA and 2048, 3072 or 4096 for RSA
+                                      message: spec.defaults.tls.peer.certManager.privateKey.size is invalid for the algorithm; use 256, 384 or 521 for ECDSA and 2048, 3072 or 4096 for RSA
                                   properties:
-                                    algorithm: {type: string, default: ECDSA, enum: [ECDSA, RSA], description: 'ECDSA, or RSA if a client does not support ECDSA. Handshakes with RSA cost members more.'}
-                                    size: {type: integer, format: int32, description: 'Bits of the key: 256, 384 or 521 for ECDSA (256 when absent), 2048, 3072 or 4096 for RSA (2048 when absent).'}
+                                    algorithm: {type: string, default: ECDSA, enum: [ECDSA, RSA], description: 'ECDSA, or RSA for clients that do not support ECDSA. RSA handshakes are more expensive for members.'}
+                                    size: {type: integer, format: int32, description: 'Key size in bits: 256 (default), 384 or 521 for ECDSA, and 2048 (default), 3072 or 4096 for RSA.'}
                     auth:
                       type: object
-                      description: Users and permissions in etcd. When enabled, the user root has the password of the Secret, and an edit of the Secret changes it. You can turn it on and off at any time.
+                      description: etcd authentication, which you can enable or disable at any time. The root password comes from a Secret and changes when you update that Secret.
                       x-kubernetes-validations:
                         - rule: '!self.enabled || has(self.rootCredentialsSecretRef) || (has(self.rootWithoutPassword) && self.rootWithoutPassword)'
                           fieldPath: .rootCredentialsSecretRef
-                          message: spec.defaults.auth.enabled needs spec.defaults.auth.rootCredentialsSecretRef, the Secret with root's password; name it
+                          message: spec.defaults.auth.enabled requires spec.defaults.auth.rootCredentialsSecretRef; specify the Secret with the root password
                         - rule: '!has(self.rootCredentialsSecretRef) || !has(self.rootWithoutPassword) || !self.rootWithoutPassword'
                           fieldPath: .rootWithoutPassword
-                          message: spec.defaults.auth.rootWithoutPassword contradicts spec.defaults.auth.rootCredentialsSecretRef; remove one of them
+                          message: spec.defaults.auth.rootWithoutPassword and spec.defaults.auth.rootCredentialsSecretRef are mutually exclusive; remove one of them
                       properties:
-                        enabled: {type: boolean, default: false, description: 'Whether clients must log in. Needs spec.tls.client, since passwords would otherwise be sent unencrypted.'}
-                        rootWithoutPassword: {type: boolean, description: 'For data that was taken over or restored, and whose user root has no password. The operator logs in with its client certificate, which needs the common name root. It cannot turn authentication on in this way.'}
+                        enabled: {type: boolean, default: false, description: 'Whether clients must authenticate. Requires spec.tls.client, so that passwords are not sent in plaintext.'}
+                        rootWithoutPassword: {type: boolean, description: 'Set for taken-over or restored data whose root user has no password. The operator then authenticates with its client certificate, whose common name must be root. It cannot enable authentication in this mode.'}
                         rootCredentialsSecretRef:
                           type: object
                           required: [name]
-                          description: Secret of type kubernetes.io/basic-auth with root's password under the key password.
+                          description: Secret of type kubernetes.io/basic-auth with the root password in its password key.
                           properties:
                             name: {type: string, minLength: 1, maxLength: 253, description: Name of the Secret.}
                     defragmentation:
                       type: object
-                      description: Defragments members whose database files have much free space, one at a time. The operator makes the EtcdDefragPolicy <name>-of-claim from these fields. When absent, it defragments only a full database, and on request.
+                      description: Scheduled defragmentation, one member at a time. The operator creates the EtcdDefragPolicy <name>-of-claim from these fields. If unset, members are defragmented only on request or when the database is full.
                       properties:
                         freeSpaceAbove:
                           x-kubernetes-int-or-string: true
                           maxLength: 32
                           pattern: ^\+?(\d+(\.\d*)?|\.\d+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?\d{1,2})?$
-                          description: Defragments a member with more free space than this in its database file. 200Mi when absent.
+                          description: Free space in a member's database file above which it is defragmented. Defaults to 200Mi.
                           x-kubernetes-validations:
                             - rule: quantity(string(self)).compareTo(quantity('0')) > 0
-                              message: spec.defaults.defragmentation.freeSpaceAbove must be > 0; remove it for 200Mi
-                        schedule: {type: string, minLength: 1, maxLength: 164, description: 'When the operator looks at the free space: a cron expression with five fields, in UTC. With "CRON_TZ=Europe/Berlin " before it, in that time zone. Every hour when absent.'}
-                        suspend: {type: boolean, description: 'While true, no run begins. Set it to turn off the default of a policy.'}
+                              message: spec.defaults.defragmentation.freeSpaceAbove must be > 0; omit it to use 200Mi
+                        schedule: {type: string, minLength: 1, maxLength: 164, description: 'When to check the free space, as a five-field cron expression in UTC. For another time zone, add a prefix such as "CRON_TZ=Europe/Berlin ". Defaults to hourly.'}
+                        suspend: {type: boolean, description: Suspends the schedule. Use it to opt out of a policy's default.}
                     networkPolicy:
                       type: object
-                      description: 'Makes a NetworkPolicy that lets only some Pods connect to the members: other members, the operator, the Pods that take snapshots, and those named here. When absent, every Pod can connect. It needs a network plug-in that enforces NetworkPolicies. You can add, change and remove it at any time; no member restarts.'
+                      description: Creates a NetworkPolicy that allows connections to members only from other members, the operator, snapshot Pods and the sources listed here. If unset, any Pod can connect. Requires a network plugin that enforces NetworkPolicies. You can add, change or remove it at any time without restarting members.
                       properties:
-                        clients: {type: array, maxItems: 32, x-kubernetes-list-type: atomic, description: 'Who may connect as a client, on port 2379. When absent, all Pods in the namespace of the cluster. With an empty list, no application.', items: {type: object, description: 'Pods or addresses, as in a rule of a NetworkPolicy.', x-kubernetes-validations: [{rule: has(self.ipBlock) != (has(self.podSelector) || has(self.namespaceSelector)), message: 'spec.defaults.networkPolicy.clients has an entry with both ipBlock and a selector, or with neither; give it ipBlock, or podSelector, namespaceSelector or both'}], properties: {podSelector: {type: object, x-kubernetes-map-type: atomic, description: 'Pods with these labels, in the namespaces of namespaceSelector, or without it in that of the cluster.', properties: {matchLabels: {type: object, description: Labels that must all be present with these values., additionalProperties: {type: string, description: Value of the label.}}, matchExpressions: {type: array, maxItems: 16, x-kubernetes-list-type: atomic, description: Requirements that must all hold., items: {type: object, required: [key, operator], description: One requirement on a label., properties: {key: {type: string, maxLength: 317, description: Name of the label.}, operator: {type: string, enum: [In, NotIn, Exists, DoesNotExist], description: How the label is compared with the values.}, values: {type: array, maxItems: 64, x-kubernetes-list-type: atomic, description: Values to compare with; none for Exists and DoesNotExist., items: {type: string, maxLength: 63, description: A value.}}}}}}}, namespaceSelector: {type: object, x-kubernetes-map-type: atomic, description: Namespaces with these labels. Each namespace has its name as label kubernetes.io/metadata.name., properties: {matchLabels: {type: object, description: Labels that must all be present with these values., additionalProperties: {type: string, description: Value of the label.}}, matchExpressions: {type: array, maxItems: 16, x-kubernetes-list-type: atomic, description: Requirements that must all hold., items: {type: object, required: [key, operator], description: One requirement on a label., properties: {key: {type: string, maxLength: 317, description: Name of the label.}, operator: {type: string, enum: [In, NotIn, Exists, DoesNotExist], description: How the label is compared with the values.}, values: {type: array, maxItems: 64, x-kubernetes-list-type: atomic, description: Values to compare with; none for Exists and DoesNotExist., items: {type: string, maxLength: 63, description: A value.}}}}}}}, ipBlock: {type: object, required: [cidr], description: 'Addresses outside of the Kubernetes cluster, or of nodes.', properties: {cidr: {type: string, maxLength: 49, description: 'The addresses, such as 192.0.2.0/24.', x-kubernetes-validations: [{rule: "self.matches(r'^((25[0-5]|(2[0-4]|1\\d|[1-9]?)\\d)\\.){3}(25[0-5]|(2[0-4]|1\\d|[1-9]?)\\d)/(3[0-2]|[12]?\\d)$') || self.matches(r'(?i)^([\\da-f]{1,4}(:[\\da-f]{1,4}){5}:([\\da-f]{1,4}:[\\da-f]{1,4}|((25[0-5]|(2[0-4]|1\\d|[1-9]?)\\d)\\.){3}(25[0-5]|(2[0-4]|1\\d|[1-9]?)\\d))|([\\da-f]{1,4}(:[\\da-f]{1,4})*)?::(([\\da-f]{1,4}:)*([\\da-f]{1,4}|((25[0-5]|(2[0-4]|1\\d|[1-9]?)\\d)\\.){3}(25[0-5]|(2[0-4]|1\\d|[1-9]?)\\d)))?)/(12[0-8]|(1[01]|[1-9]?)\\d)$') && !(self.contains('::') && self.matches(r'^:*([^:]+:+){6}([^:]+:+[^:/]|\\d+\\.)'))", message: spec.defaults.networkPolicy.clients has a cidr that is none; write one such as 192.0.2.0/24}]}, except: {type: array, maxItems: 32, x-kubernetes-list-type: atomic, description: Addresses in cidr that are not meant., items: {type: string, maxLength: 49, description: 'Addresses, such as 192.0.2.0/28.'}}}}}}}
-                        metrics: {type: array, maxItems: 32, x-kubernetes-list-type: atomic, description: 'Who may read the metrics of members, on port 2381, such as the namespace of Prometheus. When absent, only the operator.', items: {type: object, description: 'Pods or addresses, as in a rule of a NetworkPolicy.', x-kubernetes-validations: [{rule: has(self.ipBlock) != (has(self.podSelector) || has(self.namespaceSelector)), message: 'spec.defaults.networkPolicy.metrics has an entry with both ipBlock and a selector, or with neither; give it ipBlock, or podSelector, namespaceSelector or both'}], properties: {podSelector: {type: object, x-kubernetes-map-type: atomic, description: 'Pods with these labels, in the namespaces of namespaceSelector, or without it in that of the cluster.', properties: {matchLabels: {type: object, description: Labels that must all be present with these values., additionalProperties: {type: string, description: Value of the label.}}, matchExpressions: {type: array, maxItems: 16, x-kubernetes-list-type: atomic, description: Requirements that must all hold., items: {type: object, required: [key, operator], description: One requirement on a label., properties: {key: {type: string, maxLength: 317, description: Name of the label.}, operator: {type: string, enum: [In, NotIn, Exists, DoesNotExist], description: How the label is compared with the values.}, values: {type: array, maxItems: 64, x-kubernetes-list-type: atomic, description: Values to compare with; none for Exists and DoesNotExist., items: {type: string, maxLength: 63, description: A value.}}}}}}}, namespaceSelector: {type: object, x-kubernetes-map-type: atomic, description: Namespaces with these labels. Each namespace has its name as label kubernetes.io/metadata.name., properties: {matchLabels: {type: object, description: Labels that must all be present with these values., additionalProperties: {type: string, description: Value of the label.}}, matchExpressions: {type: array, maxItems: 16, x-kubernetes-list-type: atomic, description: Requirements that must all hold., items: {type: object, required: [key, operator], description: One requirement on a label., properties: {key: {type: string, maxLength: 317, description: Name of the label.}, operator: {type: string, enum: [In, NotIn, Exists, DoesNotExist], description: How the label is compared with the values.}, values: {type: array, maxItems: 64, x-kubernetes-list-type: atomic, description: Values to compare with; none for Exists and DoesNotExist., items: {type: string, maxLength: 63, description: A value.}}}}}}}, ipBlock: {type: object, required: [cidr], description: 'Addresses outside of the Kubernetes cluster, or of nodes.', properties: {cidr: {type: string, maxLength: 49, description: 'The addresses, such as 192.0.2.0/24.', x-kubernetes-validations: [{rule: "self.matches(r'^((25[0-5]|(2[0-4]|1\\d|[1-9]?)\\d)\\.){3}(25[0-5]|(2[0-4]|1\\d|[1-9]?)\\d)/(3[0-2]|[12]?\\d)$') || self.matches(r'(?i)^([\\da-f]{1,4}(:[\\da-f]{1,4}){5}:([\\da-f]{1,4}:[\\da-f]{1,4}|((25[0-5]|(2[0-4]|1\\d|[1-9]?)\\d)\\.){3}(25[0-5]|(2[0-4]|1\\d|[1-9]?)\\d))|([\\da-f]{1,4}(:[\\da-f]{1,4})*)?::(([\\da-f]{1,4}:)*([\\da-f]{1,4}|((25[0-5]|(2[0-4]|1\\d|[1-9]?)\\d)\\.){3}(25[0-5]|(2[0-4]|1\\d|[1-9]?)\\d)))?)/(12[0-8]|(1[01]|[1-9]?)\\d)$') && !(self.contains('::') && self.matches(r'^:*([^:]+:+){6}([^:]+:+[^:/]|\\d+\\.)'))", message: spec.defaults.networkPolicy.metrics has a cidr that is none; write one such as 192.0.2.0/24}]}, except: {type: array, maxItems: 32, x-kubernetes-list-type: atomic, description: Addresses in cidr that are not meant., items: {type: string, maxLength: 49, description: 'Addresses, such as 192.0.2.0/28.'}}}}}}}
-                    imagePullSecrets: {type: array, maxItems: 64, x-kubernetes-list-type: atomic, description: 'Secrets for pulling the image, in the namespace of the cluster.', items: {type: object, x-kubernetes-map-type: atomic, description: One Secret., properties: {name: {type: string, maxLength: 253, description: Name of the Secret. An entry without a name has no effect.}}}}
+                        clients: {type: array, maxItems: 32, x-kubernetes-list-type: atomic, description: "Sources allowed to connect to the client port, 2379. Defaults to all Pods in the cluster's namespace. An empty list allows no applications.", items: {type: object, description: 'Pods or IP addresses, as in a NetworkPolicyPeer.', x-kubernetes-validations: [{rule: has(self.ipBlock) != (has(self.podSelector) || has(self.namespaceSelector)), message: 'spec.defaults.networkPolicy.clients has an entry with both ipBlock and a selector, or with neither; set either ipBlock, or podSelector and/or namespaceSelector'}], properties: {podSelector: {type: object, x-kubernetes-map-type: atomic, description: "Selects Pods in the namespaces matched by namespaceSelector, or in the cluster's namespace if that is unset.", properties: {matchLabels: {type: object, description: Labels that must all match., additionalProperties: {type: string, description: Label value.}}, matchExpressions: {type: array, maxItems: 16, x-kubernetes-list-type: atomic, description: 'Label selector requirements, which are ANDed.', items: {type: object, required: [key, operator], description: A label selector requirement., properties: {key: {type: string, maxLength: 317, description: Label key.}, operator: {type: string, enum: [In, NotIn, Exists, DoesNotExist], description: Relationship of the key to the values.}, values: {type: array, maxItems: 64, x-kubernetes-list-type: atomic, description: Values to compare with. Empty for Exists and DoesNotExist., items: {type: string, maxLength: 63, description: A value.}}}}}}}, namespaceSelector: {type: object, x-kubernetes-map-type: atomic, description: 'Selects namespaces by label. To match by name, use the label kubernetes.io/metadata.name.', properties: {matchLabels: {type: object, description: Labels that must all match., additionalProperties: {type: string, description: Label value.}}, matchExpressions: {type: array, maxItems: 16, x-kubernetes-list-type: atomic, description: 'Label selector requirements, which are ANDed.', items: {type: object, required: [key, operator], description: A label selector requirement., properties: {key: {type: string, maxLength: 317, description: Label key.}, operator: {type: string, enum: [In, NotIn, Exists, DoesNotExist], description: Relationship of the key to the values.}, values: {type: array, maxItems: 64, x-kubernetes-list-type: atomic, description: Values to compare with. Empty for Exists and DoesNotExist., items: {type: string, maxLength: 63, description: A value.}}}}}}}, ipBlock: {type: object, required: [cidr], description: IP range of nodes or of hosts outside the Kubernetes cluster., properties: {cidr: {type: string, maxLength: 49, description: 'IP range in CIDR notation, such as 192.0.2.0/24.', x-kubernetes-validations: [{rule: "self.matches(r'^((25[0-5]|(2[0-4]|1\\d|[1-9]?)\\d)\\.){3}(25[0-5]|(2[0-4]|1\\d|[1-9]?)\\d)/(3[0-2]|[12]?\\d)$') || self.matches(r'(?i)^([\\da-f]{1,4}(:[\\da-f]{1,4}){5}:([\\da-f]{1,4}:[\\da-f]{1,4}|((25[0-5]|(2[0-4]|1\\d|[1-9]?)\\d)\\.){3}(25[0-5]|(2[0-4]|1\\d|[1-9]?)\\d))|([\\da-f]{1,4}(:[\\da-f]{1,4})*)?::(([\\da-f]{1,4}:)*([\\da-f]{1,4}|((25[0-5]|(2[0-4]|1\\d|[1-9]?)\\d)\\.){3}(25[0-5]|(2[0-4]|1\\d|[1-9]?)\\d)))?)/(12[0-8]|(1[01]|[1-9]?)\\d)$') && !(self.contains('::') && self.matches(r'^:*([^:]+:+){6}([^:]+:+[^:/]|\\d+\\.)'))", message: spec.defaults.networkPolicy.clients has an invalid cidr; use a value such as 192.0.2.0/24}]}, except: {type: array, maxItems: 32, x-kubernetes-list-type: atomic, description: Ranges to exclude from cidr., items: {type: string, maxLength: 49, description: 'A CIDR, such as 192.0.2.0/28.'}}}}}}}
+                        metrics: {type: array, maxItems: 32, x-kubernetes-list-type: atomic, description: 'Sources allowed to scrape the metrics port, 2381, such as the Prometheus namespace. If unset, only the operator can.', items: {type: object, description: 'Pods or IP addresses, as in a NetworkPolicyPeer.', x-kubernetes-validations: [{rule: has(self.ipBlock) != (has(self.podSelector) || has(self.namespaceSelector)), message: 'spec.defaults.networkPolicy.metrics has an entry with both ipBlock and a selector, or with neither; set either ipBlock, or podSelector and/or namespaceSelector'}], properties: {podSelector: {type: object, x-kubernetes-map-type: atomic, description: "Selects Pods in the namespaces matched by namespaceSelector, or in the cluster's namespace if that is unset.", properties: {matchLabels: {type: object, description: Labels that must all match., additionalProperties: {type: string, description: Label value.}}, matchExpressions: {type: array, maxItems: 16, x-kubernetes-list-type: atomic, description: 'Label selector requirements, which are ANDed.', items: {type: object, required: [key, operator], description: A label selector requirement., properties: {key: {type: string, maxLength: 317, description: Label key.}, operator: {type: string, enum: [In, NotIn, Exists, DoesNotExist], description: Relationship of the key to the values.}, values: {type: array, maxItems: 64, x-kubernetes-list-type: atomic, description: Values to compare with. Empty for Exists and DoesNotExist., items: {type: string, maxLength: 63, description: A value.}}}}}}}, namespaceSelector: {type: object, x-kubernetes-map-type: atomic, description: 'Selects namespaces by label. To match by name, use the label kubernetes.io/metadata.name.', properties: {matchLabels: {type: object, description: Labels that must all match., additionalProperties: {type: string, description: Label value.}}, matchExpressions: {type: array, maxItems: 16, x-kubernetes-list-type: atomic, description: 'Label selector requirements, which are ANDed.', items: {type: object, required: [key, operator], description: A label selector requirement., properties: {key: {type: string, maxLength: 317, description: Label key.}, operator: {type: string, enum: [In, NotIn, Exists, DoesNotExist], description: Relationship of the key to the values.}, values: {type: array, maxItems: 64, x-kubernetes-list-type: atomic, description: Values to compare with. Empty for Exists and DoesNotExist., items: {type: string, maxLength: 63, description: A value.}}}}}}}, ipBlock: {type: object, required: [cidr], description: IP range of nodes or of hosts outside the Kubernetes cluster., properties: {cidr: {type: string, maxLength: 49, description: 'IP range in CIDR notation, such as 192.0.2.0/24.', x-kubernetes-validations: [{rule: "self.matches(r'^((25[0-5]|(2[0-4]|1\\d|[1-9]?)\\d)\\.){3}(25[0-5]|(2[0-4]|1\\d|[1-9]?)\\d)/(3[0-2]|[12]?\\d)$') || self.matches(r'(?i)^([\\da-f]{1,4}(:[\\da-f]{1,4}){5}:([\\da-f]{1,4}:[\\da-f]{1,4}|((25[0-5]|(2[0-4]|1\\d|[1-9]?)\\d)\\.){3}(25[0-5]|(2[0-4]|1\\d|[1-9]?)\\d))|([\\da-f]{1,4}(:[\\da-f]{1,4})*)?::(([\\da-f]{1,4}:)*([\\da-f]{1,4}|((25[0-5]|(2[0-4]|1\\d|[1-9]?)\\d)\\.){3}(25[0-5]|(2[0-4]|1\\d|[1-9]?)\\d)))?)/(12[0-8]|(1[01]|[1-9]?)\\d)$') && !(self.contains('::') && self.matches(r'^:*([^:]+:+){6}([^:]+:+[^:/]|\\d+\\.)'))", message: spec.defaults.networkPolicy.metrics has an invalid cidr; use a value such as 192.0.2.0/24}]}, except: {type: array, maxItems: 32, x-kubernetes-list-type: atomic, description: Ranges to exclude from cidr., items: {type: string, maxLength: 49, description: 'A CIDR, such as 192.0.2.0/28.'}}}}}}}
+                    imagePullSecrets: {type: array, maxItems: 64, x-kubernetes-list-type: atomic, description: Image pull Secrets in the cluster's namespace., items: {type: object, x-kubernetes-map-type: atomic, description: A Secret reference., properties: {name: {type: string, maxLength: 253, description: Name of the Secret. Entries without a name are ignored.}}}}
                     image:
                       type: object
-                      description: Where the etcd image comes from.
+                      description: The etcd container image.
                       properties:
-                        repository: {type: string, maxLength: 255, description: 'Repository of the image, without tag or digest: spec.version decides the tag. When absent, the operator uses the repository that it was installed with.', x-kubernetes-validations: [{rule: "self.matches('^([a-zA-Z0-9][-a-zA-Z0-9.]*(:[0-9]+)?/)?[a-z0-9]+([._-]+[a-z0-9]+)*(/[a-z0-9]+([._-]+[a-z0-9]+)*)*$')", message: 'spec.defaults.image.repository must be an image repository without tag or digest, such as registry.example.org/mirror/etcd; the tag comes from spec.version'}]}
-                    progressDeadlineSeconds: {type: integer, format: int32, minimum: 1, description: Seconds after which the operator reports an unfinished change as late. It continues to work on the change. 600 when absent.}
+                        repository: {type: string, maxLength: 255, description: Image repository without a tag or digest. The tag comes from spec.version. Defaults to the repository that the operator was installed with., x-kubernetes-validations: [{rule: "self.matches('^([a-zA-Z0-9][-a-zA-Z0-9.]*(:[0-9]+)?/)?[a-z0-9]+([._-]+[a-z0-9]+)*(/[a-z0-9]+([._-]+[a-z0-9]+)*)*$')", message: 'spec.defaults.image.repository must be an image repository without a tag or digest, such as registry.example.org/mirror/etcd; the tag comes from spec.version'}]}
+                    progressDeadlineSeconds: {type: integer, format: int32, minimum: 1, description: Seconds after which an unfinished change is reported as DeadlineExceeded. The operator keeps working on it. Defaults to 600.}
                 limits:
                   type: object
                   description: >-
-                    What users may write. An absent limit allows everything, and an empty list allows nothing. Limits do
-                    not judge what policies give. Patterns may have one * for any text, and {namespace} for the name of
-                    the namespace.
+                    Limits on what users may specify. An unset limit allows everything, and an empty list allows
+                    nothing. Values set by policies are exempt. Patterns may contain one * wildcard, and {namespace} for
+                    the namespace name.
                   properties:
                     versions:
                       type: object
-                      description: The allowed versions of etcd.
+                      description: Allowed etcd versions.
                       properties:
-                        from: {type: string, pattern: '^[0-9]{1,3}[.][0-9]{1,3}[.][0-9]{1,3}$', description: 'The lowest version, such as 3.5.24.'}
-                        below: {type: string, pattern: '^[0-9]{1,3}[.][0-9]{1,3}[.][0-9]{1,3}$', description: 'The first version that is too new, such as 3.7.0.'}
+                        from: {type: string, pattern: '^[0-9]{1,3}[.][0-9]{1,3}[.][0-9]{1,3}$', description: 'Lower bound (inclusive), such as 3.5.24.'}
+                        below: {type: string, pattern: '^[0-9]{1,3}[.][0-9]{1,3}[.][0-9]{1,3}$', description: 'Upper bound (exclusive), such as 3.7.0.'}
                     replicas:
                       type: array
                       maxItems: 10
                       description: >-
-                        The allowed numbers of members. A claim without replicas asks for 3, so with another list its
-                        user has to set the field.
+                        Allowed member counts. replicas defaults to 3, so users must set it explicitly if the list
+                        excludes 3.
                       items: {type: integer, format: int32, minimum: 0, maximum: 9}
                     storageSize:
                       x-kubernetes-int-or-string: true
                       maxLength: 32
                       pattern: ^\+?(\d+(\.\d*)?|\.\d+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?\d{1,2})?$
-                      description: The largest storage.size.
-                    memory: {x-kubernetes-int-or-string: true, maxLength: 32, pattern: '^\+?(\d+(\.\d*)?|\.\d+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?\d{1,2})?$', description: The most memory that a member may request or have as its limit.}
-                    cpu: {x-kubernetes-int-or-string: true, maxLength: 32, pattern: '^\+?(\d+(\.\d*)?|\.\d+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?\d{1,2})?$', description: The most CPU that a member may request or have as its limit.}
+                      description: Maximum storage.size.
+                    memory: {x-kubernetes-int-or-string: true, maxLength: 32, pattern: '^\+?(\d+(\.\d*)?|\.\d+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?\d{1,2})?$', description: Maximum memory request or limit of a member.}
+                    cpu: {x-kubernetes-int-or-string: true, maxLength: 32, pattern: '^\+?(\d+(\.\d*)?|\.\d+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?\d{1,2})?$', description: Maximum CPU request or limit of a member.}
                     storageClasses:
                       type: array
                       maxItems: 32
-                      description: >-
-                        The allowed storage.storageClassName.
+                      description: Allowed values of storage.storageClassName.
                       items: {type: string, maxLength: 253, pattern: '^[^* ]*[*]?[^* ]*$'}
                     imageRepositories:
                       type: array
                       maxItems: 32
-                      description: >-
-                        The allowed image.repository, without a tag.
+                      description: Allowed values of image.repository, without a tag.
                       items: {type: string, maxLength: 253, pattern: '^[^* ]*[*]?[^* ]*$'}
                     priorityClasses:
                       type: array
                       maxItems: 32
-                      description: >-
-                        The allowed priorityClassName.
+                      description: Allowed values of priorityClassName.
                       items: {type: string, maxLength: 253, pattern: '^[^* ]*[*]?[^* ]*$'}
                     tolerations:
                       type: array
                       maxItems: 32
                       description: >-
-                        The taints that may be tolerated, by key. A toleration without a key tolerates every taint, and counts as *.
+                        Taint keys that may be tolerated. A toleration without a key tolerates every taint and counts as
+                        *.
                       items: {type: string, maxLength: 253, pattern: '^[^* ]*[*]?[^* ]*$'}
                     nodeLabels:
                       type: array
                       maxItems: 32
-                      description: >-
-                        The labels by which nodes may be selected, in nodeSelector and in affinity.
+                      description: Node labels allowed in nodeSelector and affinity.
                       items: {type: string, maxLength: 253, pattern: '^[^* ]*[*]?[^* ]*$'}
                     affinityNamespaces:
                       type: array
                       maxItems: 32
                       description: >-
-                        The namespaces that affinity may name. Its own namespace needs no entry, unless the claim writes its name. A namespaceSelector counts as *.
+                        Namespaces allowed in affinity. The cluster's own namespace needs an entry only if the spec
+                        lists it by name. A namespaceSelector counts as *.
                       items: {type: string, maxLength: 253, pattern: '^[^* ]*[*]?[^* ]*$'}
                     metadata:
                       type: array
                       maxItems: 32
-                      description: >-
-                        The keys of labels and annotations in additionalMetadata.
+                      description: Label and annotation keys allowed in additionalMetadata.
                       items: {type: string, maxLength: 253, pattern: '^[^* ]*[*]?[^* ]*$'}
                     issuers:
                       type: array
                       maxItems: 32
-                      description: >-
-                        The issuers of certificates, as KIND/NAME, such as Issuer/* or ClusterIssuer/etcd.
+                      description: Allowed certificate issuers as KIND/NAME, such as Issuer/* or ClusterIssuer/etcd.
                       items: {type: string, maxLength: 253, pattern: '^[^* ]*[*]?[^* ]*$'}
                     certificateNames:
                       type: array
                       maxItems: 32
-                      description: >-
-                        The DNS names and IP addresses that certificates may have in addition to those of the cluster.
+                      description: DNS names and IP addresses allowed in certificates, in addition to the cluster's own.
                       items: {type: string, maxLength: 253, pattern: '^[^* ]*[*]?[^* ]*$'}
                     secrets:
                       type: array
                       maxItems: 32
                       description: >-
-                        The names of the Secrets that may be named, for certificates, passwords, image registries and stores.
+                        Secrets that may be referenced for certificates, passwords, image registries and snapshot
+                        stores.
                       items: {type: string, maxLength: 253, pattern: '^[^* ]*[*]?[^* ]*$'}
                     storeEndpoints:
                       type: array
                       maxItems: 32
-                      description: >-
-                        The URLs of S3 servers for snapshots.
+                      description: Allowed S3 endpoint URLs for snapshots.
                       items: {type: string, maxLength: 253, pattern: '^[^* ]*[*]?[^* ]*$'}
                     storeIdentities:
                       type: array
                       maxItems: 32
                       description: >-
-                        How snapshots may log in to an S3 server: Secret, ServiceAccount, or Node for the identity of the machine.
+                        Allowed ways to authenticate to S3: Secret, ServiceAccount, or Node for the node's identity.
                       items: {type: string, maxLength: 253, pattern: '^[^* ]*[*]?[^* ]*$'}
                     serviceAccounts:
                       type: array
                       maxItems: 32
-                      description: >-
-                        The ServiceAccounts with which snapshots may log in to an S3 server.
+                      description: ServiceAccounts allowed for authenticating to S3.
                       items: {type: string, maxLength: 253, pattern: '^[^* ]*[*]?[^* ]*$'}
                     required:
                       type: array
                       maxItems: 32
                       description: >-
-                        Fields that an EtcdCluster must have, from its user or from a policy, such as tls.client. The
-                        claim says so in its conditions; the API server cannot check it.
+                        Fields that must be set by the user or a policy, such as tls.client. The API server cannot check
+                        this, so violations are reported in the EtcdCluster's conditions.
                       items: {type: string, maxLength: 100, pattern: '^[a-zA-Z0-9]+([.][a-zA-Z0-9]+)*$'}
                 patches:
                   type: array
                   maxItems: 32
                   description: >-
-                    Changes for what defaults cannot say. All operations of a patch apply, or none. If a test operation
-                    fails, the patch is not meant for this object.
+                    Patches for changes that defaults cannot express. Each patch applies atomically, and is skipped for
+                    objects where a test operation fails.
                   items:
                     type: object
                     required: [target, operations]
@@ -555,30 +549,29 @@ spec:
                         type: string
                         enum: [EtcdCluster, EtcdMember, Service, EtcdSnapshotSchedule]
                         description: >-
-                          The kind to change. EtcdCluster is the claim with its defaults; the claim itself stays as it is.
-                          The other kinds are what the operator makes from it.
+                          Kind to patch. EtcdCluster means the spec with defaults applied; the stored object is not
+                          modified. The other kinds are objects that the operator creates from it.
                       operations:
                         type: array
                         minItems: 1
                         maxItems: 64
-                        description: Operations of a JSON patch (RFC 6902).
+                        description: JSON Patch (RFC 6902) operations.
                         items:
                           type: object
                           required: [op, path]
                           x-kubernetes-validations:
                             - rule: "!(self.op in ['move', 'copy']) || has(self.from)"
                               fieldPath: .from
-                              message: spec.patches[].operations[].from is missing; move and copy need one
+                              message: spec.patches[].operations[].from is missing; move and copy require it
                           properties:
-                            op: {type: string, enum: [add, remove, replace, move, copy, test], description: What to do.}
-                            path: {type: string, maxLength: 512, pattern: ^/, description: 'Where: a JSON pointer such as /spec/nodeSelector/disk.'}
-                            from: {type: string, maxLength: 512, pattern: ^/, description: The JSON pointer from which move and copy take the value.}
+                            op: {type: string, enum: [add, remove, replace, move, copy, test], description: Operation to perform.}
+                            path: {type: string, maxLength: 512, pattern: ^/, description: 'JSON pointer to the target, such as /spec/nodeSelector/disk.'}
+                            from: {type: string, maxLength: 512, pattern: ^/, description: 'JSON pointer to the source, for move and copy.'}
                             value: {x-kubernetes-preserve-unknown-fields: true, description: The value.}
             status:
               type: object
-              description: >-
-                How many EtcdClusters the policy concerns. The runtime counts them every five minutes.
+              description: Counts of the affected EtcdClusters, updated every five minutes.
               properties:
-                matched: {type: integer, format: int32, description: EtcdClusters in the namespaces that the policy is for.}
-                violating: {type: integer, format: int32, description: Those that have something which a limit does not allow.}
-                waiting: {type: integer, format: int32, description: 'Those that keep former defaults or patches, and get the present ones with their next edit.'}
+                matched: {type: integer, format: int32, description: EtcdClusters in the selected namespaces.}
+                violating: {type: integer, format: int32, description: Matched clusters that violate a limit.}
+                waiting: {type: integer, format: int32, description: Matched clusters that keep earlier defaults or patches until their next edit.}

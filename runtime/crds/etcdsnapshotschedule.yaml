@@ -29,148 +29,149 @@ spec:
       schema:
         openAPIV3Schema:
           description: >-
-            EtcdSnapshotSchedule takes snapshots of an EtcdCluster in its namespace by a cron schedule, the first one as
-            soon as the cluster serves. You write it, or the operator makes it from spec.backup of the EtcdCluster. Its
-            retention deletes old snapshots. Deleting the schedule deletes neither snapshots nor stored data.
+            EtcdSnapshotSchedule takes snapshots of an EtcdCluster in the same namespace on a cron schedule. The first
+            is taken as soon as the cluster is available, and old ones are deleted according to the retention policy.
+            You create it directly or through the EtcdCluster's spec.backup. Deleting it deletes neither EtcdSnapshots
+            nor stored data.
           type: object
           required: [spec]
           x-kubernetes-validations:
             - rule: size(self.metadata.name) <= 55
               message: >-
-                metadata.name may have at most 55 characters, as that of an EtcdCluster, since snapshots are named after it
+                metadata.name must be at most 55 characters, as for an EtcdCluster, because snapshots are named after it
           properties:
             apiVersion: {type: string}
             kind: {type: string}
             metadata: {type: object}
             spec:
               type: object
-              description: What to take, when, where to put it, and how long to keep it.
+              description: Source cluster, schedule, destination and retention of the snapshots.
               required: [clusterRef, schedule, destination]
               x-kubernetes-validations:
                 - rule: self.clusterRef.name == oldSelf.clusterRef.name
                   fieldPath: .clusterRef.name
                   message: >-
-                    the cluster of a schedule cannot change, since its retention deletes snapshots of that cluster; make
-                    another schedule
+                    the cluster of a schedule is immutable, because its retention policy deletes that cluster's
+                    snapshots; create a new schedule
               properties:
                 clusterRef:
                   type: object
                   description: The EtcdCluster, in the same namespace.
                   required: [name]
                   properties:
-                    name: {type: string, minLength: 1, maxLength: 63, description: Its name.}
+                    name: {type: string, minLength: 1, maxLength: 63, description: Name of the Certificate.}
                 schedule:
                   type: string
                   minLength: 1
                   maxLength: 100
                   description: >-
-                    When snapshots are taken: a cron expression with five fields. "30 2 * * *" means 02:30 every night,
-                    "*/30 * * * *" means every half hour.
+                    Snapshot schedule as a five-field cron expression, such as "30 2 * * *" (daily at 02:30) or "*/30 *
+                    * * *" (every half hour).
                 timeZone:
                   type: string
                   minLength: 1
                   maxLength: 64
-                  description: Time zone of the schedule, such as Europe/Berlin. UTC when absent.
-                suspend: {type: boolean, description: 'While true, the schedule takes no snapshots. Stored snapshots stay.'}
+                  description: Time zone of the schedule, such as Europe/Berlin. Defaults to UTC.
+                suspend: {type: boolean, description: Suspends the schedule. Stored snapshots are kept.}
                 startingDeadlineSeconds:
                   type: integer
                   format: int64
                   minimum: 10
                   maximum: 2592000
                   description: >-
-                    How many seconds late a snapshot may begin, if the runtime or the cluster was unavailable at its
-                    time. 3600 when absent. If several times were missed, only the last one is made up for.
+                    Deadline in seconds for starting a snapshot that was missed because the operator or the cluster was
+                    unavailable. If several were missed, only the latest is taken. Defaults to 3600.
                 concurrencyPolicy:
                   type: string
                   enum: [Forbid, Allow]
-                  description: Whether a snapshot may begin while the previous one still runs. Forbid when absent.
+                  description: Whether a snapshot may start while the previous one is still running. Defaults to Forbid.
                 retention:
                   type: object
                   description: >-
-                    Which stored snapshots are kept, of those that this schedule took of this cluster. Each keep field
-                    keeps some; without any of them all are kept. Then maxAge and maxTotalSize delete more. The newest
-                    good snapshot is never deleted.
+                    Retention policy for the snapshots that this schedule took of this cluster. A snapshot is kept if
+                    any keep field selects it, or if none is set. maxAge and maxTotalSize are applied afterwards. The
+                    newest good snapshot is never deleted.
                   properties:
-                    keepLast: {type: integer, format: int32, minimum: 0, maximum: 1000, description: Keeps this many of the newest snapshots.}
-                    keepDaily: {type: integer, format: int32, minimum: 0, maximum: 1000, description: Keeps the newest snapshot of each of this many days (UTC). Days without a snapshot do not count.}
-                    keepWeekly: {type: integer, format: int32, minimum: 0, maximum: 1000, description: 'Keeps the newest snapshot of each of this many weeks (Monday to Sunday, UTC). Weeks without a snapshot do not count.'}
+                    keepLast: {type: integer, format: int32, minimum: 0, maximum: 1000, description: Number of most recent snapshots to keep.}
+                    keepDaily: {type: integer, format: int32, minimum: 0, maximum: 1000, description: Number of days (UTC) for which to keep the day's last snapshot. Days without a snapshot do not count.}
+                    keepWeekly: {type: integer, format: int32, minimum: 0, maximum: 1000, description: "Number of weeks (Monday to Sunday, UTC) for which to keep the week's last snapshot. Weeks without a snapshot do not count."}
                     maxAge:
                       type: string
                       maxLength: 20
                       pattern: ^[1-9][0-9]{0,8}(m|h|d)$
-                      description: Deletes snapshots that are older. In minutes, hours or days, such as 90d.
+                      description: Maximum age of a snapshot, in minutes, hours or days, such as 90d.
                     maxTotalSize:
                       type: string
                       maxLength: 24
                       pattern: ^[1-9][0-9]{0,14}(Ki|Mi|Gi|Ti)?$
                       description: >-
-                        Deletes the oldest snapshots while all together are larger. In bytes, or with Ki, Mi, Gi or Ti.
+                        Maximum total size, in bytes or with Ki, Mi, Gi or Ti. The oldest snapshots are deleted first.
                 proof:
                   type: object
                   description: >-
-                    Proves that snapshots can be restored: restores them into a temporary etcd and compares its data
-                    with what was taken. When absent, a snapshot is proven only if its annotation
-                    etcd-operator.cozystack.io/prove asks for it.
+                    Restore tests, which restore a snapshot into a temporary etcd and compare the data with the
+                    original. If unset, a snapshot is tested only when you request it with the annotation
+                    etcd-operator.cozystack.io/prove.
                   required: [every]
                   properties:
-                    every: {type: integer, format: int32, minimum: 1, maximum: 1000, description: 'Proves one of this many snapshots, beginning with the first. 1 proves every snapshot.'}
+                    every: {type: integer, format: int32, minimum: 1, maximum: 1000, description: 'Tests every Nth snapshot, starting with the first. 1 tests every snapshot.'}
                 destination:
                   type: object
-                  description: Where the snapshot is stored.
+                  description: Storage location for snapshots.
                   # Generated by npm run generate from scripts/store-schema.ts: spec.destination
                   x-kubernetes-validations:
                     - rule: '[has(self.s3), has(self.pvc)].filter(given, given).size() == 1'
-                      message: spec.destination must have exactly one of s3 and pvc; add the one that is meant, or take the others out
+                      message: spec.destination must have exactly one of s3 and pvc; set one and remove any others
                   properties:
                     s3:
                       type: object
-                      description: A bucket of an S3-compatible server.
+                      description: An S3-compatible bucket.
                       required: [endpoint, bucket]
                       x-kubernetes-validations:
                         - rule: self.endpoint.startsWith('https://') || self.endpoint.startsWith('http://')
                           fieldPath: .endpoint
-                          message: spec.destination.s3.endpoint must be a URL; write it like https://s3.example.org
+                          message: spec.destination.s3.endpoint must be a URL; use the form https://s3.example.org
                         - rule: '!self.endpoint.contains("@")'
                           fieldPath: .endpoint
-                          message: spec.destination.s3.endpoint must not contain a user or a password; put the credentials into the Secret of credentialsSecretRef
+                          message: spec.destination.s3.endpoint must not contain a username or password; use credentialsSecretRef for credentials
                       properties:
                         endpoint: {type: string, minLength: 1, maxLength: 512, description: 'URL of the server, such as https://s3.example.org.'}
-                        bucket: {type: string, minLength: 1, maxLength: 255, description: Name of the bucket. It must exist.}
-                        key: {type: string, maxLength: 512, description: Prefix of the object's key. The whole key is <prefix>/<namespace>/<cluster>/<name>-<uid>.db. status.artifact.uri of the EtcdSnapshot shows it.}
-                        region: {type: string, maxLength: 64, description: Region for which requests are signed. us-east-1 when absent.}
-                        forcePathStyle: {type: boolean, description: 'Whether requests name the bucket in the path of the URL, not in its host name. True when absent.'}
+                        bucket: {type: string, minLength: 1, maxLength: 255, description: Name of an existing bucket.}
+                        key: {type: string, maxLength: 512, description: "Object key prefix. The full key is <prefix>/<namespace>/<cluster>/<name>-<uid>.db, as shown in the EtcdSnapshot's status.artifact.uri."}
+                        region: {type: string, maxLength: 64, description: Region used to sign requests. Defaults to us-east-1.}
+                        forcePathStyle: {type: boolean, description: Whether to use path-style rather than virtual-hosted-style URLs. Defaults to true.}
                         credentialsSecretRef:
                           type: object
-                          description: Secret in the same namespace with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and, for temporary credentials, AWS_SESSION_TOKEN. When absent, the Pod logs in by the workload identity of serviceAccountName.
+                          description: Secret in the same namespace with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and, for temporary credentials, AWS_SESSION_TOKEN. If unset, the Pod uses the workload identity of serviceAccountName.
                           required: [name]
                           properties:
-                            name: {type: string, minLength: 1, maxLength: 253, description: Its name.}
-                        serviceAccountName: {type: string, maxLength: 253, description: "ServiceAccount of the Job's Pod, for a store that identifies Pods by it."}
+                            name: {type: string, minLength: 1, maxLength: 253, description: Object name.}
+                        serviceAccountName: {type: string, maxLength: 253, description: "ServiceAccount of the Job's Pod, for workload identity."}
                         caBundleSecretRef:
                           type: object
-                          description: 'Secret with ca.crt: CA certificates to trust for this server, in addition to the well-known ones.'
+                          description: Secret whose ca.crt holds CAs to trust for this server, in addition to the public ones.
                           required: [name]
                           properties:
-                            name: {type: string, minLength: 1, maxLength: 253, description: Its name.}
-                        checksums: {type: string, enum: [WhenRequired, WhenSupported], description: 'When requests contain an additional checksum. WhenRequired when absent, since many servers refuse the checksums of WhenSupported.'}
+                            name: {type: string, minLength: 1, maxLength: 253, description: Object name.}
+                        checksums: {type: string, enum: [WhenRequired, WhenSupported], description: 'When to send additional request checksums. Defaults to WhenRequired, because many servers reject those of WhenSupported.'}
                         serverSideEncryption:
                           type: object
-                          description: Encryption that the server should use.
+                          description: Server-side encryption to request.
                           required: [mode]
                           x-kubernetes-validations:
                             - rule: "!has(self.kmsKeyID) || self.mode == 'aws:kms'"
                               fieldPath: .kmsKeyID
-                              message: spec.destination.s3.serverSideEncryption.kmsKeyID has an effect only with mode aws:kms; set that mode, or remove kmsKeyID
+                              message: spec.destination.s3.serverSideEncryption.kmsKeyID requires mode aws:kms; set that mode, or remove kmsKeyID
                           properties:
-                            mode: {type: string, enum: [AES256, aws:kms], description: 'AES256: the server uses its own keys. aws:kms: it uses a key of its key service.'}
-                            kmsKeyID: {type: string, maxLength: 2048, description: ID of the key in the key service.}
+                            mode: {type: string, enum: [AES256, aws:kms], description: 'AES256 for server-managed keys, or aws:kms for a KMS key.'}
+                            kmsKeyID: {type: string, maxLength: 2048, description: ID of the KMS key.}
                     pvc:
                       type: object
                       description: A PersistentVolumeClaim in the same namespace.
                       required: [claimName]
                       properties:
-                        claimName: {type: string, minLength: 1, maxLength: 253, description: Its name.}
-                        subPath: {type: string, maxLength: 512, description: Folder on the volume below which the file is stored.}
+                        claimName: {type: string, minLength: 1, maxLength: 253, description: Object name.}
+                        subPath: {type: string, maxLength: 512, description: Directory on the volume under which snapshots are stored.}
                     encryption:
                       type: object
                       description: Encrypts the database before it leaves the Pod, in addition to any encryption by the store.
@@ -178,42 +179,42 @@ spec:
                       properties:
                         keySecretRef:
                           type: object
-                          description: Secret in the same namespace. Its entry "key" has 32 random bytes in base64, which encrypt new snapshots. Every other entry is an older key of the same form, with which older snapshots can still be read.
+                          description: Secret in the same namespace. Its "key" entry holds 32 random bytes in base64 and encrypts new snapshots. Any other entries are previous keys in the same format, used to decrypt older snapshots.
                           required: [name]
                           properties:
-                            name: {type: string, minLength: 1, maxLength: 253, description: Its name.}
+                            name: {type: string, minLength: 1, maxLength: 253, description: Object name.}
             status:
               type: object
               description: Progress and result.
               properties:
-                lastScheduleTime: {type: string, format: date-time, description: The time of the schedule for which a snapshot was last begun.}
+                lastScheduleTime: {type: string, format: date-time, description: Scheduled time of the most recently started snapshot.}
                 lastSuccessfulTime: {type: string, format: date-time, description: When the last complete snapshot was taken.}
-                lastSnapshot: {type: string, description: Name of the EtcdSnapshot that was last begun.}
-                snapshotsSinceProof: {type: integer, format: int32, description: Snapshots that were begun after the one that was last proven.}
-                lastProvenTime: {type: string, format: date-time, description: When a proof last passed.}
+                lastSnapshot: {type: string, description: Name of the most recently started EtcdSnapshot.}
+                snapshotsSinceProof: {type: integer, format: int32, description: Number of snapshots started since the last tested one.}
+                lastProvenTime: {type: string, format: date-time, description: When a restore test last passed.}
                 lastProof:
                   type: object
-                  description: The last proof of one of its snapshots.
+                  description: The last restore test of one of the schedule's snapshots.
                   required: [snapshot, result, reason, time]
                   properties:
                     snapshot: {type: string, description: Name of the EtcdSnapshot.}
-                    result: {type: string, enum: [Passed, Failed, Blocked], description: 'Passed: the snapshot can be restored and has the data that was taken. Failed: it cannot be restored, or its data differs. Blocked: the proof could not find out.'}
-                    reason: {type: string, description: 'The reason in one word. Conditions, events, logs and metrics use the same word.'}
-                    message: {type: string, description: 'What was found, and what to do.'}
-                    time: {type: string, format: date-time, description: When it ended.}
+                    result: {type: string, enum: [Passed, Failed, Blocked], description: 'Passed: the snapshot is restorable and its data matches. Failed: it is not restorable, or its data differs. Blocked: the test was inconclusive.'}
+                    reason: {type: string, description: 'Machine-readable reason, also used in conditions, Events, logs and metrics.'}
+                    message: {type: string, description: Human-readable details and next steps.}
+                    time: {type: string, format: date-time, description: Finish time.}
                 stored:
                   type: object
-                  description: What is stored after the last retention.
+                  description: Snapshots that remained after retention was last applied.
                   properties:
                     count: {type: integer, format: int32, description: Number of snapshots.}
-                    sizeBytes: {type: integer, format: int64, description: Size of all of them together.}
-                    oldest: {type: string, format: date-time, description: When the oldest of them was taken.}
-                observedGeneration: {type: integer, format: int64, description: The metadata.generation that this status describes.}
+                    sizeBytes: {type: integer, format: int64, description: Total size of the remaining snapshots.}
+                    oldest: {type: string, format: date-time, description: When the oldest remaining snapshot was taken.}
+                observedGeneration: {type: integer, format: int64, description: The metadata.generation that this status reflects.}
                 conditions:
                   type: array
                   description: >-
-                    Active: the schedule runs. BackupHealthy: there is a good snapshot that is not too old, and the last
-                    proof passed. Ready: both.
+                    Active: the schedule is running. BackupHealthy: a recent good snapshot exists and the last restore
+                    test passed. Ready: both.
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys: [type]
                   items:
@@ -222,7 +223,7 @@ spec:
                     properties:
                       type: {type: string, description: 'Active, BackupHealthy or Ready.'}
                       status: {type: string, enum: ['True', 'False', Unknown], description: 'True, False or Unknown.'}
-                      reason: {type: string, description: 'The reason in one word. Events, logs and metrics use the same word.'}
-                      message: {type: string, description: 'What was found, and what to do.'}
+                      reason: {type: string, description: 'Machine-readable reason, also used in Events, logs and metrics.'}
+                      message: {type: string, description: Human-readable details and next steps.}
                       lastTransitionTime: {type: string, format: date-time, description: When the status last changed.}
-                      observedGeneration: {type: integer, format: int64, description: The metadata.generation that the condition describes.}
+                      observedGeneration: {type: integer, format: int64, description: The metadata.generation that the condition reflects.}

@@ -1,4 +1,4 @@
-# Named .yml, since every .yaml of this folder is a definition from which types are generated.
+# Named .yml because every .yaml file in this directory is read as a CRD by the type generator.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:

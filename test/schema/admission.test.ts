@@ -1,6 +1,7 @@
 /**
- * Shows what a real API server accepts, adds as default, and refuses. It uses the CRD that Crossplane makes of the XRD. A look at
- * the YAML is not enough: Crossplane drops parts of a schema, and the API server refuses rules that are too expensive.
+ * Tests validation and defaulting against a real API server, using the CRD that Crossplane generates from the XRD.
+ * Inspecting the YAML is not enough, because Crossplane drops parts of a schema and the API server rejects rules that
+ * exceed the CEL cost budget.
  */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
@@ -29,7 +30,7 @@ const cluster = (spec: Spec, name = `c${++numbered}`): { metadata: { name: strin
 const create = (spec: Spec, name?: string): Promise<Answer> =>
   server.request('POST', `${clusters}?fieldValidation=Strict`, cluster(spec, name));
 
-/** Creates a claim with this status and then replaces its whole spec, so that no old field stays. */
+/** Creates an EtcdCluster with this status and then replaces its whole spec, so that no old field remains. */
 const changeWith = async (status: Spec, from: Spec, to: Spec): Promise<Answer> => {
   const created = await create(from);
   assert.equal(created.code, 201, created.body.message);
@@ -43,14 +44,14 @@ const changeWith = async (status: Spec, from: Spec, to: Spec): Promise<Answer> =
   });
 };
 
-/** Changes the claim of a cluster that has formed. */
+/** Updates the spec of a bootstrapped cluster. */
 const change = (from: Spec, to: Spec): Promise<Answer> => changeWith({ clusterID: 'cdf818194e3a8c32' }, from, to);
 
 const refused = (answer: Answer, field: string, words: string): void => {
-  assert.equal(answer.code, 422, `expected a refusal, got ${answer.code} ${answer.body.message ?? ''}`);
+  assert.equal(answer.code, 422, `expected a validation error, got ${answer.code} ${answer.body.message ?? ''}`);
   const causes: { field: string; message: string }[] = answer.body.details.causes;
   const found = causes.some((cause) => cause.field === field && cause.message.includes(words));
-  assert.ok(found, `no cause on ${field} says "${words}":\n${JSON.stringify(causes, null, 2)}`);
+  assert.ok(found, `no cause on ${field} contains "${words}":\n${JSON.stringify(causes, null, 2)}`);
 };
 
 const accepted = (answer: Answer): void => assert.ok(answer.code === 200 || answer.code === 201, answer.body.message);
@@ -65,7 +66,7 @@ after(async () => {
 });
 
 describe('defaults', () => {
-  it('are few, since a policy of the platform team can only give what is absent', async () => {
+  it('are minimal, because a policy can only fill in unset fields', async () => {
     const answer = await create({});
     accepted(answer);
     assert.deepEqual(answer.body.spec, { version: '3.6.16', replicas: 3, storage: { medium: '' } });
@@ -80,12 +81,12 @@ describe('defaults', () => {
 
 describe('names', () => {
   const names: [string, string, string, string][] = [
-    ['begins with a digit', '3-etcd', 'metadata.name', 'must begin with a letter'],
-    ['has a dot', 'etcd.prod', 'metadata.name', 'must begin with a letter'],
+    ['starts with a digit', '3-etcd', 'metadata.name', 'must start with a letter'],
+    ['has a dot', 'etcd.prod', 'metadata.name', 'must start with a letter'],
     ['is longer than 55 characters', 'e'.repeat(56), 'metadata.name', 'than 55'],
   ];
   for (const [what, name, field, words] of names) {
-    it(`refuses a name that ${what}, because the names of Services and Pods and values of labels begin with it`, async () => {
+    it(`rejects a name that ${what}, because it is used in Service names, Pod names and label values`, async () => {
       const answer = await create({}, name);
       assert.equal(answer.code, 422);
       assert.ok(answer.body.message.includes(words), answer.body.message);
@@ -101,20 +102,22 @@ describe('names', () => {
 });
 
 const consent = { survivor: 'demo-2', clusterID: '9b42538', acceptDataLoss: true };
-/** Each claim has one mistake: its description, the spec, the field that the API server names, and a part of the message. */
+/**
+ * Each case has one error: a description, the spec, the field in the API server's response, and part of the message.
+ */
 const refusals: [string, Spec, string, string][] = [
   [
-    'a flag that the operator sets itself',
+    'a flag that the operator manages',
     { extraArgs: { 'log-level': 'debug', 'data-dir': '/tmp' } },
     'spec.extraArgs',
-    'take the others out',
+    'remove the other flags',
   ],
-  ['a flag with its dashes', { extraArgs: { '--log-level': 'debug' } }, 'spec.extraArgs', 'may have only'],
+  ['a flag with leading dashes', { extraArgs: { '--log-level': 'debug' } }, 'spec.extraArgs', 'supports only'],
   [
-    'a flag with a word for a number',
+    'a non-numeric value for a numeric flag',
     { extraArgs: { 'max-txn-ops': 'many' } },
     'spec.extraArgs',
-    'give a whole number of operations',
+    'use a whole number of operations',
   ],
   [
     'a flag with a number that is too large',
@@ -123,16 +126,16 @@ const refusals: [string, Spec, string, string][] = [
     'from 1000 to 10000',
   ],
   [
-    'the corruption check turned off by a flag',
+    'a flag that disables the corruption check',
     { extraArgs: { 'experimental-initial-corrupt-check': 'false' } },
     'spec.extraArgs',
-    'every member needs it',
+    'every member requires true',
   ],
   [
-    'a recovery without consent to the loss',
+    'a recovery that does not accept data loss',
     { recovery: { ...consent, acceptDataLoss: false } },
     'spec.recovery.acceptDataLoss',
-    'must be true, since the last acknowledged writes may be lost',
+    'must be true, because the most recent acknowledged writes may be lost',
   ],
   [
     'a recovery without the ID of the lost cluster',
@@ -165,53 +168,48 @@ const refusals: [string, Spec, string, string][] = [
     'exactly one of s3 and pvc',
   ],
   [
-    'a cluster ID that is not lower-case hexadecimal',
+    'a cluster ID that is not lowercase hex',
     { recovery: { ...consent, clusterID: '0x9B42' } },
     'spec.recovery.clusterID',
-    'lower-case hex',
+    'lowercase hex',
   ],
   ['a negative number of members', { replicas: -1 }, 'spec.replicas', 'must be 0 to 9'],
   ['more than nine members', { replicas: 10 }, 'spec.replicas', 'use 3, 5 or 7'],
-  ['the number of members as a word', { replicas: 'three' }, 'spec.replicas', 'must be of type integer'],
-  ['a version with a v', { version: 'v3.6.16' }, 'spec.version', 'without a leading v'],
-  ['a version of two numbers', { version: '3.6' }, 'spec.version', 'three numbers such as 3.6.16'],
-  ['a pre-release', { version: '3.6.0-rc.1' }, 'spec.version', 'without a suffix'],
+  ['a non-numeric replicas', { replicas: 'three' }, 'spec.replicas', 'must be of type integer'],
+  ['a version with a leading v', { version: 'v3.6.16' }, 'spec.version', 'omit the leading v'],
+  ['a version without a patch number', { version: '3.6' }, 'spec.version', 'MAJOR.MINOR.PATCH, such as 3.6.16'],
+  ['a pre-release', { version: '3.6.0-rc.1' }, 'spec.version', 'and any suffix'],
   ['no version', { version: null }, 'spec.version', 'Required value'],
   [
-    'a paused cluster in memory, which would lose its data',
+    'a paused in-memory cluster, which would lose its data',
     { replicas: 0, storage: { medium: 'Memory' } },
     'spec.replicas',
     'replicas=0 with spec.storage.medium=Memory',
   ],
   [
-    'memory of size "0"',
+    'an in-memory size of "0"',
     { storage: { medium: 'Memory', size: '0' } },
     'spec.storage.size',
     'spec.storage.size must be > 0',
   ],
   [
-    'memory of size 0 as a number',
+    'an in-memory size of 0 as a number',
     { storage: { medium: 'Memory', size: 0 } },
     'spec.storage.size',
     'spec.storage.size must be > 0',
   ],
   [
-    'a size of 0 in memory, written as 0Mi',
+    'an in-memory size of 0Mi',
     { storage: { medium: 'Memory', size: '0Mi' } },
     'spec.storage.size',
     'spec.storage.size must be > 0',
   ],
   ['a volume of size 0', { storage: { size: 0 } }, 'spec.storage.size', 'spec.storage.size must be > 0'],
   ['a negative size', { storage: { size: -5 } }, 'spec.storage.size', 'spec.storage.size must be > 0'],
-  ['a size that is no quantity', { storage: { size: '1 GB' } }, 'spec.storage.size', 'should match'],
+  ['a size that is not a quantity', { storage: { size: '1 GB' } }, 'spec.storage.size', 'should match'],
+  ['an unknown medium', { storage: { medium: 'Disk' } }, 'spec.storage.medium', 'supported values: "", "Memory"'],
   [
-    'a medium that does not exist',
-    { storage: { medium: 'Disk' } },
-    'spec.storage.medium',
-    'supported values: "", "Memory"',
-  ],
-  [
-    'a retention that does not exist',
+    'an unknown retention',
     { storage: { retention: 'Keep' } },
     'spec.storage.retention',
     'supported values: "Delete", "Retain"',
@@ -230,7 +228,7 @@ const refusals: [string, Spec, string, string][] = [
     'lower the request or raise the limit',
   ],
   [
-    'a resource that is no quantity',
+    'a resource that is not a quantity',
     { resources: { limits: { memory: 'much' } } },
     'spec.resources.limits.memory',
     'should match',
@@ -248,34 +246,34 @@ const refusals: [string, Spec, string, string][] = [
     'greater than or equal to 0',
   ],
   [
-    'a compaction mode that does not exist',
+    'an unknown compaction mode',
     { options: { autoCompactionMode: 'daily' } },
     'spec.options.autoCompactionMode',
     'supported values: "periodic", "revision"',
   ],
   [
-    'a retention as words',
+    'a compaction retention in words',
     { options: { autoCompactionRetention: 'one hour' } },
     'spec.options.autoCompactionRetention',
-    'write 30m or 1h30m',
+    'use 30m or 1h30m',
   ],
   [
-    'a retention in days, which Go does not know',
+    'a compaction retention in days, which Go cannot parse',
     { options: { autoCompactionRetention: '1d' } },
     'spec.options.autoCompactionRetention',
-    'write 30m or 1h30m',
+    'use 30m or 1h30m',
   ],
   [
-    'an empty retention',
+    'an empty compaction retention',
     { options: { autoCompactionRetention: '' } },
     'spec.options.autoCompactionRetention',
-    'write 30m or 1h30m',
+    'use 30m or 1h30m',
   ],
   [
     'a duration with autoCompactionMode revision',
     { options: { autoCompactionMode: 'revision', autoCompactionRetention: '1h' } },
     'spec.options.autoCompactionRetention',
-    'bare number of revisions',
+    'must be a number of revisions',
   ],
   [
     'a snapshot count of 0',
@@ -287,72 +285,72 @@ const refusals: [string, Spec, string, string][] = [
     'an image with a tag',
     { image: { repository: 'quay.io/coreos/etcd:v3.6.16' } },
     'spec.image.repository',
-    'without tag or digest',
+    'without a tag or digest',
   ],
   [
     'an image with a digest',
     { image: { repository: `quay.io/coreos/etcd@sha256:${'0'.repeat(64)}` } },
     'spec.image.repository',
-    'without tag or digest',
+    'without a tag or digest',
   ],
-  ['an empty image', { image: { repository: '' } }, 'spec.image.repository', 'without tag or digest'],
+  ['an empty image', { image: { repository: '' } }, 'spec.image.repository', 'without a tag or digest'],
   [
-    'a label value with a blank',
+    'a label value with a space',
     { additionalMetadata: { labels: { team: 'data base' } } },
     'spec.additionalMetadata.labels.team',
     'should match',
   ],
   [
-    'a label key with a blank',
+    'a label key with a space',
     { additionalMetadata: { labels: { 'my team': 'db' } } },
     'spec.additionalMetadata.labels',
-    'not a label name',
+    'labels has an invalid key',
   ],
   [
-    'an annotation key with a blank',
+    'an annotation key with a space',
     { additionalMetadata: { annotations: { 'my note': 'x' } } },
     'spec.additionalMetadata.annotations',
-    'not an annotation name',
+    'annotations has an invalid key',
   ],
   [
-    'annotations that are too long together',
+    'annotations that are too long in total',
     { additionalMetadata: { annotations: { a: 'x'.repeat(20_000), b: 'x'.repeat(20_000) } } },
     'spec.additionalMetadata.annotations',
-    'more than 32768 characters in all',
+    'must not total more than 32768 characters',
   ],
   [
-    'a network client without a selector, which would be refused only when the NetworkPolicy is made',
+    'a network client without a selector, which would otherwise fail only when the NetworkPolicy is created',
     { networkPolicy: { clients: [{}] } },
     'spec.networkPolicy.clients[0]',
     'has an entry with both ipBlock and a selector, or with neither',
   ],
   [
-    'a network client by address and by label',
+    'a network source with both an ipBlock and a selector',
     { networkPolicy: { metrics: [{ podSelector: {}, ipBlock: { cidr: '192.0.2.0/24' } }] } },
     'spec.networkPolicy.metrics[0]',
     'has an entry with both ipBlock and a selector, or with neither',
   ],
   [
-    'an address without the length of its prefix',
+    'a CIDR without a prefix length',
     { networkPolicy: { clients: [{ ipBlock: { cidr: '192.0.2.7' } }] } },
     'spec.networkPolicy.clients[0].ipBlock.cidr',
-    'write one such as 192.0.2.0/24',
+    'use a value such as 192.0.2.0/24',
   ],
-  ['an invalid node label', { nodeSelector: { 'disk type': 'ssd' } }, 'spec.nodeSelector', 'not a label name'],
+  ['an invalid node label', { nodeSelector: { 'disk type': 'ssd' } }, 'spec.nodeSelector', 'invalid label key'],
   [
-    'a spread without a key',
+    'a spread constraint without a topologyKey',
     { topologySpreadConstraints: [{ maxSkew: 1, whenUnsatisfiable: 'DoNotSchedule' }] },
     'spec.topologySpreadConstraints[0].topologyKey',
     'Required value',
   ],
   [
-    'a spread with maxSkew 0',
+    'a spread constraint with maxSkew 0',
     { topologySpreadConstraints: [{ maxSkew: 0, topologyKey: 'zone', whenUnsatisfiable: 'DoNotSchedule' }] },
     'spec.topologySpreadConstraints[0].maxSkew',
     'greater than or equal to 1',
   ],
   [
-    'a toleration of an effect that does not exist',
+    'a toleration with an unknown effect',
     { tolerations: [{ key: 'a', effect: 'NoRun' }] },
     'spec.tolerations[0].effect',
     'supported values',
@@ -368,7 +366,7 @@ const refusals: [string, Spec, string, string][] = [
     'less than or equal to 100',
   ],
   [
-    'an operator that does not exist',
+    'an unknown selector operator',
     {
       affinity: {
         podAntiAffinity: {
@@ -383,14 +381,14 @@ const refusals: [string, Spec, string, string][] = [
   ],
 ];
 
-describe('a new claim', () => {
+describe('a new EtcdCluster', () => {
   for (const size of ['', ' 1Gi', '1gi', '1KB', '-1Gi', '1e', '1e100', '0x10', 'NaN', '1.2.3', '.', 'i']) {
-    it(`is refused with the size ${JSON.stringify(size)}, which is not a valid quantity`, async () =>
+    it(`is rejected with the size ${JSON.stringify(size)}, which is not a valid quantity`, async () =>
       refused(await create({ storage: { size } }), 'spec.storage.size', 'should match'));
   }
 
   for (const [what, spec, field, words] of [...refusals, ...tlsRefusals]) {
-    it(`is refused with ${what}, and the message names the field`, async () =>
+    it(`is rejected with ${what}, and the error identifies the field`, async () =>
       refused(await create(spec), field, words));
   }
 
@@ -400,7 +398,7 @@ describe('a new claim', () => {
     { podTemplate: {} },
     { storage: { sizes: '1Gi' } },
   ]) {
-    it(`is refused with ${JSON.stringify(spec)}, because an unknown field would have no effect`, async () => {
+    it(`is rejected with ${JSON.stringify(spec)}, because an unknown field would have no effect`, async () => {
       const answer = await create(spec);
       assert.equal(answer.code, 400, answer.body.message);
       assert.match(answer.body.message, /unknown field "spec\./);
@@ -410,10 +408,10 @@ describe('a new claim', () => {
 
 const term = { topologyKey: 'kubernetes.io/hostname', labelSelector: { matchLabels: { app: 'etcd' } } };
 const acceptances: [string, Spec][] = [
-  ['a paused cluster on volumes', { replicas: 0 }],
-  ['a NetworkPolicy with every default', { networkPolicy: {} }],
+  ['a paused cluster with persistent volumes', { replicas: 0 }],
+  ['a default NetworkPolicy', { networkPolicy: {} }],
   [
-    'a NetworkPolicy with clients by label, by namespace and by address, and no reader of metrics',
+    'a NetworkPolicy with clients by label, namespace and address, and no metrics sources',
     {
       networkPolicy: {
         clients: [
@@ -434,10 +432,10 @@ const acceptances: [string, Spec][] = [
   ['a size as a plain number of bytes', { storage: { size: 1073741824 } }],
   ['a size in exponent form', { storage: { size: '1e9' } }],
   ['a size with a plus sign', { storage: { size: '+1Gi' } }],
-  ['a size without leading zero', { storage: { size: '.5Gi' } }],
+  ['a size without a leading zero', { storage: { size: '.5Gi' } }],
   ['a size in the largest unit', { storage: { size: '1E' } }],
   ['a size with a fraction', { storage: { size: '1.5Gi' } }],
-  ['durations in every unit of Go', { options: { autoCompactionRetention: '1h2m3.5s4ms5us6µs7ns' } }],
+  ['a duration with every Go unit', { options: { autoCompactionRetention: '1h2m3.5s4ms5us6µs7ns' } }],
   [
     'a retention in hours without a unit',
     { options: { autoCompactionMode: 'periodic', autoCompactionRetention: '8' } },
@@ -456,17 +454,17 @@ const acceptances: [string, Spec][] = [
   ],
   ['a registry with a port', { image: { repository: '10.0.0.1:5000/mirror/etcd' } }],
   ['a plain repository', { image: { repository: 'etcd' } }],
-  ['the usual repository', { image: { repository: 'quay.io/coreos/etcd' } }],
+  ['the default repository', { image: { repository: 'quay.io/coreos/etcd' } }],
   [
-    'a request equal to its limit in another form',
+    'a request equal to its limit in a different notation',
     { resources: { requests: { memory: '1024Mi', cpu: '1' }, limits: { memory: '1Gi', cpu: 1 } } },
   ],
   [
-    'a request for something without a limit',
+    'a request for a resource without a limit',
     { resources: { requests: { 'ephemeral-storage': '1Gi' }, limits: { cpu: 1 } } },
   ],
   [
-    'placement in every form',
+    'every kind of scheduling constraint',
     {
       nodeSelector: { 'kubernetes.io/os': 'linux', disk: '' },
       priorityClassName: 'system-cluster-critical',
@@ -520,7 +518,7 @@ const acceptances: [string, Spec][] = [
   ],
   ['an empty bootstrap', { bootstrap: {} }],
   [
-    'settings of etcd by the names of its flags',
+    'etcd options as flags',
     {
       extraArgs: { 'log-level': 'debug', 'max-txn-ops': '512', 'experimental-initial-corrupt-check': 'true' },
       clientService: { trafficDistribution: 'PreferClose' },
@@ -528,53 +526,56 @@ const acceptances: [string, Spec][] = [
   ],
 ];
 
-describe('a valid claim', () => {
+describe('a valid EtcdCluster', () => {
   for (const [what, spec] of [...acceptances, ...tlsAcceptances]) {
     it(`is accepted with ${what}, and no field is lost`, async () => {
       const answer = await create(spec);
       accepted(answer);
-      // The API server adds defaults. But it must not drop or change a field that was written.
+      // The API server may add defaults, but must not drop or change a field that was set.
       assert.partialDeepStrictEqual(answer.body.spec, spec);
     });
   }
 });
 
-/** A description, the specs before and after the change, the field that the API server names, and a part of the message. */
+/**
+ * A description, the specs before and after the change, the field in the API server's response, and part of the
+ * message.
+ */
 const refusedChanges: [string, Spec, Spec, string, string][] = [
   [
     'a smaller size',
     { storage: { size: '2Gi' } },
     { storage: { size: '1Gi' } },
     'spec.storage.size',
-    'cannot be shrunk',
+    'cannot be decreased',
   ],
   [
-    'a smaller size in another form',
+    'a smaller size in a different notation',
     { storage: { size: '1Gi' } },
     { storage: { size: '1G' } },
     'spec.storage.size',
-    'cannot be shrunk',
+    'cannot be decreased',
   ],
   [
     'a smaller size as a number',
     { storage: { size: '1Gi' } },
     { storage: { size: 1000 } },
     'spec.storage.size',
-    'cannot be shrunk',
+    'cannot be decreased',
   ],
   [
-    'a smaller string after a number',
+    'a smaller size as a string that replaces a number',
     { storage: { size: 2147483648 } },
     { storage: { size: '1Gi' } },
     'spec.storage.size',
-    'cannot be shrunk',
+    'cannot be decreased',
   ],
   [
-    'the removal of a larger size, which would make it 1Gi again',
+    'the removal of a larger size, which would revert it to 1Gi',
     { storage: { size: '2Gi' } },
     {},
     'spec.storage.size',
-    'cannot be shrunk',
+    'cannot be decreased',
   ],
   [
     'a change from volumes to memory',
@@ -619,14 +620,14 @@ const refusedChanges: [string, Spec, Spec, string, string][] = [
     'cannot be added or removed',
   ],
   [
-    'another storage class',
+    'a different storage class',
     { storage: { storageClassName: 'fast' } },
     { storage: { storageClassName: 'slow' } },
     'spec.storage.storageClassName',
     'spec.storage.storageClassName is immutable',
   ],
   [
-    'replicas 0 for members in memory',
+    'replicas 0 for an in-memory cluster',
     { storage: { medium: 'Memory' } },
     { storage: { medium: 'Memory' }, replicas: 0 },
     'spec.replicas',
@@ -636,11 +637,11 @@ const refusedChanges: [string, Spec, Spec, string, string][] = [
 
 const changes: [string, Spec, Spec][] = [
   ['a larger size', { storage: { size: '1Gi' } }, { storage: { size: '2Gi' } }],
-  ['the same size in another form', { storage: { size: '1Gi' } }, { storage: { size: 1073741824 } }],
-  ['the end of a pause', { replicas: 0 }, { replicas: 5 }],
-  ['another version, in any direction', { version: '3.6.16' }, { version: '3.5.35' }],
-  ['another retention', {}, { storage: { retention: 'Retain' } }],
-  ['an empty bootstrap, which means the same as none', {}, { bootstrap: {} }],
+  ['the same size in a different notation', { storage: { size: '1Gi' } }, { storage: { size: 1073741824 } }],
+  ['a paused cluster resumed', { replicas: 0 }, { replicas: 5 }],
+  ['a different version, even a lower one', { version: '3.6.16' }, { version: '3.5.35' }],
+  ['a different retention', {}, { storage: { retention: 'Retain' } }],
+  ['an empty bootstrap, which is equivalent to none', {}, { bootstrap: {} }],
   ['the removal of an empty bootstrap', { bootstrap: {} }, {}],
   [
     'the defaults as explicit values',
@@ -648,7 +649,7 @@ const changes: [string, Spec, Spec][] = [
     { replicas: 3, storage: { size: '1Gi', medium: '' }, progressDeadlineSeconds: 600 },
   ],
   [
-    'other settings of the Pods',
+    'different Pod settings',
     { resources: { limits: { cpu: 1 } }, nodeSelector: { a: 'b' }, options: { snapshotCount: 1 } },
     {
       affinity: {},
@@ -659,15 +660,15 @@ const changes: [string, Spec, Spec][] = [
   ],
 ];
 
-describe('a changed claim', () => {
+describe('an updated EtcdCluster', () => {
   for (const [what, from, to, field, words] of [...refusedChanges, ...tlsRefusedChanges]) {
-    it(`is refused with ${what}, because running members cannot follow this change`, async () =>
+    it(`is rejected with ${what}, because running members cannot apply this change`, async () =>
       refused(await change(from, to), field, words));
   }
   for (const [what, from, to, , words] of [...refusedChanges, ...tlsRefusedChanges]) {
-    // This rule is not about the change: such a claim is also refused when it is new.
+    // Not a transition rule: this spec is also rejected on creation.
     if (words.startsWith('replicas=0')) continue;
-    it(`is accepted with ${what} until the cluster has formed, because it may correct a mistake`, async () =>
+    it(`is accepted with ${what} before bootstrap, because it may correct a mistake`, async () =>
       accepted(await changeWith({ phase: 'Bootstrapping' }, from, to)));
   }
   for (const [what, from, to] of [...changes, ...tlsChanges]) {
@@ -688,7 +689,7 @@ describe('a changed claim', () => {
   });
 });
 
-describe('the medium of an operator object', () => {
+describe('the medium of an operator-managed object', () => {
   const kinds = {
     EtcdQuorum: (medium: string) => ({ replicas: 1, version: '3.6.16', medium }),
     EtcdMember: (medium: string) => ({
@@ -699,14 +700,14 @@ describe('the medium of an operator object', () => {
     }),
   };
   for (const [kind, specWith] of Object.entries(kinds)) {
-    it(`of kind ${kind} can change until the cluster has formed, because members would not find their data later`, async () => {
+    it(`of kind ${kind} can change only before bootstrap, because members would lose their data afterwards`, async () => {
       const path = `${API}/${kind.toLowerCase()}s`;
       const object = { apiVersion: 'etcd-operator.cozystack.io/v1alpha2', kind, metadata: { name: 'medium-0' } };
       accepted(await server.request('POST', path, { ...object, spec: specWith('') }));
       accepted(await server.request('PATCH', `${path}/medium-0`, { spec: specWith('Memory') }));
       accepted(await server.request('PATCH', `${path}/medium-0/status`, { status: { clusterID: 'cdf818194e3a8c32' } }));
       const late = await server.request('PATCH', `${path}/medium-0`, { spec: specWith('') });
-      refused(late, kind === 'EtcdQuorum' ? 'spec.medium' : 'spec.storage.medium', 'once the cluster has formed');
+      refused(late, kind === 'EtcdQuorum' ? 'spec.medium' : 'spec.storage.medium', 'is immutable after bootstrap');
     });
   }
 });
@@ -739,7 +740,7 @@ describe('status', () => {
     ],
   };
 
-  it('keeps every field that the functions write; with an unknown field Crossplane could no longer update it', async () => {
+  it('keeps every field that the functions write, because an unknown field would block status updates by Crossplane', async () => {
     const created = await create({});
     const answer = await server.request(
       'PATCH',
@@ -750,7 +751,7 @@ describe('status', () => {
     assert.deepEqual(answer.body.status, written);
   });
 
-  it('accepts any values, because no rule checks the status', async () => {
+  it('accepts any values, because the status has no validation rules', async () => {
     const created = await create({ replicas: 0 });
     const odd = {
       phase: 'SomethingNew',
@@ -764,7 +765,7 @@ describe('status', () => {
     accepted(await server.request('PATCH', path, { status: odd }));
   });
 
-  it('kubectl lists all of our kinds by the category, and only claims by the short name', async () => {
+  it('kubectl lists all kinds by category, and only EtcdClusters by the short name', async () => {
     const named = (await server.kubectl('get', 'etcd', '--output=name')).trim().split('\n');
     assert.ok(
       named.every((line) => line.startsWith('etcdcluster.')),
@@ -791,7 +792,7 @@ describe('status', () => {
     );
   });
 
-  it('kubectl shows members, version, leader and phase in addition to the columns of Crossplane', async () => {
+  it("kubectl shows members, version, leader and phase in addition to Crossplane's columns", async () => {
     const created = await create({}, 'shown');
     accepted(await server.request('PATCH', `${clusters}/shown/status`, { status: written }));
     const [head = '', row = ''] = (await server.kubectl('get', 'etcd', created.body.metadata.name)).trim().split('\n');
@@ -811,7 +812,7 @@ describe('status', () => {
 });
 
 describe('scale', () => {
-  it('gives replicas, ready members and selector to kubectl scale and autoscalers', async () => {
+  it('exposes replicas, ready members and the selector to kubectl scale and autoscalers', async () => {
     const created = await create({});
     const path = `${clusters}/${created.body.metadata.name}`;
     accepted(await server.request('PATCH', `${path}/status`, { status: { readyMembers: 2, selector: 'a=b' } }));
@@ -820,14 +821,14 @@ describe('scale', () => {
     assert.deepEqual(scale.body.status, { replicas: 2, selector: 'a=b' });
   });
 
-  it('changes the number of members with kubectl scale, under the same rules as the claim', async () => {
+  it('changes replicas with kubectl scale, subject to the same validation as the spec', async () => {
     await create({}, 'scaled');
     await server.kubectl('scale', 'etcdcluster/scaled', '--replicas=5');
     assert.equal((await server.request('GET', `${clusters}/scaled`)).body.spec.replicas, 5);
     await assert.rejects(server.kubectl('scale', 'etcd/scaled', '--replicas=11'), /use 3, 5 or 7/);
   });
 
-  it('refuses replicas 0 for members in memory', async () => {
+  it('rejects replicas 0 for an in-memory cluster', async () => {
     await create({ storage: { medium: 'Memory' } }, 'in-memory');
     await assert.rejects(
       server.kubectl('scale', 'etcd/in-memory', '--replicas=0'),
@@ -836,7 +837,7 @@ describe('scale', () => {
   });
 });
 
-describe('members and quorums', () => {
+describe('EtcdMembers and EtcdQuorums', () => {
   const member = (spec: Spec): Spec & { metadata: { name: string } } => ({
     apiVersion: 'etcd-operator.cozystack.io/v1alpha2',
     kind: 'EtcdMember',
@@ -852,7 +853,7 @@ describe('members and quorums', () => {
   const createMember = (spec: Spec): Promise<Answer> =>
     server.request('POST', `${API}/etcdmembers?fieldValidation=Strict`, member(spec));
 
-  it("keep unknown fields in a member's template, because the runtime makes the Pod from it", async () => {
+  it("preserve unknown fields in a member's template, because the controller creates the Pod from it", async () => {
     const template = {
       metadata: { labels: { a: 'b' }, annotations: { c: 'd' } },
       spec: { containers: [{ name: 'etcd', image: 'etcd', futureField: { deep: [1] } }], volumes: [] },
@@ -862,17 +863,17 @@ describe('members and quorums', () => {
     assert.deepEqual(answer.body.spec.template, template);
   });
 
-  it('refuse a change of the cluster of a member, because its data cannot move', async () => {
+  it("reject a change of a member's cluster, because its data cannot move", async () => {
     const created = await createMember({});
     const path = `${API}/etcdmembers/${created.body.metadata.name}`;
     refused(
       await server.request('PATCH', path, { spec: { clusterName: 'other' } }),
       'spec',
-      'clusterName cannot change',
+      'clusterName is immutable',
     );
   });
 
-  it('keep all fields of an EtcdMember that the Go operator made before our CRD replaced its own', async () => {
+  it('preserve all fields of an EtcdMember that cozystack/etcd-operator created before its CRD was replaced', async () => {
     const definition = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions/etcdmembers.etcd-operator.cozystack.io';
     const schemaOf = ({ body }: Answer) => body.spec.versions[0].schema;
     const now = await server.request('GET', definition);
@@ -893,10 +894,10 @@ describe('members and quorums', () => {
       tls: { clientMTLS: true },
     };
     const foreign = { ...member({}), spec };
-    // The API server uses a changed CRD only after a moment.
+    // A CRD change takes a moment to take effect.
     const waitUntil = async (done: () => Promise<boolean>): Promise<void> => {
       const deadline = performance.now() + 30_000;
-      while (!(await done())) assert.ok(performance.now() < deadline, 'the API server uses the changed CRD');
+      while (!(await done())) assert.ok(performance.now() < deadline, 'the CRD change takes effect');
     };
     await waitUntil(async () => (await server.request('POST', `${API}/etcdmembers`, foreign)).code === 201);
     await replaceSchema(ours);
@@ -912,7 +913,7 @@ describe('members and quorums', () => {
     accepted(await server.request('PATCH', path, { metadata: { finalizers: null } }));
   });
 
-  it('keep the resourceRefs of the runtime when Crossplane applies the member again', async () => {
+  it("keep the controller's resourceRefs when Crossplane reapplies the member", async () => {
     const { spec, ...head } = member({ resourceRefs: [] });
     const path = `${API}/etcdmembers/${head.metadata.name}`;
     accepted(await server.apply(path, 'crossplane', { ...head, spec }));
@@ -926,7 +927,7 @@ describe('members and quorums', () => {
     refused(await createMember({ resourceRefs: [twice, twice] }), 'spec.resourceRefs[1]', 'Duplicate value');
   });
 
-  it('refuse an EtcdQuorum with more than nine members or without a version', async () => {
+  it('reject an EtcdQuorum with more than nine members or without a version', async () => {
     const quorum = (spec: Spec): Promise<Answer> =>
       server.request('POST', `${API}/etcdquorums?fieldValidation=Strict`, {
         apiVersion: 'etcd-operator.cozystack.io/v1alpha2',
@@ -940,10 +941,10 @@ describe('members and quorums', () => {
   });
 });
 
-describe('a claim with longer annotations than a new definition allows', () => {
+describe('an existing EtcdCluster whose annotations exceed a newly added limit', () => {
   const path = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions/etcdclusters.etcd-operator.cozystack.io';
 
-  it('can still be changed elsewhere', async () => {
+  it('still accepts changes to other fields', async () => {
     const now = (await definitions(root)).find(({ spec }) => spec.names.kind === 'EtcdCluster');
     assert.ok(now);
     const former: Definition = structuredClone(now);
@@ -956,13 +957,13 @@ describe('a claim with longer annotations than a new definition allows', () => {
     const long = { additionalMetadata: { annotations: { note: 'x'.repeat(100_000) } } };
 
     await define(former);
-    const created = await eventually('the former definition is in force', async () => {
+    const created = await eventually('the previous definition takes effect', async () => {
       const answer = await create(long);
       accepted(answer);
       return answer;
     });
     await define(now);
-    await eventually('the limit is in force', async () =>
+    await eventually('the limit takes effect', async () =>
       refused(await create(long), 'spec.additionalMetadata.annotations.note', 'Too long'),
     );
     const one = `${clusters}/${created.body.metadata.name}`;
@@ -985,7 +986,7 @@ describe('an EtcdCertificateSet', () => {
       },
     });
 
-  it('cannot ask for a CA, because with it a person could sign every certificate that others trust', async () => {
+  it('cannot request a CA, which would let its owner sign certificates that others trust', async () => {
     accepted(await send({}, 'Strict'));
     const strict = await send({ isCA: true }, 'Strict');
     assert.equal(strict.code, 400);

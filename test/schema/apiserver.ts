@@ -1,6 +1,6 @@
 /**
- * Starts etcd and kube-apiserver on loopback, for rules that only a real API server can check. Every user may do everything. No
- * controller runs, and all data is deleted at the end.
+ * Runs etcd and kube-apiserver on loopback, for rules that only a real API server can check. All requests are
+ * authorized, no controllers run, and the data is deleted at the end.
  */
 
 import { type ChildProcess, spawn } from 'node:child_process';
@@ -24,32 +24,39 @@ const START_DEADLINE_MS = 60_000;
 const REQUEST_DEADLINE_MS = 20_000;
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 
-/** Any object of the API, or a Status. */
+/** A response whose body is an API object or a Status. */
 export interface Answer {
   /** HTTP status code. */
   code: number;
-  // biome-ignore lint/suspicious/noExplicitAny: tests read any field of an answer, and fail if it is missing
+  // biome-ignore lint/suspicious/noExplicitAny: tests read any field of a response and fail if it is missing
   body: any;
   /** What kubectl would print after `Warning:`. */
   warnings: string;
 }
 
 export interface ApiServer extends AsyncDisposable {
-  /** Sends a request as the user `as`. Returns the answer also if it is an error. A PATCH is a JSON merge patch. */
+  /**
+   * Sends a request, impersonating the user `as`. Error responses are returned rather than thrown. A PATCH is a JSON
+   * merge patch.
+   */
   request(method: string, path: string, body?: unknown, as?: string): Promise<Answer>;
-  /** Applies an object on the server side as this field manager. On a conflict it takes the field from the other manager. */
+  /** Server-side applies an object as this field manager, forcing conflicts. */
   apply(path: string, manager: string, object: object): Promise<Answer>;
-  /** The path of another Kubernetes program in the version of this server. */
+  /** Path of another Kubernetes binary of the same version as this server. */
   program(name: string): string;
-  /** Path of a kubeconfig, for programs that a test starts itself. */
+  /** Path of a kubeconfig, for processes that a test starts itself. */
   kubeconfig: string;
   /** Runs the kubectl of the same version against the server and returns its standard output. */
   kubectl(...args: string[]): Promise<string>;
   /**
-   * Creates CustomResourceDefinitions and waits until all are Established. Throws with the server's message if it refuses one.
+   * Creates CustomResourceDefinitions and waits until all are Established. Throws the server's message if it rejects
+   * one.
    */
   define(...definitions: Definition[]): Promise<void>;
-  /** Waits until OpenAPI has the schemas of a path such as `/apis/GROUP/VERSION`. That happens a moment after Established. */
+  /**
+   * Waits until OpenAPI serves the schemas of a path such as `/apis/GROUP/VERSION`, which happens shortly after
+   * Established.
+   */
   published(path: string): Promise<void>;
 }
 
@@ -63,22 +70,28 @@ const start = (folder: string, name: string, program: string, args: string[]): C
 
 let shared: ApiServer | undefined;
 
-/** From now on, `startApiServer` returns this one server. Its start takes longer than the tests of most files. */
+/**
+ * Makes `startApiServer` return one shared server from now on, because starting one takes longer than most test files.
+ */
 export const shareApiServer = async (version?: string): Promise<ApiServer> => {
   shared = await startOwn(version);
   return shared;
 };
 
 /**
- * Returns a server for the tests of one file. If files share it, it runs on after them, and still has their objects.
- * @param version defaults to `ETCD_OPERATOR_KUBERNETES`, and without it to the newest tested version
+ * Returns a server for one test file. A shared server keeps running afterwards and still holds the file's objects.
+ *
+ * @param version defaults to `ETCD_OPERATOR_KUBERNETES` or, if that is unset, the newest tested version
  */
 export const startApiServer = async (version?: string): Promise<ApiServer> =>
   shared === undefined || version !== undefined
     ? startOwn(version)
     : { ...shared, [Symbol.asyncDispose]: async () => {} };
 
-/** Starts both processes, and returns when the API server is ready. If a process ends, the error has the end of its log. */
+/**
+ * Starts both processes and waits until the API server is ready. If a process exits, the error includes the tail of its
+ * log.
+ */
 const startOwn = async (version: string = requestedKubernetes() ?? versions.kubernetes): Promise<ApiServer> => {
   const etcdProgram = await ensureEtcd(versions.etcd);
   const build = kubernetesBuild(version);
@@ -91,7 +104,7 @@ const startOwn = async (version: string = requestedKubernetes() ?? versions.kube
     for (const child of children) {
       if (child.exitCode !== null || child.signalCode !== null) continue;
       const ended = once(child, 'exit');
-      // After SIGTERM kube-apiserver would need a minute to end. We do not need its data, so we kill it.
+      // kube-apiserver takes a minute to exit after SIGTERM, and its data is not needed.
       child.kill('SIGKILL');
       await ended;
     }
@@ -104,7 +117,7 @@ const startOwn = async (version: string = requestedKubernetes() ?? versions.kube
     for (const child of children) child.kill('SIGKILL');
     rmSync(folder, { recursive: true, force: true });
   };
-  // Without this, both processes would run on after an interrupted test.
+  // Otherwise both processes would outlive an interrupted test.
   const interrupted = (): never => process.exit(1);
   for (const signal of SIGNALS) process.on(signal, interrupted);
   process.on('exit', abandon);
@@ -117,7 +130,7 @@ const startOwn = async (version: string = requestedKubernetes() ?? versions.kube
     const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
     await writeFile(key, privateKey.export({ type: 'sec1', format: 'pem' }));
 
-    // With --authorization-mode=AlwaysAllow the server refuses anonymous requests, so we need a token.
+    // With --authorization-mode=AlwaysAllow the server rejects anonymous requests, so a token is required.
     const tokens = join(folder, 'tokens.csv');
     const token = randomUUID();
     await writeFile(tokens, `${token},admin,admin,system:masters\n`, { mode: 0o600 });
@@ -197,7 +210,7 @@ const startOwn = async (version: string = requestedKubernetes() ?? versions.kube
         const ended = child !== undefined && (child.exitCode !== null || child.signalCode !== null);
         if (!ended && !(late && name === 'kube-apiserver')) continue;
         const log = (await readFile(join(folder, `${name}.log`), 'utf8')).trimEnd().split('\n').slice(-8).join('\n');
-        throw new Error(`${name} ${ended ? 'ended' : 'was not ready in a minute'}:\n${log}`);
+        throw new Error(`${name} ${ended ? 'exited' : 'was not ready within a minute'}:\n${log}`);
       }
       const ca = await readFile(certificate, 'utf8').catch(() => undefined);
       if (ca !== undefined && ca !== '') {
@@ -270,7 +283,7 @@ const startOwn = async (version: string = requestedKubernetes() ?? versions.kube
         const create = async (definition: Definition): Promise<void> => {
           const path = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions?fieldValidation=Strict';
           const { code, body } = await send('POST', path, definition);
-          // Another file that shares the server has created the same definition.
+          // Another file that shares the server may already have created the definition.
           if (code !== 201 && body?.reason !== 'AlreadyExists')
             throw new Error(`${definition.metadata.name}: ${body?.message ?? body}`);
           await established(definition.metadata.name);

@@ -1,4 +1,4 @@
-/** Shows with a real API server what our admission policy allows the runtime to write into an EtcdCluster. */
+/** Tests against a real API server what the admission policy lets the controller write to an EtcdCluster. */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
@@ -28,10 +28,10 @@ before(async () => {
   };
   const created = await server.request('POST', CLUSTERS, etcdCluster);
   assert.equal(created.code, 201, created.body.message);
-  // The API server uses a new policy only after a moment.
+  // A new policy takes a moment to take effect.
   const deadline = performance.now() + 60_000;
   for (let n = 0; (await patch({ metadata: { annotations: { n: `${n}` } } })).code === 200; n += 1) {
-    assert.ok(performance.now() < deadline, 'the API server uses the policy');
+    assert.ok(performance.now() < deadline, 'the policy takes effect');
     await pause(200);
   }
 });
@@ -39,14 +39,14 @@ after(async () => {
   await server[Symbol.asyncDispose]();
 });
 
-test('the runtime may set and remove its finalizer', async () => {
+test('the controller may add and remove its finalizer', async () => {
   for (const finalizers of [[THEIRS, LAST_SNAPSHOT_FINALIZER], [THEIRS]]) {
     const { code, body } = await patch({ metadata: { finalizers } });
     assert.equal(code, 200, body.message);
   }
 });
 
-test('the runtime may write nothing else into an EtcdCluster, and other users still may', async () => {
+test('the controller may not write anything else to an EtcdCluster, but other users may', async () => {
   const spec = { spec: { replicas: 3 } };
   for (const change of [spec, { metadata: { finalizers: [] } }, { metadata: { labels: { team: 'a' } } }]) {
     const { code, body } = await patch(change);

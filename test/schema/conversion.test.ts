@@ -1,4 +1,4 @@
-/** Shows that a real API server accepts everything that `kubectl etcd convert` prints. */
+/** Tests that a real API server accepts the output of `kubectl etcd convert`. */
 import assert from 'node:assert/strict';
 import { readdirSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
@@ -20,7 +20,7 @@ after(async () => {
   await server[Symbol.asyncDispose]();
 });
 
-describe('what kubectl etcd convert prints is accepted', () => {
+describe('the API server accepts the output of kubectl etcd convert', () => {
   for (const file of readdirSync(folder)) {
     it(file, async () => {
       for (const document of parseAllDocuments(await readFile(join(folder, file), 'utf8'))) {

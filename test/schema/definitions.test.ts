@@ -24,10 +24,13 @@ after(async () => {
   await server[Symbol.asyncDispose]();
 });
 
-/** Removes all white space, because kubectl breaks long lines, also after hyphens. */
+/** Removes all whitespace, because kubectl wraps long lines, including after hyphens. */
 const unbroken = (text: string): string => text.replace(/\s+/g, '');
 
-/** The descriptions that kubectl has shown. Equal fields of several kinds are asked for once, because each question starts a process. */
+/**
+ * The descriptions that were already checked. Fields shared by several kinds are checked once, because each check
+ * starts a process.
+ */
 const shown = new Set<string>();
 
 /** The schema from which `kubectl explain` reads the descriptions. */
@@ -73,7 +76,7 @@ describe('kubectl explain', () => {
           for (const [name, description] of fields) {
             assert.ok(
               said.includes(unbroken(description)),
-              `kubectl explain ${parent} does not say of ${name}: ${description}`,
+              `kubectl explain ${parent} is missing the description of ${name}: ${description}`,
             );
           }
         }
@@ -84,7 +87,7 @@ describe('kubectl explain', () => {
 });
 
 describe("Crossplane's own CRDs", () => {
-  it('know every field of our XRDs, because Crossplane would drop an unknown field without an error', async () => {
+  it('recognize every field of our XRDs, because Crossplane would silently drop an unknown one', async () => {
     await ensureBuilds([builds.crossplane]);
     const folder = join(buildFolder(builds.crossplane), 'crds');
     const name = 'apiextensions.crossplane.io_compositeresourcedefinitions.yaml';

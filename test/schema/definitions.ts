@@ -1,4 +1,4 @@
-/** The CustomResourceDefinitions of this project, as a cluster would have them. */
+/** The project's CustomResourceDefinitions as they would be installed in a cluster. */
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { parse, parseAllDocuments } from 'yaml';
@@ -12,7 +12,7 @@ export interface Definition {
   spec: { names: { kind: string }; versions: { schema: { openAPIV3Schema: Schema } }[] };
 }
 
-/** Lets `crossplane xrd convert` make the CRD of an XRD. */
+/** Generates the CRD of an XRD with `crossplane xrd convert`. */
 export const convertXrd = async (path: string): Promise<Definition> => {
   await ensureBuilds([builds.crossplaneCli]);
   const printed = await run([programPath(builds.crossplaneCli, 'crossplane'), 'xrd', 'convert', path]);
@@ -20,14 +20,15 @@ export const convertXrd = async (path: string): Promise<Definition> => {
   const [definition, second] = documents.filter((document) => document !== null);
   if (definition === undefined || second !== undefined)
     throw new Error(`${path} does not convert into exactly one CRD`);
-  // Crossplane names the XRD as owner. The test server has no such object, and would refuse the reference, which has no UID.
+  // Crossplane sets the XRD as the owner, but the test server has no such object and would reject a reference without a
+  // UID.
   delete definition.metadata.ownerReferences;
   return definition;
 };
 
 const read = new Map<string, Promise<Definition[]>>();
 
-/** All CRDs: those that Crossplane makes of our XRDs, and our own ones. Files that share a process convert them once. */
+/** All CRDs, including those that Crossplane generates from the XRDs. The conversion is cached per process. */
 export const definitions = async (root: string): Promise<Definition[]> => {
   const found = read.get(root) ?? readDefinitions(root);
   read.set(root, found);

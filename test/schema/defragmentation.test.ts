@@ -1,4 +1,7 @@
-/** Shows which EtcdDefrags and EtcdDefragPolicies a real API server accepts. Manifests for the Go operator of this API have to work unchanged. */
+/**
+ * Tests the validation of EtcdDefrags and EtcdDefragPolicies against a real API server. Manifests for
+ * cozystack/etcd-operator must work unchanged.
+ */
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -44,7 +47,7 @@ const refused = ({ code, body }: Answer, words: RegExp): void => {
 };
 
 describe('EtcdDefragPolicy', () => {
-  it('has the same rule as the EtcdDefrags that it makes', async () => {
+  it('has the same rule schema as the EtcdDefrags that it creates', async () => {
     const kinds = kindsOf(await definitionFiles(root));
     const [defrag, policy] = ['EtcdDefrag', 'EtcdDefragPolicy'].map(
       (name) => kinds.find(({ kind }) => kind === name)?.schema.properties?.spec?.properties?.rule,
@@ -53,7 +56,7 @@ describe('EtcdDefragPolicy', () => {
     assert.deepEqual(policy, defrag);
   });
 
-  it('accepts every field that the Go operator has', async () => {
+  it('accepts every field that cozystack/etcd-operator supports', async () => {
     const spec = {
       clusterRef,
       schedule: '0 3 * * *',
@@ -81,7 +84,7 @@ it('the examples are valid', async () => {
 });
 
 describe('EtcdDefrag', () => {
-  it('accepts every rule that the Go operator has, and none', async () => {
+  it('accepts every rule that cozystack/etcd-operator supports, or no rule', async () => {
     accepted(await create({}));
     accepted(await create({ rule: { all: true }, ttlSecondsAfterFinished: 0 }));
     accepted(await create({ rule: { freeSpaceAbove: '256Mi' } }));
@@ -89,23 +92,23 @@ describe('EtcdDefrag', () => {
     accepted(await create({ rule: { all: false, freeSpaceAbove: '1Gi' } }));
   });
 
-  it('refuses a rule that contradicts itself or has no effect', async () => {
-    refused(await create({ rule: { all: true, freeSpaceAbove: '1Gi' } }), /cannot stand beside freeSpaceAbove/);
-    refused(await create({ rule: { minReclaim: '1Mi' } }), /has an effect only with quotaUsageAbove/);
+  it('rejects a rule that contradicts itself or has no effect', async () => {
+    refused(await create({ rule: { all: true, freeSpaceAbove: '1Gi' } }), /cannot be combined with freeSpaceAbove/);
+    refused(await create({ rule: { minReclaim: '1Mi' } }), /requires quotaUsageAbove/);
     refused(
       await create({ rule: { freeSpaceAbove: '1Mi', quotaUsageAbove: '80%', minReclaim: '2Mi' } }),
-      /minReclaim must not be above spec.rule.freeSpaceAbove/,
+      /minReclaim must not exceed spec.rule.freeSpaceAbove/,
     );
     refused(await create({ rule: { freeSpaceAbove: '0' } }), /must be > 0; to defragment every member/);
     refused(await create({ rule: { quotaUsageAbove: '100%' } }), /quotaUsageAbove/);
     refused(await create({ clusterRef: { name: '' } }), /clusterRef.name/);
   });
 
-  it('keeps its cluster and its rule, and accepts another time after which it is deleted', async () => {
-    refused(await change({}, { clusterRef: { name: 'other' } }), /spec.clusterRef cannot change/);
-    refused(await change({}, { rule: { all: true } }), /spec.rule cannot change/);
-    refused(await change({ rule: { all: true } }, {}), /spec.rule cannot change/);
-    refused(await change({ rule: { freeSpaceAbove: '1Gi' } }, { rule: { freeSpaceAbove: '2Gi' } }), /cannot change/);
+  it('has an immutable cluster and rule, but allows changing the TTL', async () => {
+    refused(await change({}, { clusterRef: { name: 'other' } }), /spec.clusterRef is immutable/);
+    refused(await change({}, { rule: { all: true } }), /spec.rule is immutable/);
+    refused(await change({ rule: { all: true } }, {}), /spec.rule is immutable/);
+    refused(await change({ rule: { freeSpaceAbove: '1Gi' } }, { rule: { freeSpaceAbove: '2Gi' } }), /is immutable/);
     accepted(await change({ rule: { all: true } }, { rule: { all: true }, ttlSecondsAfterFinished: 60 }));
   });
 });

@@ -1,4 +1,4 @@
-/** Shows with a real API server which EtcdClusters our admission policy allows to be deleted. */
+/** Tests against a real API server which EtcdClusters the admission policy allows to be deleted. */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
@@ -16,7 +16,7 @@ const KIND = { apiVersion: API_VERSION, kind: 'EtcdCluster' };
 let server: ApiServer;
 let numbered = 0;
 
-/** Creates a claim that has a condition with this reason, and returns its name. */
+/** Creates an EtcdCluster that has a condition with this reason, and returns its name. */
 const clusterWith = async (reason: Reason, annotations: Record<string, string> = {}): Promise<string> => {
   const name = `d${++numbered}`;
   const etcdCluster = {
@@ -40,13 +40,14 @@ before(async () => {
   server = await startApiServer();
   await server.define(await convertXrd(join(root, 'xrds/etcdcluster.yaml')));
   await server.kubectl('apply', '-f', join(root, 'deploy/runtime/deletion-policy.yaml'));
-  // The API server loads new policies once a second, perhaps while kubectl is still applying them. So wait for the last one.
+  // The API server reloads policies once a second, possibly while kubectl is still applying them, so wait for the last
+  // one.
   const inMemory = { ...KIND, metadata: { name: 'probe' }, spec: { version: '3.6.16', storage: { medium: 'Memory' } } };
   const created = await server.request('POST', CLUSTERS, inMemory);
   assert.equal(created.code, 201, created.body.message);
   const deadline = performance.now() + 60_000;
   while ((await server.request('DELETE', `${CLUSTERS}/probe?dryRun=All`, undefined, PERSON)).warnings === '') {
-    assert.ok(performance.now() < deadline, 'the API server uses the policy');
+    assert.ok(performance.now() < deadline, 'the policy takes effect');
     await pause(200);
   }
 });
@@ -54,7 +55,7 @@ after(async () => {
   await server[Symbol.asyncDispose]();
 });
 
-test('a claim with members of another operator cannot be deleted, because their volumes would be deleted too', async () => {
+test("an EtcdCluster with another operator's members cannot be deleted, because their volumes would be deleted too", async () => {
   const name = await clusterWith('ForeignMembers');
   for (const how of [undefined, 'Background', 'Foreground']) {
     const { code, body } = await remove(name, how);
@@ -64,13 +65,13 @@ test('a claim with members of another operator cannot be deleted, because their 
   }
 });
 
-test('such a claim can be deleted with --cascade=orphan, or with the annotation that allows to delete the members', async () => {
+test('such an EtcdCluster can be deleted with --cascade=orphan, or with the annotation that allows deleting the members', async () => {
   assert.equal((await remove(await clusterWith('ForeignMembers'), 'Orphan')).code, 200);
   const annotated = await clusterWith('ForeignMembers', { [ANNOTATIONS.deleteForeign]: '' });
   assert.equal((await remove(annotated)).code, 200);
 });
 
-test('a claim cannot be deleted while its members vote with those of the cluster that it takes over', async () => {
+test('an EtcdCluster cannot be deleted while its members are part of the cluster that it is taking over', async () => {
   const takingOver = async (status: object): Promise<string> => {
     const name = await clusterWith('TakingOver');
     const patched = await server.request('PATCH', `${CLUSTERS}/${name}/status`, { status });
@@ -88,18 +89,18 @@ test('a claim cannot be deleted while its members vote with those of the cluster
   ]) {
     assert.equal((await remove(await takingOver(status))).code, 200, JSON.stringify(status));
   }
-  // With the consent, the first member may get its vote before the status shows it.
+  // Once the takeover is confirmed, the first member may become a voter before the status shows it.
   const begun = await takingOver({ oldMembers: 1, voters: 0 });
   const consent = { spec: { takeover: { service: 'mydb', clusterID: 'c1' } } };
   assert.equal((await server.request('PATCH', `${CLUSTERS}/${begun}`, consent)).code, 200);
   assert.equal((await remove(begun)).code, 422);
 });
 
-test('any other claim can be deleted', async () => {
+test('any other EtcdCluster can be deleted', async () => {
   assert.equal((await remove(await clusterWith('Settled'))).code, 200);
 });
 
-test('a protected claim cannot be deleted before its annotation is removed', async () => {
+test('a protected EtcdCluster cannot be deleted until its annotation is removed', async () => {
   const name = await clusterWith('Settled', { [ANNOTATIONS.protect]: 'true' });
   for (const how of [undefined, 'Background', 'Foreground', 'Orphan']) {
     const { code, body } = await remove(name, how);
@@ -112,7 +113,7 @@ test('a protected claim cannot be deleted before its annotation is removed', asy
   assert.equal((await remove(await clusterWith('Settled', { [ANNOTATIONS.protect]: 'false' }))).code, 200);
 });
 
-test('a protected namespace cannot be deleted, and other objects in it can', async () => {
+test('a protected namespace cannot be deleted', async () => {
   const annotations = { [ANNOTATIONS.protect]: '' };
   const namespace = { metadata: { name: 'precious', annotations } };
   assert.equal((await server.request('POST', '/api/v1/namespaces', namespace)).code, 201);
@@ -131,7 +132,7 @@ for (const [storage, warning] of [
   [{ medium: 'Memory' }, /in memory and is lost/],
 ] as const) {
   const what = JSON.stringify(storage ?? {});
-  test(`the deletion of a claim with storage ${what} ${warning === undefined ? 'needs no warning' : 'warns that its data cannot come back'}`, async () => {
+  test(`deleting an EtcdCluster with storage ${what} ${warning === undefined ? 'gives no warning' : 'warns of permanent data loss'}`, async () => {
     const name = `w${++numbered}`;
     const spec = { version: '3.6.16', ...(storage === undefined ? {} : { storage }) };
     const etcdCluster = { apiVersion: API_VERSION, kind: 'EtcdCluster', metadata: { name }, spec };
@@ -142,7 +143,7 @@ for (const [storage, warning] of [
   });
 }
 
-test('the deletion of a claim that waits for a last snapshot warns only if none can be taken', async () => {
+test('deleting an EtcdCluster that waits for a final snapshot warns only if none can be taken', async () => {
   for (const [how, claimed, warning] of [
     ['Background', { storage: { medium: 'Memory' } }, /^$/],
     ['Foreground', { storage: { medium: 'Memory' } }, /in memory and is lost/],
@@ -158,9 +159,9 @@ test('the deletion of a claim that waits for a last snapshot warns only if none 
   }
 });
 
-test('the policy does not stop the deletion of a namespace', async () => {
+test('the policy does not block the deletion of a namespace', async () => {
   const name = await clusterWith('ForeignMembers');
-  // No controller runs here, so this namespace stays in deletion and keeps its objects. `default` cannot be deleted.
+  // No controllers run here, so this namespace stays Terminating and keeps its objects. `default` cannot be deleted.
   const namespace = '/api/v1/namespaces/going';
   assert.equal((await server.request('POST', '/api/v1/namespaces', { metadata: { name: 'going' } })).code, 201);
   const { body } = await server.request('GET', `${CLUSTERS}/${name}`);
@@ -170,7 +171,7 @@ test('the policy does not stop the deletion of a namespace', async () => {
   await server.request('PATCH', `${there}/c/status`, { status: body.status });
   assert.equal((await server.request('DELETE', `${there}/c`, {}, PERSON)).code, 422);
   assert.equal((await server.request('DELETE', namespace)).code, 200);
-  // The API server gets the new state of the namespace by a watch, so the policy sees it only after a moment.
+  // The policy reads the namespace from a watch cache, so it sees the new state after a short delay.
   const deadline = performance.now() + 30_000;
   while ((await server.request('DELETE', `${there}/c`, {}, PERSON)).code !== 200) {
     assert.ok(performance.now() < deadline, 'the policy allows the deletion');

@@ -1,4 +1,6 @@
-/** Runs `kubectl etcd plan` against a real API server, to see that a person reads what the API server refuses in an edit, and why. */
+/**
+ * Runs `kubectl etcd plan` against a real API server, to check that it reports which edits the server rejects and why.
+ */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { readFileSync } from 'node:fs';
@@ -39,7 +41,7 @@ const report = async (path: string, object: KubeObject, status: object): Promise
   assert.equal(reported.code, 200, reported.body.message);
 };
 
-/** Stores the objects of a cluster as Crossplane does, with the status that the runtime writes. */
+/** Creates a cluster's objects as Crossplane would, with the status that the controller would write. */
 const form = async (): Promise<void> => {
   const clusterID = 'cdf818194e3a8c32';
   const bootstrapped = etcdCluster({ storage: { size: '2Gi' } });
@@ -89,31 +91,31 @@ const plan = async (
   return { code: await ended, said: out + err };
 };
 
-it('finds nothing to do for a claim as it is, whatever the API server has added to its objects', async () => {
+it('reports no changes for an unchanged spec, despite the defaults that the API server added to its objects', async () => {
   const { code, said } = await plan(['foretold', 'replicas=3']);
   assert.equal(said, 'Nothing happens to foretold: no member and no other object of it changes.\n');
   assert.equal(code, 0);
 });
 
-it('tells in which order members restart', async () => {
+it('shows the order in which members restart', async () => {
   const { said } = await plan(['foretold', 'version=3.6.17']);
   const order = [...said.matchAll(/^ +\d\. (foretold-\d) restarts/gm)].map(([, name]) => name);
   assert.deepEqual(order, ['foretold-2', 'foretold-1', 'foretold-0'], said);
 });
 
-it('tells in the words of the API server why an edit is refused', async () => {
+it("quotes the API server's reason for rejecting an edit", async () => {
   const { code, said } = await plan(['foretold', 'storage.medium=Memory']);
   assert.match(said, /^This edit of foretold is refused\. No member changes\.\n\nRefused {5}.*spec\.storage/);
   assert.equal(code, 2, said);
 });
 
-it('tells the same of an edited file', async () => {
+it('does the same for an edited file', async () => {
   const { code, said } = await plan(['-f', '-'], JSON.stringify(etcdCluster({ replicas: 10 })));
   assert.match(said, /^This edit of foretold is refused\. No member changes\.\n\nRefused {5}.*spec\.replicas/);
   assert.equal(code, 2, said);
 });
 
-it('changes nothing, and says what a new claim makes', async () => {
+it('describes what a new EtcdCluster would create, without creating it', async () => {
   const other = { ...etcdCluster({}), metadata: { name: 'unborn' } };
   const { code, said } = await plan(['-f', '-'], JSON.stringify(other));
   assert.match(said, /^This makes a new cluster unborn with etcd 3\.6\.16 and 3 members, each with a volume of 1Gi\./);
@@ -121,7 +123,7 @@ it('changes nothing, and says what a new claim makes', async () => {
   assert.equal((await server.request('GET', `${CLUSTERS}/unborn`)).code, 404);
 });
 
-it('names a field that the API server does not know', async () => {
+it('reports an unknown field', async () => {
   const { said } = await plan(['-f', '-'], JSON.stringify(etcdCluster({ replica: 5 })));
   assert.match(said, /^Refused {5}unknown field "spec\.replica"$/m);
 });

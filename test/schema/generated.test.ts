@@ -8,14 +8,17 @@ import { generated, outOfStep, generate as runGenerate } from '../../scripts/gen
 
 const root = join(import.meta.dirname, '../..');
 
-/** Runs the command in this process, because its start takes longer than its work. Returns its exit code and error output. */
+/**
+ * Runs the command in this process, because starting a process takes longer than the work. Returns its exit code and
+ * error output.
+ */
 const generate = async (...args: string[]): Promise<{ code: number; stderr: string }> => {
   const said: string[] = [];
   const code = await runGenerate(args, { log: () => {}, error: (line: string) => said.push(line) });
   return { code, stderr: said.join('\n') };
 };
 
-/** Runs `generate.ts` as people do. */
+/** Runs `generate.ts` in a separate process, as a developer would. */
 const generateApart = (...args: string[]): Promise<{ code: number; stderr: string }> =>
   new Promise((resolve) => {
     execFile(
@@ -61,7 +64,7 @@ describe('generated files', async () => {
     assert.deepEqual(await outOfStep(root, files), []);
   });
 
-  it('are not written if the schema has an option of etcd that the operator does not pass on to etcd', async () => {
+  it('are not written if the schema has an etcd option that the operator does not pass to etcd', async () => {
     for (const path of ['xrds/etcdcluster.yaml', 'runtime/crds/etcdmember.yaml']) {
       const file = join(copy, path);
       const text = await readFile(file, 'utf8');
@@ -74,15 +77,15 @@ describe('generated files', async () => {
         assert.match(stderr, new RegExp(`^${path}: spec.options.plantedOption would never reach etcd`));
         assert.match(stderr, /Add it there and run npm run generate/);
       }
-      assert.equal(await readFile(file, 'utf8'), planted, 'the change of the person is still there');
+      assert.equal(await readFile(file, 'utf8'), planted, 'the manual edit is preserved');
       await writeFile(file, text);
     }
   });
 
-  it('are only named by --check after a change of the schema, and written without --check', async () => {
+  it('are only listed by --check after a schema change, and are written without --check', async () => {
     const xrd = join(copy, 'xrds/etcdcluster.yaml');
     const text = await readFile(xrd, 'utf8');
-    await writeFile(xrd, text.replace('Where members keep their data.', 'Where the data is.'));
+    await writeFile(xrd, text.replace('Data storage of the members.', 'Where the data is.'));
     const types = join(copy, 'api/generated/etcdcluster.gen.ts');
     const before = await readFile(types, 'utf8');
 
@@ -100,10 +103,10 @@ describe('generated files', async () => {
     assert.equal((await generate('--check', copy)).code, 0);
   });
 
-  it('include the schema of the stores in each CRD, so a change in one CRD is undone', async () => {
+  it('include the store schema in each CRD, so a manual edit of one copy is reverted', async () => {
     const crd = join(copy, 'runtime/crds/etcdsnapshot.yaml');
     const text = await readFile(crd, 'utf8');
-    await writeFile(crd, text.replace('description: Name of the bucket.', 'description: The bucket.'));
+    await writeFile(crd, text.replace('description: Name of an existing bucket.', 'description: The bucket.'));
 
     const checked = await generate('--check', copy);
     assert.equal(checked.code, 1);
@@ -113,7 +116,7 @@ describe('generated files', async () => {
     assert.equal(await readFile(crd, 'utf8'), text);
   });
 
-  it('are named by --check if they are missing', async () => {
+  it('are listed by --check if they are missing', async () => {
     await rm(join(copy, 'docs/reference/api.md'));
     const checked = await generateApart('--check', copy);
     assert.equal(checked.code, 1);

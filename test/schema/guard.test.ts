@@ -1,4 +1,4 @@
-/** Shows with a real API server what users cannot write, since only the operator writes it. */
+/** Tests against a real API server that users cannot write what only the operator should write. */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
@@ -11,7 +11,7 @@ import { definitions } from './definitions.ts';
 const root = join(import.meta.dirname, '../..');
 const OBJECTS = `/apis/${API_VERSION}/namespaces/default`;
 const [CROSSPLANE, RUNTIME] = OPERATOR_ACCOUNTS;
-/** Any user can make an account with this name in a namespace of their own. */
+/** Any user can create a ServiceAccount with this name in their own namespace. */
 const IMPOSTOR = 'system:serviceaccount:theirs:crossplane';
 
 let server: ApiServer;
@@ -53,7 +53,7 @@ before(async () => {
   await server.kubectl('apply', '-f', join(root, 'deploy/policy/guard.yaml'));
   const deadline = performance.now() + 60_000;
   while ((await create('etcdmembers', member())).code === 201) {
-    assert.ok(performance.now() < deadline, 'the API server uses the policy');
+    assert.ok(performance.now() < deadline, 'the policy takes effect');
     await pause(50);
   }
 });
@@ -61,7 +61,7 @@ after(async () => {
   await server[Symbol.asyncDispose]();
 });
 
-test('a user cannot write the spec of an EtcdMember, by which any Pod could run, but its annotations', async () => {
+test('a user can annotate an EtcdMember but cannot write its spec, which would let them run any Pod', async () => {
   refused(await create('etcdmembers', member()), /only Crossplane writes this spec; change the EtcdCluster/);
   const name = allowed(await create('etcdmembers', member(), CROSSPLANE));
   const template = {
@@ -80,7 +80,7 @@ test('a user cannot write an EtcdQuorum or an EtcdCertificateSet', async () => {
   refused(await create('etcdcertificatesets', object('EtcdCertificateSet', { certificates: [] })), /only Crossplane/);
 });
 
-test('a user cannot forge the status of a claim', async () => {
+test('a user cannot forge the status of an EtcdCluster', async () => {
   const name = allowed(await create('etcdclusters', etcdCluster()));
   const path = `etcdclusters/${name}/status`;
   refused(await patch(path, { status: { clusterID: 'abc' } }), /only Crossplane writes this status/);
@@ -90,15 +90,12 @@ test('a user cannot forge the status of a claim', async () => {
 
 const ways: readonly (readonly [string, object])[] = [
   ['an older revision', { compositionUpdatePolicy: 'Manual', compositionRevisionRef: { name: 'etcd-operator-old' } }],
-  [
-    'a revision by its labels',
-    { compositionRevisionSelector: { matchLabels: { 'crossplane.io/composition-hash': 'x' } } },
-  ],
+  ['a revision by label', { compositionRevisionSelector: { matchLabels: { 'crossplane.io/composition-hash': 'x' } } }],
   ['another Composition', { compositionRef: { name: 'another' } }],
-  ['another Composition by its labels', { compositionSelector: { matchLabels: { a: 'b' } } }],
+  ['another Composition by label', { compositionSelector: { matchLabels: { a: 'b' } } }],
 ];
 for (const [what, crossplane] of ways) {
-  test(`a user cannot choose ${what}, and so get around policies`, async () => {
+  test(`a user cannot bypass policies by selecting ${what}`, async () => {
     refused(await create('etcdclusters', etcdCluster(crossplane)), /remove spec\.crossplane/);
     const name = allowed(await create('etcdclusters', etcdCluster()));
     refused(await patch(`etcdclusters/${name}`, { spec: { crossplane } }), /remove spec\.crossplane/);
@@ -107,7 +104,7 @@ for (const [what, crossplane] of ways) {
   });
 }
 
-test('a claim that was read from the API server can be applied again', async () => {
+test('an EtcdCluster that was read from the API server can be reapplied', async () => {
   const crossplane = {
     compositionRef: { name: 'etcd-operator' },
     compositionRevisionRef: { name: 'etcd-operator-abc' },

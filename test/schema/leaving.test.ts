@@ -1,6 +1,6 @@
 /**
- * Shows that the real controller of ReplicaSets takes over the running members of a cluster that leaves this operator, and starts no
- * second etcd beside them. No kubelet runs here, so the Pods only say that they run.
+ * Tests that the real ReplicaSet controller adopts the running members of a cluster that is migrating away from this
+ * operator, without starting duplicates. No kubelet runs here, so the Pods' status is faked.
  */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
@@ -27,7 +27,7 @@ after(async () => {
   await server[Symbol.asyncDispose]();
 });
 
-/** Makes the Pod as it is after `kubectl delete etcdcluster --cascade=orphan`. */
+/** Creates the Pod as it would be after `kubectl delete etcdcluster --cascade=orphan`. */
 const bring = async ({ metadata: { name, labels, annotations }, spec }: Stored<Pod>): Promise<void> => {
   const pod = { metadata: { name, labels, annotations }, spec: { ...spec, nodeName: 'somewhere' } };
   const { code, body } = await server.request('POST', `${PATH}/pods`, pod);
@@ -36,7 +36,7 @@ const bring = async ({ metadata: { name, labels, annotations }, spec }: Stored<P
   await server.request('PATCH', `${PATH}/pods/${name}/status`, { status });
 };
 
-/** The host names of the Pods, with the ReplicaSet that owns each. */
+/** The owning ReplicaSet and the hostname of each Pod. */
 const owned = async (): Promise<string[]> => {
   const { body } = await server.request('GET', `${PATH}/pods`);
   return (body.items as Stored<Pod>[]).map(
@@ -44,7 +44,7 @@ const owned = async (): Promise<string[]> => {
   );
 };
 
-it('ReplicaSets take over the running Pods, and make a lost one again with its host name', async (t) => {
+it('ReplicaSets adopt the running Pods and recreate a deleted one with the same hostname', async (t) => {
   const stage = openStage();
   t.after(() => stage.close());
   stage.apply({ replicas: 3 });
@@ -53,7 +53,8 @@ it('ReplicaSets take over the running Pods, and make a lost one again with its h
   const pods = [...stage.pods];
 
   await server.request('POST', '/api/v1/namespaces', { metadata: { name: NAMESPACE } });
-  // The API server refuses Pods in a namespace without this account, which another controller would make.
+  // The API server rejects Pods in a namespace without this ServiceAccount, which another controller would normally
+  // create.
   await server.request('POST', `${PATH}/serviceaccounts`, { metadata: { name: 'default' } });
   for (const pod of pods) await bring(pod);
 

@@ -1,10 +1,10 @@
-/** The values of claims and policies with which `policy.test.ts` compares the function and the API server. */
+/** The spec values and limits with which `policy.test.ts` compares the function and the API server. */
 import type { LimitName } from '../../functions/policy/limits.ts';
 
-/** A destination or source of snapshots at an S3 server. */
+/** An S3 snapshot destination or source. */
 export const store = (s3: object): object => ({ s3: { endpoint: 'https://s3.example', bucket: 'b', ...s3 } });
 
-/** Values that claims have at random, and for each limit some settings. Each limit refuses some of the values. */
+/** Candidate values for random specs, followed by settings for each limit. Each limit rejects some of the values. */
 export const FIELDS: readonly (readonly [string, readonly unknown[]])[] = [
   ['version', ['3.5.24', '3.6.16', '3.7.0']],
   ['replicas', [0, 1, 3, 5]],

@@ -1,6 +1,6 @@
 /**
- * Compares the function and the API server: both judge claims by the limits of EtcdPolicies. Shows with a real API server what users
- * are told when they write a claim.
+ * The function and the API server both evaluate EtcdPolicy limits. These tests check against a real API server that
+ * they agree, and which errors users see.
  */
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
@@ -35,11 +35,11 @@ const etcdCluster = (spec: object): object => ({
   spec: { version: '3.6.16', ...spec },
 });
 
-/** Asks without storing anything. */
+/** Creates the object as a dry run. */
 const ask = (object: object, plural = 'etcdclusters'): Promise<Answer> =>
   server.request('POST', `${OBJECTS}/${plural}?dryRun=All`, object, PERSON);
 
-/** Replaces all policies, and waits until the API server judges by them. */
+/** Replaces all policies and waits until the API server enforces them. */
 const enforce = async (...policies: EtcdPolicy[]): Promise<void> => {
   const mark = `m${++numbered}`;
   const probe = policy('probe', { limits: { priorityClasses: [mark] } });
@@ -52,7 +52,7 @@ const enforce = async (...policies: EtcdPolicy[]): Promise<void> => {
   for (;;) {
     const { body } = await ask(etcdCluster({ priorityClassName: 'x' }));
     if (String(body.message).includes(`(allowed: ${mark})`)) break;
-    assert.ok(performance.now() < deadline, `the API server uses the policy: ${body.message}`);
+    assert.ok(performance.now() < deadline, `the policy takes effect: ${body.message}`);
     await pause(20);
   }
   await server.request('DELETE', `${POLICIES}/probe`);
@@ -62,7 +62,10 @@ const enforce = async (...policies: EtcdPolicy[]): Promise<void> => {
   }
 };
 
-/** Asks until the API server refuses. It needs a moment to judge by a new label of a namespace, and to use the policy for `scale`. */
+/**
+ * Retries until the API server rejects the request. A new namespace label and the policy for `scale` take a moment to
+ * take effect.
+ */
 const refusal = async (request: () => Promise<Answer>): Promise<Answer> => {
   const deadline = performance.now() + 60_000;
   for (;;) {
@@ -70,7 +73,7 @@ const refusal = async (request: () => Promise<Answer>): Promise<Answer> => {
     if (answer.code === 403) return answer;
     assert.ok(
       performance.now() < deadline,
-      `the policy of the plan refuses this: ${answer.code} ${answer.body.message}`,
+      `the tenant policy rejects the request: ${answer.code} ${answer.body.message}`,
     );
     await pause(20);
   }
@@ -85,7 +88,7 @@ after(async () => {
   await server[Symbol.asyncDispose]();
 });
 
-test('the policy that comes with the operator is valid, and only warns', async () => {
+test('the baseline policy is valid and only warns', async () => {
   const baseline = parse(await readFile(join(root, 'deploy/policy/baseline.yaml'), 'utf8')) as EtcdPolicy;
   await enforce(baseline);
   const theirs = etcdCluster({ image: { repository: 'example.com/etcd' } });
@@ -95,7 +98,7 @@ test('the policy that comes with the operator is valid, and only warns', async (
   assert.equal((await ask(etcdCluster({}))).code, 201);
 });
 
-test('a refusal names policy, field, value and what is allowed', async () => {
+test('a rejection includes the policy, field, value and allowed values', async () => {
   await enforce(policy('free', { limits: { replicas: [0, 1], imageRepositories: [] } }));
   const { code, body } = await ask(etcdCluster({ image: { repository: 'evil/etcd' } }));
   assert.equal(code, 403);
@@ -105,7 +108,7 @@ test('a refusal names policy, field, value and what is allowed', async () => {
   );
 });
 
-test('the policies in examples/ and in docs/guides/policies.md are valid, and users are refused in the words of the page', async () => {
+test('the policies in examples/ and docs/guides/policies.md are valid, and the errors match those on the page', async () => {
   const tenants = await policiesOf('tenants.yaml');
   const others = [await policiesOf('bank.yaml'), await policiesOf('small-team.yaml'), policiesInPage, allLimits].flat();
   for (const each of others) {
@@ -126,7 +129,7 @@ test('the policies in examples/ and in docs/guides/policies.md are valid, and us
 
 const CROSSPLANE = OPERATOR_ACCOUNTS[0];
 
-describe('function and API server judge alike', () => {
+describe('the function and the API server agree', () => {
   const random = randomFrom(20260101);
   const pick = <T>(from: readonly T[]): T => from[Math.floor(random() * from.length)] as T;
   const refusedBy = new Set<string>();
@@ -136,7 +139,7 @@ describe('function and API server judge alike', () => {
     Object.fromEntries(FIELDS.flatMap(([field, values]) => (random() < 0.4 ? [[field, pick(values)]] : [])));
   const limitNames = Object.keys(LIMITS) as LimitName[];
 
-  /** Compares the API server's answer to a user with what the function says of the same spec. */
+  /** Compares the API server's response to a user with the function's result for the same spec. */
   const compare = async (
     limits: EtcdPolicy['spec']['limits'],
     kind: LimitedKind,
@@ -148,7 +151,7 @@ describe('function and API server judge alike', () => {
     const expected = said.length === 0 ? undefined : `EtcdPolicy random does not allow: ${said.join('; ')}`;
     if (expected === undefined) assert.ok(answer.code === 200 || answer.code === 201, answer.body.message);
     else {
-      assert.equal(answer.code, 403, `the function refuses: ${expected}`);
+      assert.equal(answer.code, 403, `the function rejects it: ${expected}`);
       assert.ok(answer.body.message.endsWith(expected), `${answer.body.message}\n  is not\n${expected}`);
     }
     pairs++;
@@ -156,7 +159,7 @@ describe('function and API server judge alike', () => {
       if (judge({ [name]: limits?.[name] }, kind, { now, was, namespace: 'default' }).length > 0) refusedBy.add(name);
   };
 
-  test('on new claims, on changed ones, and when they are scaled', async () => {
+  test('on creating, updating and scaling EtcdClusters', async () => {
     for (let round = 0; round < 24; round++) {
       const chosen = [limitNames[round % limitNames.length], ...limitNames.filter(() => random() < 0.2)];
       const limits = Object.fromEntries(chosen.map((name) => [name, pick(SETTINGS[name as LimitName])]));
@@ -181,9 +184,9 @@ describe('function and API server judge alike', () => {
     assert.deepEqual(
       limitNames.filter((name) => !refusedBy.has(name)),
       [],
-      'these limits have refused nothing',
+      'these limits never rejected anything',
     );
-    assert.ok(pairs >= 200, `only ${pairs} pairs of claim and policy`);
+    assert.ok(pairs >= 200, `only ${pairs} spec and policy pairs were compared`);
   });
 
   test('on snapshots, schedules and restores', async () => {

@@ -48,7 +48,7 @@ const cidrs = {
   ],
 };
 
-it('the examples are what Node.js takes for addresses', () => {
+it("the examples agree with Node.js's isIP", () => {
   assert.deepEqual(
     [...validV4, ...invalidV4, ...validV6, ...invalidV6].filter((text) => isIP(text) !== 0),
     addresses.valid,
@@ -69,7 +69,7 @@ const kinds = [
 
 for (const [kind, path, prefix, toSpec] of kinds) {
   describe(kind, () => {
-    /** The fields that the API server names in its refusal. Empty if it accepts the object. */
+    /** The fields in the API server's validation errors. Empty if it accepts the object. */
     const refusedFields = async (settings: object): Promise<string[]> => {
       const object = { apiVersion: GROUP_VERSION, kind, metadata: { name: 'addresses' }, spec: toSpec(settings) };
       const url = `/apis/${GROUP_VERSION}/${path}?dryRun=All&fieldValidation=Strict`;
@@ -91,7 +91,7 @@ for (const [kind, path, prefix, toSpec] of kinds) {
     }
 
     for (const name of ['cpu', 'memory', 'ephemeral-storage']) {
-      it(`refuses a request for ${name} only above its limit`, async () => {
+      it(`rejects a request for ${name} only above its limit`, async () => {
         const check = (request: string | number, limits: object): Promise<string[]> =>
           refusedFields({ resources: { requests: { [name]: request }, limits } });
         assert.deepEqual(await check('2001m', { [name]: 2 }), [`${prefix}.resources`]);

@@ -47,14 +47,14 @@ for (const kind of all) {
       );
     });
 
-    it('ends every description with a full stop, because YAML may cut a description at a comma or a colon', () => {
+    it('ends every description with a full stop, to catch YAML that truncates it at a comma or colon', () => {
       assert.deepEqual(
         fields.filter(({ schema }) => schema.description && !/[.)]$/.test(schema.description)).map(({ path }) => path),
         [],
       );
     });
 
-    it('has no unknown key, because YAML makes such a key from a wrong comma', () => {
+    it('has no unknown keys, which an unquoted comma in YAML would create', () => {
       const stray = fields.flatMap(({ path, schema }) =>
         Object.keys(schema)
           .filter((key) => !known.has(key))
@@ -63,15 +63,15 @@ for (const kind of all) {
       assert.deepEqual(stray, []);
     });
 
-    it('has no rule for the status, because a status that breaks it could no longer be updated', () => {
+    it('has no validation rules on the status, because a violation would block all status updates', () => {
       const rules = fields.filter(
         ({ path, schema }) => path.startsWith('status') && schema['x-kubernetes-validations'],
       );
       assert.deepEqual(rules, []);
     });
 
-    // A snapshot and a restore are exceptions: only a person writes their spec, and only once.
-    it('has no rule that forbids every change of the spec, because Crossplane and the runtime write into it', () => {
+    // EtcdSnapshot and EtcdRestore are exceptions, because their spec is written only once.
+    it('does not make the whole spec immutable, because Crossplane and the controller write to it', () => {
       if (kind.kind === 'EtcdSnapshot' || kind.kind === 'EtcdRestore') return;
       const rules = fields.find(({ path }) => path === 'spec')?.schema['x-kubernetes-validations'] ?? [];
       assert.deepEqual(
@@ -123,7 +123,7 @@ describe('the XRD', () => {
     ]);
   });
 
-  it('limits no value in the status, because the API server would refuse the whole status for one wrong value', () => {
+  it('has no constraints on the status, because one invalid value would make the API server reject all of it', () => {
     for (const { path, schema } of fieldsOf(etcdCluster.schema.properties?.status ?? {}, 'status')) {
       const allowed = ['type', 'format', 'description', 'properties', 'items', 'additionalProperties'];
       assert.deepEqual(
@@ -134,7 +134,7 @@ describe('the XRD', () => {
     }
   });
 
-  it('begins every message of a rule with the field and then says what to do', () => {
+  it('starts every validation message with the field and follows it with a remedy', () => {
     for (const { path, schema } of fieldsOf(etcdCluster.schema)) {
       for (const { message } of schema['x-kubernetes-validations'] ?? []) {
         assert.match(message ?? '', /^(spec\.|replicas=0 with spec\.).*; /s, path);
@@ -142,7 +142,7 @@ describe('the XRD', () => {
     }
   });
 
-  it('has no column that Crossplane adds too, because kubectl would show both', () => {
+  it('does not duplicate the columns that Crossplane adds', () => {
     const added = ['SYNCED', 'READY', 'COMPOSITION', 'COMPOSITIONREVISION', 'AGE'];
     assert.deepEqual(
       etcdCluster.columns.filter(({ name }) => added.includes(name.toUpperCase())),
@@ -151,7 +151,7 @@ describe('the XRD', () => {
   });
 });
 
-describe('the CRD that Crossplane makes of the XRD', async () => {
+describe('the CRD that Crossplane generates from the XRD', async () => {
   const etcdCluster = all.find(({ kind }) => kind === 'EtcdCluster');
   const definition = await convertXrd(join(root, 'xrds/etcdcluster.yaml'));
   const served = definition.spec.versions[0]?.schema.openAPIV3Schema;
@@ -159,7 +159,7 @@ describe('the CRD that Crossplane makes of the XRD', async () => {
   const parts = (schema: Schema): [Schema, Schema] => [schema.properties?.spec ?? {}, schema.properties?.status ?? {}];
   const [spec, status] = parts(served);
 
-  it('has everything from the XRD, because Crossplane drops unknown parts without an error', () => {
+  it('has everything from the XRD, because Crossplane silently drops unknown parts', () => {
     const [writtenSpec, writtenStatus] = parts(etcdCluster.schema);
     const { crossplane: _, ...ownSpec } = spec.properties ?? {};
     const { conditions: __, ...ownStatus } = status.properties ?? {};
@@ -169,7 +169,7 @@ describe('the CRD that Crossplane makes of the XRD', async () => {
     assert.equal(served.properties?.metadata?.properties?.name?.maxLength, MAX_CLUSTER_NAME_LENGTH);
   });
 
-  it('has the additional fields of Crossplane as our types describe them', () => {
+  it("has Crossplane's additional fields as our types describe them", () => {
     const shapes = (schema: Schema): string[] =>
       fieldsOf(schema, 'added').map(({ path, required, schema: { type, format, enum: values } }) =>
         JSON.stringify({ path, required, type, format, values }),

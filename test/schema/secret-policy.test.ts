@@ -1,4 +1,4 @@
-/** Shows with a real API server which Secrets our admission policy allows the runtime to write. */
+/** Tests against a real API server which Secrets the admission policy lets the controller write. */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
@@ -33,10 +33,10 @@ const patch = (name: string, object: object, as = RUNTIME) => server.request('PA
 before(async () => {
   server = await startApiServer();
   await server.kubectl('apply', '-f', join(import.meta.dirname, '../../deploy/runtime/secret-policy.yaml'));
-  // The API server uses a new policy only after a moment.
+  // A new policy takes a moment to take effect.
   const deadline = performance.now() + 60_000;
   while ((await create(otherSecret())).code === 201) {
-    assert.ok(performance.now() < deadline, 'the API server uses the policy');
+    assert.ok(performance.now() < deadline, 'the policy takes effect');
     await pause(200);
   }
 });
@@ -44,7 +44,7 @@ after(async () => {
   await server[Symbol.asyncDispose]();
 });
 
-test('the runtime may make and change Secrets of its own type', async () => {
+test('the controller may create and update Secrets of its own type', async () => {
   const secret = ownSecret();
   const created = await create(secret);
   assert.equal(created.code, 201, created.body.message);
@@ -62,7 +62,7 @@ const wrong: readonly (readonly [string, object])[] = [
   ],
   ['with another name', { ...ownSecret('demo'), metadata: { ...ownSecret('demo').metadata, name: 'demo-server-tls' } }],
   [
-    'with the token of a service account',
+    'with a ServiceAccount token',
     {
       ...ownSecret('demo'),
       type: 'kubernetes.io/service-account-token',
@@ -71,14 +71,14 @@ const wrong: readonly (readonly [string, object])[] = [
   ],
 ];
 for (const [what, object] of wrong) {
-  test(`the runtime may not make a Secret ${what}`, async () => {
+  test(`the controller may not create a Secret ${what}`, async () => {
     const { code, body } = await create(object);
     assert.equal(code, 422, body.message);
     assert.match(body.message, /the runtime writes Secrets/);
   });
 }
 
-test('the runtime may not change another Secret, also not to add the label of its own Secrets', async () => {
+test('the controller may not update other Secrets, not even to add its own label', async () => {
   const { body } = await server.request('POST', SECRETS, otherSecret('theirs-in-use'));
   for (const change of [
     { data: { text: 'Yg==' } },
@@ -93,7 +93,7 @@ test('the runtime may not change another Secret, also not to add the label of it
 
 const OWNER = { apiVersion: 'etcd-operator.cozystack.io/v1alpha2', kind: 'EtcdCluster', name: 'demo', uid: 'c' };
 
-test("in a cluster's Secret from cert-manager, the runtime may change only the owners, so that it is deleted with the cluster", async () => {
+test("the controller may change only the owners of a cluster's cert-manager Secret, so that it is deleted with the cluster", async () => {
   const issued = {
     ...otherSecret('demo-server-tls'),
     metadata: {

@@ -1,4 +1,4 @@
-/** Shows which snapshots, schedules and restores a real API server accepts. */
+/** Tests the validation of snapshots, schedules and restores against a real API server. */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
@@ -54,7 +54,7 @@ const pvc = { claimName: 'backups' };
 describe('EtcdSnapshot', () => {
   const spec = { clusterRef: { name: 'demo' }, destination: { s3 } };
 
-  it('accepts a bucket or a volume, in the same form as the Go operator', async () => {
+  it('accepts a bucket or a volume, in the same format as cozystack/etcd-operator', async () => {
     accepted(await create('EtcdSnapshot', spec));
     accepted(await create('EtcdSnapshot', { ...spec, destination: { pvc } }));
     accepted(
@@ -65,12 +65,12 @@ describe('EtcdSnapshot', () => {
     );
   });
 
-  it('needs exactly one destination', async () => {
+  it('requires exactly one destination', async () => {
     refused(await create('EtcdSnapshot', { ...spec, destination: {} }), /exactly one of s3 and pvc/);
     refused(await create('EtcdSnapshot', { ...spec, destination: { s3, pvc } }), /exactly one of s3 and pvc/);
   });
 
-  it('needs a valid cluster, endpoint and name', async () => {
+  it('requires a valid cluster, endpoint and name', async () => {
     refused(await create('EtcdSnapshot', { ...spec, clusterRef: { name: '' } }), /clusterRef.name/);
     refused(
       await create('EtcdSnapshot', { ...spec, destination: { s3: { ...s3, endpoint: 's3.example.org' } } }),
@@ -81,7 +81,7 @@ describe('EtcdSnapshot', () => {
         ...spec,
         destination: { s3: { ...s3, endpoint: 'https://me:word@s3.example.org' } },
       }),
-      /endpoint must not contain a user or a password; .* credentialsSecretRef/,
+      /endpoint must not contain a username or password; .* credentialsSecretRef/,
     );
     refused(await create('EtcdSnapshot', spec, 'x'.repeat(59)), /at most 58 characters/);
   });
@@ -95,12 +95,12 @@ describe('EtcdSnapshot', () => {
     accepted(await create('EtcdSnapshot', { ...spec, destination: by({ mode: 'aws:kms', kmsKeyID: 'alias/etcd' }) }));
     refused(
       await create('EtcdSnapshot', { ...spec, destination: by({ mode: 'AES256', kmsKeyID: 'alias/etcd' }) }),
-      /kmsKeyID has an effect only with mode aws:kms/,
+      /kmsKeyID requires mode aws:kms/,
     );
   });
 
-  it('cannot be changed', async () => {
-    refused(await change('EtcdSnapshot', spec, { destination: { pvc } }), /the spec of a snapshot cannot change/);
+  it('is immutable', async () => {
+    refused(await change('EtcdSnapshot', spec, { destination: { pvc } }), /the spec of an EtcdSnapshot is immutable/);
   });
 });
 
@@ -114,7 +114,7 @@ describe('EtcdRestore', () => {
     accepted(await create('EtcdRestore', { ...spec, source: { pvc: { ...pvc, subPath: 'last.db' } } }));
   });
 
-  it('needs exactly one source, and for a store the key of the object', async () => {
+  it('requires exactly one source, and the object key for a store', async () => {
     refused(await create('EtcdRestore', { ...spec, source: {} }), /exactly one of snapshotRef, s3 and pvc/);
     refused(
       await create('EtcdRestore', { ...spec, source: { ...spec.source, pvc: { ...pvc, subPath: 'x' } } }),
@@ -127,17 +127,17 @@ describe('EtcdRestore', () => {
     );
   });
 
-  it('needs acceptDataLoss and the ID of the running cluster', async () => {
+  it('requires acceptDataLoss and the ID of the running cluster', async () => {
     refused(await create('EtcdRestore', { ...spec, acceptDataLoss: false }), /acceptDataLoss must be true/);
     refused(await create('EtcdRestore', { ...spec, acceptDataLoss: undefined }), /acceptDataLoss/);
     refused(await create('EtcdRestore', { ...spec, clusterID: undefined }), /clusterID/);
     refused(await create('EtcdRestore', { ...spec, clusterID: 'demo' }), /must be the ID of the running cluster/);
   });
 
-  it('cannot be changed', async () => {
+  it('is immutable', async () => {
     refused(
       await change('EtcdRestore', spec, { clusterRef: { name: 'other' } }),
-      /the spec of a restore cannot change/,
+      /the spec of an EtcdRestore is immutable/,
     );
   });
 });
@@ -145,7 +145,7 @@ describe('EtcdRestore', () => {
 describe('EtcdSnapshotSchedule', () => {
   const spec = { clusterRef: { name: 'demo' }, schedule: '*/30 * * * *', destination: { s3 } };
 
-  it('accepts a schedule for every 30 minutes that keeps three snapshots, as the Go operator has it', async () => {
+  it('accepts a half-hourly schedule that keeps three snapshots, as in cozystack/etcd-operator', async () => {
     accepted(await create('EtcdSnapshotSchedule', { ...spec, retention: { keepLast: 3 } }));
   });
 
@@ -155,11 +155,11 @@ describe('EtcdSnapshotSchedule', () => {
     );
     refused(
       await change('EtcdSnapshotSchedule', spec, { clusterRef: { name: 'other' } }),
-      /cluster of a schedule cannot change/,
+      /cluster of a schedule is immutable/,
     );
   });
 
-  it('needs a unit for an age, and refuses a negative size', async () => {
+  it('requires a unit for maxAge, and rejects a negative size', async () => {
     accepted(await create('EtcdSnapshotSchedule', { ...spec, retention: { maxAge: '90d', maxTotalSize: '100Gi' } }));
     refused(await create('EtcdSnapshotSchedule', { ...spec, retention: { maxAge: '90' } }), /retention.maxAge/);
     refused(
@@ -169,11 +169,11 @@ describe('EtcdSnapshotSchedule', () => {
   });
 });
 
-describe('a claim with a restore or a backup', () => {
+describe('an EtcdCluster with a restore or a backup', () => {
   const version = { version: '3.6.16' };
   const source = { s3: { ...s3, key: 'demo/last.db' } };
 
-  it('needs the key or the path of the snapshot', async () => {
+  it('requires the key or path of the snapshot', async () => {
     accepted(await create('EtcdCluster', { ...version, bootstrap: { restore: { source } } }));
     refused(await create('EtcdCluster', { ...version, bootstrap: { restore: { source: { s3 } } } }), /key/);
     refused(await create('EtcdCluster', { ...version, bootstrap: { restore: { source: { pvc } } } }), /subPath/);
@@ -187,7 +187,7 @@ describe('a claim with a restore or a backup', () => {
     );
   });
 
-  it('cannot get or change a restore once its cluster has formed, because the operator reads it only before', async () => {
+  it('cannot add or change a restore after bootstrap, because the operator would ignore it', async () => {
     const begun = { ...version, bootstrap: { restore: { source } } };
     refused(await change('EtcdCluster', version, begun), /spec.bootstrap.restore cannot be added, changed or removed/);
     refused(
@@ -196,18 +196,18 @@ describe('a claim with a restore or a backup', () => {
     );
   });
 
-  it('needs a volume for a restore', async () => {
+  it('requires a persistent volume for a restore', async () => {
     refused(
       await create('EtcdCluster', {
         ...version,
         storage: { medium: 'Memory', size: '64Mi' },
         bootstrap: { restore: { source } },
       }),
-      /needs a volume to restore onto/,
+      /requires a persistent volume/,
     );
   });
 
-  it('can get a backup later', async () => {
+  it('can enable backups later', async () => {
     accepted(await change('EtcdCluster', version, { backup: { schedule: '0 3 * * *', destination: { s3 } } }));
   });
 });

@@ -1,4 +1,4 @@
-/** Valid and invalid settings for TLS and auth in a claim, for `admission.test.ts`. */
+/** Valid and invalid TLS and auth settings of an EtcdCluster, for `admission.test.ts`. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parse } from 'yaml';
@@ -19,7 +19,7 @@ const auth = { enabled: true, rootCredentialsSecretRef: { name: 'root' } };
 const CLIENT = 'spec.tls.client.certManager';
 const PEER = 'spec.tls.peer.certManager';
 
-/** A description, the spec, the field that the API server names, and a part of the message. */
+/** A description, the spec, the field in the API server's response, and part of the message. */
 export const tlsRefusals: [string, Spec, string, string][] = [
   [
     'client TLS without a certificate',
@@ -37,7 +37,7 @@ export const tlsRefusals: [string, Spec, string, string][] = [
     'a client certificate from a Secret together with cert-manager',
     { tls: { client: { ...issued, operatorClientSecretRef: { name: 'operator' } } } },
     'spec.tls.client.operatorClientSecretRef',
-    'name certManager.operatorClientIssuerRef instead',
+    'set certManager.operatorClientIssuerRef instead',
   ],
   [
     'peer TLS without a certificate',
@@ -66,12 +66,12 @@ export const tlsRefusals: [string, Spec, string, string][] = [
   ],
   ['an issuer with an empty name', peerWith({ issuerRef: { name: '' } }), `${PEER}.issuerRef.name`, 'at least 1'],
   [
-    'an issuer of a kind that does not exist',
+    'an unknown issuer kind',
     peerWith({ issuerRef: { name: 'ca', kind: 'Vault' } }),
     `${PEER}.issuerRef.kind`,
     'supported values: "Issuer", "ClusterIssuer"',
   ],
-  ['a duration in days, which Go cannot read', peerWith({ duration: '90d' }), `${PEER}.duration`, 'should match'],
+  ['a duration in days, which Go cannot parse', peerWith({ duration: '90d' }), `${PEER}.duration`, 'should match'],
   [
     'a duration that is too short for cert-manager',
     clientWith({ duration: '59m' }),
@@ -103,16 +103,16 @@ export const tlsRefusals: [string, Spec, string, string][] = [
     'supported values: "ECDSA", "RSA"',
   ],
   [
-    'a key size that does not exist for its algorithm',
+    'a key size that is invalid for its algorithm',
     clientWith({ privateKey: { algorithm: 'RSA', size: 256 } }),
     `${CLIENT}.privateKey`,
-    'give 256, 384 or 521 for ECDSA',
+    'use 256, 384 or 521 for ECDSA',
   ],
   [
-    'the size of an RSA key without the algorithm RSA',
+    'an RSA key size without algorithm RSA',
     peerWith({ privateKey: { size: 2048 } }),
     `${PEER}.privateKey`,
-    'give 256, 384 or 521 for ECDSA',
+    'use 256, 384 or 521 for ECDSA',
   ],
   [
     'a DNS name with a port',
@@ -124,24 +124,24 @@ export const tlsRefusals: [string, Spec, string, string][] = [
     'a DNS name under ipAddresses',
     clientWith({ ipAddresses: ['203.0.113.7', 'etcd.example.org'] }),
     `${CLIENT}.ipAddresses[1]`,
-    'and names under dnsNames',
+    'and list names under dnsNames',
   ],
   ['the same DNS name twice', clientWith({ dnsNames: ['a', 'a'] }), `${CLIENT}.dnsNames[1]`, 'Duplicate value'],
   [
-    'a certificate for applications without client authentication',
+    'an application certificate without mutual TLS',
     { tls: { client: { certManager: { serverIssuerRef: { name: 'ca' }, consumer: {} } } } },
     `${CLIENT}.consumer`,
-    'name operatorClientIssuerRef, or remove consumer',
+    'set operatorClientIssuerRef, or remove consumer',
   ],
-  ['auth without TLS', { auth }, 'spec.auth.enabled', 'add tls.client, or leave auth off'],
+  ['auth without TLS', { auth }, 'spec.auth.enabled', 'add tls.client, or disable auth'],
   [
-    'auth with TLS only among members',
+    'auth with only peer TLS',
     { auth, tls: { peer: { secretRef: { name: 'peer' } } } },
     'spec.auth.enabled',
-    'add tls.client, or leave auth off',
+    'add tls.client, or disable auth',
   ],
   [
-    'a root with and without a password',
+    'both a root password and rootWithoutPassword',
     { auth: { ...auth, rootWithoutPassword: true }, tls: { client: mutual } },
     'spec.auth.rootWithoutPassword',
     'remove one of them',
@@ -150,7 +150,7 @@ export const tlsRefusals: [string, Spec, string, string][] = [
     'auth without a password',
     { auth: { enabled: true }, tls: { client: own } },
     'spec.auth.rootCredentialsSecretRef',
-    "the Secret with root's password; name it",
+    'specify the Secret with the root password',
   ],
 ];
 
@@ -177,8 +177,8 @@ const modes = sources.flatMap((client) =>
 export const tlsAcceptances: [string, Spec][] = [
   ...modes,
   ['empty tls and auth', { tls: {}, auth: {} }],
-  ['own Secrets for clients and members', { tls: { client: own, peer: { secretRef: { name: 'peer' } } } }],
-  ['own Secrets and mutual TLS', { tls: { client: mutual } }],
+  ['user-provided Secrets for clients and peers', { tls: { client: own, peer: { secretRef: { name: 'peer' } } } }],
+  ['user-provided Secrets and mutual TLS', { tls: { client: mutual } }],
   ['issuers of both kinds', clientWith({ operatorClientIssuerRef: { name: 'ca', kind: 'ClusterIssuer' } })],
   [
     'all settings for cert-manager',
@@ -207,10 +207,13 @@ export const tlsAcceptances: [string, Spec][] = [
       auth,
     },
   ],
-  ['auth that is off but already has a password', { auth: { ...auth, enabled: false } }],
+  ['auth that is disabled but already has a password', { auth: { ...auth, enabled: false } }],
 ];
 
-/** A description, the specs before and after the change, the field that the API server names, and a part of the message. */
+/**
+ * A description, the specs before and after the change, the field in the API server's response, and part of the
+ * message.
+ */
 export const tlsRefusedChanges: [string, Spec, Spec, string, string][] = [
   ['the removal of client TLS', { tls: { client: own } }, { tls: {} }, 'spec.tls.client', 'cannot be removed'],
   [
@@ -222,38 +225,38 @@ export const tlsRefusedChanges: [string, Spec, Spec, string, string][] = [
   ],
   ['the removal of all TLS', { tls: { client: own } }, {}, 'spec.tls', 'spec.tls cannot be removed'],
   [
-    'a change to cert-manager that forgets the issuer for clients',
+    'a switch to cert-manager that omits the client issuer',
     { tls: { client: mutual } },
     { tls: { client: issued } },
     'spec.tls.client',
-    'name certManager.operatorClientIssuerRef',
+    'set certManager.operatorClientIssuerRef',
   ],
   [
-    "a change to own Secrets that forgets the operator's certificate",
+    "a switch to user-provided Secrets that omits the operator's certificate",
     clientWith({}),
     { tls: { client: own } },
     'spec.tls.client',
-    'operatorClientSecretRef beside serverSecretRef',
+    'operatorClientSecretRef with serverSecretRef',
   ],
 ];
 
 export const tlsChanges: [string, Spec, Spec][] = [
-  ['TLS turned on', {}, { tls: { client: own, peer: { secretRef: { name: 'peer' } } } }],
+  ['TLS enabled', {}, { tls: { client: own, peer: { secretRef: { name: 'peer' } } } }],
   ['the removal of an empty tls', { tls: {} }, {}],
-  ['a change from own Secrets to cert-manager', { tls: { client: own } }, { tls: { client: issued } }],
-  ['a change from cert-manager to own Secrets', { tls: { client: issued } }, { tls: { client: own } }],
-  ['another issuer', peerWith({}), peerWith({ issuerRef: { name: 'other', kind: 'ClusterIssuer' } })],
-  ['another duration and other DNS names', clientWith({}), clientWith({ duration: '24h', dnsNames: ['a.example'] })],
-  ['mutual TLS turned on', { tls: { client: own } }, { tls: { client: mutual } }],
-  ['mutual TLS turned off', { tls: { client: mutual } }, { tls: { client: own } }],
-  ['mutual TLS turned off with cert-manager', clientWith({}), { tls: { client: issued } }],
-  ['a change to cert-manager that keeps mutual TLS', { tls: { client: mutual } }, clientWith({})],
-  ['a change to own Secrets that keeps mutual TLS', clientWith({}), { tls: { client: mutual } }],
-  ['auth turned on', { tls: { client: own } }, { tls: { client: own }, auth }],
-  ['auth turned off', { tls: { client: own }, auth }, { tls: { client: own }, auth: { enabled: false } }],
+  ['a switch from user-provided Secrets to cert-manager', { tls: { client: own } }, { tls: { client: issued } }],
+  ['a switch from cert-manager to user-provided Secrets', { tls: { client: issued } }, { tls: { client: own } }],
+  ['a different issuer', peerWith({}), peerWith({ issuerRef: { name: 'other', kind: 'ClusterIssuer' } })],
+  ['a different duration and DNS names', clientWith({}), clientWith({ duration: '24h', dnsNames: ['a.example'] })],
+  ['mutual TLS enabled', { tls: { client: own } }, { tls: { client: mutual } }],
+  ['mutual TLS disabled', { tls: { client: mutual } }, { tls: { client: own } }],
+  ['mutual TLS disabled with cert-manager', clientWith({}), { tls: { client: issued } }],
+  ['a switch to cert-manager that keeps mutual TLS', { tls: { client: mutual } }, clientWith({})],
+  ['a switch to user-provided Secrets that keeps mutual TLS', clientWith({}), { tls: { client: mutual } }],
+  ['auth enabled', { tls: { client: own } }, { tls: { client: own }, auth }],
+  ['auth disabled', { tls: { client: own }, auth }, { tls: { client: own }, auth: { enabled: false } }],
   ['the removal of auth', { tls: { client: own }, auth }, { tls: { client: own } }],
   [
-    "another Secret for root's password",
+    'a different Secret for the root password',
     { tls: { client: own }, auth },
     { tls: { client: own }, auth: { ...auth, rootCredentialsSecretRef: { name: 'other' } } },
   ],
