@@ -1,4 +1,4 @@
-# Makes cert-manager's Certificates from an EtcdCertificateSet.
+# Composes cert-manager Certificates from an EtcdCertificateSet.
 apiVersion: apiextensions.crossplane.io/v1
 kind: Composition
 metadata:

@@ -1,5 +1,5 @@
-# Makes members, Services and a status from an EtcdCluster. function-etcd carries out every step. Each step works without the
-# others, so a platform team can remove or replace steps, or add functions of its own between them.
+# Composes the members, Services and status of an EtcdCluster. function-etcd implements every step. The steps are
+# independent, so a platform team can remove or replace them, or insert its own functions between them.
 apiVersion: apiextensions.crossplane.io/v1
 kind: Composition
 metadata:
@@ -10,9 +10,9 @@ spec:
     kind: EtcdCluster
   mode: Pipeline
   pipeline:
-    # Gives the claim what the EtcdPolicies of its namespace have for it, and refuses what they do not allow. The steps below render
-    # from the result. It is in the pipeline context under etcd-operator.cozystack.io/effective-claim, as {spec: …}. A function of
-    # your own can read and replace it there.
+    # Applies the defaults, patches and limits of the EtcdPolicies that match the namespace. Later steps render from the
+    # resulting effective spec, which is stored as {spec: …} in the pipeline context under
+    # etcd-operator.cozystack.io/effective-claim. Your own functions can read and replace it there.
     - step: policy
       functionRef:
         name: function-etcd
@@ -21,21 +21,21 @@ spec:
         kind: Policy
         renderVersion: 1
 
-    # Makes the EtcdQuorum and one EtcdMember per slot. Makes an EtcdDefragPolicy, if the claim has spec.defragmentation.
+    # Composes the EtcdQuorum, one EtcdMember per slot and, for spec.defragmentation, an EtcdDefragPolicy.
     - step: members
       functionRef:
         name: function-etcd
       input:
         apiVersion: functions.etcd-operator.cozystack.io/v1alpha1
         kind: Members
-        # A function-etcd that is too old for this number refuses the Composition and changes nothing. The number does not select
-        # the Pod template: each cluster keeps its own until its members restart anyway.
+        # A function-etcd that is too old for this version rejects the Composition and changes nothing. It does not
+        # select the Pod template: each cluster keeps its own until its members have to restart anyway.
         renderVersion: 1
-        # The image repository for every claim that names none. When absent, quay.io/coreos/etcd.
+        # Image repository for clusters that do not set one. Defaults to quay.io/coreos/etcd.
         # imageRepository: registry.example.org/coreos/etcd
 
-    # Makes the Services <cluster>, by which members find each other, and <cluster>-client for clients. Makes the NetworkPolicy
-    # <cluster>-members, if the claim has spec.networkPolicy.
+    # Composes the headless peer Service <cluster>, the client Service <cluster>-client and, for spec.networkPolicy, the
+    # NetworkPolicy <cluster>-members.
     - step: network
       functionRef:
         name: function-etcd
@@ -43,10 +43,11 @@ spec:
         apiVersion: functions.etcd-operator.cozystack.io/v1alpha1
         kind: Network
         renderVersion: 1
-        # The namespace of the runtime, which NetworkPolicies let in. When absent, etcd-operator-system.
+        # The operator's namespace, which NetworkPolicies admit. Defaults to etcd-operator-system.
         # runtimeNamespace: etcd-operator-system
 
-    # Makes the EtcdCertificateSet for claims that use cert-manager, and the ConfigMap <cluster>-connection for applications.
+    # Composes the ConfigMap <cluster>-connection for applications and, if the cluster uses cert-manager, the
+    # EtcdCertificateSet.
     - step: tls
       functionRef:
         name: function-etcd
@@ -54,10 +55,10 @@ spec:
         apiVersion: functions.etcd-operator.cozystack.io/v1alpha1
         kind: Tls
         renderVersion: 1
-        # The DNS domain of this Kubernetes cluster, for the names in certificates.
+        # The DNS domain of this Kubernetes cluster, used for the names in certificates.
         # clusterDomain: cluster.local
 
-    # Makes the EtcdSnapshotSchedule, if the claim has spec.backup.
+    # Composes the EtcdSnapshotSchedule for spec.backup.
     - step: backup
       functionRef:
         name: function-etcd
@@ -66,7 +67,7 @@ spec:
         kind: Backup
         renderVersion: 1
 
-    # Writes the claim's status, conditions and Ready, from the EtcdQuorum.
+    # Derives the EtcdCluster's status, conditions and readiness from the EtcdQuorum.
     - step: status
       functionRef:
         name: function-etcd
@@ -75,7 +76,7 @@ spec:
         kind: Status
         renderVersion: 1
 
-    # Applies the patches of the EtcdPolicies to the objects that the steps above have made. Add functions of your own above it.
+    # Applies EtcdPolicy patches to the objects from the steps above. Insert your own functions before this step.
     - step: overrides
       functionRef:
         name: function-etcd

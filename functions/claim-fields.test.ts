@@ -1,4 +1,4 @@
-/** The API server accepts a field that no function reads, and it has no effect. These tests check that each field has one. */
+/** Checks that every spec field has an effect, since the API server also accepts fields that no function reads. */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { test } from 'node:test';
@@ -23,7 +23,7 @@ const sampleOf = (schema: Schema): unknown => {
 const requiredOf = ({ required = [], properties = {} }: Schema): Values =>
   Object.fromEntries(required.map((name) => [name, sampleOf(properties[name] ?? {})]));
 
-/** Fields without which the functions ignore their neighbours. */
+/** Fields that must be set for their sibling fields to have an effect. */
 const issuer = { name: 'ca' };
 const NEEDED: Readonly<Record<string, Values>> = {
   'spec.tls.client': { serverSecretRef: { name: 'server' } },
@@ -31,7 +31,7 @@ const NEEDED: Readonly<Record<string, Values>> = {
   'spec.tls.peer.certManager': { issuerRef: issuer },
 };
 
-/** Fields for which an arbitrary value has no effect. */
+/** Sample values for fields where an arbitrary value has no effect. */
 const SAMPLES: Readonly<Record<string, unknown>> = {
   'spec.extraArgs': { 'log-level': 'debug' },
   'spec.imagePullSecrets': [{ name: 'registry' }],
@@ -40,11 +40,11 @@ const SAMPLES: Readonly<Record<string, unknown>> = {
 const NOT_IN_FIRST_RENDERING = [
   // Added once the Service exists, as client-service.test.ts checks.
   'clientService.trafficDistribution',
-  // Only lets the API server accept auth.enabled without a Secret.
+  // Only used by the validation that otherwise requires a Secret for auth.enabled.
   'auth.rootWithoutPassword',
 ];
 
-/** The smallest object that can have the field `below`, with that field or without it. */
+/** The smallest valid object that contains the parents of a nested field, with or without the field itself. */
 const around = (schema: Schema, at: string, [name = '', ...below]: readonly string[], has: boolean): Values => {
   const { [name]: _, ...others } = { ...requiredOf(schema), ...NEEDED[at] };
   const field = schema.properties?.[name] ?? {};
@@ -63,7 +63,7 @@ const rendered = (spec: Values): string => {
   );
 };
 
-test('every field of the claim changes what is rendered', async () => {
+test('every EtcdCluster spec field changes the rendered output', async () => {
   const cluster = (await kinds(join(import.meta.dirname, '..'))).find(({ kind }) => kind === 'EtcdCluster');
   const schema = cluster?.schema.properties?.spec ?? {};
   const paths = fieldsOf(schema)

@@ -11,7 +11,7 @@ const requiring = (name: string): Requirements => ({
   resources: { [name]: { apiVersion: 'v1', kind: 'ConfigMap', matchName: name } },
 });
 
-/** Runs `steps` copies of a function that is told the number of its call, and records the requests. */
+/** Runs `steps` copies of a function that receives the number of each call, and records the requests. */
 const run = (
   respond: (call: number) => ReturnType<Compose>,
   { steps = 1, previous = [] as readonly Requirements[] } = {},
@@ -52,14 +52,14 @@ test('the next step gets the desired state and context, but not the required res
   assert.deepEqual(requests[2], { ...passed, observed: {}, input: { kind: 'Test' }, requiredResources: {} });
 });
 
-test('the requirements of the previous reconcile are fetched up front, and stay when the step requires others', () => {
+test("the previous reconcile's requirements are fetched up front and kept when the step requires others", () => {
   const previous = [requiring('a')];
   assert.equal(run(() => ({ requirements: requiring('a') }), { previous }).requests.length, 1);
   const { requests } = run(() => ({ requirements: requiring('absent') }), { previous });
   assert.deepEqual(requests[1]?.requiredResources, { a: [{ resource: configMap('a') }], absent: [] });
 });
 
-test('a fatal result ends the step and the pipeline, even if requirements are outstanding', () => {
+test('a fatal result stops the step and the pipeline, even if requirements are outstanding', () => {
   const { requests, result } = run(
     () => ({
       requirements: requiring('a'),
@@ -71,12 +71,12 @@ test('a fatal result ends the step and the pipeline, even if requirements are ou
   assert.deepEqual([requests.length, result.fatal, result.desired], [1, 'no', {}]);
 });
 
-test('requirements have to stabilize within six calls', () => {
+test('requirements must stabilize within six calls', () => {
   assert.equal(run((call) => ({ requirements: requiring(`${Math.min(call, 5)}`) })).requests.length, 6);
   assert.throws(() => run((call) => ({ requirements: requiring(`${Math.min(call, 6)}`) })), /did not stabilize/);
 });
 
-test('the last condition of a type and the shortest TTL other than zero win', () => {
+test('the last condition of each type and the shortest non-zero TTL win', () => {
   const { result } = run(
     (call) => ({
       ttlSeconds: [5, 60, 0][call - 1] ?? 0,

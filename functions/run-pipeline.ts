@@ -23,7 +23,7 @@ export type PipelineRun = {
   readonly steps: readonly Struct[];
   readonly observed: State;
   readonly fetch: Fetch;
-  /** The `requirements` of the previous reconcile, which Crossplane fetches before the first call. Absent after a restart. */
+  /** The previous reconcile's `requirements`, which Crossplane fetches up front. Unset after a restart. */
   readonly previous?: readonly Requirements[];
 };
 
@@ -74,8 +74,8 @@ export const runPipeline = (
 const MAX_REQUIREMENTS_ITERATIONS = 5;
 
 /**
- * Calls a step until its requirements are stable. Each call gets the **context** that the previous call returned. The desired
- * state, conditions and results of all calls but the last are discarded.
+ * Calls a step until its requirements are stable. Each call gets the context that the previous call returned, but only
+ * the last call's desired state, conditions and results are kept.
  */
 const runStep = (
   compose: Compose,

@@ -105,14 +105,14 @@ const fatal = (response: RunFunctionResponse): string | undefined =>
   response.results?.find(({ severity }) => severity === 'Fatal')?.message;
 
 /**
- * Each of these steps renders from the effective claim. `Policy` makes that claim. The others change or render from objects that one of
- * these has made.
+ * The steps that render from the effective spec. `Policy` computes that spec, and the other two operate on objects that
+ * these steps have composed.
  */
 const claimSteps = stepNames.filter((step) => !['Policy', 'Certificates', 'Overrides'].includes(step));
 
 describe('every step', () => {
   for (const step of claimSteps) {
-    test(`${step} returns the tag, and keeps the results of other steps`, () => {
+    test(`${step} returns the tag and preserves the output of other steps`, () => {
       const foreign: Resource = {
         resource: { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'theirs' } },
         ready: 'True',
@@ -130,48 +130,48 @@ describe('every step', () => {
       assert.equal(statusOf(response).theirs, 'kept');
     });
 
-    test(`${step} refuses a claim that it cannot render, and says what to correct`, () => {
+    test(`${step} rejects a spec that it cannot render, and explains the fix`, () => {
       assert.match(
         fatal(compose(request(step, { spec: { version: 'v3.6' } }))) ?? '',
         /spec\.version is "v3\.6"; set it to/,
       );
       assert.match(fatal(compose(request(step, { metadata: { name: undefined } }))) ?? '', /no metadata\.name/);
       assert.match(fatal(compose(request(step, { spec: { replicas: 2.5 } }))) ?? '', /spec\.replicas is 2\.5/);
-      assert.match(fatal(compose({})) ?? '', /input is apiVersion absent, kind absent; give it/);
+      assert.match(fatal(compose({})) ?? '', /input has apiVersion unset and kind unset; use apiVersion/);
     });
 
-    test(`${step} refuses a spec of the wrong shape, which only a policy step can cause`, () => {
+    test(`${step} rejects a field of the wrong type, which only a policy step can cause`, () => {
       const context = { [EFFECTIVE_CLUSTER]: { spec: { version: '3.6.16', topologySpreadConstraints: {} } } };
       assert.match(
         fatal(compose(request(step, { context }))) ?? '',
-        /spec\.topologySpreadConstraints of the effective claim is \{\}; it has to be a list of objects/,
+        /spec\.topologySpreadConstraints in the effective spec is \{\}; it must be a list of objects/,
       );
     });
 
-    test(`${step} refuses an unknown version of the rendering, because another one would restart the members of every cluster`, () => {
+    test(`${step} rejects an unknown renderVersion, because a different rendering could restart every cluster`, () => {
       assert.match(
         fatal(compose(request(step, { input: { renderVersion: 2 } }))) ?? '',
-        /renderVersion is 2.*knows only 1 to 1/,
+        /renderVersion is 2.*only supports 1 to 1/,
       );
       assert.equal(fatal(compose(request(step, { input: { renderVersion: 1 } }))), undefined);
     });
 
-    test(`${step} asks Crossplane to call again after seconds during a change, and after a minute otherwise`, () => {
+    test(`${step} sets a TTL of seconds during a change, and of a minute otherwise`, () => {
       assert.equal(compose(request(step)).ttlSeconds, 5);
       assert.equal(compose(request(step, settled)).ttlSeconds, 60);
       const unsettled: [why: string, change: Environment][] = [
         [
-          'the runtime is at work',
+          'the controller reports progress',
           { observed: { ...settled.observed, quorum: quorumWith({ ...SETTLED, Progressing: 'True' }) } },
         ],
         ['it is not ready', { observed: { ...settled.observed, quorum: quorumWith({ ...SETTLED, Ready: 'False' }) } }],
         [
-          'the runtime has not seen the newest spec',
+          'the controller has not observed the latest spec',
           { observed: { ...settled.observed, quorum: quorumWith(SETTLED, { generation: 2 }) } },
         ],
-        ['the claim asks for another size', { spec: { replicas: 5 } }],
-        ['the claim asks for another version', { spec: { version: '3.6.17' } }],
-        ['a member is missing', { observed: { ...settled.observed, 'member-3': existing(3, 'Voter') } }],
+        ['spec.replicas changed', { spec: { replicas: 5 } }],
+        ['spec.version changed', { spec: { version: '3.6.17' } }],
+        ['there is a surplus member', { observed: { ...settled.observed, 'member-3': existing(3, 'Voter') } }],
         [
           'a member is being deleted',
           {
@@ -191,7 +191,7 @@ describe('every step', () => {
       }
     });
 
-    test(`${step} asks for a call every hour once the circuit breaker cannot have dropped the last change`, () => {
+    test(`${step} sets a TTL of an hour once the circuit breaker cannot have dropped the last change`, () => {
       const lastTransitionTime = '2030-01-01T00:00:00Z';
       const conditions = Object.entries(SETTLED).map(([type, status]) => ({ type, status, lastTransitionTime }));
       const old = { ...settled, observed: { ...settled.observed, quorum: quorumWith({}, { status: { conditions } }) } };
@@ -207,7 +207,7 @@ describe('every step', () => {
     });
   }
 
-  test('later steps render from the effective claim of a policy step, but keep the name and UID of the real claim', () => {
+  test("later steps render from a policy step's effective spec, but keep the EtcdCluster's name and UID", () => {
     const context = { [EFFECTIVE_CLUSTER]: { spec: { version: '3.6.17', replicas: 1 } } };
     const response = compose(request('Members', { spec: { replicas: 5 }, context }));
     assert.deepEqual(memberKeys(response), ['member-0']);
@@ -216,7 +216,7 @@ describe('every step', () => {
 });
 
 describe('members', () => {
-  test('a member beyond replicas stays until its phase is Removed, because Crossplane deletes a missing key at once', () => {
+  test('a member beyond replicas is kept until its phase is Removed, because Crossplane deletes omitted objects', () => {
     const observed = { ...settled.observed, 'member-3': existing(3, 'Voter'), 'member-4': existing(4, 'Leaving') };
     assert.deepEqual(
       memberKeys(compose(request('Members', { observed }))),
@@ -229,7 +229,7 @@ describe('members', () => {
     );
   });
 
-  test('a Removed slot stays while another member has to leave, so that Crossplane writes the claim once for both', () => {
+  test('a Removed slot is kept while another member has to leave, so that Crossplane updates the EtcdCluster once', () => {
     const observed = { ...settled.observed, 'member-3': existing(3, 'Voter'), 'member-4': existing(4, 'Removed') };
     assert.deepEqual(
       memberKeys(compose(request('Members', { observed }))),
@@ -240,11 +240,11 @@ describe('members', () => {
     assert.deepEqual(
       memberKeys(compose(request('Members', { observed: deleted }))),
       [0, 1, 2, 3].map((i) => `member-${i}`),
-      'Crossplane would make a slot again that a person has deleted',
+      'Crossplane would recreate a slot that a user has deleted',
     );
   });
 
-  test('Removed counts only if every copy of the EtcdMember has it, because one copy may be old', () => {
+  test('a slot only counts as Removed if every copy of the EtcdMember agrees, because one copy may be stale', () => {
     const observed = { ...settled.observed, 'member-3': existing(3, 'Removed') };
     const stays = compose(request('Members', { observed, required: [existing(3, 'Provisioning')] }));
     assert.ok(memberKeys(stays).includes('member-3'));
@@ -252,12 +252,12 @@ describe('members', () => {
     assert.ok(!memberKeys(goes).includes('member-3'));
   });
 
-  test('a Removed slot that is needed again keeps its key, so the runtime starts a new incarnation in it', () => {
+  test('a Removed slot that is needed again keeps its key, so that the controller starts a new incarnation in it', () => {
     const observed = { ...settled.observed, 'member-1': existing(1, 'Removed') };
     assert.deepEqual(memberKeys(compose(request('Members', { observed }))), ['member-0', 'member-1', 'member-2']);
   });
 
-  test('members that this claim has not composed yet are found by their label, so a claim adopts all members of an orphaned cluster', () => {
+  test('members that are not composed yet are found by label, so that all members of an orphaned cluster are adopted', () => {
     const response = compose(
       request('Members', { required: [existing(0, 'Voter'), existing(2, 'Voter'), existing(4, 'Voter')] }),
     );
@@ -272,7 +272,7 @@ describe('members', () => {
     });
   });
 
-  test('an EtcdMember of another cluster, or without an ordinal, stays unchanged', () => {
+  test('an EtcdMember of another cluster or without an ordinal is ignored', () => {
     const required = [
       { ...existing(7, 'Voter'), spec: { clusterName: 'demo-7' } },
       { ...existing(0), metadata: { name: 'demo-x' } },
@@ -282,7 +282,7 @@ describe('members', () => {
     assert.deepEqual(memberKeys(compose(request('Members', { required }))), ['member-0', 'member-1', 'member-2']);
   });
 
-  test('a member is ready only if it serves as a voter, is not being removed, and its cluster has formed', () => {
+  test('a member is ready only if it is a serving voter, is not being deleted, and its cluster is bootstrapped', () => {
     const readyOf = (environment: Environment): string | undefined =>
       compose(request('Members', environment)).desired?.resources?.['member-1']?.ready;
     const with1 = (member: object): Environment => ({ observed: { ...settled.observed, 'member-1': member } });
@@ -297,7 +297,7 @@ describe('members', () => {
     assert.equal(readyOf({ observed: { ...settled.observed, quorum: forming } }), 'False');
   });
 
-  test('the EtcdQuorum is ready if its condition Ready is True', () => {
+  test('the EtcdQuorum is ready if its Ready condition is True', () => {
     const readyOf = (environment: Environment): string | undefined =>
       compose(request('Members', environment)).desired?.resources?.quorum?.ready;
     assert.equal(readyOf(settled), 'True');
@@ -305,7 +305,7 @@ describe('members', () => {
     assert.equal(readyOf({}), 'False');
   });
 
-  test('the image comes from the claim, else from the Composition, else from the etcd project', () => {
+  test('the image repository comes from the spec, then the Composition, then the upstream default', () => {
     const image = (environment: Environment): string | undefined =>
       pod(compose(request('Members', environment))).containers[0]?.image;
     const input = { imageRepository: 'mirror.example/etcd' };
@@ -314,7 +314,7 @@ describe('members', () => {
     assert.equal(image({ input, spec: { image: { repository: 'own.example/etcd' } } }), 'own.example/etcd:v3.6.16');
   });
 
-  test('probes ignore alarms, and the kubelet never ends etcd for reads that wait for a defragmentation', () => {
+  test('probes ignore alarms, and the liveness probe does no read that a defragmentation would block', () => {
     const paths = (version: string): (string | undefined)[] => {
       const container = pod(compose(request('Members', { spec: { version } }))).containers[0];
       return [container?.startupProbe, container?.livenessProbe, container?.readinessProbe].map(
@@ -328,7 +328,7 @@ describe('members', () => {
     for (const version of ['3.5.10', '3.4.30']) assert.deepEqual(paths(version), [old, '/metrics', old], version);
   });
 
-  test('a volume in memory adds to the memory limit, and the Pod keeps the class Guaranteed', () => {
+  test('in-memory storage is added to the memory limit, preserving the Guaranteed QoS class', () => {
     const storage = { medium: 'Memory', size: '512Mi' };
     const resources = (asked: object | undefined) =>
       pod(compose(request('Members', { spec: { storage, ...present({ resources: asked }) } }))).containers[0]
@@ -357,7 +357,7 @@ describe('members', () => {
     assert.equal(other.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution, undefined);
   });
 
-  test('metadata from the user never replaces metadata that the operator needs', () => {
+  test("additionalMetadata never overrides the operator's own metadata", () => {
     const additionalMetadata = {
       labels: {
         'app.kubernetes.io/name': 'other',
@@ -386,7 +386,7 @@ describe('members', () => {
     }
   });
 
-  test("the claim's own metadata is not copied, because a GitOps tool deletes objects that have its tracking label", () => {
+  test("the EtcdCluster's own metadata is not copied, because GitOps tools prune objects with their tracking label", () => {
     const metadata = {
       labels: { 'argocd.argoproj.io/instance': 'mark' },
       annotations: { 'argocd.argoproj.io/tracking-id': 'mark' },
@@ -396,7 +396,7 @@ describe('members', () => {
     }
   });
 
-  test('templates of all members are equal except for their names, because a rollout compares them', () => {
+  test('all member templates are equal except for the name, because rollouts compare them', () => {
     const response = compose(request('Members', { spec: { replicas: 9 } }));
     const specs = memberKeys(response).map((key) => {
       const member = resource<EtcdMember>(response, key);
@@ -410,7 +410,7 @@ describe('members', () => {
 describe('status', () => {
   const CONDITIONS = ['Available', 'Progressing', 'Degraded', 'Stalled'];
 
-  test('each call returns every condition of this operator, since Crossplane does not change a missing one', () => {
+  test('every call returns every condition, since Crossplane leaves omitted ones unchanged', () => {
     for (const environment of [{}, settled, { observed: { quorum: quorumWith({}) } }, { observed: { quorum: {} } }]) {
       const response = compose(request('Status', environment));
       assert.deepEqual(
@@ -420,17 +420,20 @@ describe('status', () => {
     }
   });
 
-  test('before the runtime has reported anything, the claim is not ready and says what to check', () => {
+  test('before the controller has reported a status, the cluster is not ready and the message ends with what to check', () => {
     const response = compose(request('Status'));
     assert.equal(response.desired?.composite?.ready, 'False');
     assert.deepEqual(
       CONDITIONS.map((type) => conditionOf(response, type)?.status),
       ['False', 'True', 'False', 'False'],
     );
-    assert.match(conditionOf(response, 'Available')?.message?.slice(-64) ?? '', /runtime Deployment/);
+    assert.match(
+      conditionOf(response, 'Available')?.message?.slice(-64) ?? '',
+      /check the etcd-operator-runtime Deployment/,
+    );
   });
 
-  test('the claim has the messages of the runtime unchanged', () => {
+  test("the controller's condition messages are copied unchanged", () => {
     const quorum = quorumWith({
       Ready: 'False',
       Available: 'False',
@@ -448,7 +451,7 @@ describe('status', () => {
     ]);
   });
 
-  test('a condition explains why a consent has no effect, and a consent that was carried out may stay in Git', () => {
+  test('a condition explains why spec.recovery has no effect, and a completed recovery may stay in Git', () => {
     const acceptedWith = (clusterID: string, status: object): string => {
       const environment = {
         observed: { ...settled.observed, quorum: quorumWith(SETTLED, { status }) },
@@ -458,14 +461,17 @@ describe('status', () => {
       return `${value} ${message ?? ''}`;
     };
     const running = { phase: 'Running', clusterID: 'c2' };
-    assert.match(acceptedWith('c2', running), /^False .*it has its quorum, so nothing is done; remove spec.recovery/);
-    assert.match(acceptedWith('c9', running), /^False .*names cluster c9, but this cluster never had that ID/);
+    assert.match(
+      acceptedWith('c2', running),
+      /^False .*is ignored because this cluster has quorum; remove spec.recovery/,
+    );
+    assert.match(acceptedWith('c9', running), /^False .*this cluster never had the ID c9/);
     const recovered = [{ lostClusterID: 'c1', clusterID: 'c2' }];
     assert.equal(acceptedWith('c1', { ...running, recovered }), 'True ');
     assert.equal(
       acceptedWith('c2', { phase: 'QuorumLost', clusterID: 'c2' }),
       'True ',
-      'while quorum is lost, the runtime judges the consent',
+      'while quorum is lost, the controller validates spec.recovery',
     );
     const members = compose(
       request('Members', {
@@ -480,7 +486,7 @@ describe('status', () => {
     });
   });
 
-  test('the claim shows the source of the last recovery and what was lost, since events disappear after an hour', () => {
+  test('the status shows the source and data loss of the last recovery, since Events expire after an hour', () => {
     const recovered = [
       { lostClusterID: 'c0', clusterID: 'c1', lost: { message: 'the first' } },
       { lostClusterID: 'c1', clusterID: 'c2', lost: { message: 'the last' } },
@@ -490,7 +496,7 @@ describe('status', () => {
     assert.equal(statusOf(compose(request('Status', environment))).lastRecovery, 'the last');
   });
 
-  test('a version that cannot follow the running one is refused: members keep the accepted one, and the claim says what to set', () => {
+  test('an unsupported version change is rejected: members keep their version, and the condition explains the fix', () => {
     const environment = { ...settled, spec: { version: '3.8.0' } };
     const members = compose(request('Members', environment)).desired?.resources ?? {};
     const versions = Object.entries(members).map(([, { resource }]) => record(record(resource).spec).version);
@@ -502,7 +508,7 @@ describe('status', () => {
     assert.equal(conditionOf(response, 'Stalled')?.status, 'True');
   });
 
-  test('members get a lower minor version only after etcd has rewritten their data for it', () => {
+  test('members are only downgraded to a lower minor version after etcd has migrated their data', () => {
     const rendered = (status: object): string => {
       const environment = {
         observed: { ...settled.observed, quorum: quorumWith(SETTLED, { status }) },
@@ -518,11 +524,11 @@ describe('status', () => {
     assert.equal(rendered({}), 'member-0 3.6.16, quorum 3.5.35');
     assert.equal(rendered({ downgradableTo: '3.5' }), 'member-0 3.5.35, quorum 3.5.35');
     assert.equal(rendered({ downgradableTo: '3.4' }), 'member-0 3.6.16, quorum 3.5.35');
-    // In the middle of an upgrade or downgrade: some member runs this version, so a new one can start with it.
+    // During an upgrade or downgrade, some member already runs this version, so a new one can start with it.
     assert.equal(rendered({ version: '3.5.35-3.6.16' }), 'member-0 3.5.35, quorum 3.5.35');
   });
 
-  test('the call that carries out a change also reports it as progressing, so it never looks finished too soon', () => {
+  test('the call that applies a change also reports Progressing, so that the change never appears complete too early', () => {
     const response = compose(
       request('Status', { ...settled, spec: { replicas: 5 }, status: { observedGeneration: 3 } }),
     );
@@ -531,7 +537,7 @@ describe('status', () => {
     assert.equal(statusOf(compose(request('Status', settled))).observedGeneration, 4);
   });
 
-  test('is only for the version of the claim that Crossplane has read, since it would write old conditions back', () => {
+  test('the write is conditional on the resourceVersion that Crossplane read, so that stale conditions cannot reappear', () => {
     const asked = request('Status', settled);
     const cluster = asked.observed?.composite?.resource as { metadata: object };
     const composite = { resource: { ...cluster, metadata: { ...cluster.metadata, resourceVersion: '17' } } };
@@ -539,7 +545,7 @@ describe('status', () => {
     assert.partialDeepStrictEqual(desired?.composite?.resource, { metadata: { resourceVersion: '17' } });
   });
 
-  test('a change that only the EtcdMembers show ends when they have it and the runtime has seen it', () => {
+  test('a change that only affects the EtcdMembers is complete once they have it and the controller has observed it', () => {
     const spec = { options: { 'snapshot-count': '5000' } };
     const of = (options: object): EtcdMember =>
       resource<EtcdMember>(compose(request('Members', { ...settled, spec: options })), 'member-0');
@@ -560,7 +566,7 @@ describe('status', () => {
       return [response.desired?.composite?.ready, statusOf(response).observedGeneration];
     };
     assert.deepEqual(told(observation(of({}), 1)), ['False', 3], 'Crossplane has not applied the change yet');
-    assert.deepEqual(told(observation(of(spec), 2)), ['False', 3], 'the runtime has not seen the change yet');
+    assert.deepEqual(told(observation(of(spec), 2)), ['False', 3], 'the controller has not observed the change yet');
     assert.deepEqual(told(observation(of(spec), 1)), ['True', 4]);
   });
 
@@ -570,7 +576,7 @@ describe('status', () => {
     assert.equal(desired?.composite?.ready, 'False');
   });
 
-  test('if a person requests a reconcile by annotation, the status confirms it', () => {
+  test('the status acknowledges a reconcile that is requested by annotation', () => {
     const asking = (token: string): Environment => ({
       metadata: { annotations: { 'crossplane.io/reconcile-requested-at': token } },
     });
@@ -579,7 +585,7 @@ describe('status', () => {
     assert.equal('lastHandledReconcileAt' in statusOf(compose(request('Status'))), false);
   });
 
-  test('the claim never loses the cluster ID, because it is one of the four places that record it', () => {
+  test('the EtcdCluster never loses the cluster ID, because it is one of the four places that record it', () => {
     const status = { clusterID: 'ef37ad9dc622a7c4', readyMembers: 3, members: '3/3', phase: 'Running' };
     const empty = { apiVersion: API_VERSION, kind: 'EtcdQuorum', metadata: { name: 'demo' }, spec: {} };
     for (const observed of [
@@ -664,7 +670,7 @@ describe('for any input', () => {
     return Object.fromEntries(entries.sort(([a], [b]) => a - b).map(([, key, each]) => [key, each]));
   };
 
-  test('the same request gives the same response, in whatever order its maps and lists of objects arrive', () => {
+  test('the response does not depend on the order of map keys or required objects in the request', () => {
     const required = [existing(3, 'Voter'), existing(1, 'Voter'), existing(4, 'Removed')];
     const full: Environment = {
       ...settled,
@@ -683,7 +689,7 @@ describe('for any input', () => {
     }
   });
 
-  test('hostile values are rendered or refused, and never throw an unexpected error', () => {
+  test('malformed values are rendered or rejected, and never cause an unexpected error', () => {
     const junk = fc.oneof(
       fc.anything({ maxDepth: 3 }),
       fc.string({ minLength: 300, maxLength: 5000 }),
@@ -732,7 +738,7 @@ describe('for any input', () => {
   });
 });
 
-describe('the contract with the API', async () => {
+describe('API contract', async () => {
   type Schema = {
     properties?: Record<string, Schema>;
     items?: Schema;
@@ -746,7 +752,7 @@ describe('the contract with the API', async () => {
     return object.spec.versions[0]?.schema.openAPIV3Schema ?? {};
   };
   const undeclared = (value: unknown, schema: Schema | undefined, path: string): string[] => {
-    // If the schema lists fields, a new field must be listed, too, even if the API server keeps unknown ones.
+    // If the schema lists fields, every field must be listed, even if the API server preserves unknown ones.
     if (schema?.['x-kubernetes-preserve-unknown-fields'] === true && schema.properties === undefined) return [];
     if (Array.isArray(value)) return value.flatMap((each) => undeclared(each, schema?.items, `${path}[]`));
     if (typeof value !== 'object' || value === null) return [];
@@ -759,7 +765,7 @@ describe('the contract with the API', async () => {
   const quorumCrd = await schemaOf('runtime/crds/etcdquorum.yaml');
   const memberCrd = await schemaOf('runtime/crds/etcdmember.yaml');
 
-  test('the status has only fields of the XRD, because one unknown field would stop all updates of the conditions', () => {
+  test('the status only has fields in the XRD, because one unknown field would block all condition updates', () => {
     const full = quorumWith(SETTLED, {
       status: {
         ...Object.fromEntries(
@@ -785,14 +791,14 @@ describe('the contract with the API', async () => {
     }
   });
 
-  test('the number of old members stays while the record of a takeover is lost, so that the claim cannot be deleted', () => {
+  test('the old member count is kept while the takeover status is lost, so that the EtcdCluster cannot be deleted', () => {
     const spec = { takeover: { service: 'mydb' } };
     const status = { clusterID: 'x', oldMembers: 3 };
     for (const observed of [{}, { quorum: quorumWith(SETTLED) }])
       assert.equal(statusOf(compose(request('Status', { spec, status, observed }))).oldMembers, 3);
   });
 
-  test('rendered objects have only fields of their CRD, because the API server removes unknown fields', () => {
+  test('rendered objects only have fields in their CRD, because the API server prunes unknown fields', () => {
     const spec = {
       additionalMetadata: { labels: { a: '1' }, annotations: { b: '2' } },
       progressDeadlineSeconds: 60,
@@ -811,7 +817,7 @@ describe('the contract with the API', async () => {
     assert.deepEqual(undeclared(quorum.spec, quorumCrd.properties?.spec, 'spec'), []);
   });
 
-  test('the Composition names the steps of this package and is the one that the XRD chooses by default', async () => {
+  test("the Composition uses this package's steps and is the XRD's default", async () => {
     const composition = parse(await readFile(join(root, 'compositions/etcdcluster.yaml'), 'utf8'));
     const definition = parse(await readFile(join(root, 'xrds/etcdcluster.yaml'), 'utf8'));
     assert.equal(composition.metadata.name, definition.spec.defaultCompositionRef.name);
@@ -823,16 +829,16 @@ describe('the contract with the API', async () => {
   });
 });
 
-/** Packages that only calculate. */
+/** Packages without side effects. */
 const PURE = ['@marcbachmann/cel-js', 'fast-json-patch'];
 
-test('steps import only pure code: no module of Node, no package that reads or writes, and nothing of the server', async () => {
+test('steps only import pure code: no Node.js modules, no packages that do I/O, and nothing from the server', async () => {
   const observed = new Set<string>();
   const visit = async (file: string): Promise<void> => {
     if (observed.has(file)) return;
     observed.add(file);
     const where = relative(root, file);
-    assert.match(where, /^(api|functions\/(?!server\/))/, `${where} is not for steps`);
+    assert.match(where, /^(api|functions\/(?!server\/))/, `steps must not import ${where}`);
     const text = await readFile(file, 'utf8');
     for (const [, type, from = ''] of text.matchAll(/^import (type )?[^;]*?from '([^']+)';$/gms)) {
       if (from.startsWith('.')) await visit(join(dirname(file), from));

@@ -11,7 +11,7 @@ import { composeStatus } from './status/compose.ts';
 import { composeTls } from './tls/compose.ts';
 import { composeCertificates } from './tls/compose-certificates.ts';
 
-/** Every step of the package by the kind of its input. */
+/** The package's steps, keyed by the kind of their input. */
 const steps = {
   Policy: composePolicy,
   Members: composeMembers,
@@ -27,7 +27,7 @@ export type StepName = keyof typeof steps;
 
 export const stepNames = Object.keys(steps) as readonly StepName[];
 
-/** The step that a request is for. Undefined if its input names none. */
+/** The step that a request is for. Undefined if its input does not name a known step. */
 export const stepOf = (request: RunFunctionRequest): StepName | undefined => {
   const { apiVersion, kind } = inputOf(request);
   return apiVersion === INPUT_API_VERSION && typeof kind === 'string' && Object.hasOwn(steps, kind)
@@ -45,7 +45,7 @@ export const compose: Compose = (request) => {
         severity: 'Fatal',
         reason: 'Unrenderable',
         message:
-          `the pipeline step's input is apiVersion ${quoted(apiVersion)}, kind ${quoted(kind)}; give it ` +
+          `the pipeline step's input has apiVersion ${quoted(apiVersion)} and kind ${quoted(kind)}; use ` +
           `apiVersion ${INPUT_API_VERSION} and one of the kinds ${stepNames.join(', ')}`,
       },
     ],

@@ -1,4 +1,4 @@
-/** Reads the objects that `npm run policy` judges from YAML and JSON files, and completes and checks them as the API server would. */
+/** Reads the input of `npm run policy` from YAML and JSON files, and defaults and validates it like the API server. */
 import { readdir, readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Ajv, type ErrorObject, type ValidateFunction } from 'ajv';
@@ -16,33 +16,33 @@ type Written = {
   readonly items?: unknown;
 };
 
-/** An object that policies judge. */
+/** An object to evaluate against the policies. */
 export type Judged = {
   readonly kind: Exclude<LimitedKind, 'Scale'>;
   readonly name: string;
   readonly namespace: string;
   readonly spec: object;
   readonly file: string;
-  /** Why the API server would refuse the object, even without any policy. */
+  /** Schema validation errors, for which the API server would reject the object regardless of policies. */
   readonly mistakes: readonly string[];
 };
 
 export type Files = {
   readonly judged: readonly Judged[];
   readonly policies: readonly EtcdPolicy[];
-  /** Objects of our API group whose kind does not exist. They may be a mistyped EtcdCluster or EtcdPolicy. */
+  /** Objects in the operator's API group with an unknown kind, such as a misspelled EtcdCluster or EtcdPolicy. */
   readonly unknown: readonly Judged[];
   /** The labels of each namespace that has a Namespace object. */
   readonly namespaces: ReadonlyMap<string, Record<string, string>>;
-  /** Files that may have objects of ours, but are no YAML, and Namespaces whose labels cannot be used. */
+  /** Errors for invalid YAML files that may contain the operator's objects, and for invalid Namespace labels. */
   readonly unreadable: readonly string[];
-  /** Why the API server would refuse policies. */
+  /** Validation errors in the policies. */
   readonly wrongPolicies: readonly string[];
 };
 
 const JUDGED: readonly unknown[] = ['EtcdCluster', 'EtcdSnapshot', 'EtcdSnapshotSchedule', 'EtcdRestore'];
 
-/** Reads all YAML and JSON files below a folder. Throws if the folder cannot be read. */
+/** Reads all YAML and JSON files in a directory, recursively. Throws if the directory cannot be read. */
 export const readFiles = async (folder: string, check: Check): Promise<Files> => {
   const judged: Judged[] = [];
   const unknown: Judged[] = [];
@@ -67,7 +67,7 @@ export const readFiles = async (folder: string, check: Check): Promise<Files> =>
       if (String(object.apiVersion).split('/')[0] !== GROUP) continue;
       if (kind === 'EtcdPolicy') {
         const found = check(kind, object);
-        if (policies.has(name)) found.push('another file has a policy of this name; give only one of them');
+        if (policies.has(name)) found.push('another policy has the same name; keep only one of them');
         wrongPolicies.push(...found.map((mistake) => `${file}: EtcdPolicy ${name}: ${mistake}`));
         policies.set(name, object as EtcdPolicy);
         continue;
@@ -84,13 +84,13 @@ export const readFiles = async (folder: string, check: Check): Promise<Files> =>
   return { judged, unknown, policies: [...policies.values()], namespaces, unreadable, wrongPolicies };
 };
 
-/** An unquoted `yes` or `1` would match no selector, so the namespace would escape its policies. */
+/** An unquoted `yes` or `1` would match no selector, so the namespace would bypass its policies. */
 const labelMistakes = (labels: object): string[] =>
   Object.entries(labels)
     .filter(([, value]) => typeof value !== 'string' && value !== null)
     .map(([key]) => `the value of label ${quoted(key)} must be a string; put it in quotes`);
 
-/** The API server treats a field without a value as absent. */
+/** The API server treats a null field as unset. */
 const dropNulls = (value: unknown): void => {
   if (typeof value !== 'object' || value === null) return;
   for (const [key, inner] of Object.entries(value)) {
@@ -99,19 +99,24 @@ const dropNulls = (value: unknown): void => {
   }
 };
 
-/** The objects in a file. */
+/** Parses the objects in a file. */
 const documentsOf = (text: string): { readonly objects: readonly Written[]; readonly problem?: string } => {
   const isOurs = text.includes(GROUP);
   if (!isOurs && !text.includes('Namespace')) return { objects: [] };
   try {
     return { objects: parseDocuments(text).flatMap(flattenLists) };
   } catch (error) {
-    // Folders may have templates of other programs, which are no YAML. They matter only if they have objects of ours.
-    return isOurs ? { objects: [], problem: `not YAML: ${(error as Error).message.split('\n')[0]}` } : { objects: [] };
+    // Other tools' templates may not be valid YAML. They only matter if they mention the operator's API group.
+    return isOurs
+      ? { objects: [], problem: `invalid YAML: ${(error as Error).message.split('\n')[0]}` }
+      : { objects: [] };
   }
 };
 
-/** Like kubectl, takes every object with `items` for a list: `List` from `kubectl get`, and `EtcdClusterList` from the API server. */
+/**
+ * Like kubectl, treats any object with `items` as a list, such as `List` from `kubectl get` or `EtcdClusterList` from
+ * the API server.
+ */
 const flattenLists = (document: unknown): Written[] => {
   if (Array.isArray(document)) return document.flatMap(flattenLists);
   if (typeof document !== 'object' || document === null) return [];
@@ -119,16 +124,16 @@ const flattenLists = (document: unknown): Written[] => {
   return Array.isArray(items) ? flattenLists(items) : [document];
 };
 
-/** Adds the defaults of the schema to an object, and returns why the API server would refuse it. */
+/** Applies the schema's defaults to an object in place, and returns its validation errors. */
 export type Check = ((kind: string, object: object) => string[]) & {
-  /** Whether our API group has this kind. */
+  /** Whether the operator's API group has this kind. */
   hasKind(kind: unknown): boolean;
 };
 
-/** Checks by the schemas of our definitions. Their rules in CEL are not run: only the API server can do that. */
+/** Validates against the CRD and XRD schemas. Their CEL rules are skipped, since only the API server can run them. */
 export const createCheck = async (root: string): Promise<Check> => {
   const texts = [...(await definitions(root))];
-  /** Reads only the definition of this kind, since reading all of them takes a second. */
+  /** Parses only this kind's definition, since parsing all of them takes a second. */
   const definitionOf = (kind: string): Kind | undefined =>
     kindsOf(new Map(texts.filter(([path]) => path.endsWith(`/${kind.toLowerCase()}.yaml`))))[0];
   const schemaOf = (kind: string): Schema => definitionOf(kind)?.schema.properties?.spec ?? {};
@@ -143,7 +148,7 @@ export const createCheck = async (root: string): Promise<Check> => {
     const validate = compiled.get(kind) ?? ajv.compile(objectSchema(schemaOf(kind)));
     compiled.set(kind, validate);
     const { spec } = object as Written;
-    // Crossplane writes this field, and adds it to the schema. Files have it if kubectl has written them.
+    // Crossplane manages this field and adds it to the schema, so it appears in manifests exported with kubectl.
     if (spec !== undefined && spec !== null) delete spec.crossplane;
     return validate(object) ? [] : (validate.errors ?? []).map(mistakeOf);
   };
@@ -160,7 +165,7 @@ const objectSchema = (spec: Schema): object => ({
   },
 });
 
-/** As JSON Schema. `kubectl apply` refuses fields that the definition does not have. */
+/** Converts to a JSON Schema that rejects unknown fields, as `kubectl apply` does. */
 const strict = (schema: Schema): object => {
   const { properties, items, additionalProperties, ...rest } = schema;
   return {
@@ -180,7 +185,7 @@ const strict = (schema: Schema): object => {
 const mistakeOf = ({ instancePath, keyword, params, message = '' }: ErrorObject): string => {
   const path = instancePath.slice(1).replaceAll('/', '.');
   const inside = (field: string): string => (path === '' ? field : `${path}.${field}`);
-  if (keyword === 'additionalProperties') return `${inside(params.additionalProperty)} does not exist`;
+  if (keyword === 'additionalProperties') return `${inside(params.additionalProperty)} is an unknown field`;
   if (keyword === 'required') return `${inside(params.missingProperty)} is missing`;
   if (keyword === 'enum') return `${path} must be one of ${params.allowedValues.map(quoted).join(', ')}`;
   return `${path} ${message}`;

@@ -24,7 +24,7 @@ const patching = (operation: EtcdPolicyPatchOperation, more: Partial<EtcdPolicy[
 const impossible = { op: 'remove', path: '/spec/template/spec/nothing' } as const;
 
 describe('a new cluster', () => {
-  test('shows what it gets and what is refused, even if it would not be made', () => {
+  test('shows its defaults and violations, even if it would not be created', () => {
     const free = policy('free', { limits: { replicas: [0, 1] } });
     assert.deepEqual(previewCluster(steps, clusterWith(), [memory('1Gi'), free]), {
       given: { 'resources.limits.memory': 'gold' },
@@ -34,7 +34,7 @@ describe('a new cluster', () => {
     });
   });
 
-  test('shows separately what policies in mode Audit would do', () => {
+  test('shows separately what Audit policies would do', () => {
     const audit = memory('1Gi', { mode: 'Audit', limits: { replicas: [1] } });
     const { given, refused, audited } = previewCluster(steps, clusterWith(), [audit]);
     assert.deepEqual([given, refused], [{}, {}]);
@@ -45,13 +45,13 @@ describe('a new cluster', () => {
   });
 
   for (const mode of ['Enforce', 'Audit'] as const) {
-    test(`shows broken patches of policies in mode ${mode}, even if a limit refuses the claim`, () => {
+    test(`shows broken patches of ${mode} policies, even if a limit rejects the spec`, () => {
       const broken = patching(impossible, { mode, limits: { replicas: [1] } });
       const [problem, ...others] = previewCluster(steps, clusterWith(), [broken]).broken;
       assert.match(problem ?? '', /EtcdPolicy house, patch of EtcdMember: .* the path does not exist/);
       assert.deepEqual(others, []);
     });
-    test(`shows broken patches of its own spec in mode ${mode} once`, () => {
+    test(`shows a broken EtcdCluster patch only once in ${mode} mode`, () => {
       const patches = [
         { target: 'EtcdCluster' as const, operations: [{ op: 'remove' as const, path: '/spec/nothing' }] },
       ];
@@ -63,7 +63,7 @@ describe('a new cluster', () => {
   }
 });
 
-test('snapshots are judged by the limits of the policies for their namespace', () => {
+test('snapshots are checked against the limits of the policies that match their namespace', () => {
   const stores = { limits: { storeIdentities: ['Secret'] } };
   const policies = [
     policy('free', stores),
@@ -72,7 +72,7 @@ test('snapshots are judged by the limits of the policies for their namespace', (
   ];
   const spec = { clusterRef: { name: 'demo' }, destination: { s3: { endpoint: 'https://s3.example', bucket: 'b' } } };
   const { refused, audited } = previewObject('EtcdSnapshot', { ...clusterWith(), spec }, policies);
-  const said = 'the identity at the S3 store Node (allowed: Secret)';
+  const said = 'S3 identity Node (allowed: Secret)';
   assert.deepEqual([refused, audited.refused], [{ free: said }, { try: said }]);
 });
 
@@ -81,11 +81,11 @@ describe('a running cluster', () => {
     previewRollout(steps, clusterWith(spec), was, policies);
   const change = { fields: ['resources.limits.memory'], restarts: 3 };
 
-  test('gets another default with its next edit', () => {
+  test('gets a changed default with its next edit', () => {
     assert.deepEqual(rollout([memory('1Gi')], [memory('2Gi')]), { atOnce: undefined, nextEdit: change });
   });
 
-  test('gets it at once with existing: Change', () => {
+  test('gets it immediately with existing: Change', () => {
     const next = memory('2Gi', { existing: 'Change' });
     assert.deepEqual(rollout([memory('1Gi')], [next]), { atOnce: change, nextEdit: undefined });
   });
@@ -94,7 +94,7 @@ describe('a running cluster', () => {
     assert.deepEqual(rollout([memory('1Gi')], [policy('other')]), { atOnce: undefined, nextEdit: change });
   });
 
-  test('does not restart for an equal amount in another spelling, or for a label', () => {
+  test('does not restart for an equivalent quantity or for a label', () => {
     const next = memory('1024Mi', {
       existing: 'Change',
       defaults: { resources: { limits: { memory: '1024Mi' } }, additionalMetadata: { labels: { team: 'a' } } },
@@ -102,19 +102,19 @@ describe('a running cluster', () => {
     assert.equal(rollout([memory('1Gi')], [next]).atOnce?.restarts, 0);
   });
 
-  test('lists a field once if the policy gives the whole field', () => {
+  test('lists a field once if the policy sets the whole field', () => {
     const peer = { certManager: { issuerRef: { name: 'etcd', kind: 'Issuer' as const } } };
     const { atOnce } = rollout([policy('any')], [policy('tls', { existing: 'Change', defaults: { tls: { peer } } })]);
     assert.deepEqual(atOnce, { fields: ['tls.peer'], restarts: 3 });
   });
 
-  test('restarts for a patch of its members', () => {
+  test('restarts for an EtcdMember patch', () => {
     const runtimeClass = { op: 'add', path: '/spec/template/spec/runtimeClassName', value: 'gvisor' } as const;
     const { atOnce } = rollout([policy('any')], [patching(runtimeClass, { existing: 'Change' })]);
     assert.deepEqual(atOnce, { fields: ['patches'], restarts: 3 });
   });
 
-  test('is not changed by a limit, by policies that stay, or if its user has written the field', () => {
+  test('is not changed by a limit, by unchanged policies, or by a default for a field that the user has set', () => {
     const unchanged = { atOnce: undefined, nextEdit: undefined };
     const strict = memory('1Gi', { limits: { replicas: [1] } });
     assert.deepEqual(rollout([strict], [strict]), unchanged);
@@ -123,7 +123,7 @@ describe('a running cluster', () => {
     assert.deepEqual(rollout([memory('1Gi')], [memory('2Gi', { existing: 'Change' })], own), unchanged);
   });
 
-  test('has no preview if the former policies are broken, since it is unknown how the cluster runs', () => {
+  test('has no preview if the previous policies are broken, since its current state is unknown', () => {
     const patches = [
       { target: 'EtcdCluster' as const, operations: [{ op: 'remove' as const, path: '/spec/nothing' }] },
     ];

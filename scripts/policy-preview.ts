@@ -1,4 +1,4 @@
-/** Tells what policies would do to a claim, before they are applied. It needs no cluster. */
+/** Previews offline what policies would do to an EtcdCluster before they are applied. */
 
 import { equalJson } from '../api/equal-json.ts';
 import type { EtcdMember } from '../api/generated/etcdmember.gen.ts';
@@ -14,17 +14,17 @@ import type { LimitedKind } from '../functions/policy/limits.ts';
 import { isFor } from '../functions/policy/match.ts';
 import { type ClaimInNamespace, type Rendered, render } from '../functions/policy/pipeline.ts';
 
-/** A text for some policies, by their names. */
+/** Messages keyed by policy name. */
 type ByPolicy = { readonly [policy: string]: string };
 
 export type Preview = {
-  /** For each field that a policy gives, the name of that policy. */
+  /** Maps each field that a policy sets to the name of that policy. */
   readonly given: ByPolicy;
-  /** What the limits do not allow in a new object: field, value, and what is allowed. */
+  /** The limit violations of a new object, each with the field, its value and the allowed values. */
   readonly refused: ByPolicy;
-  /** What policies in mode Audit would refuse and give if their mode were Enforce. */
+  /** What Audit policies would reject and set if they were enforced. */
   readonly audited: { readonly refused: ByPolicy; readonly given: ByPolicy };
-  /** Which patches do not apply, and why. */
+  /** Which patches fail, and why. */
   readonly broken: readonly string[];
 };
 
@@ -36,7 +36,7 @@ const namesOf = (policies: readonly EtcdPolicy[], mode: EtcdPolicy['spec']['mode
 const only = (said: ByPolicy, names: readonly string[]): ByPolicy =>
   Object.fromEntries(Object.entries(said).filter(([name]) => names.includes(name)));
 
-/** What policies would give to a new cluster, and what they would refuse in its claim. */
+/** What policies would set on a new cluster, and what they would reject in its spec. */
 export const previewCluster = (
   steps: readonly Struct[],
   etcdCluster: ClaimInNamespace,
@@ -48,7 +48,7 @@ export const previewCluster = (
     namespaceLabels: etcdCluster.namespaceLabels,
     policies,
     accepted: undefined,
-    // For a new cluster that is refused, the verdict would not say what it gets.
+    // The result for a rejected new cluster would not include its defaults.
     exists: true,
   });
   const { given = {}, violations = {}, audited = {} } = status;
@@ -58,14 +58,14 @@ export const previewCluster = (
     refused: only(violations, namesOf(policies, 'Enforce')),
     audited: {
       refused: only(violations, namesOf(policies, 'Audit')),
-      // For a patch that does not apply, the verdict has the problem in place of the fields.
+      // If a patch fails, the result has the error instead of the fields.
       given: Object.fromEntries(Object.entries(audited).filter(([, text]) => !broken.includes(text))),
     },
     broken,
   };
 };
 
-/** A refused claim would hide what patches do to its objects. */
+/** Drops the limits, because a rejected spec would hide the effect of patches on its objects. */
 const withoutLimits = ({ spec: { limits: _, ...spec }, ...policy }: EtcdPolicy): EtcdPolicy => ({ ...policy, spec });
 
 const brokenPatches = (
@@ -83,7 +83,7 @@ const brokenPatches = (
   return [...new Set([...problems, ...render(steps, etcdCluster, enforced).problems])];
 };
 
-/** What would be refused of a new object of the other kinds. Policies give them nothing. */
+/** The violations of a new object of any other kind. Defaults and patches do not apply to these kinds. */
 export const previewObject = (
   kind: LimitedKind,
   { namespace, namespaceLabels, spec }: Omit<ClaimInNamespace, 'spec'> & { readonly spec: object },
@@ -103,7 +103,7 @@ export const previewObject = (
 };
 
 export type Change = {
-  /** Fields of the claim such as `resources.limits.memory`, and `patches` for those of other objects. */
+  /** Spec fields such as `resources.limits.memory`, and `patches` for changes to composed objects. */
   readonly fields: readonly string[];
   /** How many members restart. */
   readonly restarts: number;
@@ -112,11 +112,11 @@ export type Change = {
 export type Rollout = {
   /** What changes as soon as the policies are applied, because of `existing: Change`. */
   readonly atOnce: Change | undefined;
-  /** What changes in addition when a user edits the claim. */
+  /** What else changes with the next spec edit. */
   readonly nextEdit: Change | undefined;
 };
 
-/** What new policies change in a cluster that runs with everything that the policies `was` give it. */
+/** What the new policies change in a running cluster that has all the defaults and patches of the `was` policies. */
 export const previewRollout = (
   steps: readonly Struct[],
   etcdCluster: ClaimInNamespace,
@@ -135,10 +135,10 @@ export const previewRollout = (
   return { atOnce: changeOf(runs, now), nextEdit: changeOf(now, edited) };
 };
 
-/** Makes the accepted claim differ from the present one, as after an edit. No step knows the field. */
+/** Simulates an edit by making the accepted spec differ from the current one. No step reads this field. */
 const EDITED = { edited: true };
 
-/** The objects of a cluster that has formed, with `accepted` as the claim that was last accepted. */
+/** The objects of a bootstrapped cluster whose last accepted spec is that of `accepted`. */
 const running = ({ objects }: Rendered, accepted: ClaimInNamespace): Rendered['objects'] => {
   const quorum = objects[QUORUM_KEY] as EtcdQuorum | undefined;
   if (quorum === undefined) return objects;
@@ -148,7 +148,7 @@ const running = ({ objects }: Rendered, accepted: ClaimInNamespace): Rendered['o
 };
 
 const changeOf = (before: Rendered, after: Rendered): Change | undefined => {
-  // If a patch of the former policies is broken, it is unknown how the cluster runs.
+  // If a patch in the previous policies is broken, the cluster's current state is unknown.
   if (before.spec === undefined || after.spec === undefined) return undefined;
   const fields = [
     ...differences(before.spec, after.spec, ''),
@@ -164,7 +164,7 @@ const patchesOf = ({ objects }: Rendered): unknown => {
   return given.flatMap(({ patches = [] }) => patches.filter(({ target }) => target !== 'EtcdCluster'));
 };
 
-/** The runtime decides in the same way: see docs/decisions/0011-what-a-rollout-compares.md. */
+/** The controller uses the same comparison; see docs/design/rollouts.md#detecting-changes. */
 const restarted = (before: object | undefined, after: object): boolean => {
   const [was, now] = [before, after] as [EtcdMember | undefined, EtcdMember];
   return was !== undefined && now.kind === 'EtcdMember' && !equalJson(restartPart(was.spec), restartPart(now.spec));

@@ -1,4 +1,4 @@
-/** The output of `npm run policy`, as text and as JSON. Pipelines read the JSON, so add fields, but do not rename or remove any. */
+/** The text and JSON output of `npm run policy`. CI jobs parse the JSON, so never rename or remove its fields. */
 import type { Change, Preview, Rollout } from './policy-preview.ts';
 
 export type Line = {
@@ -12,18 +12,18 @@ export type Line = {
 export type Summary = {
   readonly objects: number;
   readonly policies: number;
-  /** How many objects have something that is refused, and so on. */
+  /** This and the next three fields count objects. */
   readonly refused: number;
   readonly broken: number;
   readonly changeAtOnce: number;
   readonly changeWithNextEdit: number;
-  /** How many members restart at once. */
+  /** The number of members that restart as soon as the policies are applied. */
   readonly restarts: number;
 };
 
 export type Report = {
   readonly objects: readonly Line[];
-  /** Namespaces without a Namespace object in the files. They were judged as if they had no labels. */
+  /** Namespaces without a Namespace object in the files, which are treated as unlabeled. */
   readonly namespacesWithoutLabels: readonly string[];
   readonly summary: Summary;
 };
@@ -47,11 +47,11 @@ export const textOf = ({ objects, namespacesWithoutLabels, summary }: Report): s
     count === 0 ? [] : [`${count} ${count === 1 ? 'changes' : 'change'} ${when}`];
   const counts = [
     `${counted(summary.objects, 'object')}, ${counted(policies, 'policy', 'policies')}: ${refused} refused, ${broken} broken`,
-    ...changing(changeAtOnce, `at once (${restarting(restarts)})`),
+    ...changing(changeAtOnce, `immediately (${restarting(restarts)})`),
     ...changing(changeWithNextEdit, 'with the next edit'),
   ];
   const unknown = namespacesWithoutLabels.join(', ');
-  const note = unknown === '' ? '' : `No Namespace object, so judged as without labels: ${unknown}\n`;
+  const note = unknown === '' ? '' : `No Namespace object found, treated as unlabeled: ${unknown}\n`;
   return `${objects.map(blockOf).join('')}${note}${counts.join('; ')}\n`;
 };
 
@@ -60,15 +60,15 @@ const counted = (count: number, one: string, several = `${one}s`): string => `${
 const restarting = (members: number): string =>
   members === 0 ? 'no member restarts' : `${counted(members, 'member')} ${members === 1 ? 'restarts' : 'restart'}`;
 
-/** Empty if there is nothing to say. */
+/** The report for one object. Empty if the policies do not affect it. */
 const blockOf = (line: Line): string => {
   const said = [
     ...perPolicy('refused by', line.refused),
     ...line.broken.map((problem) => `broken: ${problem}`),
     ...givenBy(line.given),
-    ...perPolicy('in mode Enforce, refused by', line.audited.refused),
-    ...perPolicy('in mode Enforce, gets from', line.audited.given),
-    ...changeOf('changes at once', line.atOnce),
+    ...perPolicy('if enforced, refused by', line.audited.refused),
+    ...perPolicy('if enforced, set by', line.audited.given),
+    ...changeOf('changes immediately', line.atOnce),
     ...changeOf('changes with the next edit', line.nextEdit),
   ];
   const kind = line.kind === 'EtcdCluster' ? '' : ` (${line.kind})`;
@@ -82,7 +82,7 @@ const perPolicy = (what: string, said: { readonly [policy: string]: string }): s
 
 const givenBy = (given: Preview['given']): string[] => {
   const fields = Object.groupBy(Object.keys(given), (field) => given[field] ?? '');
-  return Object.entries(fields).map(([policy, names = []]) => `gets from ${policy}: ${names.join(', ')}`);
+  return Object.entries(fields).map(([policy, names = []]) => `set by ${policy}: ${names.join(', ')}`);
 };
 
 const changeOf = (when: string, change: Change | undefined): string[] => {

@@ -45,7 +45,7 @@ const FILES = {
     ours('EtcdCluster', 'demo', '{version: 3.6.16}'),
     ours('EtcdSnapshot', 'once', '{clusterRef: {name: demo}, destination: {s3: {endpoint: https://s3, bucket: b}}}'),
   ].join('---\n'),
-  // As kubectl get -o yaml writes it.
+  // The format of kubectl get -o yaml.
   'claims/bank.yml': `kind: List\nitems:\n- ${ours(
     'EtcdCluster',
     'quiet',
@@ -85,25 +85,25 @@ const run = (...args: string[]) => {
   return { status, stdout, stderr };
 };
 
-test('the command tells what a policy does to the claims in a folder, and what changes at once', () => {
+test('the command reports how a policy affects the clusters in a directory, and what changes immediately', () => {
   assert.deepEqual(run('--claims', 'claims', '--policies', 'next', '--was', 'was'), {
     status: 1,
     stdout: `bank/quiet
   changes with the next edit: resources.limits.memory (3 members restart)
 shop/demo
   refused by free: spec.replicas 3 (allowed: 1)
-  gets from free: resources.limits.memory
-  changes at once: resources.limits.memory (3 members restart)
+  set by free: resources.limits.memory
+  changes immediately: resources.limits.memory (3 members restart)
 shop/once (EtcdSnapshot)
-  refused by free: the identity at the S3 store Node (allowed: Secret)
-No Namespace object, so judged as without labels: bank
-3 objects, 1 policy: 2 refused, 0 broken; 1 changes at once (3 members restart); 1 changes with the next edit
+  refused by free: S3 identity Node (allowed: Secret)
+No Namespace object found, treated as unlabeled: bank
+3 objects, 1 policy: 2 refused, 0 broken; 1 changes immediately (3 members restart); 1 changes with the next edit
 `,
     stderr: '',
   });
 });
 
-test('the JSON has every object, also those without anything to say, and the exit code is 0 if nothing is refused', () => {
+test('the JSON output includes unaffected objects, and the exit code is 0 if nothing is refused', () => {
   const { status, stdout } = run('--claims', 'claims', '--policies', 'harmless', '-o', 'json');
   const { objects, namespacesWithoutLabels, summary } = JSON.parse(stdout);
   assert.equal(status, 0);
@@ -129,20 +129,23 @@ test('the JSON has every object, also those without anything to say, and the exi
   });
 });
 
-test('mistakes that the API server would refuse are named with their file', () => {
+test('schema validation errors are reported with their file', () => {
   const { status, stderr } = run('--claims', 'claims', '--policies', 'wrong');
   assert.equal(status, 2);
   assert.deepEqual(stderr.trim().split('\n').sort(), [
-    'wrong/typo.yaml: EtcdPolicy typo: spec.limits.replica does not exist',
+    'wrong/typo.yaml: EtcdPolicy typo: spec.limits.replica is an unknown field',
     'wrong/typo.yaml: EtcdPolicy typo: spec.mode must be one of "Audit", "Enforce"',
     'wrong/typo.yaml: EtcdPolicy typo: spec.patches.0.operations is missing',
     'wrong/typo.yaml: EtcdPolicy typo: spec.patches.0.target must be one of "EtcdCluster", "EtcdMember", "Service", "EtcdSnapshotSchedule"',
   ]);
 });
 
-test('the exit code is 2 for a folder without policies, and for a missing option', () => {
+test('the exit code is 2 for a directory without policies, and for a missing option', () => {
   const without = run('--claims', 'claims', '--policies', 'unfinished');
-  assert.deepEqual([without.status, without.stderr], [2, 'unfinished: no EtcdPolicy; name the folder that has them\n']);
+  assert.deepEqual(
+    [without.status, without.stderr],
+    [2, 'unfinished: no EtcdPolicy found; pass the directory that contains your policies\n'],
+  );
   const missing = run('--claims', 'claims');
   assert.equal(missing.status, 2);
   assert.match(missing.stderr, /--policies/);
@@ -157,7 +160,7 @@ test('every file that kubectl would apply is evaluated, with the values that kub
   assert.equal(status, 1);
 });
 
-test('an object of our API group with a mistyped kind or version is broken, and among the policies it is an error', () => {
+test('a misspelled kind or version in our API group is reported as broken, and is an error among the policies', () => {
   const claims = run('--claims', 'mistyped', '--policies', 'harmless', '-o', 'json');
   assert.deepEqual(
     (JSON.parse(claims.stdout) as Report).objects.map(({ broken }) => broken),
@@ -181,12 +184,15 @@ test('the exit code is 2 if there is nothing to evaluate', () => {
 
 const check = await createCheck(root);
 
-test('a file that is no YAML and policies of one name are mistakes, but a template for other objects is none', async () => {
+test('invalid YAML and duplicate policy names are errors, but templates for unrelated objects are ignored', async () => {
   const { unreadable } = await readFiles(join(folder, 'unreadable'), check);
-  assert.match(unreadable.join(), /unreadable\/a\.yaml: not YAML: /);
-  assert.match((await readFiles(join(folder, 'no-anchor'), check)).unreadable.join(), /no-anchor\/a\.yaml: not YAML: /);
+  assert.match(unreadable.join(), /unreadable\/a\.yaml: invalid YAML: /);
+  assert.match(
+    (await readFiles(join(folder, 'no-anchor'), check)).unreadable.join(),
+    /no-anchor\/a\.yaml: invalid YAML: /,
+  );
   const { wrongPolicies } = await readFiles(join(folder, 'twice'), check);
-  assert.match(wrongPolicies.join(), /twice\/b\.yaml: EtcdPolicy any: another file has a policy of this name/);
+  assert.match(wrongPolicies.join(), /twice\/b\.yaml: EtcdPolicy any: another policy has the same name/);
   assert.deepEqual((await readFiles(join(folder, 'claims'), check)).unreadable, []);
 });
 
@@ -195,12 +201,12 @@ test('a Namespace with a label that is not a string is an error, because no poli
   assert.match(unreadable.join(), /a\.yaml: Namespace shop: the value of label "paid" must be a string/);
 });
 
-test('a mistake in a claim is kept with the claim, so that the others are still judged', async () => {
+test('validation errors are attached to their EtcdCluster, so that the others are still evaluated', async () => {
   const { judged } = await readFiles(join(folder, 'unfinished'), check);
   assert.deepEqual(judged[0]?.mistakes.toSorted(), ['spec.replicas must be integer', 'spec.version is missing']);
 });
 
-test('claims get the defaults of the API server, and keep what their users wrote', () => {
+test("EtcdClusters get the API server's defaults and keep the user's values", () => {
   const etcdCluster = (spec: object) => ({
     apiVersion: 'etcd-operator.cozystack.io/v1alpha2',
     metadata: { name: 'demo' },

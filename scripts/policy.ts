@@ -1,6 +1,6 @@
 /**
- * `npm run policy` tells what EtcdPolicies do to the claims in a folder, before they are merged. It needs no cluster. The exit code
- * is 0 if nothing is refused or broken, 1 if something is, and 2 if the arguments or files are wrong.
+ * `npm run policy` evaluates EtcdPolicies offline against the manifests in a directory, for example before a merge. The
+ * exit code is 0 if nothing is refused or broken, 1 if something is, and 2 for invalid arguments or files.
  */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -18,11 +18,14 @@ const root = join(import.meta.dirname, '..');
 const WRONG_INPUT = 2;
 
 const command = new Command('policy')
-  .description('Tells what EtcdPolicies do to the claims in a folder, before you merge them.')
-  .requiredOption('--claims <dir>', 'folder with EtcdClusters, other objects that policies limit, and Namespaces')
-  .requiredOption('--policies <dir>', 'folder with the EtcdPolicies as they will be')
-  .option('--was <dir>', 'folder with the EtcdPolicies as they are now: also tells which running clusters change')
-  .addOption(new Option('-o, --output <format>', 'format of the output').choices(['text', 'json']).default('text'))
+  .description('Evaluate EtcdPolicies against the manifests in a directory, without a cluster.')
+  .requiredOption(
+    '--claims <dir>',
+    'directory with EtcdClusters, other objects that policies limit, and their Namespaces',
+  )
+  .requiredOption('--policies <dir>', 'directory with the proposed EtcdPolicies')
+  .option('--was <dir>', 'directory with the current EtcdPolicies, to also report changes to running clusters')
+  .addOption(new Option('-o, --output <format>', 'output format').choices(['text', 'json']).default('text'))
   .exitOverride(({ exitCode }) => process.exit(exitCode === 0 ? 0 : WRONG_INPUT));
 
 type Options = { readonly claims: string; readonly policies: string; readonly was?: string; readonly output: string };
@@ -42,17 +45,18 @@ const readInput = async ({ claims, policies, was }: Options): Promise<Input> => 
     readFiles(policies, check),
     was === undefined ? undefined : readFiles(was, check),
   ]);
-  // The folder of the claims may have policies as well, such as the former ones. They are not used, so they may be wrong.
+  // The --claims directory may also contain policies, such as the current ones. They are unused and may be invalid.
   const mistakes = new Set([
     ...asked.unreadable,
     ...[next, before].flatMap((files) => [...(files?.unreadable ?? []), ...(files?.wrongPolicies ?? [])]),
     ...[...next.unknown, ...(before?.unknown ?? [])].map(({ file, mistakes }) => `${file}: ${mistakes.join('; ')}`),
   ]);
-  // A failed export leaves an empty file, which must not pass for a folder without violations.
+  // A failed export leaves an empty file, which must not be mistaken for a directory without violations.
   if (asked.judged.length + asked.unreadable.length === 0) {
     mistakes.add(`${claims}: no EtcdCluster or other object that policies limit, in any .yaml, .yml or .json file`);
   }
-  if (next.policies.length === 0) mistakes.add(`${policies}: no EtcdPolicy; name the folder that has them`);
+  if (next.policies.length === 0)
+    mistakes.add(`${policies}: no EtcdPolicy found; pass the directory that contains your policies`);
   if (mistakes.size > 0) throw new Error([...mistakes].join('\n'));
   const composition = parse(await readFile(join(root, 'compositions/etcdcluster.yaml'), 'utf8'));
   return {
@@ -68,7 +72,7 @@ const previewed = ({ labels, policies, was, steps }: Input, judged: Judged): Lin
   const { kind, name, namespace, file, mistakes } = judged;
   const line = { kind, namespace, name, file };
   if (mistakes.length > 0) return { ...line, ...NOTHING, broken: mistakes };
-  // The API server gives this label to every namespace.
+  // The API server sets this label on every namespace.
   const namespaceLabels = { ...labels.get(namespace), 'kubernetes.io/metadata.name': namespace };
   if (kind !== 'EtcdCluster') return { ...line, ...previewObject(kind, { ...judged, namespaceLabels }, policies) };
   const etcdCluster = { name, namespace, namespaceLabels, spec: judged.spec as EtcdClusterSpec };

@@ -65,14 +65,14 @@ spec:
         variables.now.?resources.?limits.?memory].filter(field, field.hasValue()).map(field, string(field.value()))).filter(value,
         !(value in ([variables.was.?resources.?requests.?memory, variables.was.?resources.?limits.?memory].filter(field,
         field.hasValue()).map(field, string(field.value()))))).filter(value,
-        quantity(value).compareTo(quantity(string(variables.limits.memory))) > 0).map(value, 'the memory in spec.resources ' +
-        value + ' (allowed: ' + ('at most ' + string(variables.limits.memory)) + ')') : []"
+        quantity(value).compareTo(quantity(string(variables.limits.memory))) > 0).map(value, 'spec.resources memory ' + value + '
+        (allowed: ' + ('at most ' + string(variables.limits.memory)) + ')') : []"
     - name: cpu
       expression: "has(variables.limits.cpu) ? ([variables.now.?resources.?requests.?cpu,
         variables.now.?resources.?limits.?cpu].filter(field, field.hasValue()).map(field, string(field.value()))).filter(value,
         !(value in ([variables.was.?resources.?requests.?cpu, variables.was.?resources.?limits.?cpu].filter(field,
         field.hasValue()).map(field, string(field.value()))))).filter(value,
-        quantity(value).compareTo(quantity(string(variables.limits.cpu))) > 0).map(value, 'the cpu in spec.resources ' + value + '
+        quantity(value).compareTo(quantity(string(variables.limits.cpu))) > 0).map(value, 'spec.resources cpu ' + value + '
         (allowed: ' + ('at most ' + string(variables.limits.cpu)) + ')') : []"
     - name: storageClasses
       expression: "has(variables.limits.storageClasses) ? ([variables.now.?storage.?storageClassName].filter(field,
@@ -107,10 +107,9 @@ spec:
         '*' : each.key)).filter(value, !(value in (variables.was.?tolerations.orValue([]).map(each, each.?key.orValue('') == '' ?
         '*' : each.key)))).filter(value, !variables.limits.tolerations.map(pattern, string(pattern).replace('{namespace}',
         request.namespace)).map(pattern, pattern.split('*')).exists(parts, parts.size() == 1 ? value == parts[0] : value.size() >=
-        parts[0].size() + parts[1].size() && value.startsWith(parts[0]) && value.endsWith(parts[1]))).map(value, 'the key in
-        spec.tolerations ' + value + ' (allowed: ' + (variables.limits.tolerations.size() == 0 ? 'none' :
-        variables.limits.tolerations.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') :
-        []"
+        parts[0].size() + parts[1].size() && value.startsWith(parts[0]) && value.endsWith(parts[1]))).map(value, 'spec.tolerations
+        ' + value + ' (allowed: ' + (variables.limits.tolerations.size() == 0 ? 'none' : variables.limits.tolerations.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: nodeLabels
       expression: "has(variables.limits.nodeLabels) ? (variables.now.?nodeSelector.orValue({}).map(key, key) +
         variables.now.?affinity.?nodeAffinity.?requiredDuringSchedulingIgnoredDuringExecution.?nodeSelectorTerms.orValue([]).map(\
@@ -128,10 +127,10 @@ spec:
         term.?matchFields.orValue([]).map(rule, string(rule.key))).map(list, list.join(' ')).join(' ').split(' ').filter(text,
         text != '')))).filter(value, !variables.limits.nodeLabels.map(pattern, string(pattern).replace('{namespace}',
         request.namespace)).map(pattern, pattern.split('*')).exists(parts, parts.size() == 1 ? value == parts[0] : value.size() >=
-        parts[0].size() + parts[1].size() && value.startsWith(parts[0]) && value.endsWith(parts[1]))).map(value, 'the label of
-        nodes in spec.nodeSelector or spec.affinity ' + value + ' (allowed: ' + (variables.limits.nodeLabels.size() == 0 ? 'none'
-        : variables.limits.nodeLabels.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') :
-        []"
+        parts[0].size() + parts[1].size() && value.startsWith(parts[0]) && value.endsWith(parts[1]))).map(value,
+        'spec.nodeSelector or spec.affinity node label ' + value + ' (allowed: ' + (variables.limits.nodeLabels.size() == 0 ?
+        'none' : variables.limits.nodeLabels.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) +
+        ')') : []"
     - name: affinityNamespaces
       expression: "has(variables.limits.affinityNamespaces) ?
         (variables.now.?affinity.?podAffinity.?requiredDuringSchedulingIgnoredDuringExecution.orValue([]).map(term,
@@ -160,8 +159,8 @@ spec:
         ['*'] : [])).map(list, list.join(' ')).join(' ').split(' ').filter(text, text != '')))).filter(value,
         !variables.limits.affinityNamespaces.map(pattern, string(pattern).replace('{namespace}', request.namespace)).map(pattern,
         pattern.split('*')).exists(parts, parts.size() == 1 ? value == parts[0] : value.size() >= parts[0].size() +
-        parts[1].size() && value.startsWith(parts[0]) && value.endsWith(parts[1]))).map(value, 'the namespace in spec.affinity ' +
-        value + ' (allowed: ' + (variables.limits.affinityNamespaces.size() == 0 ? 'none' :
+        parts[1].size() && value.startsWith(parts[0]) && value.endsWith(parts[1]))).map(value, 'spec.affinity namespace ' + value
+        + ' (allowed: ' + (variables.limits.affinityNamespaces.size() == 0 ? 'none' :
         variables.limits.affinityNamespaces.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) +
         ')') : []"
     - name: metadata
@@ -171,8 +170,8 @@ spec:
         variables.was.?additionalMetadata.?annotations.orValue({}).map(key, key)))).filter(value,
         !variables.limits.metadata.map(pattern, string(pattern).replace('{namespace}', request.namespace)).map(pattern,
         pattern.split('*')).exists(parts, parts.size() == 1 ? value == parts[0] : value.size() >= parts[0].size() +
-        parts[1].size() && value.startsWith(parts[0]) && value.endsWith(parts[1]))).map(value, 'the key in spec.additionalMetadata
-        ' + value + ' (allowed: ' + (variables.limits.metadata.size() == 0 ? 'none' : variables.limits.metadata.map(pattern,
+        parts[1].size() && value.startsWith(parts[0]) && value.endsWith(parts[1]))).map(value, 'spec.additionalMetadata key ' +
+        value + ' (allowed: ' + (variables.limits.metadata.size() == 0 ? 'none' : variables.limits.metadata.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: issuers
       expression: "has(variables.limits.issuers) ? ([variables.now.?tls.?client.?certManager.?serverIssuerRef,
@@ -185,8 +184,8 @@ spec:
         issuer.value()).map(issuer, issuer.?kind.orValue('Issuer') + '/' + issuer.name)))).filter(value,
         !variables.limits.issuers.map(pattern, string(pattern).replace('{namespace}', request.namespace)).map(pattern,
         pattern.split('*')).exists(parts, parts.size() == 1 ? value == parts[0] : value.size() >= parts[0].size() +
-        parts[1].size() && value.startsWith(parts[0]) && value.endsWith(parts[1]))).map(value, 'the issuer in spec.tls ' + value +
-        ' (allowed: ' + (variables.limits.issuers.size() == 0 ? 'none' : variables.limits.issuers.map(pattern,
+        parts[1].size() && value.startsWith(parts[0]) && value.endsWith(parts[1]))).map(value, 'spec.tls issuer ' + value + '
+        (allowed: ' + (variables.limits.issuers.size() == 0 ? 'none' : variables.limits.issuers.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: certificateNames
       expression: "has(variables.limits.certificateNames) ? (variables.now.?tls.?client.?certManager.?dnsNames.orValue([]).map(name,
@@ -195,8 +194,8 @@ spec:
         variables.was.?tls.?client.?certManager.?ipAddresses.orValue([]).map(name, string(name))))).filter(value,
         !variables.limits.certificateNames.map(pattern, string(pattern).replace('{namespace}', request.namespace)).map(pattern,
         pattern.split('*')).exists(parts, parts.size() == 1 ? value == parts[0] : value.size() >= parts[0].size() +
-        parts[1].size() && value.startsWith(parts[0]) && value.endsWith(parts[1]))).map(value, 'the name in
-        spec.tls.client.certManager ' + value + ' (allowed: ' + (variables.limits.certificateNames.size() == 0 ? 'none' :
+        parts[1].size() && value.startsWith(parts[0]) && value.endsWith(parts[1]))).map(value, 'spec.tls.client.certManager name '
+        + value + ' (allowed: ' + (variables.limits.certificateNames.size() == 0 ? 'none' :
         variables.limits.certificateNames.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) +
         ')') : []"
     - name: secrets
@@ -219,9 +218,8 @@ spec:
         list.join(' ')).join(' ').split(' ').filter(text, text != '')))).filter(value, !variables.limits.secrets.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*')).exists(parts, parts.size() ==
         1 ? value == parts[0] : value.size() >= parts[0].size() + parts[1].size() && value.startsWith(parts[0]) &&
-        value.endsWith(parts[1]))).map(value, 'the Secret ' + value + ' (allowed: ' + (variables.limits.secrets.size() == 0 ?
-        'none' : variables.limits.secrets.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) +
-        ')') : []"
+        value.endsWith(parts[1]))).map(value, 'Secret ' + value + ' (allowed: ' + (variables.limits.secrets.size() == 0 ? 'none' :
+        variables.limits.secrets.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: storeEndpoints
       expression: "has(variables.limits.storeEndpoints) ? ([variables.now.?backup.?destination,
         variables.now.?bootstrap.?restore.?source, variables.now.?recovery.?source].filter(store, store.hasValue()).map(store,
@@ -231,9 +229,9 @@ spec:
         true).map(store, store.s3.endpoint)))).filter(value, !variables.limits.storeEndpoints.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*')).exists(parts, parts.size() ==
         1 ? value == parts[0] : value.size() >= parts[0].size() + parts[1].size() && value.startsWith(parts[0]) &&
-        value.endsWith(parts[1]))).map(value, 'the endpoint of the S3 store ' + value + ' (allowed: ' +
-        (variables.limits.storeEndpoints.size() == 0 ? 'none' : variables.limits.storeEndpoints.map(pattern,
-        string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
+        value.endsWith(parts[1]))).map(value, 'S3 endpoint ' + value + ' (allowed: ' + (variables.limits.storeEndpoints.size() ==
+        0 ? 'none' : variables.limits.storeEndpoints.map(pattern, string(pattern).replace('{namespace}',
+        request.namespace)).join(', ')) + ')') : []"
     - name: storeIdentities
       expression: "has(variables.limits.storeIdentities) ? ([variables.now.?backup.?destination,
         variables.now.?bootstrap.?restore.?source, variables.now.?recovery.?source].filter(store, store.hasValue()).map(store,
@@ -244,8 +242,8 @@ spec:
         true).map(store, has(store.s3.credentialsSecretRef) ? 'Secret' : has(store.s3.serviceAccountName) ? 'ServiceAccount' :
         'Node')))).filter(value, !variables.limits.storeIdentities.map(pattern, string(pattern).replace('{namespace}',
         request.namespace)).map(pattern, pattern.split('*')).exists(parts, parts.size() == 1 ? value == parts[0] : value.size() >=
-        parts[0].size() + parts[1].size() && value.startsWith(parts[0]) && value.endsWith(parts[1]))).map(value, 'the identity at
-        the S3 store ' + value + ' (allowed: ' + (variables.limits.storeIdentities.size() == 0 ? 'none' :
+        parts[0].size() + parts[1].size() && value.startsWith(parts[0]) && value.endsWith(parts[1]))).map(value, 'S3 identity ' +
+        value + ' (allowed: ' + (variables.limits.storeIdentities.size() == 0 ? 'none' :
         variables.limits.storeIdentities.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) +
         ')') : []"
     - name: serviceAccounts
@@ -258,7 +256,7 @@ spec:
         store.s3.serviceAccountName)))).filter(value, !variables.limits.serviceAccounts.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*')).exists(parts, parts.size() ==
         1 ? value == parts[0] : value.size() >= parts[0].size() + parts[1].size() && value.startsWith(parts[0]) &&
-        value.endsWith(parts[1]))).map(value, 'the ServiceAccount of the S3 store ' + value + ' (allowed: ' +
+        value.endsWith(parts[1]))).map(value, 'S3 ServiceAccount ' + value + ' (allowed: ' +
         (variables.limits.serviceAccounts.size() == 0 ? 'none' : variables.limits.serviceAccounts.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: problems
@@ -273,7 +271,7 @@ spec:
         !(rule.key in variables.labels && variables.labels[rule.key] in rule.?values.orValue([])) : rule.operator == 'Exists' ?
         rule.key in variables.labels : !(rule.key in variables.labels))) || variables.problems.size() == 0"
       reason: Forbidden
-      message: an EtcdPolicy does not allow this; ask the platform team which limits there are
+      message: denied by an EtcdPolicy; ask the platform team which limits apply
       messageExpression: "['EtcdPolicy ' + params.metadata.name + ' does not allow: ' + variables.problems.join('; ')].map(text,
         text.size() > 4000 ? text.substring(0, 4000) + '…' : text)[0]"
 ---
@@ -355,14 +353,14 @@ spec:
         variables.now.?resources.?limits.?memory].filter(field, field.hasValue()).map(field, string(field.value()))).filter(value,
         !(value in ([variables.was.?resources.?requests.?memory, variables.was.?resources.?limits.?memory].filter(field,
         field.hasValue()).map(field, string(field.value()))))).filter(value,
-        quantity(value).compareTo(quantity(string(variables.limits.memory))) > 0).map(value, 'the memory in spec.resources ' +
-        value + ' (allowed: ' + ('at most ' + string(variables.limits.memory)) + ')') : []"
+        quantity(value).compareTo(quantity(string(variables.limits.memory))) > 0).map(value, 'spec.resources memory ' + value + '
+        (allowed: ' + ('at most ' + string(variables.limits.memory)) + ')') : []"
     - name: cpu
       expression: "has(variables.limits.cpu) ? ([variables.now.?resources.?requests.?cpu,
         variables.now.?resources.?limits.?cpu].filter(field, field.hasValue()).map(field, string(field.value()))).filter(value,
         !(value in ([variables.was.?resources.?requests.?cpu, variables.was.?resources.?limits.?cpu].filter(field,
         field.hasValue()).map(field, string(field.value()))))).filter(value,
-        quantity(value).compareTo(quantity(string(variables.limits.cpu))) > 0).map(value, 'the cpu in spec.resources ' + value + '
+        quantity(value).compareTo(quantity(string(variables.limits.cpu))) > 0).map(value, 'spec.resources cpu ' + value + '
         (allowed: ' + ('at most ' + string(variables.limits.cpu)) + ')') : []"
     - name: storageClasses
       expression: "has(variables.limits.storageClasses) ? ([variables.now.?storage.?storageClassName].filter(field,
@@ -397,10 +395,9 @@ spec:
         '*' : each.key)).filter(value, !(value in (variables.was.?tolerations.orValue([]).map(each, each.?key.orValue('') == '' ?
         '*' : each.key)))).filter(value, !variables.limits.tolerations.map(pattern, string(pattern).replace('{namespace}',
         request.namespace)).map(pattern, pattern.split('*')).exists(parts, parts.size() == 1 ? value == parts[0] : value.size() >=
-        parts[0].size() + parts[1].size() && value.startsWith(parts[0]) && value.endsWith(parts[1]))).map(value, 'the key in
-        spec.tolerations ' + value + ' (allowed: ' + (variables.limits.tolerations.size() == 0 ? 'none' :
-        variables.limits.tolerations.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') :
-        []"
+        parts[0].size() + parts[1].size() && value.startsWith(parts[0]) && value.endsWith(parts[1]))).map(value, 'spec.tolerations
+        ' + value + ' (allowed: ' + (variables.limits.tolerations.size() == 0 ? 'none' : variables.limits.tolerations.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: nodeLabels
       expression: "has(variables.limits.nodeLabels) ? (variables.now.?nodeSelector.orValue({}).map(key, key) +
         variables.now.?affinity.?nodeAffinity.?requiredDuringSchedulingIgnoredDuringExecution.?nodeSelectorTerms.orValue([]).map(\
@@ -418,10 +415,10 @@ spec:
         term.?matchFields.orValue([]).map(rule, string(rule.key))).map(list, list.join(' ')).join(' ').split(' ').filter(text,
         text != '')))).filter(value, !variables.limits.nodeLabels.map(pattern, string(pattern).replace('{namespace}',
         request.namespace)).map(pattern, pattern.split('*')).exists(parts, parts.size() == 1 ? value == parts[0] : value.size() >=
-        parts[0].size() + parts[1].size() && value.startsWith(parts[0]) && value.endsWith(parts[1]))).map(value, 'the label of
-        nodes in spec.nodeSelector or spec.affinity ' + value + ' (allowed: ' + (variables.limits.nodeLabels.size() == 0 ? 'none'
-        : variables.limits.nodeLabels.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') :
-        []"
+        parts[0].size() + parts[1].size() && value.startsWith(parts[0]) && value.endsWith(parts[1]))).map(value,
+        'spec.nodeSelector or spec.affinity node label ' + value + ' (allowed: ' + (variables.limits.nodeLabels.size() == 0 ?
+        'none' : variables.limits.nodeLabels.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) +
+        ')') : []"
     - name: affinityNamespaces
       expression: "has(variables.limits.affinityNamespaces) ?
         (variables.now.?affinity.?podAffinity.?requiredDuringSchedulingIgnoredDuringExecution.orValue([]).map(term,
@@ -450,8 +447,8 @@ spec:
         ['*'] : [])).map(list, list.join(' ')).join(' ').split(' ').filter(text, text != '')))).filter(value,
         !variables.limits.affinityNamespaces.map(pattern, string(pattern).replace('{namespace}', request.namespace)).map(pattern,
         pattern.split('*')).exists(parts, parts.size() == 1 ? value == parts[0] : value.size() >= parts[0].size() +
-        parts[1].size() && value.startsWith(parts[0]) && value.endsWith(parts[1]))).map(value, 'the namespace in spec.affinity ' +
-        value + ' (allowed: ' + (variables.limits.affinityNamespaces.size() == 0 ? 'none' :
+        parts[1].size() && value.startsWith(parts[0]) && value.endsWith(parts[1]))).map(value, 'spec.affinity namespace ' + value
+        + ' (allowed: ' + (variables.limits.affinityNamespaces.size() == 0 ? 'none' :
         variables.limits.affinityNamespaces.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) +
         ')') : []"
     - name: metadata
@@ -461,8 +458,8 @@ spec:
         variables.was.?additionalMetadata.?annotations.orValue({}).map(key, key)))).filter(value,
         !variables.limits.metadata.map(pattern, string(pattern).replace('{namespace}', request.namespace)).map(pattern,
         pattern.split('*')).exists(parts, parts.size() == 1 ? value == parts[0] : value.size() >= parts[0].size() +
-        parts[1].size() && value.startsWith(parts[0]) && value.endsWith(parts[1]))).map(value, 'the key in spec.additionalMetadata
-        ' + value + ' (allowed: ' + (variables.limits.metadata.size() == 0 ? 'none' : variables.limits.metadata.map(pattern,
+        parts[1].size() && value.startsWith(parts[0]) && value.endsWith(parts[1]))).map(value, 'spec.additionalMetadata key ' +
+        value + ' (allowed: ' + (variables.limits.metadata.size() == 0 ? 'none' : variables.limits.metadata.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: issuers
       expression: "has(variables.limits.issuers) ? ([variables.now.?tls.?client.?certManager.?serverIssuerRef,
@@ -475,8 +472,8 @@ spec:
         issuer.value()).map(issuer, issuer.?kind.orValue('Issuer') + '/' + issuer.name)))).filter(value,
         !variables.limits.issuers.map(pattern, string(pattern).replace('{namespace}', request.namespace)).map(pattern,
         pattern.split('*')).exists(parts, parts.size() == 1 ? value == parts[0] : value.size() >= parts[0].size() +
-        parts[1].size() && value.startsWith(parts[0]) && value.endsWith(parts[1]))).map(value, 'the issuer in spec.tls ' + value +
-        ' (allowed: ' + (variables.limits.issuers.size() == 0 ? 'none' : variables.limits.issuers.map(pattern,
+        parts[1].size() && value.startsWith(parts[0]) && value.endsWith(parts[1]))).map(value, 'spec.tls issuer ' + value + '
+        (allowed: ' + (variables.limits.issuers.size() == 0 ? 'none' : variables.limits.issuers.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: certificateNames
       expression: "has(variables.limits.certificateNames) ? (variables.now.?tls.?client.?certManager.?dnsNames.orValue([]).map(name,
@@ -485,8 +482,8 @@ spec:
         variables.was.?tls.?client.?certManager.?ipAddresses.orValue([]).map(name, string(name))))).filter(value,
         !variables.limits.certificateNames.map(pattern, string(pattern).replace('{namespace}', request.namespace)).map(pattern,
         pattern.split('*')).exists(parts, parts.size() == 1 ? value == parts[0] : value.size() >= parts[0].size() +
-        parts[1].size() && value.startsWith(parts[0]) && value.endsWith(parts[1]))).map(value, 'the name in
-        spec.tls.client.certManager ' + value + ' (allowed: ' + (variables.limits.certificateNames.size() == 0 ? 'none' :
+        parts[1].size() && value.startsWith(parts[0]) && value.endsWith(parts[1]))).map(value, 'spec.tls.client.certManager name '
+        + value + ' (allowed: ' + (variables.limits.certificateNames.size() == 0 ? 'none' :
         variables.limits.certificateNames.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) +
         ')') : []"
     - name: secrets
@@ -509,9 +506,8 @@ spec:
         list.join(' ')).join(' ').split(' ').filter(text, text != '')))).filter(value, !variables.limits.secrets.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*')).exists(parts, parts.size() ==
         1 ? value == parts[0] : value.size() >= parts[0].size() + parts[1].size() && value.startsWith(parts[0]) &&
-        value.endsWith(parts[1]))).map(value, 'the Secret ' + value + ' (allowed: ' + (variables.limits.secrets.size() == 0 ?
-        'none' : variables.limits.secrets.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) +
-        ')') : []"
+        value.endsWith(parts[1]))).map(value, 'Secret ' + value + ' (allowed: ' + (variables.limits.secrets.size() == 0 ? 'none' :
+        variables.limits.secrets.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: storeEndpoints
       expression: "has(variables.limits.storeEndpoints) ? ([variables.now.?backup.?destination,
         variables.now.?bootstrap.?restore.?source, variables.now.?recovery.?source].filter(store, store.hasValue()).map(store,
@@ -521,9 +517,9 @@ spec:
         true).map(store, store.s3.endpoint)))).filter(value, !variables.limits.storeEndpoints.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*')).exists(parts, parts.size() ==
         1 ? value == parts[0] : value.size() >= parts[0].size() + parts[1].size() && value.startsWith(parts[0]) &&
-        value.endsWith(parts[1]))).map(value, 'the endpoint of the S3 store ' + value + ' (allowed: ' +
-        (variables.limits.storeEndpoints.size() == 0 ? 'none' : variables.limits.storeEndpoints.map(pattern,
-        string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
+        value.endsWith(parts[1]))).map(value, 'S3 endpoint ' + value + ' (allowed: ' + (variables.limits.storeEndpoints.size() ==
+        0 ? 'none' : variables.limits.storeEndpoints.map(pattern, string(pattern).replace('{namespace}',
+        request.namespace)).join(', ')) + ')') : []"
     - name: storeIdentities
       expression: "has(variables.limits.storeIdentities) ? ([variables.now.?backup.?destination,
         variables.now.?bootstrap.?restore.?source, variables.now.?recovery.?source].filter(store, store.hasValue()).map(store,
@@ -534,8 +530,8 @@ spec:
         true).map(store, has(store.s3.credentialsSecretRef) ? 'Secret' : has(store.s3.serviceAccountName) ? 'ServiceAccount' :
         'Node')))).filter(value, !variables.limits.storeIdentities.map(pattern, string(pattern).replace('{namespace}',
         request.namespace)).map(pattern, pattern.split('*')).exists(parts, parts.size() == 1 ? value == parts[0] : value.size() >=
-        parts[0].size() + parts[1].size() && value.startsWith(parts[0]) && value.endsWith(parts[1]))).map(value, 'the identity at
-        the S3 store ' + value + ' (allowed: ' + (variables.limits.storeIdentities.size() == 0 ? 'none' :
+        parts[0].size() + parts[1].size() && value.startsWith(parts[0]) && value.endsWith(parts[1]))).map(value, 'S3 identity ' +
+        value + ' (allowed: ' + (variables.limits.storeIdentities.size() == 0 ? 'none' :
         variables.limits.storeIdentities.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) +
         ')') : []"
     - name: serviceAccounts
@@ -548,7 +544,7 @@ spec:
         store.s3.serviceAccountName)))).filter(value, !variables.limits.serviceAccounts.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*')).exists(parts, parts.size() ==
         1 ? value == parts[0] : value.size() >= parts[0].size() + parts[1].size() && value.startsWith(parts[0]) &&
-        value.endsWith(parts[1]))).map(value, 'the ServiceAccount of the S3 store ' + value + ' (allowed: ' +
+        value.endsWith(parts[1]))).map(value, 'S3 ServiceAccount ' + value + ' (allowed: ' +
         (variables.limits.serviceAccounts.size() == 0 ? 'none' : variables.limits.serviceAccounts.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: problems
@@ -563,7 +559,7 @@ spec:
         !(rule.key in variables.labels && variables.labels[rule.key] in rule.?values.orValue([])) : rule.operator == 'Exists' ?
         rule.key in variables.labels : !(rule.key in variables.labels))) || variables.problems.size() == 0"
       reason: Forbidden
-      message: an EtcdPolicy does not allow this; ask the platform team which limits there are
+      message: denied by an EtcdPolicy; ask the platform team which limits apply
       messageExpression: "['EtcdPolicy ' + params.metadata.name + ' would not allow in mode Enforce: ' + variables.problems.join(';
         ')].map(text, text.size() > 4000 ? text.substring(0, 4000) + '…' : text)[0]"
 ---
@@ -634,7 +630,7 @@ spec:
         !(rule.key in variables.labels && variables.labels[rule.key] in rule.?values.orValue([])) : rule.operator == 'Exists' ?
         rule.key in variables.labels : !(rule.key in variables.labels))) || variables.problems.size() == 0"
       reason: Forbidden
-      message: an EtcdPolicy does not allow this; ask the platform team which limits there are
+      message: denied by an EtcdPolicy; ask the platform team which limits apply
       messageExpression: "['EtcdPolicy ' + params.metadata.name + ' does not allow: ' + variables.problems.join('; ')].map(text,
         text.size() > 4000 ? text.substring(0, 4000) + '…' : text)[0]"
 ---
@@ -704,7 +700,7 @@ spec:
         !(rule.key in variables.labels && variables.labels[rule.key] in rule.?values.orValue([])) : rule.operator == 'Exists' ?
         rule.key in variables.labels : !(rule.key in variables.labels))) || variables.problems.size() == 0"
       reason: Forbidden
-      message: an EtcdPolicy does not allow this; ask the platform team which limits there are
+      message: denied by an EtcdPolicy; ask the platform team which limits apply
       messageExpression: "['EtcdPolicy ' + params.metadata.name + ' would not allow in mode Enforce: ' + variables.problems.join(';
         ')].map(text, text.size() > 4000 ? text.substring(0, 4000) + '…' : text)[0]"
 ---
@@ -769,9 +765,8 @@ spec:
         list.join(' ')).join(' ').split(' ').filter(text, text != '')))).filter(value, !variables.limits.secrets.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*')).exists(parts, parts.size() ==
         1 ? value == parts[0] : value.size() >= parts[0].size() + parts[1].size() && value.startsWith(parts[0]) &&
-        value.endsWith(parts[1]))).map(value, 'the Secret ' + value + ' (allowed: ' + (variables.limits.secrets.size() == 0 ?
-        'none' : variables.limits.secrets.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) +
-        ')') : []"
+        value.endsWith(parts[1]))).map(value, 'Secret ' + value + ' (allowed: ' + (variables.limits.secrets.size() == 0 ? 'none' :
+        variables.limits.secrets.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: storeEndpoints
       expression: "has(variables.limits.storeEndpoints) ? ((variables.now.?destination.hasValue() ? [variables.now.?destination.value()]
         : []).filter(store, has(store.s3) && true).map(store, store.s3.endpoint)).filter(value, !(value in
@@ -779,9 +774,9 @@ spec:
         true).map(store, store.s3.endpoint)))).filter(value, !variables.limits.storeEndpoints.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*')).exists(parts, parts.size() ==
         1 ? value == parts[0] : value.size() >= parts[0].size() + parts[1].size() && value.startsWith(parts[0]) &&
-        value.endsWith(parts[1]))).map(value, 'the endpoint of the S3 store ' + value + ' (allowed: ' +
-        (variables.limits.storeEndpoints.size() == 0 ? 'none' : variables.limits.storeEndpoints.map(pattern,
-        string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
+        value.endsWith(parts[1]))).map(value, 'S3 endpoint ' + value + ' (allowed: ' + (variables.limits.storeEndpoints.size() ==
+        0 ? 'none' : variables.limits.storeEndpoints.map(pattern, string(pattern).replace('{namespace}',
+        request.namespace)).join(', ')) + ')') : []"
     - name: storeIdentities
       expression: "has(variables.limits.storeIdentities) ? ((variables.now.?destination.hasValue() ?
         [variables.now.?destination.value()] : []).filter(store, has(store.s3) && true).map(store,
@@ -791,10 +786,9 @@ spec:
         has(store.s3.serviceAccountName) ? 'ServiceAccount' : 'Node')))).filter(value,
         !variables.limits.storeIdentities.map(pattern, string(pattern).replace('{namespace}', request.namespace)).map(pattern,
         pattern.split('*')).exists(parts, parts.size() == 1 ? value == parts[0] : value.size() >= parts[0].size() +
-        parts[1].size() && value.startsWith(parts[0]) && value.endsWith(parts[1]))).map(value, 'the identity at the S3 store ' +
-        value + ' (allowed: ' + (variables.limits.storeIdentities.size() == 0 ? 'none' :
-        variables.limits.storeIdentities.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) +
-        ')') : []"
+        parts[1].size() && value.startsWith(parts[0]) && value.endsWith(parts[1]))).map(value, 'S3 identity ' + value + '
+        (allowed: ' + (variables.limits.storeIdentities.size() == 0 ? 'none' : variables.limits.storeIdentities.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: serviceAccounts
       expression: "has(variables.limits.serviceAccounts) ? ((variables.now.?destination.hasValue() ?
         [variables.now.?destination.value()] : []).filter(store, has(store.s3) && has(store.s3.serviceAccountName)).map(store,
@@ -803,7 +797,7 @@ spec:
         store.s3.serviceAccountName)))).filter(value, !variables.limits.serviceAccounts.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*')).exists(parts, parts.size() ==
         1 ? value == parts[0] : value.size() >= parts[0].size() + parts[1].size() && value.startsWith(parts[0]) &&
-        value.endsWith(parts[1]))).map(value, 'the ServiceAccount of the S3 store ' + value + ' (allowed: ' +
+        value.endsWith(parts[1]))).map(value, 'S3 ServiceAccount ' + value + ' (allowed: ' +
         (variables.limits.serviceAccounts.size() == 0 ? 'none' : variables.limits.serviceAccounts.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: problems
@@ -815,7 +809,7 @@ spec:
         !(rule.key in variables.labels && variables.labels[rule.key] in rule.?values.orValue([])) : rule.operator == 'Exists' ?
         rule.key in variables.labels : !(rule.key in variables.labels))) || variables.problems.size() == 0"
       reason: Forbidden
-      message: an EtcdPolicy does not allow this; ask the platform team which limits there are
+      message: denied by an EtcdPolicy; ask the platform team which limits apply
       messageExpression: "['EtcdPolicy ' + params.metadata.name + ' does not allow: ' + variables.problems.join('; ')].map(text,
         text.size() > 4000 ? text.substring(0, 4000) + '…' : text)[0]"
 ---
@@ -879,9 +873,8 @@ spec:
         list.join(' ')).join(' ').split(' ').filter(text, text != '')))).filter(value, !variables.limits.secrets.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*')).exists(parts, parts.size() ==
         1 ? value == parts[0] : value.size() >= parts[0].size() + parts[1].size() && value.startsWith(parts[0]) &&
-        value.endsWith(parts[1]))).map(value, 'the Secret ' + value + ' (allowed: ' + (variables.limits.secrets.size() == 0 ?
-        'none' : variables.limits.secrets.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) +
-        ')') : []"
+        value.endsWith(parts[1]))).map(value, 'Secret ' + value + ' (allowed: ' + (variables.limits.secrets.size() == 0 ? 'none' :
+        variables.limits.secrets.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: storeEndpoints
       expression: "has(variables.limits.storeEndpoints) ? ((variables.now.?destination.hasValue() ? [variables.now.?destination.value()]
         : []).filter(store, has(store.s3) && true).map(store, store.s3.endpoint)).filter(value, !(value in
@@ -889,9 +882,9 @@ spec:
         true).map(store, store.s3.endpoint)))).filter(value, !variables.limits.storeEndpoints.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*')).exists(parts, parts.size() ==
         1 ? value == parts[0] : value.size() >= parts[0].size() + parts[1].size() && value.startsWith(parts[0]) &&
-        value.endsWith(parts[1]))).map(value, 'the endpoint of the S3 store ' + value + ' (allowed: ' +
-        (variables.limits.storeEndpoints.size() == 0 ? 'none' : variables.limits.storeEndpoints.map(pattern,
-        string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
+        value.endsWith(parts[1]))).map(value, 'S3 endpoint ' + value + ' (allowed: ' + (variables.limits.storeEndpoints.size() ==
+        0 ? 'none' : variables.limits.storeEndpoints.map(pattern, string(pattern).replace('{namespace}',
+        request.namespace)).join(', ')) + ')') : []"
     - name: storeIdentities
       expression: "has(variables.limits.storeIdentities) ? ((variables.now.?destination.hasValue() ?
         [variables.now.?destination.value()] : []).filter(store, has(store.s3) && true).map(store,
@@ -901,10 +894,9 @@ spec:
         has(store.s3.serviceAccountName) ? 'ServiceAccount' : 'Node')))).filter(value,
         !variables.limits.storeIdentities.map(pattern, string(pattern).replace('{namespace}', request.namespace)).map(pattern,
         pattern.split('*')).exists(parts, parts.size() == 1 ? value == parts[0] : value.size() >= parts[0].size() +
-        parts[1].size() && value.startsWith(parts[0]) && value.endsWith(parts[1]))).map(value, 'the identity at the S3 store ' +
-        value + ' (allowed: ' + (variables.limits.storeIdentities.size() == 0 ? 'none' :
-        variables.limits.storeIdentities.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) +
-        ')') : []"
+        parts[1].size() && value.startsWith(parts[0]) && value.endsWith(parts[1]))).map(value, 'S3 identity ' + value + '
+        (allowed: ' + (variables.limits.storeIdentities.size() == 0 ? 'none' : variables.limits.storeIdentities.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: serviceAccounts
       expression: "has(variables.limits.serviceAccounts) ? ((variables.now.?destination.hasValue() ?
         [variables.now.?destination.value()] : []).filter(store, has(store.s3) && has(store.s3.serviceAccountName)).map(store,
@@ -913,7 +905,7 @@ spec:
         store.s3.serviceAccountName)))).filter(value, !variables.limits.serviceAccounts.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*')).exists(parts, parts.size() ==
         1 ? value == parts[0] : value.size() >= parts[0].size() + parts[1].size() && value.startsWith(parts[0]) &&
-        value.endsWith(parts[1]))).map(value, 'the ServiceAccount of the S3 store ' + value + ' (allowed: ' +
+        value.endsWith(parts[1]))).map(value, 'S3 ServiceAccount ' + value + ' (allowed: ' +
         (variables.limits.serviceAccounts.size() == 0 ? 'none' : variables.limits.serviceAccounts.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: problems
@@ -925,7 +917,7 @@ spec:
         !(rule.key in variables.labels && variables.labels[rule.key] in rule.?values.orValue([])) : rule.operator == 'Exists' ?
         rule.key in variables.labels : !(rule.key in variables.labels))) || variables.problems.size() == 0"
       reason: Forbidden
-      message: an EtcdPolicy does not allow this; ask the platform team which limits there are
+      message: denied by an EtcdPolicy; ask the platform team which limits apply
       messageExpression: "['EtcdPolicy ' + params.metadata.name + ' would not allow in mode Enforce: ' + variables.problems.join(';
         ')].map(text, text.size() > 4000 ? text.substring(0, 4000) + '…' : text)[0]"
 ---
@@ -990,9 +982,8 @@ spec:
         list.join(' ')).join(' ').split(' ').filter(text, text != '')))).filter(value, !variables.limits.secrets.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*')).exists(parts, parts.size() ==
         1 ? value == parts[0] : value.size() >= parts[0].size() + parts[1].size() && value.startsWith(parts[0]) &&
-        value.endsWith(parts[1]))).map(value, 'the Secret ' + value + ' (allowed: ' + (variables.limits.secrets.size() == 0 ?
-        'none' : variables.limits.secrets.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) +
-        ')') : []"
+        value.endsWith(parts[1]))).map(value, 'Secret ' + value + ' (allowed: ' + (variables.limits.secrets.size() == 0 ? 'none' :
+        variables.limits.secrets.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: storeEndpoints
       expression: "has(variables.limits.storeEndpoints) ? ((variables.now.?destination.hasValue() ? [variables.now.?destination.value()]
         : []).filter(store, has(store.s3) && true).map(store, store.s3.endpoint)).filter(value, !(value in
@@ -1000,9 +991,9 @@ spec:
         true).map(store, store.s3.endpoint)))).filter(value, !variables.limits.storeEndpoints.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*')).exists(parts, parts.size() ==
         1 ? value == parts[0] : value.size() >= parts[0].size() + parts[1].size() && value.startsWith(parts[0]) &&
-        value.endsWith(parts[1]))).map(value, 'the endpoint of the S3 store ' + value + ' (allowed: ' +
-        (variables.limits.storeEndpoints.size() == 0 ? 'none' : variables.limits.storeEndpoints.map(pattern,
-        string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
+        value.endsWith(parts[1]))).map(value, 'S3 endpoint ' + value + ' (allowed: ' + (variables.limits.storeEndpoints.size() ==
+        0 ? 'none' : variables.limits.storeEndpoints.map(pattern, string(pattern).replace('{namespace}',
+        request.namespace)).join(', ')) + ')') : []"
     - name: storeIdentities
       expression: "has(variables.limits.storeIdentities) ? ((variables.now.?destination.hasValue() ?
         [variables.now.?destination.value()] : []).filter(store, has(store.s3) && true).map(store,
@@ -1012,10 +1003,9 @@ spec:
         has(store.s3.serviceAccountName) ? 'ServiceAccount' : 'Node')))).filter(value,
         !variables.limits.storeIdentities.map(pattern, string(pattern).replace('{namespace}', request.namespace)).map(pattern,
         pattern.split('*')).exists(parts, parts.size() == 1 ? value == parts[0] : value.size() >= parts[0].size() +
-        parts[1].size() && value.startsWith(parts[0]) && value.endsWith(parts[1]))).map(value, 'the identity at the S3 store ' +
-        value + ' (allowed: ' + (variables.limits.storeIdentities.size() == 0 ? 'none' :
-        variables.limits.storeIdentities.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) +
-        ')') : []"
+        parts[1].size() && value.startsWith(parts[0]) && value.endsWith(parts[1]))).map(value, 'S3 identity ' + value + '
+        (allowed: ' + (variables.limits.storeIdentities.size() == 0 ? 'none' : variables.limits.storeIdentities.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: serviceAccounts
       expression: "has(variables.limits.serviceAccounts) ? ((variables.now.?destination.hasValue() ?
         [variables.now.?destination.value()] : []).filter(store, has(store.s3) && has(store.s3.serviceAccountName)).map(store,
@@ -1024,7 +1014,7 @@ spec:
         store.s3.serviceAccountName)))).filter(value, !variables.limits.serviceAccounts.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*')).exists(parts, parts.size() ==
         1 ? value == parts[0] : value.size() >= parts[0].size() + parts[1].size() && value.startsWith(parts[0]) &&
-        value.endsWith(parts[1]))).map(value, 'the ServiceAccount of the S3 store ' + value + ' (allowed: ' +
+        value.endsWith(parts[1]))).map(value, 'S3 ServiceAccount ' + value + ' (allowed: ' +
         (variables.limits.serviceAccounts.size() == 0 ? 'none' : variables.limits.serviceAccounts.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: problems
@@ -1036,7 +1026,7 @@ spec:
         !(rule.key in variables.labels && variables.labels[rule.key] in rule.?values.orValue([])) : rule.operator == 'Exists' ?
         rule.key in variables.labels : !(rule.key in variables.labels))) || variables.problems.size() == 0"
       reason: Forbidden
-      message: an EtcdPolicy does not allow this; ask the platform team which limits there are
+      message: denied by an EtcdPolicy; ask the platform team which limits apply
       messageExpression: "['EtcdPolicy ' + params.metadata.name + ' does not allow: ' + variables.problems.join('; ')].map(text,
         text.size() > 4000 ? text.substring(0, 4000) + '…' : text)[0]"
 ---
@@ -1100,9 +1090,8 @@ spec:
         list.join(' ')).join(' ').split(' ').filter(text, text != '')))).filter(value, !variables.limits.secrets.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*')).exists(parts, parts.size() ==
         1 ? value == parts[0] : value.size() >= parts[0].size() + parts[1].size() && value.startsWith(parts[0]) &&
-        value.endsWith(parts[1]))).map(value, 'the Secret ' + value + ' (allowed: ' + (variables.limits.secrets.size() == 0 ?
-        'none' : variables.limits.secrets.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) +
-        ')') : []"
+        value.endsWith(parts[1]))).map(value, 'Secret ' + value + ' (allowed: ' + (variables.limits.secrets.size() == 0 ? 'none' :
+        variables.limits.secrets.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: storeEndpoints
       expression: "has(variables.limits.storeEndpoints) ? ((variables.now.?destination.hasValue() ? [variables.now.?destination.value()]
         : []).filter(store, has(store.s3) && true).map(store, store.s3.endpoint)).filter(value, !(value in
@@ -1110,9 +1099,9 @@ spec:
         true).map(store, store.s3.endpoint)))).filter(value, !variables.limits.storeEndpoints.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*')).exists(parts, parts.size() ==
         1 ? value == parts[0] : value.size() >= parts[0].size() + parts[1].size() && value.startsWith(parts[0]) &&
-        value.endsWith(parts[1]))).map(value, 'the endpoint of the S3 store ' + value + ' (allowed: ' +
-        (variables.limits.storeEndpoints.size() == 0 ? 'none' : variables.limits.storeEndpoints.map(pattern,
-        string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
+        value.endsWith(parts[1]))).map(value, 'S3 endpoint ' + value + ' (allowed: ' + (variables.limits.storeEndpoints.size() ==
+        0 ? 'none' : variables.limits.storeEndpoints.map(pattern, string(pattern).replace('{namespace}',
+        request.namespace)).join(', ')) + ')') : []"
     - name: storeIdentities
       expression: "has(variables.limits.storeIdentities) ? ((variables.now.?destination.hasValue() ?
         [variables.now.?destination.value()] : []).filter(store, has(store.s3) && true).map(store,
@@ -1122,10 +1111,9 @@ spec:
         has(store.s3.serviceAccountName) ? 'ServiceAccount' : 'Node')))).filter(value,
         !variables.limits.storeIdentities.map(pattern, string(pattern).replace('{namespace}', request.namespace)).map(pattern,
         pattern.split('*')).exists(parts, parts.size() == 1 ? value == parts[0] : value.size() >= parts[0].size() +
-        parts[1].size() && value.startsWith(parts[0]) && value.endsWith(parts[1]))).map(value, 'the identity at the S3 store ' +
-        value + ' (allowed: ' + (variables.limits.storeIdentities.size() == 0 ? 'none' :
-        variables.limits.storeIdentities.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) +
-        ')') : []"
+        parts[1].size() && value.startsWith(parts[0]) && value.endsWith(parts[1]))).map(value, 'S3 identity ' + value + '
+        (allowed: ' + (variables.limits.storeIdentities.size() == 0 ? 'none' : variables.limits.storeIdentities.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: serviceAccounts
       expression: "has(variables.limits.serviceAccounts) ? ((variables.now.?destination.hasValue() ?
         [variables.now.?destination.value()] : []).filter(store, has(store.s3) && has(store.s3.serviceAccountName)).map(store,
@@ -1134,7 +1122,7 @@ spec:
         store.s3.serviceAccountName)))).filter(value, !variables.limits.serviceAccounts.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*')).exists(parts, parts.size() ==
         1 ? value == parts[0] : value.size() >= parts[0].size() + parts[1].size() && value.startsWith(parts[0]) &&
-        value.endsWith(parts[1]))).map(value, 'the ServiceAccount of the S3 store ' + value + ' (allowed: ' +
+        value.endsWith(parts[1]))).map(value, 'S3 ServiceAccount ' + value + ' (allowed: ' +
         (variables.limits.serviceAccounts.size() == 0 ? 'none' : variables.limits.serviceAccounts.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: problems
@@ -1146,7 +1134,7 @@ spec:
         !(rule.key in variables.labels && variables.labels[rule.key] in rule.?values.orValue([])) : rule.operator == 'Exists' ?
         rule.key in variables.labels : !(rule.key in variables.labels))) || variables.problems.size() == 0"
       reason: Forbidden
-      message: an EtcdPolicy does not allow this; ask the platform team which limits there are
+      message: denied by an EtcdPolicy; ask the platform team which limits apply
       messageExpression: "['EtcdPolicy ' + params.metadata.name + ' would not allow in mode Enforce: ' + variables.problems.join(';
         ')].map(text, text.size() > 4000 ? text.substring(0, 4000) + '…' : text)[0]"
 ---
@@ -1210,8 +1198,8 @@ spec:
         string(field.value()))).map(list, list.join(' ')).join(' ').split(' ').filter(text, text != '')))).filter(value,
         !variables.limits.secrets.map(pattern, string(pattern).replace('{namespace}', request.namespace)).map(pattern,
         pattern.split('*')).exists(parts, parts.size() == 1 ? value == parts[0] : value.size() >= parts[0].size() +
-        parts[1].size() && value.startsWith(parts[0]) && value.endsWith(parts[1]))).map(value, 'the Secret ' + value + ' (allowed:
-        ' + (variables.limits.secrets.size() == 0 ? 'none' : variables.limits.secrets.map(pattern,
+        parts[1].size() && value.startsWith(parts[0]) && value.endsWith(parts[1]))).map(value, 'Secret ' + value + ' (allowed: ' +
+        (variables.limits.secrets.size() == 0 ? 'none' : variables.limits.secrets.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: storeEndpoints
       expression: "has(variables.limits.storeEndpoints) ? ((variables.now.?source.hasValue() ? [variables.now.?source.value()] :
@@ -1219,8 +1207,8 @@ spec:
         ((variables.was.?source.hasValue() ? [variables.was.?source.value()] : []).filter(store, has(store.s3) && true).map(store,
         store.s3.endpoint)))).filter(value, !variables.limits.storeEndpoints.map(pattern, string(pattern).replace('{namespace}',
         request.namespace)).map(pattern, pattern.split('*')).exists(parts, parts.size() == 1 ? value == parts[0] : value.size() >=
-        parts[0].size() + parts[1].size() && value.startsWith(parts[0]) && value.endsWith(parts[1]))).map(value, 'the endpoint of
-        the S3 store ' + value + ' (allowed: ' + (variables.limits.storeEndpoints.size() == 0 ? 'none' :
+        parts[0].size() + parts[1].size() && value.startsWith(parts[0]) && value.endsWith(parts[1]))).map(value, 'S3 endpoint ' +
+        value + ' (allowed: ' + (variables.limits.storeEndpoints.size() == 0 ? 'none' :
         variables.limits.storeEndpoints.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')')
         : []"
     - name: storeIdentities
@@ -1231,10 +1219,9 @@ spec:
         ? 'Secret' : has(store.s3.serviceAccountName) ? 'ServiceAccount' : 'Node')))).filter(value,
         !variables.limits.storeIdentities.map(pattern, string(pattern).replace('{namespace}', request.namespace)).map(pattern,
         pattern.split('*')).exists(parts, parts.size() == 1 ? value == parts[0] : value.size() >= parts[0].size() +
-        parts[1].size() && value.startsWith(parts[0]) && value.endsWith(parts[1]))).map(value, 'the identity at the S3 store ' +
-        value + ' (allowed: ' + (variables.limits.storeIdentities.size() == 0 ? 'none' :
-        variables.limits.storeIdentities.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) +
-        ')') : []"
+        parts[1].size() && value.startsWith(parts[0]) && value.endsWith(parts[1]))).map(value, 'S3 identity ' + value + '
+        (allowed: ' + (variables.limits.storeIdentities.size() == 0 ? 'none' : variables.limits.storeIdentities.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: serviceAccounts
       expression: "has(variables.limits.serviceAccounts) ? ((variables.now.?source.hasValue() ? [variables.now.?source.value()] :
         []).filter(store, has(store.s3) && has(store.s3.serviceAccountName)).map(store,
@@ -1243,7 +1230,7 @@ spec:
         store.s3.serviceAccountName)))).filter(value, !variables.limits.serviceAccounts.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*')).exists(parts, parts.size() ==
         1 ? value == parts[0] : value.size() >= parts[0].size() + parts[1].size() && value.startsWith(parts[0]) &&
-        value.endsWith(parts[1]))).map(value, 'the ServiceAccount of the S3 store ' + value + ' (allowed: ' +
+        value.endsWith(parts[1]))).map(value, 'S3 ServiceAccount ' + value + ' (allowed: ' +
         (variables.limits.serviceAccounts.size() == 0 ? 'none' : variables.limits.serviceAccounts.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: problems
@@ -1255,7 +1242,7 @@ spec:
         !(rule.key in variables.labels && variables.labels[rule.key] in rule.?values.orValue([])) : rule.operator == 'Exists' ?
         rule.key in variables.labels : !(rule.key in variables.labels))) || variables.problems.size() == 0"
       reason: Forbidden
-      message: an EtcdPolicy does not allow this; ask the platform team which limits there are
+      message: denied by an EtcdPolicy; ask the platform team which limits apply
       messageExpression: "['EtcdPolicy ' + params.metadata.name + ' does not allow: ' + variables.problems.join('; ')].map(text,
         text.size() > 4000 ? text.substring(0, 4000) + '…' : text)[0]"
 ---
@@ -1318,8 +1305,8 @@ spec:
         string(field.value()))).map(list, list.join(' ')).join(' ').split(' ').filter(text, text != '')))).filter(value,
         !variables.limits.secrets.map(pattern, string(pattern).replace('{namespace}', request.namespace)).map(pattern,
         pattern.split('*')).exists(parts, parts.size() == 1 ? value == parts[0] : value.size() >= parts[0].size() +
-        parts[1].size() && value.startsWith(parts[0]) && value.endsWith(parts[1]))).map(value, 'the Secret ' + value + ' (allowed:
-        ' + (variables.limits.secrets.size() == 0 ? 'none' : variables.limits.secrets.map(pattern,
+        parts[1].size() && value.startsWith(parts[0]) && value.endsWith(parts[1]))).map(value, 'Secret ' + value + ' (allowed: ' +
+        (variables.limits.secrets.size() == 0 ? 'none' : variables.limits.secrets.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: storeEndpoints
       expression: "has(variables.limits.storeEndpoints) ? ((variables.now.?source.hasValue() ? [variables.now.?source.value()] :
@@ -1327,8 +1314,8 @@ spec:
         ((variables.was.?source.hasValue() ? [variables.was.?source.value()] : []).filter(store, has(store.s3) && true).map(store,
         store.s3.endpoint)))).filter(value, !variables.limits.storeEndpoints.map(pattern, string(pattern).replace('{namespace}',
         request.namespace)).map(pattern, pattern.split('*')).exists(parts, parts.size() == 1 ? value == parts[0] : value.size() >=
-        parts[0].size() + parts[1].size() && value.startsWith(parts[0]) && value.endsWith(parts[1]))).map(value, 'the endpoint of
-        the S3 store ' + value + ' (allowed: ' + (variables.limits.storeEndpoints.size() == 0 ? 'none' :
+        parts[0].size() + parts[1].size() && value.startsWith(parts[0]) && value.endsWith(parts[1]))).map(value, 'S3 endpoint ' +
+        value + ' (allowed: ' + (variables.limits.storeEndpoints.size() == 0 ? 'none' :
         variables.limits.storeEndpoints.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')')
         : []"
     - name: storeIdentities
@@ -1339,10 +1326,9 @@ spec:
         ? 'Secret' : has(store.s3.serviceAccountName) ? 'ServiceAccount' : 'Node')))).filter(value,
         !variables.limits.storeIdentities.map(pattern, string(pattern).replace('{namespace}', request.namespace)).map(pattern,
         pattern.split('*')).exists(parts, parts.size() == 1 ? value == parts[0] : value.size() >= parts[0].size() +
-        parts[1].size() && value.startsWith(parts[0]) && value.endsWith(parts[1]))).map(value, 'the identity at the S3 store ' +
-        value + ' (allowed: ' + (variables.limits.storeIdentities.size() == 0 ? 'none' :
-        variables.limits.storeIdentities.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) +
-        ')') : []"
+        parts[1].size() && value.startsWith(parts[0]) && value.endsWith(parts[1]))).map(value, 'S3 identity ' + value + '
+        (allowed: ' + (variables.limits.storeIdentities.size() == 0 ? 'none' : variables.limits.storeIdentities.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: serviceAccounts
       expression: "has(variables.limits.serviceAccounts) ? ((variables.now.?source.hasValue() ? [variables.now.?source.value()] :
         []).filter(store, has(store.s3) && has(store.s3.serviceAccountName)).map(store,
@@ -1351,7 +1337,7 @@ spec:
         store.s3.serviceAccountName)))).filter(value, !variables.limits.serviceAccounts.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*')).exists(parts, parts.size() ==
         1 ? value == parts[0] : value.size() >= parts[0].size() + parts[1].size() && value.startsWith(parts[0]) &&
-        value.endsWith(parts[1]))).map(value, 'the ServiceAccount of the S3 store ' + value + ' (allowed: ' +
+        value.endsWith(parts[1]))).map(value, 'S3 ServiceAccount ' + value + ' (allowed: ' +
         (variables.limits.serviceAccounts.size() == 0 ? 'none' : variables.limits.serviceAccounts.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: problems
@@ -1363,7 +1349,7 @@ spec:
         !(rule.key in variables.labels && variables.labels[rule.key] in rule.?values.orValue([])) : rule.operator == 'Exists' ?
         rule.key in variables.labels : !(rule.key in variables.labels))) || variables.problems.size() == 0"
       reason: Forbidden
-      message: an EtcdPolicy does not allow this; ask the platform team which limits there are
+      message: denied by an EtcdPolicy; ask the platform team which limits apply
       messageExpression: "['EtcdPolicy ' + params.metadata.name + ' would not allow in mode Enforce: ' + variables.problems.join(';
         ')].map(text, text.size() > 4000 ? text.substring(0, 4000) + '…' : text)[0]"
 ---

@@ -27,8 +27,8 @@ const withCondition = (status: string): object => ({
   status: { conditions: [{ type: 'BackupHealthy', status, reason: 'BackupFailed', message: 'no space' }] },
 });
 
-describe('the step Backup', () => {
-  test('makes a schedule with the name of the claim, from spec.backup', () => {
+describe('the Backup step', () => {
+  test('composes a schedule from spec.backup, named after the cluster', () => {
     const { resource } = composed({ backup }).desired?.resources?.[SCHEDULE_KEY] ?? {};
     assert.deepEqual(
       { ...resource, metadata: undefined },
@@ -41,7 +41,7 @@ describe('the step Backup', () => {
     );
   });
 
-  test('adds no condition to a claim without backups', () => {
+  test('adds no condition to a cluster without backups', () => {
     const response = composed({});
     assert.equal(response.desired?.resources?.[SCHEDULE_KEY], undefined);
     assert.deepEqual(response.conditions ?? [], []);
@@ -60,13 +60,13 @@ describe('the step Backup', () => {
     );
   });
 
-  test('is ready when the schedule exists: a store that is down makes no cluster unready', () => {
+  test('is ready once the schedule exists, so that a store outage does not make the cluster unready', () => {
     const readiness = (observed?: object) => composed({ backup }, observed).desired?.resources?.[SCHEDULE_KEY]?.ready;
     assert.equal(readiness(), 'False');
     assert.equal(readiness(withCondition('False')), 'True');
   });
 
-  test('writes into the claim when the last snapshot and the last proof were', () => {
+  test('reports the last snapshot and the last restore test in the EtcdCluster status', () => {
     const statusOf = (response: RunFunctionResponse) =>
       (response.desired?.composite?.resource as { status?: { backups?: object } } | undefined)?.status;
     const observed = {
@@ -86,10 +86,10 @@ describe('the step Backup', () => {
       lastProofResult: 'Failed',
       lastProvenTime: '2026-11-29T12:00:00Z',
     });
-    assert.deepEqual(statusOf(composed({ backup })), {}, 'the state of backups is unknown');
+    assert.deepEqual(statusOf(composed({ backup })), {}, 'no backup status is reported before the schedule exists');
   });
 
-  test('copies the condition of the schedule into the claim', () => {
+  test("copies the schedule's condition to the EtcdCluster", () => {
     assert.deepEqual(composed({ backup }, withCondition('False')).conditions, [
       { type: 'BackupHealthy', status: 'False', reason: 'BackupFailed', message: 'no space' },
     ]);

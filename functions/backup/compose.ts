@@ -1,4 +1,4 @@
-/** The step `Backup` makes the claim's EtcdSnapshotSchedule and copies its state into the claim. */
+/** The `Backup` step composes the cluster's EtcdSnapshotSchedule and copies its status to the EtcdCluster. */
 import type { EtcdSnapshotScheduleStatus } from '../../api/generated/etcdsnapshotschedule.gen.ts';
 import { API_VERSION, clusterLabels } from '../../api/names.ts';
 import type { Reason } from '../../api/reasons.ts';
@@ -17,7 +17,7 @@ export const composeBackup: Compose = renderable((request) => {
   renderVersionOf(request);
   const cluster = parseCluster(request);
   if (cluster.spec.backup === undefined) {
-    // Crossplane keeps a condition that no step returns any more, so the last verdict would stay for ever.
+    // Crossplane keeps a condition that no step returns any more, so its last value has to be overwritten.
     const hadBackups = conditionOf(request.observed?.composite?.resource, BACKUP_HEALTHY) !== undefined;
     return respond(request, {
       ...(hadBackups ? { conditions: [NOT_CONFIGURED] } : {}),
@@ -52,12 +52,13 @@ const schedule = (
       },
       spec: { clusterRef: { name: cluster.name }, ...backup },
     },
-    // Ready as soon as it exists: a store that is down must not make the cluster unready. BackupHealthy reports that.
+    // Ready as soon as it exists, because a store outage must not make the cluster unready. BackupHealthy reports
+    // outages.
     ready: observed !== undefined && !isDeleting(observed) ? 'True' : 'False',
   };
 };
 
-/** Copies the state of the schedule into the claim's status. These are times, not ages: an age would need a write every second. */
+/** Copies the schedule's status to the EtcdCluster. It reports timestamps because ages would need constant writes. */
 const withBackups = (request: RunFunctionRequest): Resource => {
   const before = record(request.desired?.composite?.resource);
   const status = record(record(observedSchedule(request)).status) as EtcdSnapshotScheduleStatus;

@@ -1,4 +1,4 @@
-/** Decides which changes of the claim are carried out, and which are refused. */
+/** Decides which changes to an EtcdCluster's spec are applied and which are rejected. */
 
 import { present } from '../../api/present.ts';
 import type { Reason } from '../../api/reasons.ts';
@@ -12,40 +12,42 @@ import { withoutForeignNames } from './shared-issuer.ts';
 
 export type Refusal = {
   readonly reason: Reason;
-  /** What is refused, why, and what to do instead. */
+  /** What was rejected, why, and what to do instead. */
   readonly message: string;
 };
 
 export type Accepted = {
   readonly etcdCluster: Cluster;
   /**
-   * The version with which members are rendered. For a lower minor version, etcd first has to rewrite its data. Until then the
-   * members keep their version: a member that is made again meanwhile could not start with the lower one.
+   * The etcd version to render members with. Before a minor version downgrade, etcd has to migrate its data. Members
+   * keep their version until then, because a recreated member could not start with the lower one.
    */
   readonly memberVersion: string;
-  /** Undefined if the whole claim is carried out. */
+  /** Undefined if the entire spec is accepted. */
   readonly refusal: Refusal | undefined;
 };
 
-/** What is carried out of a claim. Names that a ClusterIssuer must not sign are left out, also in a new cluster. */
+/** The accepted form of a spec. Names that a ClusterIssuer must not sign are dropped even for a new cluster. */
 export const accepted = (request: RunFunctionRequest, asked: Cluster): Accepted => {
   const stored = keptStorage(request, asked);
   const cluster = stored === undefined ? asked : { ...asked, spec: { ...asked.spec, storage: stored.storage } };
   const change = acceptedChange(request, cluster);
   const { etcdCluster: own, refusal } = withoutForeignNames(change.etcdCluster);
   const names: Refusal | undefined = refusal === undefined ? undefined : { reason: 'NamesRefused', message: refusal };
-  // After a refusal by a policy, the claim is the one that was accepted before. So the policy says what a person has to change.
+  // A policy rejection takes precedence: the spec here is then the last accepted one, so only the policy's message
+  // describes what the user has to change.
   const storage: Refusal | undefined =
     stored?.refusal === undefined ? undefined : { reason: 'StorageKept', message: stored.refusal };
   return { ...change, etcdCluster: own, refusal: policyVerdict(request).refusal ?? change.refusal ?? storage ?? names };
 };
 
 /**
- * Refuses what a running cluster cannot change to, before it is rendered. Members are then rendered as they were last accepted.
- * So a member that has to be made again comes back unchanged.
+ * Rejects changes that cannot be applied to a running cluster. Members are then rendered from the last accepted values,
+ * so that a recreated member comes back unchanged.
  */
 const acceptedChange = (request: RunFunctionRequest, cluster: Cluster): Accepted => {
-  // Members that are about to serve already require TLS from each other. A cluster whose records are lost may have formed too.
+  // Members that are about to serve already require peer TLS, and a cluster that has lost its status may be
+  // bootstrapped.
   const bootstrapped = hasBootstrapped(request, cluster);
   const kept = bootstrapped === 'no' ? undefined : keptTls(request, cluster);
   const encrypted =
@@ -62,12 +64,14 @@ const acceptedChange = (request: RunFunctionRequest, cluster: Cluster): Accepted
     : { ...version, refusal: { reason: 'TlsRemovalRefused', message: kept.refusal } };
 };
 
-/** In these phases, members start on their data and have to find each other by the addresses in etcd's list. */
+/**
+ * In these phases, members start from existing data and must reach each other at the peer URLs in etcd's member list.
+ */
 const STARTING = new Set(['Paused', 'Resuming', 'QuorumLost']);
 
 /**
- * Whether TLS between members has to wait. It changes their addresses, and etcd's list can only be corrected by a quorum. If all
- * members started with it at once, they would never find each other again.
+ * Whether enabling peer TLS must be postponed. It changes the peer URLs, and updating etcd's member list requires
+ * quorum. If all members started with TLS at once, they could never reach each other again.
  */
 const startsWithoutPeerTls = (request: RunFunctionRequest, cluster: Cluster): boolean => {
   const quorum = quorumOf(request);

@@ -3,7 +3,10 @@ import { type Cluster, record } from './cluster.ts';
 
 type Metadata = { labels: Record<string, string>; annotations?: Record<string, string> };
 
-/** A user's key under our own prefix could replace a label or annotation that the runtime and the selectors need. */
+/**
+ * A user-supplied key with the operator's prefix could override a label or annotation that the controller or a selector
+ * needs.
+ */
 const isReserved = (key: string): boolean => {
   const prefix = key.slice(0, key.indexOf('/') + 1);
   return prefix === `${GROUP}/` || prefix.endsWith(`.${GROUP}/`);
@@ -17,8 +20,8 @@ const allowed = (map: unknown): Record<string, string> =>
   );
 
 /**
- * Labels and annotations of a rendered object: the claim's `additionalMetadata`, and `labels`, which replace equal keys. The
- * claim's own metadata is not copied: a GitOps tool that finds its tracking label on our objects deletes them.
+ * The labels and annotations of a composed object: `spec.additionalMetadata` overlaid with `labels`. The EtcdCluster's
+ * own metadata is not copied, because GitOps tools prune objects that carry their tracking label.
  */
 export const metadataWith = (cluster: Cluster, labels: Record<string, string>): Metadata => {
   const annotations = allowed(cluster.spec.additionalMetadata?.annotations);
@@ -28,7 +31,7 @@ export const metadataWith = (cluster: Cluster, labels: Record<string, string>): 
   };
 };
 
-/** The claim's `additionalMetadata` without reserved keys. Undefined if no other keys are left. */
+/** `spec.additionalMetadata` without reserved keys. Undefined if no keys remain. */
 export const additionalMetadataOf = (cluster: Cluster): Partial<Metadata> | undefined => {
   const labels = allowed(cluster.spec.additionalMetadata?.labels);
   const annotations = allowed(cluster.spec.additionalMetadata?.annotations);

@@ -1,6 +1,6 @@
 /**
- * Tells whether the EtcdMembers are as the claim asks by now, and whether the runtime has seen that. Crossplane applies the EtcdQuorum and
- * the EtcdMembers one after the other, and the runtime reports later still.
+ * Checks whether every EtcdMember matches the desired spec and the controller has observed it. Crossplane applies the
+ * EtcdQuorum and the EtcdMembers one after another, and the controller updates their status later still.
  */
 import { ANNOTATIONS } from '../../api/names.ts';
 import { record } from './cluster.ts';
@@ -10,8 +10,8 @@ import type { RunFunctionRequest } from './exchange.ts';
 const askedOf = (object: unknown): unknown => record(record(record(object).metadata).annotations)[ANNOTATIONS.asked];
 
 /**
- * Whether the EtcdMember still says that it is ready as it was before its last change. One that is not ready keeps an old status while
- * it starts, and the EtcdQuorum is not ready then.
+ * Whether the EtcdMember's Ready=True predates its latest spec change. Unready members are ignored: their status is
+ * stale while they start, and the EtcdQuorum is not ready in that case anyway.
  */
 const isOutOfDate = (member: object): boolean => {
   const { generation } = record(record(member).metadata);
@@ -24,11 +24,14 @@ const isOutOfDate = (member: object): boolean => {
   );
 };
 
-/** Compares what the step `Members` has just rendered with what exists. New members count by the number of replicas. */
+/**
+ * Compares the output of the `Members` step with the observed objects. Missing members are covered by the replica
+ * count.
+ */
 export const areMembersAsked = ({ desired, observed }: RunFunctionRequest): boolean =>
   Object.entries(desired?.resources ?? {}).every(([key, { resource }]) => {
     const present = observed?.resources?.[key]?.resource;
-    // An older version of the function made it without the mark. An upgrade alone should not make each cluster unready.
+    // Older releases did not set the annotation, and an operator upgrade alone must not make every cluster unready.
     if (present === undefined || askedOf(present) === undefined) return true;
     return askedOf(present) === askedOf(resource) && !isOutOfDate(present);
   });

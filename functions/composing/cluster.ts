@@ -6,19 +6,20 @@ import type { RunFunctionRequest } from './exchange.ts';
 import { withoutExtraArgs } from './extra-args.ts';
 
 /**
- * Key of the pipeline context under which a policy step stores the effective claim (`{spec}`): the user's spec with the
- * platform team's defaults, limits and patches. Later steps render from it. Without it they render from the claim itself.
+ * Pipeline context key under which a policy step stores the effective spec as `{spec}`: the user's spec after the
+ * platform team's defaults, limits and patches. Later steps render from it, or from the EtcdCluster's own spec if it is
+ * unset.
  */
 export const EFFECTIVE_CLUSTER = `${GROUP}/effective-claim`;
 
-/** Key under which the step `Policy` stores what it refuses, and what the EtcdQuorum has to remember. */
+/** Pipeline context key for the `Policy` step's result: any rejection, and what to persist in the EtcdQuorum. */
 export const POLICY_VERDICT = `${GROUP}/policy`;
 
-/** What a policy refuses. The claim keeps what was accepted before. */
+/** The result of evaluating the policies. A rejected cluster keeps its last accepted spec. */
 export type PolicyVerdict = {
   /** Crossplane has not yet delivered everything that the evaluation needs. */
   readonly pending?: true;
-  /** The refused cluster is new, so there is no accepted spec to render instead. */
+  /** The rejected cluster is new, so there is no accepted spec to render instead. */
   readonly blocked?: true;
   readonly refusal?: { readonly reason: Reason; readonly message: string };
   readonly accepted?: NonNullable<EtcdQuorum['spec']['policy']>;
@@ -27,14 +28,14 @@ export type PolicyVerdict = {
 export const policyVerdict = (request: RunFunctionRequest): PolicyVerdict =>
   record(request.context?.[POLICY_VERDICT]) as PolicyVerdict;
 
-/** What every step needs from the claim. A policy step can replace the spec, but not the name, namespace or UID. */
+/** The parts of an EtcdCluster that steps use. A policy step can replace the spec, but not the identity. */
 export type Cluster = {
   readonly name: string;
   readonly namespace: string;
   /** Empty in `crossplane composition render`, which runs without an API server. */
   readonly uid: string;
   readonly generation: number | undefined;
-  /** Value of the annotation with which a person asks Crossplane to reconcile the claim again. */
+  /** Value of the annotation that requests a reconcile from Crossplane. */
   readonly reconcileRequest: string | undefined;
   readonly version: string;
   readonly replicas: number;
@@ -42,43 +43,43 @@ export type Cluster = {
   readonly status: NonNullable<EtcdCluster['status']>;
 };
 
-/** Thrown when nothing can be rendered from a request. The message names the field, what is wrong, and what to do. */
+/** Thrown when a request cannot be rendered. The message names the field, the problem and the fix. */
 export class Unrenderable extends Error {
   override readonly name = 'Unrenderable';
 }
 
-/** Thrown when a policy refuses a new cluster. Then no step makes anything for it. */
+/** Thrown when a policy rejects a new cluster, so that no step composes anything for it. */
 export class NotBegun extends Error {
-  override readonly name = 'NotBegun';
+  override readonly name = 'BlockedByPolicyError';
 }
 
 const DEFAULT_REPLICAS = 3;
-/** The size of a member's volume if neither the claim nor a policy has one. */
+/** The size of a member's volume if neither the user nor a policy sets one. */
 export const DEFAULT_VOLUME_SIZE = '1Gi';
 
 /**
- * The spec is copied into the objects of each member, and Crossplane accepts no response above 4 MiB. The definition limits
- * each field, but all of them together can still be too much.
+ * The spec is copied into each member's objects, and Crossplane rejects responses above 4 MiB. The XRD limits each
+ * field, but their total can still be too large.
  */
 const MAX_SPEC_LENGTH = 65_536;
 
-/** Throws {@link Unrenderable} if the spec is too long. Names its longest field, which a person has to shorten. */
+/** Throws {@link Unrenderable} if the spec is too long, naming its longest field as the one to shorten. */
 const checkLength = (spec: { readonly [key: string]: unknown }): void => {
   const lengths = Object.entries(spec).map(([key, value]) => ({ key, length: JSON.stringify(value)?.length ?? 0 }));
   const total = lengths.reduce((sum, { length }) => sum + length, 0);
   if (total <= MAX_SPEC_LENGTH) return;
   const [longest] = lengths.toSorted((a, b) => b.length - a.length);
   throw new Unrenderable(
-    `spec has ${total} characters as JSON, and only ${MAX_SPEC_LENGTH} can be copied to every member; shorten spec.${longest?.key}, which has ${longest?.length}`,
+    `spec is ${total} characters long as JSON, but at most ${MAX_SPEC_LENGTH} can be copied to every member; shorten spec.${longest?.key} (${longest?.length} characters)`,
   );
 };
 
-/** The claim as the steps render it. Throws {@link Unrenderable} and {@link NotBegun}. */
+/** The EtcdCluster with its effective spec. Throws {@link Unrenderable} or {@link NotBegun}. */
 export const parseCluster = (request: RunFunctionRequest): Cluster => {
-  // An empty response would make Crossplane delete the objects of a running cluster. A fatal result changes nothing.
+  // An empty response would make Crossplane delete a running cluster's objects. A fatal result changes nothing.
   if (policyVerdict(request).pending === true) {
     throw new Unrenderable(
-      'the spec has not been evaluated against the EtcdPolicies, because the step Policy did not get the resources that it requires; use Crossplane 2.4 or later',
+      'the spec has not been evaluated against the EtcdPolicies because the Policy step did not receive its required resources; use Crossplane 2.4 or later',
     );
   }
   if (isNotBegun(request)) throw new NotBegun();
@@ -87,10 +88,10 @@ export const parseCluster = (request: RunFunctionRequest): Cluster => {
 
 const effectiveSpec = (request: RunFunctionRequest): unknown => record(request.context?.[EFFECTIVE_CLUSTER]).spec;
 
-/** Whether a policy refuses a new cluster. An effective spec that a custom function supplies does not override this. */
+/** Whether a policy has rejected a new cluster. An effective spec from a custom function does not override this. */
 export const isNotBegun = (request: RunFunctionRequest): boolean => policyVerdict(request).blocked === true;
 
-/** The claim without what policies gave it. Throws {@link Unrenderable}. */
+/** The EtcdCluster as the user wrote it, without policies applied. Throws {@link Unrenderable}. */
 export const clusterAsWritten = (request: RunFunctionRequest): Cluster => clusterWith(request, undefined);
 
 const clusterWith = (request: RunFunctionRequest, effective: unknown): Cluster => {
@@ -104,17 +105,17 @@ const clusterWith = (request: RunFunctionRequest, effective: unknown): Cluster =
   }
   if (name.length > MAX_CLUSTER_NAME_LENGTH) {
     throw new Unrenderable(
-      `metadata.name has ${name.length} characters, and the names of Pods would be too long for DNS; choose a name of at most ${MAX_CLUSTER_NAME_LENGTH}`,
+      `metadata.name is ${name.length} characters long, which would make Pod names too long for DNS; use at most ${MAX_CLUSTER_NAME_LENGTH} characters`,
     );
   }
   const wanted = record(effective ?? cluster.spec);
   checkLength(wanted);
   const { spec, refused } = withoutExtraArgs(
-    shaped(wanted, effective === undefined ? 'spec' : 'spec of the effective claim'),
+    shaped(wanted, effective === undefined ? 'spec' : 'spec in the effective spec'),
   );
   if (refused.length > 0) {
     throw new Unrenderable(
-      `spec.extraArgs has ${refused.join(', ')}, which cannot be set there; see docs/getting-started/installation.md`,
+      `spec.extraArgs has unsupported flags or values: ${refused.join(', ')}; see docs/guides/migration.md#manifest-compatibility`,
     );
   }
   const version: unknown = spec.version;
@@ -123,7 +124,7 @@ const clusterWith = (request: RunFunctionRequest, effective: unknown): Cluster =
   }
   const replicas: unknown = spec.replicas ?? DEFAULT_REPLICAS;
   if (typeof replicas !== 'number' || !Number.isInteger(replicas) || replicas < 0 || replicas > MAX_REPLICAS) {
-    throw new Unrenderable(`spec.replicas is ${quoted(replicas)}; set it to a whole number from 0 to ${MAX_REPLICAS}`);
+    throw new Unrenderable(`spec.replicas is ${quoted(replicas)}; set it to an integer from 0 to ${MAX_REPLICAS}`);
   }
   const namespace = metadata.namespace;
   const uid = metadata.uid;
@@ -144,21 +145,21 @@ const clusterWith = (request: RunFunctionRequest, effective: unknown): Cluster =
 
 type Shape =
   | 'an object'
-  | 'an object of texts'
+  | 'a map of strings'
   | 'a list of objects'
-  | 'a list of texts'
-  | 'text'
+  | 'a list of strings'
+  | 'a string'
   | 'a quantity'
-  | 'a whole number';
+  | 'an integer';
 
-/** The types that the rendering needs. The schema in the XRD checks everything else. */
+/** The field types that rendering relies on. The XRD's schema validates everything else. */
 const SHAPES: { readonly [path: string]: Shape } = {
   storage: 'an object',
   'storage.size': 'a quantity',
-  'storage.medium': 'text',
-  'storage.storageClassName': 'text',
-  'storage.retention': 'text',
-  'storage.retainFor': 'text',
+  'storage.medium': 'a string',
+  'storage.storageClassName': 'a string',
+  'storage.retention': 'a string',
+  'storage.retainFor': 'a string',
   resources: 'an object',
   'resources.requests': 'an object',
   'resources.requests.memory': 'a quantity',
@@ -168,39 +169,39 @@ const SHAPES: { readonly [path: string]: Shape } = {
   topologySpreadConstraints: 'a list of objects',
   tolerations: 'a list of objects',
   nodeSelector: 'an object',
-  priorityClassName: 'text',
+  priorityClassName: 'a string',
   additionalMetadata: 'an object',
   options: 'an object',
-  extraArgs: 'an object of texts',
+  extraArgs: 'a map of strings',
   clientService: 'an object',
   imagePullSecrets: 'a list of objects',
   tls: 'an object',
   'tls.client': 'an object',
   'tls.client.serverSecretRef': 'an object',
-  'tls.client.serverSecretRef.name': 'text',
+  'tls.client.serverSecretRef.name': 'a string',
   'tls.client.operatorClientSecretRef': 'an object',
-  'tls.client.operatorClientSecretRef.name': 'text',
+  'tls.client.operatorClientSecretRef.name': 'a string',
   'tls.client.certManager': 'an object',
   'tls.client.certManager.serverIssuerRef': 'an object',
-  'tls.client.certManager.serverIssuerRef.name': 'text',
+  'tls.client.certManager.serverIssuerRef.name': 'a string',
   'tls.client.certManager.operatorClientIssuerRef': 'an object',
-  'tls.client.certManager.operatorClientIssuerRef.name': 'text',
-  'tls.client.certManager.dnsNames': 'a list of texts',
-  'tls.client.certManager.ipAddresses': 'a list of texts',
+  'tls.client.certManager.operatorClientIssuerRef.name': 'a string',
+  'tls.client.certManager.dnsNames': 'a list of strings',
+  'tls.client.certManager.ipAddresses': 'a list of strings',
   'tls.client.certManager.privateKey': 'an object',
   'tls.client.certManager.consumer': 'an object',
   'tls.peer': 'an object',
   'tls.peer.secretRef': 'an object',
-  'tls.peer.secretRef.name': 'text',
+  'tls.peer.secretRef.name': 'a string',
   'tls.peer.certManager': 'an object',
   'tls.peer.certManager.issuerRef': 'an object',
-  'tls.peer.certManager.issuerRef.name': 'text',
+  'tls.peer.certManager.issuerRef.name': 'a string',
   'tls.peer.certManager.privateKey': 'an object',
   auth: 'an object',
   'auth.rootCredentialsSecretRef': 'an object',
-  'auth.rootCredentialsSecretRef.name': 'text',
+  'auth.rootCredentialsSecretRef.name': 'a string',
   defragmentation: 'an object',
-  'defragmentation.schedule': 'text',
+  'defragmentation.schedule': 'a string',
   networkPolicy: 'an object',
   'networkPolicy.clients': 'a list of objects',
   'networkPolicy.metrics': 'a list of objects',
@@ -210,23 +211,23 @@ const SHAPES: { readonly [path: string]: Shape } = {
   backup: 'an object',
   'backup.destination': 'an object',
   image: 'an object',
-  'image.repository': 'text',
-  progressDeadlineSeconds: 'a whole number',
+  'image.repository': 'a string',
+  progressDeadlineSeconds: 'an integer',
   recovery: 'an object',
-  'recovery.survivor': 'text',
-  'recovery.snapshot': 'text',
+  'recovery.survivor': 'a string',
+  'recovery.snapshot': 'a string',
   'recovery.source': 'an object',
-  'recovery.clusterID': 'text',
+  'recovery.clusterID': 'a string',
   takeover: 'an object',
-  'takeover.service': 'text',
-  'takeover.clusterID': 'text',
-  'takeover.operatorNamespace': 'text',
+  'takeover.service': 'a string',
+  'takeover.clusterID': 'a string',
+  'takeover.operatorNamespace': 'a string',
 };
 
-/** Splits the paths only once, because each step of each reconcile needs them. */
+/** Precomputed, because every step of every reconcile uses the split paths. */
 const PATHS = Object.entries(SHAPES).map(([path, shape]) => {
   const keys = path.split('.');
-  // A reference without a name refers to nothing, and cert-manager issues nothing without an issuer.
+  // A reference is useless without a name, and cert-manager cannot issue a certificate without an issuer.
   const required = /Ref\.name$|certManager\.(serverIssuerRef|issuerRef)$/.test(path);
   return { path, shape, parents: keys.slice(0, -1), key: keys.at(-1) ?? '', required };
 });
@@ -235,38 +236,38 @@ const isObject = (value: unknown): boolean => typeof value === 'object' && value
 
 const has: Record<Shape, (value: unknown) => boolean> = {
   'an object': isObject,
-  'an object of texts': (value) =>
+  'a map of strings': (value) =>
     isObject(value) && Object.values(value ?? {}).every((each) => typeof each === 'string'),
   'a list of objects': (value) => Array.isArray(value) && value.every(isObject),
-  'a list of texts': (value) => Array.isArray(value) && value.every((each) => typeof each === 'string'),
-  text: (value) => typeof value === 'string',
+  'a list of strings': (value) => Array.isArray(value) && value.every((each) => typeof each === 'string'),
+  'a string': (value) => typeof value === 'string',
   'a quantity': (value) => typeof value === 'string' || typeof value === 'number',
-  'a whole number': (value) => Number.isInteger(value),
+  'an integer': (value) => Number.isInteger(value),
 };
 
-/** The API server checks the claim. A policy step can change the spec afterwards, so its types are checked here. */
+/** Checks field types again, because a policy step can change the spec after the API server has validated it. */
 const shaped = (spec: { readonly [key: string]: unknown }, what: string): EtcdClusterSpec => {
   for (const { path, shape, parents, key, required } of PATHS) {
     const parent = parents.reduce((at: unknown, name) => record(at)[name], spec as unknown);
     const value = record(parent)[key];
     if (value === undefined ? parent === undefined || !required : has[shape](value)) continue;
     const [head, ...tail] = what.split(' ');
-    throw new Unrenderable(`${[`${head}.${path}`, ...tail].join(' ')} is ${quoted(value)}; it has to be ${shape}`);
+    throw new Unrenderable(`${[`${head}.${path}`, ...tail].join(' ')} is ${quoted(value)}; it must be ${shape}`);
   }
   return spec as unknown as EtcdClusterSpec;
 };
 
-/** The XRD has this limit too. But a policy step can set more replicas after that check, and etcd would not run well with them. */
+/** Repeats the XRD's limit, because a policy step can raise `replicas` later and larger clusters perform poorly. */
 const MAX_REPLICAS = 9;
 
-/** The value if it is an object, otherwise an empty object. So an unexpected value in a request cannot crash a step. */
+/** Returns the value if it is an object and `{}` otherwise, so that malformed input cannot crash a step. */
 export const record = (value: unknown): { readonly [key: string]: unknown } =>
   typeof value === 'object' && value !== null && !Array.isArray(value)
     ? (value as { readonly [key: string]: unknown })
     : {};
 
-/** Any value as text for a message: JSON of at most 80 characters. */
+/** Formats a value for a message, as JSON truncated to 80 characters. */
 export const quoted = (value: unknown): string => {
-  const text = value === undefined ? 'absent' : JSON.stringify(value);
+  const text = value === undefined ? 'unset' : JSON.stringify(value);
   return text.length > 80 ? `${text.slice(0, 80)}…` : text;
 };

@@ -2,7 +2,7 @@ import type { ConditionType } from '../../api/conditions.ts';
 import { record } from './cluster.ts';
 import type { ConditionStatus } from './exchange.ts';
 
-/** Our own conditions, and those that we read from Crossplane, CRDs and cert-manager. */
+/** The operator's condition types, plus those read from Crossplane, CRDs and cert-manager. */
 type KnownType = ConditionType | 'Responsive' | 'Established' | 'Issuing';
 
 /** A condition in an object's status. */
@@ -38,7 +38,7 @@ export const conditionOf = <T extends KnownType>(
 export const isTrue = (object: object | undefined, type: KnownType): boolean =>
   conditionOf(object, type)?.status === 'True';
 
-/** When each condition of the object changed its status last, in milliseconds since 1970. NaN if a time is malformed. */
+/** The `lastTransitionTime` of each condition, in milliseconds since the epoch. NaN for a malformed time. */
 export const transitionsOf = (object: object | undefined): readonly number[] => {
   const { conditions } = record(record(object).status);
   if (!Array.isArray(conditions)) return [];

@@ -1,6 +1,6 @@
 /**
- * The request that a pipeline step gets from Crossplane, and its response, as plain values. The fields are those of
- * Crossplane's `apiextensions.fn.proto.v1`. `server/run-function.ts` reads and writes the bytes.
+ * The request and response of a pipeline step as plain values, mirroring Crossplane's `apiextensions.fn.proto.v1`.
+ * `server/run-function.ts` converts them from and to protobuf.
  */
 import type { ConditionType } from '../../api/conditions.ts';
 
@@ -13,7 +13,7 @@ export type Severity = 'Fatal' | 'Warning' | 'Normal';
 
 export type ConditionStatus = 'True' | 'False' | 'Unknown';
 
-/** One object of a state. Crossplane reads `ready` in the desired state only. If it is absent, the object is not ready. */
+/** An observed or desired object. Crossplane only reads `ready` in the desired state, where unset means not ready. */
 export type Resource = {
   readonly resource?: object;
   readonly connectionDetails?: { readonly [key: string]: Uint8Array };
@@ -25,7 +25,7 @@ export type State = {
   readonly resources?: { readonly [key: string]: Resource };
 };
 
-/** Selects objects by name or by labels. Without both it selects every object of the kind. */
+/** Selects objects by name or by labels. With neither, it selects every object of the kind. */
 export type ResourceSelector = {
   readonly apiVersion: string;
   readonly kind: string;
@@ -55,7 +55,7 @@ export type Condition = {
 };
 
 export type RunFunctionRequest = {
-  /** When the call arrived, in milliseconds since 1970. */
+  /** When the call arrived, in milliseconds since the epoch. */
   readonly calledAt?: number;
   /** Crossplane expects the same value in the response. */
   readonly tag?: string;
@@ -66,13 +66,13 @@ export type RunFunctionRequest = {
   readonly input?: Struct;
   /** Values that earlier steps have stored for later steps. */
   readonly context?: Struct;
-  /** The objects that this step asked for by `requirements`. A name is absent until Crossplane has looked for it. */
+  /** The objects that this step requested in `requirements`. A name is missing until Crossplane has fetched it. */
   readonly requiredResources?: { readonly [name: string]: readonly Resource[] };
 };
 
 export type RunFunctionResponse = {
   readonly tag?: string;
-  /** Seconds after which Crossplane calls the function again although nothing changed. 0 or absent means never. */
+  /** Seconds after which Crossplane calls the function again even if nothing changed. 0 or unset means never. */
   readonly ttlSeconds?: number;
   readonly desired?: State;
   readonly results?: readonly Result[];
@@ -81,5 +81,5 @@ export type RunFunctionResponse = {
   readonly conditions?: readonly Condition[];
 };
 
-/** A pipeline step: the same request always gives the same response, and nothing else happens. */
+/** A pipeline step, which is a pure function from request to response. */
 export type Compose = (request: RunFunctionRequest) => RunFunctionResponse;

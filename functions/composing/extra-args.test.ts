@@ -11,23 +11,23 @@ const read = (extraArgs: Record<string, string>, options?: EtcdClusterSpec['opti
 
 describe('spec.extraArgs', () => {
   for (const [name, { key, schema }] of Object.entries<EtcdOption>(ETCD_OPTIONS)) {
-    test(`${key} means the same as options.${name}`, () => {
+    test(`${key} is equivalent to options.${name}`, () => {
       const value = schema.type === 'integer' ? schema.minimum : 'enum' in schema ? (schema.enum[0] ?? '') : '30m';
       assert.deepEqual(read({ [key]: String(value) }), { spec: { version, options: { [name]: value } }, refused: [] });
     });
   }
 
-  test('gives way to options, which name the same setting', () => {
+  test('is overridden by the same setting in options', () => {
     const { spec } = read({ 'log-level': 'debug', 'max-txn-ops': '512' }, { logLevel: 'warn', snapshotCount: 7 });
     assert.deepEqual(spec.options, { logLevel: 'warn', maxTxnOps: 512, snapshotCount: 7 });
   });
 
-  test('changes nothing if it is empty or asks for what every member has, so that no member restarts', () => {
+  test('changes nothing if it is empty or only repeats fixed flags, so that no member restarts', () => {
     assert.deepEqual(read({}), { spec: { version }, refused: [] });
     assert.deepEqual(read(FIXED_FLAGS), { spec: { version }, refused: [] });
   });
 
-  test('refuses what a policy adds although the API server would not accept it', () => {
+  test('rejects flags that a policy added and the API server would not accept', () => {
     const { spec, refused } = read({ 'data-dir': '/tmp', 'max-txn-ops': '1e3', 'strict-reconfig-check': 'false' });
     assert.deepEqual(refused, ['data-dir', 'max-txn-ops', 'strict-reconfig-check']);
     assert.equal(record(spec).options, undefined);

@@ -1,6 +1,6 @@
 /**
- * `spec.extraArgs` names settings of etcd by their flags, as manifests for the Go operator of this API do. Each of them is also a field
- * of `spec.options`, so it becomes that field before anything reads the claim. Policies then see one spelling only.
+ * `spec.extraArgs` sets etcd options by flag name, for compatibility with manifests for `cozystack/etcd-operator`. Each
+ * flag is converted to its `spec.options` field before anything else reads the spec, so policies only see one spelling.
  */
 
 import { ETCD_OPTIONS, type EtcdOption, FIXED_FLAGS } from '../../api/etcd-options.ts';
@@ -10,7 +10,7 @@ const OPTIONS = Object.entries<EtcdOption>(ETCD_OPTIONS);
 
 export type ExtraArgsRead = {
   readonly spec: EtcdClusterSpec;
-  /** Flags that cannot be carried out as they are. The API server refuses them, but a policy may add some afterwards. */
+  /** Unsupported flags and flags with invalid values. The API server rejects them, but a policy can add them later. */
   readonly refused: readonly string[];
 };
 

@@ -13,7 +13,7 @@ const ID = 'ef37ad9dc622a7c4';
 type Observed = Record<string, object>;
 type More = {
   readonly observed?: Observed;
-  /** Storage from a policy. */
+  /** Storage set by a policy. */
   readonly given?: EtcdClusterStorage;
 };
 
@@ -35,7 +35,7 @@ const rendered = (storage: EtcdClusterStorage, more: More = {}): Observed =>
     ),
   );
 
-/** What the steps see after they have made these objects and the runtime has reported this. */
+/** The observed objects after the controller has written this status to the EtcdQuorum. */
 const reported = (objects: Observed, status: object): Observed => ({
   ...objects,
   quorum: { ...objects.quorum, status },
@@ -59,24 +59,28 @@ const acceptedOf = (storage: EtcdClusterStorage, more: More): Condition | undefi
 const slow = { medium: '', storageClassName: 'slow', size: '8Gi' } as const;
 const fast = { medium: '', storageClassName: 'fast', size: '1Gi' } as const;
 
-describe('the storage of a cluster', () => {
-  test('follows the claim until the cluster has formed', () => {
+describe('cluster storage', () => {
+  test('follows the spec until the cluster is bootstrapped', () => {
     const observed = reported(rendered(slow), FORMING);
     assert.deepEqual(storageOf(rendered(fast, { observed })), { quorum: '', member: '', class: 'fast', size: '1Gi' });
     assert.equal(acceptedOf(fast, { observed })?.status, 'True');
   });
 
-  test('stays if the cluster formed just before the edit, and a condition of the claim reports that', () => {
+  test('is kept if the cluster was bootstrapped just before the edit, and a condition reports that', () => {
     const observed = reported(rendered(slow), FORMED);
     const kept = { quorum: '', member: '', class: 'slow', size: '8Gi' };
     assert.deepEqual(storageOf(rendered(fast, { observed })), kept);
     const { reason, message } = acceptedOf(fast, { observed }) ?? {};
     assert.equal(reason, 'StorageKept');
     assert.match(message ?? '', /^spec\.storage\.storageClassName and spec\.storage\.size changed/);
-    assert.deepEqual(storageOf(rendered({ medium: '' }, { observed })), kept, 'also if the fields were removed');
+    assert.deepEqual(
+      storageOf(rendered({ medium: '' }, { observed })),
+      kept,
+      'it is also kept if the fields were removed',
+    );
   });
 
-  test('stays while the runtime has no record of an attempt, because a cluster may have lost its records', () => {
+  test('is kept while no bootstrap attempt is recorded, because an existing cluster may have lost its status', () => {
     const made = rendered(slow);
     const { quorum: _, ...lost } = made;
     for (const observed of [made, lost, reported(made, { phase: 'Bootstrapping' })]) {
@@ -86,7 +90,7 @@ describe('the storage of a cluster', () => {
     }
   });
 
-  test('stays in every later call if a policy gives another storage, and nothing is refused', () => {
+  test('is kept across calls if a policy sets different storage, without rejecting the spec', () => {
     let observed = reported(rendered({ medium: '' }, { given: slow }), FORMED);
     for (let call = 0; call < 3; call += 1) {
       observed = reported(rendered({ medium: '' }, { observed, given: fast }), FORMED);
@@ -95,7 +99,7 @@ describe('the storage of a cluster', () => {
     assert.equal(acceptedOf({ medium: '' }, { observed, given: fast })?.status, 'True');
   });
 
-  test('keeps the size together with the medium, because the new size was meant for the other medium', () => {
+  test('keeps the size along with the medium, because the new size was meant for the other medium', () => {
     const memory = { medium: 'Memory', size: '256Mi' } as const;
     const first = rendered(memory);
     const observed = reported(first, FORMED);
@@ -109,7 +113,7 @@ describe('the storage of a cluster', () => {
     assert.equal(storageOf(rendered({ medium: 'Memory', size: '9Gi' }, { observed: onVolumes })).size, '8Gi');
   });
 
-  test('never shrinks, and the message says which size to write, since a new cluster is not needed for that', () => {
+  test('never shrinks, and the message suggests a valid size instead of a new cluster', () => {
     const observed = reported(rendered({ medium: '' }, { given: slow }), FORMED);
     const smaller = { ...slow, size: '1Gi' };
     assert.equal(storageOf(rendered(smaller, { observed })).size, '8Gi');
@@ -117,23 +121,23 @@ describe('the storage of a cluster', () => {
     assert.equal(reason, 'StorageKept');
     assert.match(message, /^spec\.storage\.size is 1Gi, .* Set spec\.storage\.size to 8Gi or more$/);
     assert.doesNotMatch(message, /[Dd]elete/);
-    assert.equal(acceptedOf(slow, { observed })?.status, 'True', 'the advice works');
+    assert.equal(acceptedOf(slow, { observed })?.status, 'True', 'the suggested size is accepted');
   });
 
-  test('stays when another claim takes over an orphaned cluster, which only the required EtcdMembers show', () => {
+  test('is kept when a new EtcdCluster adopts an orphaned cluster, which only the required EtcdMembers reveal', () => {
     const resource = { ...rendered(slow)['member-0'], status: { clusterID: ID } };
     const request = { ...asked('Members', fast, {}), requiredResources: { members: [{ resource }] } };
     const { resources = {} } = composeMembers(request).desired ?? {};
     assert.equal(storageOf({ 'member-0': resources['member-0']?.resource ?? {} }).class, 'slow');
   });
 
-  test('grows with the claim', () => {
+  test('grows with the spec', () => {
     const observed = reported(rendered(slow), FORMED);
     assert.equal(storageOf(rendered({ ...slow, size: '9Gi' }, { observed })).size, '9Gi');
     assert.equal(acceptedOf({ ...slow, size: '9Gi' }, { observed })?.status, 'True');
   });
 
-  test('changes to memory in the EtcdQuorum first, because only there the API server can compare it with the cluster ID', () => {
+  test('changes to Memory in the EtcdQuorum first, where the API server can validate it against the cluster ID', () => {
     const memory = { medium: 'Memory', size: '256Mi' } as const;
     const first = rendered(memory, { observed: reported(rendered(slow), FORMING) });
     assert.deepEqual([storageOf(first).quorum, storageOf(first).member], ['Memory', '']);

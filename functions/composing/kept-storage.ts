@@ -1,6 +1,7 @@
 /**
- * Keeps the storage of a cluster that has formed. The API server refuses such an edit as soon as the claim's status has the cluster
- * ID. But the cluster may have formed a moment earlier, and a policy may ask for other volumes than there are.
+ * Preserves the storage settings of a bootstrapped cluster. The API server rejects such edits once the EtcdCluster's
+ * status has a cluster ID, but the cluster may have been bootstrapped just before that, and a policy can also change
+ * the settings.
  */
 import type { EtcdClusterStorage } from '../../api/generated/etcdcluster.gen.ts';
 import { DATA_VOLUME } from '../../api/names.ts';
@@ -13,13 +14,13 @@ import { standingMembers } from './slots.ts';
 
 export type KeptStorage = { readonly storage: EtcdClusterStorage; readonly refusal: string | undefined };
 
-/** Undefined if the claim asks for the storage that the cluster has, or if the cluster has not formed and can still change. */
+/** Undefined if the spec matches the existing storage, or if the cluster is not bootstrapped yet and can change. */
 export const keptStorage = (request: RunFunctionRequest, cluster: Cluster): KeptStorage | undefined => {
   const bootstrapped = hasBootstrapped(request, cluster);
   if (bootstrapped === 'no' && isBootstrapping(request)) return undefined;
   const asked = cluster.spec.storage ?? {};
   const had = { ...recordedMedium(request, cluster), ...recordedVolume(request, cluster) };
-  // A size that was asked for another medium says nothing about this one: 100Gi fit on a volume, but not into memory.
+  // A size meant for another medium does not carry over: 100Gi fits on a volume but not in memory.
   const isOtherMedium = 'medium' in had && !isKept('medium', asked, had);
   const changed = (['medium', 'storageClassName', 'size'] as const).filter(
     (field) =>
@@ -29,7 +30,7 @@ export const keptStorage = (request: RunFunctionRequest, cluster: Cluster): Kept
   const { medium, storageClassName, size, ...rest } = asked;
   const kept = Object.fromEntries(changed.map((field) => [field, had[field]]));
   const written = clusterAsWritten(request).spec.storage ?? {};
-  // Report only fields that the user wrote. The user cannot take back a field that a policy gave.
+  // Only report fields that the user set, since the user cannot revert a value that comes from a policy.
   const refused = changed.filter((field) => written[field] !== undefined && written[field] === asked[field]);
   return {
     storage: { ...rest, ...present({ medium, storageClassName, size, ...kept }) },
@@ -40,17 +41,17 @@ export const keptStorage = (request: RunFunctionRequest, cluster: Cluster): Kept
 type Storage = Partial<Record<'medium' | 'storageClassName' | 'size', string | number | undefined>>;
 
 const refusalOf = (fields: readonly string[], asked: Storage, had: Storage): string => {
-  // The user can take back a smaller size, also one below that of a policy. To advise a new cluster would put the data at risk.
+  // The user can always fix this by raising the size, and suggesting a new cluster would put the data at risk.
   if (fields.every((field) => field === 'size')) {
     return (
-      `spec.storage.size is ${asked.size}, but an earlier edit or a policy gave the cluster ${had.size}, and storage cannot ` +
+      `spec.storage.size is ${asked.size}, but an earlier edit or a policy set it to ${had.size}, and storage cannot ` +
       `shrink. The members keep running. Set spec.storage.size to ${had.size} or more`
     );
   }
   return (
-    `${fields.map((field) => `spec.storage.${field}`).join(' and ')} changed just after the cluster had formed, so the cluster ` +
-    'keeps its former storage. Delete the EtcdCluster and apply it again if it has no data yet, or else move the data to a new ' +
-    'EtcdCluster by a snapshot'
+    `${fields.map((field) => `spec.storage.${field}`).join(' and ')} changed just after the cluster was bootstrapped, so it ` +
+    'keeps its existing storage. Delete and reapply the EtcdCluster if it has no data yet, or else restore a snapshot ' +
+    'into a new EtcdCluster'
   );
 };
 
@@ -63,22 +64,22 @@ const isEqualSize = (asked: Storage, had: Storage): boolean =>
   compare(asked.size ?? DEFAULT_VOLUME_SIZE, had.size ?? DEFAULT_VOLUME_SIZE) === 0;
 
 /**
- * Whether the runtime has a record of its attempt to form the cluster. Without one, the Pods may be those of a cluster whose records
- * are all lost.
+ * Whether the controller has recorded a bootstrap attempt. If not, the Pods may belong to an existing cluster that has
+ * lost all its status.
  */
 const isBootstrapping = (request: RunFunctionRequest): boolean => {
   const status = quorumOf(request)?.status;
   return status?.bootstrap !== undefined || status?.operation?.kind === 'Restore';
 };
 
-/** If the EtcdQuorum is lost, or the claim takes over an orphaned cluster, only the EtcdMembers show the medium. */
+/** If the EtcdQuorum is lost or an orphaned cluster is being adopted, only the EtcdMembers record the medium. */
 const recordedMedium = (request: RunFunctionRequest, cluster: Cluster): Storage => {
   const members = standingMembers(request, cluster).map((member) => record(record(member.spec).storage).medium);
   const medium = [record(quorumOf(request)?.spec).medium, ...members].find((one) => typeof one === 'string');
   return medium === undefined ? {} : { medium };
 };
 
-/** The class and size with which volumes are made now, or the size of a tmpfs. An absent class is the default one, and stays absent. */
+/** The class and size in the volume template, or the size of the tmpfs. An unset class (the default) stays unset. */
 const recordedVolume = (request: RunFunctionRequest, cluster: Cluster): Storage => {
   for (const { spec } of standingMembers(request, cluster)) {
     const volume = record(record(record(spec).volumeClaimTemplate).spec);

@@ -53,7 +53,7 @@ const asked = (
     : { context: { [EFFECTIVE_CLUSTER]: { spec: { version: '3.6.16', ...more.effective } } } }),
 });
 
-/** Every object of the two steps that render TLS. The ConfigMap is without the data that comes from the runtime. */
+/** The objects of the two steps that render TLS. The ConfigMap lacks the data that comes from the controller. */
 const rendered = (spec: object, more: Parameters<typeof asked>[2]): Observed => {
   const of = (compose: Compose, step: string): Observed =>
     Object.fromEntries(
@@ -73,11 +73,11 @@ const running = (objects: Observed): Observed => ({
 const acceptedOf = (spec: object, more: Parameters<typeof asked>[2]): Condition | undefined =>
   composeStatus(asked('Status', spec, more)).conditions?.find(({ type }) => type === 'Accepted');
 
-describe('TLS of a running cluster', () => {
+describe('TLS in a running cluster', () => {
   for (const [how, client] of Object.entries(CLIENT)) {
     for (const [among, peer] of Object.entries(PEER)) {
       if (client === undefined && peer === undefined) continue;
-      test(`clients ${how}, members ${among}: if a policy removes TLS, nothing changes, and the refusal names the field`, () => {
+      test(`is kept when a policy removes it, and the rejection names the field (client ${how}, peer ${among})`, () => {
         const tls = present({ client, peer });
         const observed = running(rendered({}, { effective: { tls } }));
         const before = rendered({}, { observed, effective: { tls }, clusterID: ID });
@@ -91,7 +91,7 @@ describe('TLS of a running cluster', () => {
     }
   }
 
-  test('between members waits in a paused cluster until they run again, because they could not find each other', () => {
+  test('is not enabled for peers until a paused cluster runs again, because members could not reach each other', () => {
     const observed = running(rendered({}, {}));
     const peerIn = (spec: object, phase: string): unknown => {
       const { quorum } = observed as { quorum: { status: object } };
@@ -107,7 +107,7 @@ describe('TLS of a running cluster', () => {
     assert.deepEqual(peerIn({}, 'Running'), { source: 'Secret', secretName: 'among-us' });
   });
 
-  test('that is replaced or made stricter is carried out, because clients can follow', () => {
+  test('can be replaced or made stricter, because clients can adapt', () => {
     const observed = running(rendered({ tls: { client: CLIENT['from a Secret'] } }, {}));
     const tls = { client: CLIENT['issued, mutual, with every setting'] };
     const { quorum } = rendered({ tls }, { observed, clusterID: ID });
@@ -119,7 +119,7 @@ describe('TLS of a running cluster', () => {
     ['from Secrets, mutual', 'issued'],
     ['issued, mutual, with every setting', 'from a Secret'],
   ] as const) {
-    test(`stays mutual ${from} when the claim changes to ${to} and forgets the clients' certificates`, () => {
+    test(`stays mutual when the spec changes from "${from}" to "${to}" and omits the client certificates`, () => {
       const before = { tls: { client: CLIENT[from] } };
       const after = { tls: { client: CLIENT[to] } };
       const observed = running(rendered(before, {}));
@@ -131,7 +131,7 @@ describe('TLS of a running cluster', () => {
     });
   }
 
-  test('stops being mutual when the claim removes only the field that turned it on, and then takes any source', () => {
+  test('stops being mutual when only the field that enabled it is removed, and can then change to any source', () => {
     const observed = running(rendered({ tls: { client: CLIENT['from Secrets, mutual'] } }, {}));
     const off = { tls: { client: CLIENT['from a Secret'] } };
     assert.equal(acceptedOf(off, { observed, clusterID: ID })?.status, 'True');
@@ -142,13 +142,13 @@ describe('TLS of a running cluster', () => {
     assert.equal(acceptedOf(issued, { observed: observedOff, clusterID: ID })?.status, 'True');
   });
 
-  test('keeps the names of its Secrets if there is no record of their issuer', () => {
+  test('keeps its Secret names if their issuer is not recorded', () => {
     const { certificates: _, ...observed } = running(rendered({ tls: { peer: PEER.issued } }, {}));
     const { quorum } = rendered({}, { observed, clusterID: ID });
     assert.partialDeepStrictEqual(record(quorum).spec, { tls: { peer: { secretName: 'demo-peer-tls' } } });
   });
 
-  test('that has not formed yet follows its claim, because no client has connected', () => {
+  test('follows the spec until the cluster is bootstrapped, because no client has connected yet', () => {
     const made = rendered({ tls: { peer: PEER['from a Secret'] } }, {});
     const observed = { ...made, quorum: { ...made.quorum, status: { phase: 'Pending' } } };
     const { quorum } = rendered({}, { observed });
@@ -156,14 +156,14 @@ describe('TLS of a running cluster', () => {
     assert.equal(acceptedOf({}, { observed })?.status, 'True');
   });
 
-  test('stays while the runtime has not reported whether the cluster has formed, and nothing is refused', () => {
+  test('is kept without a rejection until the controller reports whether the cluster is bootstrapped', () => {
     const observed = rendered({ tls: { peer: PEER['from a Secret'] } }, {});
     assert.deepEqual(rendered({}, { observed }), observed);
     assert.equal(acceptedOf({}, { observed })?.status, 'True');
   });
 
   for (const clusterID of [ID, undefined]) {
-    test(`stops the rendering when the EtcdQuorum is lost, and the claim has ${clusterID === undefined ? 'no' : 'a'} cluster ID`, () => {
+    test(`cannot be removed while the EtcdQuorum is lost and the EtcdCluster has ${clusterID === undefined ? 'no' : 'a'} cluster ID`, () => {
       const tls = { client: CLIENT['from Secrets, mutual'], peer: PEER.issued };
       const { quorum: _, ...observed } = rendered({ tls }, {});
       const rest = { tls: { peer: PEER.issued } };
@@ -172,8 +172,8 @@ describe('TLS of a running cluster', () => {
         results?.map(({ severity }) => severity),
         ['Fatal'],
       );
-      assert.match(results?.[0]?.message ?? '', /the claim has no spec\.tls\.client: .*Put the field back/);
-      assert.ok('quorum' in rendered({ tls }, { observed }), 'with the field, the EtcdQuorum is made again');
+      assert.match(results?.[0]?.message ?? '', /the EtcdCluster has no spec\.tls\.client, .*Add the field back/);
+      assert.ok('quorum' in rendered({ tls }, { observed }), 'the EtcdQuorum is recreated once the field is back');
     });
   }
 });

@@ -1,7 +1,6 @@
 /**
- * Keeps TLS in a running cluster whose claim no longer asks for it, and mutual TLS whose claim forgets it with a new source of
- * certificates. The API server refuses such an edit of the claim. But a policy step may have added the TLS, and when that policy
- * is removed, there is no edit that the API server could refuse.
+ * Preserves TLS in a running cluster when the spec drops it, and mutual TLS when the spec omits it while changing the
+ * certificate source. The API server rejects such edits, but it sees no edit when the policy that added TLS is removed.
  */
 
 import type {
@@ -22,8 +21,8 @@ import { tlsOf } from './transport-security.ts';
 export type KeptTls = { readonly tls: EtcdClusterTls; readonly refusal: string };
 
 /**
- * Undefined if the claim asks for all the TLS that the cluster has. Throws {@link Unrenderable} if the cluster has more and the
- * EtcdQuorum is lost, or not yet taken over from an orphaned cluster. Only the EtcdQuorum names all Secrets, so the TLS cannot be kept.
+ * Undefined if the spec has all the TLS that the cluster uses. Otherwise throws {@link Unrenderable} if the EtcdQuorum
+ * is lost or not yet adopted from an orphaned cluster, because only the EtcdQuorum names all the Secrets.
  */
 export const keptTls = (request: RunFunctionRequest, cluster: Cluster): KeptTls | undefined => {
   const quorum = quorumOf(request);
@@ -32,8 +31,8 @@ export const keptTls = (request: RunFunctionRequest, cluster: Cluster): KeptTls 
   const lost = quorum === undefined ? unrecorded(request, cluster) : [];
   if (lost.length > 0) {
     throw new Unrenderable(
-      `the members of this cluster use TLS, but the claim has no ${lost.join(' and no ')}: members without TLS could not reach the ` +
-        'others. Put the field back as it was, in the claim or in the policy that added it',
+      `this cluster's members use TLS, but the EtcdCluster has no ${lost.join(' and no ')}, and members without TLS could not reach the ` +
+        'others. Add the field back to the EtcdCluster or to the policy that provided it',
     );
   }
   const forgetsMutual = losesMutualTls(record(had.client), tlsOf(cluster)?.client);
@@ -49,21 +48,21 @@ export const keptTls = (request: RunFunctionRequest, cluster: Cluster): KeptTls 
     },
     refusal:
       `${removed.join(' and ')} cannot be removed from a running cluster: clients that require TLS could no longer connect, and ` +
-      'data would be sent unencrypted. Members keep their certificates. Put the field back, in the claim or in the policy ' +
-      'that added it, or move the data to a new EtcdCluster by a snapshot',
+      'data would be sent in plaintext. Members keep their certificates. Add the field back to the EtcdCluster or to ' +
+      'the policy that provided it, or restore a snapshot into a new EtcdCluster',
   };
 };
 
 const MUTUAL_TLS_FORGOTTEN =
-  'spec.tls.client would turn mutual TLS off, and members would accept clients without a certificate. They keep their former ' +
-  'certificates. Name certManager.operatorClientIssuerRef for cert-manager, or operatorClientSecretRef beside serverSecretRef. To ' +
-  'turn mutual TLS off, go back to the former source, remove only the field that turned it on, and make this change afterwards';
+  'spec.tls.client would disable mutual TLS and admit clients without a certificate, so members keep their current ' +
+  'certificates. Set certManager.operatorClientIssuerRef for cert-manager, or operatorClientSecretRef with serverSecretRef. To ' +
+  'disable mutual TLS, revert to the previous source, remove only the field that enabled it, and then change the source';
 
-/** A person who removes only the field for mutual TLS wants it off. With another source of certificates it is easily forgotten. */
+/** Removing only the mutual TLS field is deliberate, but omitting it while changing the source is likely a mistake. */
 const losesMutualTls = (had: Partial<EtcdQuorumTlsClient>, asked: EtcdQuorumTlsClient | undefined): boolean =>
   asked !== undefined && had.mutual === true && !asked.mutual && had.source !== asked.source;
 
-/** The fields that the claim lacks although an EtcdMember has them. */
+/** The TLS fields that an EtcdMember has but the spec lacks. */
 const unrecorded = (request: RunFunctionRequest, cluster: Cluster): string[] =>
   (['client', 'peer'] as const).flatMap((field) =>
     cluster.spec.tls?.[field] === undefined &&
@@ -72,7 +71,7 @@ const unrecorded = (request: RunFunctionRequest, cluster: Cluster): string[] =>
       : [],
   );
 
-/** The fields with which a claim would render the TLS that the cluster has now. */
+/** Reconstructs the `spec.tls.client` that would render the cluster's current TLS settings. */
 const recordedClient = (
   request: RunFunctionRequest,
   cluster: Cluster,
@@ -94,7 +93,7 @@ const recordedClient = (
     certManager: {
       serverIssuerRef: issuerOf(server),
       ...lifeOf(server),
-      // These include the names that every certificate has. The rendering removes duplicates.
+      // These include the default names of every certificate. Rendering removes the duplicates.
       ...(Array.isArray(server.spec.dnsNames) ? { dnsNames: server.spec.dnsNames } : {}),
       ...(Array.isArray(server.spec.ipAddresses) ? { ipAddresses: server.spec.ipAddresses } : {}),
       ...(operator === undefined ? {} : { operatorClientIssuerRef: issuerOf(operator) }),

@@ -2,7 +2,7 @@ import { API_VERSION } from '../../api/names.ts';
 import { present } from '../../api/present.ts';
 import type { Resource } from './exchange.ts';
 
-/** The EtcdCluster `demo` as Crossplane shows it to a step. */
+/** The EtcdCluster `demo` as Crossplane passes it to a step. */
 export const observedCluster = (spec: object, status?: object): Resource => ({
   resource: {
     apiVersion: API_VERSION,

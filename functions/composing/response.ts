@@ -9,8 +9,8 @@ export type Contribution = Omit<RunFunctionResponse, 'tag' | 'desired' | 'contex
 };
 
 /**
- * Adds a step's contribution to the desired state and context of the request. Objects of other steps stay unchanged. In the
- * composite only the fields that this step gives are replaced.
+ * Merges a step's contribution into the request's desired state and context. Objects from other steps are kept, and
+ * only the fields that this step sets on the composite resource are replaced.
  */
 export const respond = (
   request: RunFunctionRequest,
@@ -31,15 +31,15 @@ export const respond = (
 };
 
 /**
- * A FATAL result ends the pipeline: Crossplane applies nothing, deletes nothing, and no longer updates Ready and the status.
- * So use it only for a request from which nothing can be rendered.
+ * A fatal result stops the pipeline: Crossplane applies and deletes nothing, and no longer updates Ready or the status.
+ * Use it only for a request that cannot be rendered at all.
  */
 export const refuse = (request: RunFunctionRequest, reason: string, message: string): RunFunctionResponse =>
   respond(request, { results: [{ severity: 'Fatal', message, reason }] });
 
 /**
- * Turns {@link Unrenderable} into a FATAL result. For {@link NotBegun} the step adds nothing. Any other error is a bug, and the caller
- * gets it.
+ * Turns {@link Unrenderable} into a fatal result and {@link NotBegun} into a response that adds nothing. Any other
+ * error is a bug and is rethrown.
  */
 export const renderable =
   (compose: Compose): Compose =>

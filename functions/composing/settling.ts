@@ -12,8 +12,8 @@ export const quorumOf = (request: RunFunctionRequest): EtcdQuorum | undefined =>
   request.observed?.resources?.[QUORUM_KEY]?.resource as EtcdQuorum | undefined;
 
 /**
- * The ordinals of the members with which a deleted cluster comes back. Their EtcdMembers were deleted with it, so only the EtcdQuorum
- * names them.
+ * The member ordinals of a deleted cluster that is resuming from retained volumes. Its EtcdMembers were deleted with
+ * it, so only the EtcdQuorum lists them.
  */
 export const returningOrdinals = (request: RunFunctionRequest, cluster: Cluster): readonly number[] => {
   const { members } = record(record(record(quorumOf(request)).status).returning);
@@ -21,8 +21,8 @@ export const returningOrdinals = (request: RunFunctionRequest, cluster: Cluster)
 };
 
 /**
- * Whether the runtime has seen the newest spec of the EtcdQuorum. Until then its conditions describe an older spec, and a
- * cluster that has yet to change would look as if it had changed already.
+ * Whether the controller has observed the EtcdQuorum's latest generation. Until then its conditions describe an older
+ * spec, and a pending change would appear to be complete.
  */
 export const isAnswered = (quorum: EtcdQuorum | undefined): boolean => {
   const generation = record(record(quorum).metadata).generation;
@@ -30,7 +30,10 @@ export const isAnswered = (quorum: EtcdQuorum | undefined): boolean => {
   return typeof generation !== 'number' || (typeof observed === 'number' && observed >= generation);
 };
 
-/** Whether this claim has ever had a cluster. The first members start together, and they count only once all of them serve. */
+/**
+ * Whether this cluster has ever finished bootstrapping. The initial members start together and only count once all of
+ * them serve.
+ */
 export const hasExisted = (quorum: EtcdQuorum | undefined, cluster: Cluster): boolean => {
   const status = record(record(quorum).status);
   const phase = status.phase;
@@ -39,8 +42,9 @@ export const hasExisted = (quorum: EtcdQuorum | undefined, cluster: Cluster): bo
 };
 
 /**
- * Whether the cluster has formed. From then on it has data, and some fields cannot change any more. Unknown until the runtime has
- * reported on the cluster: the record of its ID may be lost. A caller then keeps what is there.
+ * Whether the cluster is bootstrapped, after which it holds data and some fields are immutable. The result is `unknown`
+ * until the controller has written a status, because the cluster ID may have been lost. Callers then keep the existing
+ * state.
  */
 export const hasBootstrapped = (request: RunFunctionRequest, cluster: Cluster): 'yes' | 'no' | 'unknown' => {
   const quorum = quorumOf(request);
@@ -55,17 +59,18 @@ export const isText = (value: unknown): value is string => typeof value === 'str
 
 export const UNSETTLED_SECONDS = 5;
 export const SETTLED_SECONDS = 60;
-/** Crossplane's own default for looking at all its objects again. */
+/** Crossplane's default resync interval. */
 export const CALM_SECONDS = 3600;
 
 /** Crossplane's circuit breaker drops events for this long after it has opened. */
 export const BREAKER_OPEN_MS = 5 * 60_000;
 
 /**
- * Seconds until Crossplane calls the function again. Usually an event makes it call earlier. But its circuit breaker drops events once
- * a claim had too many, and only these repeated calls still come. So they come often until no condition has changed for as long as the
- * breaker can be open. Later they only cost processor time: a hundred claims that were asked each minute took 6 % of a processor.
- * @param reporting the composed objects whose conditions tell of changes
+ * Seconds until Crossplane calls the function again. A watch event usually triggers an earlier call, but the circuit
+ * breaker drops events once a composite resource has had too many, which leaves only this polling. The interval
+ * therefore stays short until no condition has changed for as long as the breaker can be open. After that, polling only
+ * costs CPU: 6% of a core for 100 clusters at one call per minute.
+ * @param reporting the composed objects whose conditions indicate changes
  */
 export const secondsToNextCall = (
   request: RunFunctionRequest,
@@ -80,11 +85,11 @@ export const secondsToNextCall = (
   return changes.every((at) => calledAt - at > BREAKER_OPEN_MS) ? CALM_SECONDS : SETTLED_SECONDS;
 };
 
-/** When Crossplane calls a step for this claim again, see `secondsToNextCall`. */
+/** The response TTL for this cluster; see {@link secondsToNextCall}. */
 export const ttlSeconds = (request: RunFunctionRequest, cluster: Cluster): number =>
   secondsToNextCall(request, isSettled(request, cluster), [quorumOf(request)]);
 
-/** Whether the runtime reports that the cluster matches its EtcdQuorum, and no change is under way. */
+/** Whether the controller reports that the cluster matches its EtcdQuorum and no change is in progress. */
 export const isSettled = (request: RunFunctionRequest, cluster: Cluster): boolean => {
   const quorum = quorumOf(request);
   if (quorum === undefined || isDeleting(quorum) || !isAnswered(quorum)) return false;
@@ -92,7 +97,7 @@ export const isSettled = (request: RunFunctionRequest, cluster: Cluster): boolea
   if (slots.some(({ observed, required }) => observed === undefined || isDeleting(observed) || isDeleting(required))) {
     return false;
   }
-  // A cluster with `replicas: 0` keeps its EtcdMembers and is never Ready. It is settled once it is paused.
+  // A cluster with `replicas: 0` keeps its EtcdMembers and is never Ready, so its steady state is Paused.
   if (cluster.replicas === 0) return record(quorum.status).phase === 'Paused';
   return (
     slots.length === cluster.replicas &&

@@ -18,9 +18,9 @@ const foreign: readonly string[] = [
   'vault-0.vault.prod.svc',
   '*.vault.prod.svc.cluster.local',
   '10-1-2-3.prod.pod.cluster.local',
-  // Namespaces may have the name of a top-level domain.
+  // A namespace can have the same name as a top-level domain.
   'example.com',
-  // A Service that is called svc, in a namespace that is called prod.
+  // A Service named svc in the namespace prod.
   'team-a.svc.prod.svc',
 ];
 const fine: readonly string[] = [
@@ -35,7 +35,7 @@ const fine: readonly string[] = [
 ];
 
 describe('names that a ClusterIssuer must not sign', () => {
-  test('are those by which a Pod reaches Services and Pods of other namespaces', () => {
+  test('are those that resolve to Services and Pods in other namespaces', () => {
     assert.deepEqual(
       foreign.filter((name) => !isForeignName(name, 'team-a')),
       [],
@@ -46,7 +46,7 @@ describe('names that a ClusterIssuer must not sign', () => {
     );
   });
 
-  test('never include the names that the operator gives to every certificate', () => {
+  test('never include the default names of every certificate', () => {
     const label = fc.oneof(fc.constantFrom('svc', 'pod'), fc.stringMatching(/^[a-z][a-z0-9]{0,8}$/));
     const domain = fc.constantFrom('cluster.local', 'svc.example.com', 'pod');
     fc.assert(
@@ -58,11 +58,11 @@ describe('names that a ClusterIssuer must not sign', () => {
     );
   });
 
-  test('are private addresses too, because Services and Pods have such addresses', () => {
+  test('include private IP addresses, which Services and Pods use', () => {
     const own = ['203.0.113.7', '127.0.0.1', '::1', '2001:db8::7', '172.32.0.1', '100.128.0.1'];
     const others = ['10.96.0.1', '172.20.0.10', '192.168.1.1', '100.64.0.1', '169.254.20.10', 'fd00::1', '0.0.0.0'];
     assert.deepEqual(own.filter(isForeignAddress), []);
-    // Go compares the last ones with the addresses of IPv4.
+    // Go treats these IPv4-mapped addresses as equal to their IPv4 form.
     const disguised = ['::ffff:10.96.0.1', '::ffff:a60:1', '0:0:0:0:0:ffff:a60:1'];
     assert.deepEqual(
       [...others, ...disguised].filter((address) => !isForeignAddress(address)),
@@ -71,7 +71,7 @@ describe('names that a ClusterIssuer must not sign', () => {
   });
 });
 
-test('if a claim asks a ClusterIssuer for such names, a condition lists them, and the rest of the claim is carried out', () => {
+test('names that a ClusterIssuer must not sign are listed in a condition, and the rest of the spec is applied', () => {
   const said = (kind: string): string => {
     const certManager = {
       serverIssuerRef: { name: 'ca', kind },
@@ -90,6 +90,6 @@ test('if a claim asks a ClusterIssuer for such names, a condition lists them, an
   assert.equal(said('Issuer'), '');
   assert.match(
     said('ClusterIssuer'),
-    /^NamesRefused: .* for dnsNames vault\.prod\.svc; ipAddresses 10\.96\.0\.1; consumer\.commonName root\. .*Issuer of this namespace$/,
+    /^NamesRefused: .* requests dnsNames vault\.prod\.svc; ipAddresses 10\.96\.0\.1; consumer\.commonName root from a ClusterIssuer\. .*Issuer in this namespace$/,
   );
 });

@@ -1,18 +1,18 @@
 /**
- * What a certificate of a ClusterIssuer must not contain. Its CA signs for every namespace, and clients and members in all of them
- * trust it. So a certificate with the name of another namespace's Service could stand for that Service.
+ * Restricts the names in certificates from a ClusterIssuer. Clients and members in every namespace trust its CA, so a
+ * certificate with the name of another namespace's Service could impersonate that Service.
  */
 import type { EtcdClusterTlsClientCertManager } from '../../api/generated/etcdcluster.gen.ts';
 import type { Cluster } from './cluster.ts';
 
-/** An Issuer is in one namespace. Every other kind is taken to sign for all of them. */
+/** An Issuer is namespaced. Every other kind is assumed to sign for all namespaces. */
 export const isShared = (issuer: { readonly kind?: string } | undefined): boolean =>
   issuer !== undefined && (issuer.kind ?? 'Issuer') !== 'Issuer';
 
 /**
- * Whether a Pod could reach a Service or a Pod of another namespace by this name. Names end in `<namespace>.svc` or
- * `<namespace>.pod`, and the DNS domain of the cluster may follow. Pods may also leave out all that follows the namespace, as in
- * `vault.prod`. So every name of two labels counts, even one like `example.com`, because `com` may be a namespace.
+ * Whether this name could resolve to a Service or Pod in another namespace. Such names end in `<namespace>.svc` or
+ * `<namespace>.pod`, optionally followed by the cluster domain. DNS search paths also allow short names such as
+ * `vault.prod`, so every two-label name counts, even `example.com`, because `com` could be a namespace.
  */
 export const isForeignName = (name: string, namespace: string): boolean => {
   const labels = name.toLowerCase().replace(/\.$/, '').split('.');
@@ -22,16 +22,16 @@ export const isForeignName = (name: string, namespace: string): boolean => {
 };
 
 /**
- * The common name of a client's certificate, which etcd takes for its user. A certificate for root from a shared issuer would be
- * root in every cluster that trusts the CA, so it gets `otherwise` for its name.
+ * The common name of a client certificate, which etcd uses as the user name. A shared issuer's certificate for root
+ * would be root in every cluster that trusts the CA, so it gets the fallback name instead.
  */
 export const userName = (issuer: { readonly kind?: string }, wanted: string, otherwise: string): string =>
   isShared(issuer) && wanted === 'root' ? otherwise : wanted;
 
-/** Public addresses and loopback. Services and Pods have private addresses, which do not tell whose they are. */
+/** Public and loopback addresses. A private address could belong to a Service or Pod in any namespace. */
 const HARMLESS = [
   /^(?!0|10\.|100\.(6[4-9]|[7-9]\d|1[01]\d|12[0-7])\.|169\.254\.|172\.(1[6-9]|2\d|3[01])\.|192\.168\.)\d+\.\d+\.\d+\.\d+$/,
-  // All public IPv6 addresses are in 2000::/3. This leaves out IPv4 addresses in the form of IPv6, such as ::ffff:10.0.0.1.
+  // All public IPv6 addresses are in 2000::/3, which excludes IPv4-mapped addresses such as ::ffff:10.0.0.1.
   /^[23][0-9a-f]{3}:/i,
   /^::1$/,
 ];
@@ -40,7 +40,7 @@ export const isForeignAddress = (address: string): boolean => !HARMLESS.some((pa
 
 type Asked = { readonly certManager: EtcdClusterTlsClientCertManager; readonly refused: readonly string[] };
 
-/** The settings without what a shared issuer must not sign, and the fields and values that were taken out. */
+/** Removes the names that a shared issuer must not sign, and lists the rejected fields and values. */
 const harmless = (asked: EtcdClusterTlsClientCertManager, namespace: string): Asked => {
   const { dnsNames = [], ipAddresses = [], consumer } = asked;
   const shared = isShared(asked.serverIssuerRef);
@@ -61,7 +61,7 @@ const harmless = (asked: EtcdClusterTlsClientCertManager, namespace: string): As
   };
 };
 
-/** The claim without the names that a ClusterIssuer must not sign. `refusal` says which it had, and what to do. */
+/** The cluster without the names that a ClusterIssuer must not sign. `refusal` lists them and explains the fix. */
 export const withoutForeignNames = (cluster: Cluster): { readonly etcdCluster: Cluster; readonly refusal?: string } => {
   const { tls } = cluster.spec;
   const asked = tls?.client?.certManager;
@@ -71,8 +71,8 @@ export const withoutForeignNames = (cluster: Cluster): { readonly etcdCluster: C
   return {
     etcdCluster: { ...cluster, spec: { ...cluster.spec, tls: { ...tls, client: { ...tls?.client, certManager } } } },
     refusal:
-      `spec.tls.client.certManager asks a ClusterIssuer for ${refused.join('; ')}. Other namespaces trust its CA, and with these ` +
-      'names the certificate could stand for their Services or users. It is issued without them; remove them, or use an ' +
-      'Issuer of this namespace',
+      `spec.tls.client.certManager requests ${refused.join('; ')} from a ClusterIssuer. Other namespaces trust its CA, so with these ` +
+      'names the certificate could impersonate their Services or users. It is issued without them; remove them, or use an ' +
+      'Issuer in this namespace',
   };
 };

@@ -3,12 +3,12 @@ import { API_VERSION, LABELS, memberName, ordinalOf } from '../../api/names.ts';
 import { type Cluster, record } from './cluster.ts';
 import type { ResourceSelector, RunFunctionRequest } from './exchange.ts';
 
-/** Name of the requirement by which Crossplane gives the function every EtcdMember with the cluster's label. */
+/** Name of the requirement that fetches every EtcdMember with the cluster's label. */
 export const MEMBERS_REQUIRED = 'members';
 
 /**
- * The observed state has only objects that this claim has composed. It is empty after a claim was deleted with
- * `--cascade=orphan` and applied again, and the function would miss the existing slots. So it finds them by their label.
+ * The observed state only contains objects that this EtcdCluster has composed, so it is empty after the EtcdCluster is
+ * deleted with `--cascade=orphan` and reapplied. Selecting members by label finds the existing slots in that case too.
  */
 export const membersRequirement = (cluster: Cluster): ResourceSelector => ({
   apiVersion: API_VERSION,
@@ -24,16 +24,16 @@ const ordinalOfKey = (key: string): number | undefined => {
   return digits === undefined ? undefined : Number(digits);
 };
 
-/** A slot that exists. The request may contain its EtcdMember twice, and one copy may be older than the other. */
+/** An existing slot. The request can contain two copies of its EtcdMember, and either may be stale. */
 export type Slot = {
   readonly ordinal: number;
-  /** From the observed state: this claim has composed it. */
+  /** The copy in the observed state, if this EtcdCluster has composed it. */
   readonly observed: EtcdMember | undefined;
-  /** Found by its label. */
+  /** The copy that was selected by label. */
   readonly required: EtcdMember | undefined;
 };
 
-/** The slots in ascending order of their ordinals. */
+/** The existing slots, sorted by ordinal. */
 export const slotsOf = (request: RunFunctionRequest, cluster: Cluster): Slot[] => {
   const observed = new Map<number, EtcdMember>();
   for (const [key, { resource }] of Object.entries(request.observed?.resources ?? {})) {
@@ -44,8 +44,7 @@ export const slotsOf = (request: RunFunctionRequest, cluster: Cluster): Slot[] =
   for (const { resource } of request.requiredResources?.[MEMBERS_REQUIRED] ?? []) {
     const name = record(record(resource).metadata).name;
     const ordinal = typeof name === 'string' ? ordinalOf(cluster.name, name) : undefined;
-    // Crossplane selects by label, so in a cluster they are equal. With `crossplane composition render`, a person may
-    // pass other members.
+    // Crossplane selects by label, but `crossplane composition render` can be given members of other clusters.
     if (record(record(resource).spec).clusterName !== cluster.name) continue;
     if (ordinal !== undefined && ordinal < 1e9) required.set(ordinal, resource as EtcdMember);
   }
@@ -64,22 +63,23 @@ export const hasMembers = (request: RunFunctionRequest, cluster: Cluster): boole
 const copies = ({ observed, required }: Slot): EtcdMember[] =>
   [observed, required].filter((member) => member !== undefined);
 
-/** Whether the phase is Removed in every copy. If the copies differ, the one with the other phase may be newer. */
+/** Whether every copy has the phase Removed. If the copies differ, the one with another phase may be newer. */
 const isRemoved = (slot: Slot): boolean =>
   copies(slot).every((member) => record(record(member).status).phase === 'Removed');
 
 export const isDeleting = (object: object | undefined): boolean =>
   record(record(object).metadata).deletionTimestamp !== undefined;
 
-/** The EtcdMembers that are not being deleted. Others may be those of an earlier cluster of this name. */
+/** The EtcdMembers that are not being deleted. Terminating ones may belong to an earlier cluster of the same name. */
 export const standingMembers = (request: RunFunctionRequest, cluster: Cluster): EtcdMember[] =>
   slotsOf(request, cluster)
     .flatMap(copies)
     .filter((member) => !isDeleting(member));
 
 /**
- * Whether the slot is from an earlier claim of the same name and is being deleted: the runtime deletes all that was made for
- * another UID. If such slots counted as members, the new cluster would be too small, or its ordinals would have gaps.
+ * Whether the slot is being deleted and belongs to an earlier EtcdCluster with the same name (the controller deletes
+ * everything created for another UID). Counting such slots would leave the new cluster too small or with gaps in its
+ * ordinals.
  */
 const isLeftover = (slot: Slot, cluster: Cluster): boolean => {
   if (slot.observed !== undefined || cluster.uid === '') return false;
@@ -88,20 +88,20 @@ const isLeftover = (slot: Slot, cluster: Cluster): boolean => {
 };
 
 /**
- * The ordinals of the slots that the function returns, ascending. Crossplane deletes an EtcdMember at once when the function
- * does not return it.
+ * The ordinals of the desired slots, in ascending order. Crossplane immediately deletes any EtcdMember that is not
+ * returned.
  *
- * - Every slot stays until its phase is `Removed`, also if there are more than `replicas`. The runtime chooses which member
- *   to remove, and sets that phase afterwards.
- * - While more members have to leave, `Removed` slots stay as well. Crossplane then writes the claim once when all are dropped, and
- *   not once for each. Every such write costs tokens of its circuit breaker.
- * - If fewer than `replicas` are left, `Removed` slots are used again: the runtime starts a new incarnation in them. Then
- *   come new ordinals.
+ * - A slot is kept until its phase is `Removed`, even beyond `replicas`. The controller chooses which member to remove
+ *   and sets that phase afterwards.
+ * - `Removed` slots are also kept while further members have to leave. Crossplane then updates the EtcdCluster once for
+ *   all of them, which saves circuit-breaker budget.
+ * - If fewer than `replicas` remain, `Removed` slots are reused for new incarnations before new ordinals are added.
  *
- * `returning` has the slots of a deleted cluster that comes back. Their volumes belong to these ordinals.
+ * `returning` lists the slots of a deleted cluster that is resuming, since its retained volumes belong to those
+ * ordinals.
  *
- * The ordinals are not simply 0 to `replicas - 1`. The runtime may have removed slot 1 of 5 because it was broken. To ask for
- * slot 1 again would make the cluster grow and shrink once more.
+ * The ordinals are not simply 0 to `replicas - 1`, because the controller may have removed a broken slot 1 of 5.
+ * Requesting that slot again would make the cluster scale up and down once more.
  */
 export const wantedOrdinals = (
   slots: readonly Slot[],
@@ -112,10 +112,10 @@ export const wantedOrdinals = (
   const staying = existing.filter((slot) => !isRemoved(slot)).map(({ ordinal }) => ordinal);
   const needed = [...new Set([...returning, ...staying])];
   const removed = existing.filter((slot) => isRemoved(slot) && !needed.includes(slot.ordinal));
-  // At `replicas: 0` all members stay, so none has to leave.
+  // A paused cluster (`replicas: 0`) keeps all its members.
   const isShrinking = cluster.replicas > 0 && staying.length > cluster.replicas;
   const kept = isShrinking
-    ? // Crossplane would make a slot again that a person has deleted.
+    ? // Crossplane would recreate a slot that a user has deleted.
       removed.filter((slot) => !copies(slot).some(isDeleting))
     : removed.slice(0, Math.max(0, cluster.replicas - needed.length));
   const wanted = [...needed, ...kept.map(({ ordinal }) => ordinal)];

@@ -3,12 +3,15 @@ import type { RunFunctionRequest, Struct } from './exchange.ts';
 
 export const INPUT_API_VERSION = 'functions.etcd-operator.cozystack.io/v1alpha1';
 
-/** Raise this when a Composition needs behaviour that older functions lack. Pod templates have their own versions, per cluster. */
+/**
+ * Increment this when a Composition needs behaviour that older functions lack. Pod templates are versioned separately,
+ * per cluster.
+ */
 const NEWEST_RENDER_VERSION = 1;
 
 /**
- * The version of the contract between the Composition and this function. The function refuses one that it does not know, because
- * rendering in another way than the Composition expects could restart members.
+ * The version of the contract between the Composition and this function. An unknown version is rejected, because
+ * rendering differently than the Composition expects could restart members.
  */
 export const renderVersionOf = (request: RunFunctionRequest): number => {
   const version = inputOf(request).renderVersion ?? 1;
@@ -16,8 +19,8 @@ export const renderVersionOf = (request: RunFunctionRequest): number => {
     return version;
   }
   throw new Unrenderable(
-    `the step's input.renderVersion is ${quoted(version)}, but this function knows only 1 to ${NEWEST_RENDER_VERSION}; ` +
-      'install the function package that belongs to this Composition',
+    `the step's input.renderVersion is ${quoted(version)}, but this function only supports 1 to ${NEWEST_RENDER_VERSION}; ` +
+      'install the function package that matches this Composition',
   );
 };
 

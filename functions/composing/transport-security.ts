@@ -1,4 +1,4 @@
-/** Names the Secrets that a claim's `tls` and `auth` use, both those of the user and those of cert-manager. */
+/** Resolves `spec.tls` and `spec.auth` to Secret names, for both user-provided and cert-manager Secrets. */
 
 import type {
   EtcdQuorumAuth,
@@ -10,7 +10,7 @@ import { certificateSecretName } from '../../api/names.ts';
 import { present } from '../../api/present.ts';
 import type { Cluster } from './cluster.ts';
 
-/** Undefined if the claim has no TLS. */
+/** Undefined if the spec has no TLS. */
 export const tlsOf = (cluster: Cluster): EtcdQuorumTls | undefined => {
   const client = clientTls(cluster);
   const peer = peerTls(cluster);
@@ -27,7 +27,7 @@ const clientTls = (cluster: Cluster): EtcdQuorumTlsClient | undefined => {
       source: 'CertManager',
       serverSecretName: certificateSecretName(cluster.name, 'server'),
       mutual,
-      // The issuer for clients may have another CA than the one for the server, and members verify clients with that CA.
+      // Members verify clients with the client issuer's CA, which may differ from the server issuer's.
       ...(mutual ? { clientCASecretName: operatorClient, operatorClientSecretName: operatorClient } : {}),
       ...(mutual && certManager.consumer !== undefined
         ? { consumerSecretName: certificateSecretName(cluster.name, 'consumer') }
@@ -52,7 +52,7 @@ const peerTls = (cluster: Cluster): EtcdQuorumTlsPeer | undefined => {
   return secretRef === undefined ? undefined : { source: 'Secret', secretName: secretRef.name };
 };
 
-/** Undefined if the claim has no `auth`. */
+/** Undefined if the spec has no `auth`. */
 export const authOf = (cluster: Cluster): EtcdQuorumAuth | undefined => {
   const { enabled, rootCredentialsSecretRef } = cluster.spec.auth ?? {};
   if (enabled === undefined && rootCredentialsSecretRef === undefined) return undefined;

@@ -1,4 +1,4 @@
-/** The step `Members` makes the EtcdQuorum, one EtcdMember per slot, and the schedule by which members are defragmented. */
+/** The `Members` step composes the EtcdQuorum, one EtcdMember per slot, and the EtcdDefragPolicy. */
 
 import { ETCD_DEFAULT_QUOTA } from '../../api/default-quota.ts';
 import { fingerprint } from '../../api/fingerprint.ts';
@@ -50,7 +50,7 @@ export const composeMembers: Compose = renderable((request) => {
   const members: Record<string, Resource> = {};
   const ordinals = wantedOrdinals(slots, cluster, returningOrdinals(request, cluster));
   for (const ordinal of ordinals) {
-    // Only on the first member, because each write costs tokens of Crossplane's circuit breaker.
+    // Only recorded on the first member, because each write uses up Crossplane's circuit-breaker budget.
     const startedEmpty = ordinal === ordinals[0] && hasStartedEmpty(request, cluster);
     members[memberKey(ordinal)] = {
       resource: member(rendered, ordinal, specOf(ordinal, effective), renderingAnnotation({ current }, startedEmpty)),
@@ -74,8 +74,9 @@ export const composeMembers: Compose = renderable((request) => {
 });
 
 /**
- * Members follow the medium that the EtcdQuorum has, so a change takes two calls. The first one changes the EtcdQuorum, and the API
- * server refuses that if the cluster has formed meanwhile. Otherwise a formed member could start again without its data.
+ * Members use the medium recorded in the EtcdQuorum, so a change takes two calls. The first one updates the EtcdQuorum,
+ * which the API server rejects if the cluster was bootstrapped in the meantime. Otherwise a bootstrapped member could
+ * restart without its data.
  */
 const withRecordedMedium = (request: RunFunctionRequest, cluster: Cluster): Cluster => {
   const medium = quorumOf(request)?.spec?.medium;
@@ -138,7 +139,7 @@ const memberTls = (cluster: Cluster): Pick<EtcdMemberSpec, 'tls'> => {
   };
 };
 
-/** How long volumes stay after a deletion that the claim does not mention. A mistake on a Friday is still undone on a Monday. */
+/** How long volumes are retained after deletion by default: long enough to undo a Friday mistake on Monday. */
 const DEFAULT_RETAIN_FOR = '3d';
 
 const retentionOf = (cluster: Cluster): Pick<EtcdMemberSpec['storage'], 'retention' | 'retainFor'> => {
@@ -195,8 +196,8 @@ const member = (
 };
 
 /**
- * While a cluster forms, no member counts as ready. Otherwise each new member would change the message of the claim's Ready
- * condition. Each such change costs the claim tokens of Crossplane's circuit breaker, which it needs at that time.
+ * No member counts as ready during bootstrap. Otherwise each new member would change the message of the EtcdCluster's
+ * Ready condition and use up circuit-breaker budget just when the cluster needs it.
  */
 const memberReady = (request: RunFunctionRequest, cluster: Cluster, slot: Slot | undefined): Ready => {
   const observed = slot?.observed;
@@ -210,6 +211,9 @@ const memberReady = (request: RunFunctionRequest, cluster: Cluster, slot: Slot |
   return serves ? 'True' : 'False';
 };
 
-/** Crossplane may make the EtcdSnapshotSchedule after the EtcdQuorum. So the runtime could not tell from it that there is a store. */
+/**
+ * Crossplane may create the EtcdSnapshotSchedule after the EtcdQuorum, so the controller cannot rely on it to detect
+ * that there is a store.
+ */
 const takeoverOf = ({ spec: { takeover, backup } }: Cluster): EtcdQuorum['spec']['takeover'] =>
   takeover === undefined || backup === undefined ? takeover : { ...takeover, snapshotFirst: true };

@@ -1,4 +1,4 @@
-/** Decides whether a cluster may have a quota that is derived from its volume. Such a quota must never refuse existing data. */
+/** Decides whether a cluster's quota can be derived from its volume size. Existing data must never exceed it. */
 
 import { fitsQuota, quotaForVolume } from '../../api/default-quota.ts';
 import { amountOf } from '../../api/quantity.ts';
@@ -28,7 +28,7 @@ export const mayExceed = (request: RunFunctionRequest, cluster: Cluster, quota: 
   );
 };
 
-/** Whether a restore or a recovery is about to bring such data. It can still fail or be withdrawn. */
+/** Whether a pending restore or recovery would bring in such data. It can still fail or be cancelled. */
 export const maySoonExceed = (request: RunFunctionRequest, quota: number): boolean => {
   const { restoring, operation } = quorumOf(request)?.status ?? {};
   const verified = restoring?.failed === undefined ? restoring?.verified : undefined;
@@ -39,13 +39,13 @@ export const maySoonExceed = (request: RunFunctionRequest, quota: number): boole
 
 const listed = <T>(items: readonly T[] | undefined): readonly T[] => (Array.isArray(items) ? items : []);
 
-/** Whether the EtcdQuorum shows that the cluster has formed from empty members. */
+/** Whether the EtcdQuorum shows that the cluster was bootstrapped from empty members. */
 export const wasBootstrapped = (request: RunFunctionRequest): boolean => {
   const { clusterID, bootstrap } = quorumOf(request)?.status ?? {};
   return isText(clusterID) && bootstrap !== undefined && bootstrap.abandoned === undefined;
 };
 
-/** Whether the runtime has just found data for this EtcdCluster that it did not bootstrap, such as volumes from a backup tool. */
+/** Whether the controller has just found data that it did not bootstrap, such as volumes restored by a backup tool. */
 export const hasFoundData = (request: RunFunctionRequest, cluster: Cluster): boolean => {
   const { clusterID, clusterUID } = quorumOf(request)?.status ?? {};
   return (

@@ -17,7 +17,7 @@ const composed = (spec: Partial<EtcdClusterSpec>, observed: object = {}) => {
 };
 
 describe('spec.defragmentation', () => {
-  it('becomes an EtcdDefragPolicy, and changes no member', () => {
+  it('composes an EtcdDefragPolicy without changing any member', () => {
     const [without, asked] = [composed({}), composed({ defragmentation: { freeSpaceAbove: '1Gi' } })];
     assert.equal(without.policy, undefined);
     assert.partialDeepStrictEqual(asked.policy, {
@@ -35,7 +35,7 @@ describe('spec.defragmentation', () => {
     assert.equal(composed({ defragmentation: {}, replicas: 0 }).policy?.suspend, true);
   });
 
-  it('warns on the claim if the runtime cannot read the schedule', () => {
+  it('emits a warning if the controller cannot parse the schedule', () => {
     const conditions = [{ type: 'Active', status: 'False', reason: 'ScheduleInvalid', message: 'no hour 25' }];
     const [warning] = composed({ defragmentation: { schedule: '0 25 * * *' } }, { status: { conditions } }).results;
     assert.equal(warning?.severity, 'Warning');

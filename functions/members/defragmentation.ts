@@ -1,4 +1,4 @@
-/** Makes the EtcdDefragPolicy of a claim with `defragmentation`. */
+/** Composes the EtcdDefragPolicy for `spec.defragmentation`. */
 import type { EtcdDefragPolicy } from '../../api/generated/etcddefragpolicy.gen.ts';
 import { API_VERSION, clusterLabels } from '../../api/names.ts';
 import type { Reason } from '../../api/reasons.ts';
@@ -18,7 +18,7 @@ type Asked = NonNullable<Cluster['spec']['defragmentation']>;
 const policyOf = (cluster: Cluster, { freeSpaceAbove, schedule = HOURLY, suspend }: Asked): EtcdDefragPolicy => ({
   apiVersion: API_VERSION,
   kind: 'EtcdDefragPolicy',
-  // A person's own EtcdDefragPolicy often has the name of the cluster, and Crossplane would overwrite it.
+  // The suffix avoids overwriting a user's own EtcdDefragPolicy, which is often named after the cluster.
   metadata: {
     name: `${cluster.name}-of-claim`,
     namespace: cluster.namespace,
@@ -27,7 +27,7 @@ const policyOf = (cluster: Cluster, { freeSpaceAbove, schedule = HOURLY, suspend
   spec: {
     clusterRef: { name: cluster.name },
     schedule,
-    // A run would wait for the end of the pause, and then begin at a time that is not in the schedule.
+    // A run would otherwise wait until the cluster resumes and then start outside the schedule.
     suspend: suspend === true || cluster.replicas === 0,
     ...(freeSpaceAbove === undefined ? {} : { rule: { freeSpaceAbove } }),
     startingDeadlineSeconds: 3_600,
@@ -40,7 +40,7 @@ export const defragmentation = (
   cluster: Cluster,
 ): Pick<Contribution, 'resources' | 'results'> => {
   if (cluster.spec.defragmentation === undefined) return {};
-  // Clients do not need it, so it never makes the claim unready.
+  // Clients do not depend on it, so it never makes the cluster unready.
   const resources = {
     [DEFRAG_KEY]: { resource: policyOf(cluster, cluster.spec.defragmentation), ready: 'True' },
   } as const;

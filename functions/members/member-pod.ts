@@ -34,15 +34,15 @@ import { tlsOf } from '../composing/transport-security.ts';
 
 const DEFAULT_RESOURCES: ResourceRequirements = { requests: { cpu: '100m', memory: '128Mi' } };
 
-/** User and group of every member. The files on its volume belong to them. */
+/** The UID and GID that members run as and that own the files on their volumes. */
 const ETCD_ID = 65532;
 
 /**
- * The version of the Pod template for new clusters. Running clusters have older ones, so never change what a version renders: raise
- * this number, and apply the change only from the new version on.
+ * The Pod template version for new clusters. Running clusters keep older versions, so never change what a version
+ * renders. Increment this number and apply the change only from the new version on.
  *
  * 1. The first release.
- * 2. The liveness probe reads no key.
+ * 2. The liveness probe does not read a key.
  */
 export const NEWEST_TEMPLATE = 2;
 
@@ -53,7 +53,7 @@ export type TemplateOptions = {
   readonly restart?: string;
 };
 
-/** The version of a template from a release that did not record it. Policies cannot patch the probes. */
+/** Infers the template version if an older release did not record it. Policies cannot patch the probes it inspects. */
 export const unrecordedTemplateVersion = ({ spec }: EtcdMemberTemplate): number => {
   const { livenessProbe, startupProbe } = spec.containers.find(({ name }) => name === CONTAINER) ?? {};
   const path = livenessProbe?.httpGet?.path;
@@ -62,12 +62,12 @@ export const unrecordedTemplateVersion = ({ spec }: EtcdMemberTemplate): number 
 
 export const isMemory = (cluster: Cluster): boolean => cluster.spec.storage?.medium === 'Memory';
 
-/** A quantity may be a number or a string. Always a string here, so that both give the same template and no member restarts. */
+/** A quantity can be a number or a string. Normalizing it gives both the same template, so no member restarts. */
 const storageSize = (cluster: Cluster): string => String(cluster.spec.storage?.size ?? DEFAULT_VOLUME_SIZE);
 
 /**
- * The member's Pod without what differs between incarnations. Equal claims must give equal templates: the runtime compares
- * their hashes, and restarts members when these differ.
+ * The member's Pod template, without the parts that differ between incarnations. It must be deterministic, because the
+ * controller restarts members when the template hash changes.
  */
 export const memberTemplate = (
   cluster: Cluster,
@@ -92,7 +92,7 @@ const podSpec = (cluster: Cluster, imageRepository: string | undefined, options:
       runAsUser: ETCD_ID,
       runAsGroup: ETCD_ID,
       fsGroup: ETCD_ID,
-      // Otherwise the kubelet would go through all files of the volume at each start, which delays the member.
+      // Otherwise the kubelet would change the ownership of every file on each start, which delays the member.
       fsGroupChangePolicy: 'OnRootMismatch',
       seccompProfile: { type: 'RuntimeDefault' },
     },
@@ -110,7 +110,7 @@ const podSpec = (cluster: Cluster, imageRepository: string | undefined, options:
       },
     },
     topologySpreadConstraints: spec.topologySpreadConstraints?.map((constraint) => ({
-      // Without a selector the constraint would have no effect, and the API server accepts it without a warning.
+      // A constraint without a selector has no effect, and the API server accepts it without a warning.
       ...(constraint.labelSelector === undefined
         ? { labelSelector: { matchLabels: memberSelector(cluster.name) } }
         : {}),
@@ -119,7 +119,7 @@ const podSpec = (cluster: Cluster, imageRepository: string | undefined, options:
       {
         maxSkew: 1,
         topologyKey: 'topology.kubernetes.io/zone',
-        // With DoNotSchedule a member could wait for a zone for ever. Two members in one zone are better than that.
+        // With DoNotSchedule a member could stay pending indefinitely, which is worse than two members in one zone.
         whenUnsatisfiable: 'ScheduleAnyway',
         labelSelector: { matchLabels: memberSelector(cluster.name) },
       },
@@ -151,10 +151,10 @@ const podSpec = (cluster: Cluster, imageRepository: string | undefined, options:
   };
 };
 
-/** Without entries that have no name. Helm charts often write `[{}]`, and that has to give the same Pod as no field. */
+/** Drops entries without a name. Helm charts often render `[{}]`, which must give the same Pod as no field. */
 const namedSecrets = (secrets: Cluster['spec']['imagePullSecrets']): PodSpec['imagePullSecrets'] => {
   const named = secrets?.filter(({ name }) => name !== undefined);
-  // An empty list in the claim stays an empty list. Otherwise members that were made with it would restart.
+  // An empty list in the spec is preserved, or members that were created with it would restart.
   return named?.length === 0 && secrets?.length !== 0 ? undefined : named;
 };
 
@@ -166,9 +166,9 @@ const etcdContainer = (
   name: CONTAINER,
   image: `${cluster.spec.image?.repository ?? imageRepository ?? DEFAULT_IMAGE_REPOSITORY}:v${cluster.version}`,
   imagePullPolicy: 'IfNotPresent',
-  // With a configuration file, etcd ignores other arguments and environment variables without a warning.
+  // With a configuration file, etcd silently ignores other flags and environment variables.
   command: ['/usr/local/bin/etcd', `--config-file=${CONFIG_MOUNT}/${CONFIG_FILE}`],
-  // Nothing reads this variable. It is here because a changed annotation would not restart the Pod.
+  // Nothing reads this variable. It forces a restart, which a changed annotation would not.
   ...(restart === undefined ? {} : { env: [{ name: 'RESTART_REQUEST', value: restart }] }),
   ports: [
     { name: 'client', containerPort: PORTS.client, protocol: 'TCP' },
@@ -183,7 +183,7 @@ const etcdContainer = (
     privileged: false,
     readOnlyRootFilesystem: true,
   },
-  // The runtime may not read logs. It reads in the termination message why etcd ended.
+  // The controller has no permission to read logs, so it gets the cause of an exit from the termination message.
   terminationMessagePolicy: 'FallbackToLogsOnError',
   volumeMounts: [
     { name: CONFIG_VOLUME, mountPath: CONFIG_MOUNT, readOnly: true },
@@ -198,8 +198,8 @@ const etcdContainer = (
 });
 
 /**
- * Mounts whole directories, not single files: the kubelet updates only directories when a Secret is renewed. The trusted CAs
- * are not read from here. etcd reads them only when it starts, so the runtime puts them into the Pod.
+ * Mounts whole directories, because the kubelet does not update `subPath` mounts when a Secret is renewed. The trusted
+ * CAs do not come from these volumes: etcd only reads them at startup, so the controller embeds them in the Pod.
  */
 const certificateVolumes = (cluster: Cluster): Volume[] => {
   const { client, peer } = tlsOf(cluster) ?? {};
@@ -212,16 +212,16 @@ const certificateVolumes = (cluster: Cluster): Volume[] => {
 };
 
 /**
- * Data in a tmpfs counts as memory of the container that writes it. So the storage size is added to the memory limit:
- * otherwise etcd would be killed while its database is smaller than `storage.size`. If the request equals the limit, it is
- * raised as well: the user wants the Guaranteed class, and the Pod would lose it if they differed.
+ * Data in a tmpfs counts towards the container's memory, so the storage size is added to the memory limit. Otherwise
+ * etcd would be OOM-killed before its database reaches `storage.size`. A request that equals the limit is raised as
+ * well, to preserve the Guaranteed QoS class.
  */
 const resources = (cluster: Cluster): ResourceRequirements => {
   const asked = cluster.spec.resources ?? DEFAULT_RESOURCES;
   const limit = asked.limits?.memory;
   if (!isMemory(cluster) || limit === undefined) return asked;
   const raised = sum(limit, storageSize(cluster));
-  // One of the two is no quantity. The API server reports that when the Pod is made.
+  // One of the two is not a valid quantity, which the API server reports when the Pod is created.
   if (raised === undefined) return asked;
   const request = asked.requests?.memory;
   return {
@@ -232,8 +232,9 @@ const resources = (cluster: Cluster): ResourceRequirements => {
 };
 
 /**
- * `/health` fails on alarms: one member without space would make every member unready, and the Service would have no
- * endpoints. So the probes use `/livez` and `/readyz`, or the nearest equivalent in versions that lack them.
+ * `/health` fails during alarms, so one member running out of space would make every member unready and leave the
+ * Service without endpoints. The probes use `/livez` and `/readyz` instead, or the closest equivalent in older
+ * versions.
  */
 const probes = (
   version: string,
@@ -243,9 +244,9 @@ const probes = (
   const alive = has ? '/livez' : '/health?serializable=true&exclude=NOSPACE&exclude=CORRUPT';
   const ready = has ? '/readyz' : alive;
   return {
-    // etcd may need minutes to read a large log, or to wait for DNS names. If the kubelet killed it, it would begin again.
+    // etcd can take minutes to replay a large log or wait for DNS, and would start over if the kubelet killed it.
     startupProbe: { ...probe(alive), periodSeconds: 1, timeoutSeconds: 2, failureThreshold: 600 },
-    // etcd answers no read while it defragments its database. If this probe read a key, the kubelet would end each defragmentation
+    // etcd blocks reads during defragmentation. If this probe read a key, the kubelet would kill every defragmentation
     // that takes longer than a minute, and a large database could never be defragmented.
     livenessProbe: {
       ...probe(template < 2 ? alive : has ? '/livez?exclude=serializable_read' : '/metrics'),
@@ -253,8 +254,8 @@ const probes = (
       timeoutSeconds: 5,
       failureThreshold: 6,
     },
-    // Every second, because a forming cluster waits for the first answer of its members. Five failures are allowed, so that
-    // members stay in the Service during an election.
+    // Runs every second because bootstrap waits for the members' first successful probe. The failure threshold keeps
+    // members in the Service during a leader election.
     readinessProbe: { ...probe(ready), periodSeconds: 1, timeoutSeconds: 2, failureThreshold: 5 },
   };
 };
@@ -269,7 +270,7 @@ const hasLivez = (version: string): boolean => {
   return major > 3 || (major === 3 && (minor > 5 || (minor === 5 && patch >= 11)));
 };
 
-/** The member's PersistentVolumeClaim without its name, which the runtime chooses. Undefined if the data is in memory. */
+/** The member's PersistentVolumeClaim without a name, which the controller chooses. Undefined for in-memory data. */
 export const volumeClaimTemplate = (cluster: Cluster, member: string): EtcdMemberVolumeClaimTemplate | undefined => {
   if (isMemory(cluster)) return undefined;
   const storageClassName = cluster.spec.storage?.storageClassName;
@@ -278,7 +279,7 @@ export const volumeClaimTemplate = (cluster: Cluster, member: string): EtcdMembe
     spec: {
       accessModes: ['ReadWriteOnce'],
       resources: { requests: { storage: storageSize(cluster) } },
-      // An empty name differs from an absent one: it turns dynamic provisioning off.
+      // An empty class name differs from an unset one: it disables dynamic provisioning.
       ...present({ storageClassName }),
     },
   };

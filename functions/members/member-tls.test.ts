@@ -34,8 +34,8 @@ const mounts = ({ template }: EtcdMember['spec']): Record<string, string> =>
 
 const issuer = { name: 'ca' };
 
-describe('certificates of members', () => {
-  test('a claim without TLS renders no trace of it, because running Pods must not restart for it', () => {
+describe('member certificates', () => {
+  test('a spec without TLS renders nothing related to TLS, so that running Pods do not restart', () => {
     const { member, quorum } = rendered({});
     assert.deepEqual(volumes(member), {});
     assert.deepEqual(Object.keys(mounts(member)).sort(), ['config', 'data']);
@@ -43,7 +43,7 @@ describe('certificates of members', () => {
     assert.deepEqual(rendered({ tls: {} }).member, member);
   });
 
-  test('the Secrets of a user are mounted by their names, and clients need a certificate of the CA in them', () => {
+  test('user-provided Secrets are mounted by name, and clients need a certificate from their CA', () => {
     const { member, quorum } = rendered({
       tls: {
         client: { serverSecretRef: { name: 'mine' }, operatorClientSecretRef: { name: 'operator' } },
@@ -69,7 +69,7 @@ describe('certificates of members', () => {
     });
   });
 
-  test('Secrets from cert-manager are mounted by names that no renewal changes, and clients may have another CA', () => {
+  test('cert-manager Secrets are mounted by names that are stable across renewals, and clients can have another CA', () => {
     const { member, quorum } = rendered({
       tls: {
         client: { certManager: { serverIssuerRef: issuer, operatorClientIssuerRef: { name: 'clients' } } },
@@ -82,13 +82,13 @@ describe('certificates of members', () => {
     assert.equal(quorum.tls?.peer?.source, 'CertManager');
   });
 
-  test('with TLS only for the server, clients need no certificate, and no CA for clients is mounted', () => {
+  test('with server-only TLS, clients need no certificate and no client CA is mounted', () => {
     const { member } = rendered({ tls: { client: { certManager: { serverIssuerRef: issuer } } } });
     assert.deepEqual(volumes(member), { 'client-tls': 'demo-server-tls' });
     assert.deepEqual(member.tls, { client: { secretName: 'demo-server-tls', mutual: false } });
   });
 
-  test('probes stay plain HTTP on the metrics port, because a kubelet has no certificate', () => {
+  test('probes use plain HTTP on the metrics port, because the kubelet has no client certificate', () => {
     const { member } = rendered({
       tls: { client: { certManager: { serverIssuerRef: issuer, operatorClientIssuerRef: issuer } } },
     });
@@ -99,7 +99,7 @@ describe('certificates of members', () => {
     }
   });
 
-  test('only the runtime uses auth and its password, so they change no Pod', () => {
+  test('auth settings change no Pod, because only the controller uses them', () => {
     const tls = { client: { serverSecretRef: { name: 'mine' } } };
     const without = rendered({ tls });
     const { member, quorum } = rendered({ tls, auth: { enabled: true, rootCredentialsSecretRef: { name: 'root' } } });

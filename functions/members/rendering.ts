@@ -1,9 +1,9 @@
 /**
- * Chooses how the members of a cluster are rendered, so that upgrading the operator restarts none of them. A cluster keeps its
- * rendering until its members restart anyway, and then gets the newest.
+ * Chooses how a cluster's members are rendered so that upgrading the operator restarts none of them. A cluster keeps
+ * its rendering until its members have to restart anyway, and then moves to the newest.
  *
- * All members of a cluster have the same rendering, including new ones: the runtime of every release restarts no member while
- * their templates differ, so a mixed cluster could never finish a CA change.
+ * All members of a cluster share one rendering, including new ones. No release of the controller restarts members while
+ * their templates differ, so a mixed cluster could never finish a CA rotation.
  */
 
 import { equalJson } from '../../api/equal-json.ts';
@@ -21,22 +21,25 @@ import { NEWEST_TEMPLATE, type TemplateOptions, unrecordedTemplateVersion } from
 
 /** What a member's Pod depends on besides the spec of its cluster. */
 export type Rendering = TemplateOptions & {
-  /** The default quota in bytes, if it is derived from the volume. Otherwise the default is etcd's own. */
+  /** The default quota in bytes, if it is derived from the volume size. Otherwise etcd's own default applies. */
   readonly quota?: number;
 };
 
 /** The value of {@link ANNOTATIONS.rendering}. */
 export type RenderingRecord = Rendering & {
   /**
-   * Fingerprint of what restarts a member, as this step rendered it. The observed EtcdMembers alone cannot show whether the spec
-   * has changed, because policies and other functions patch them afterwards.
+   * Fingerprint of the fields that trigger a restart, as this step rendered them. The observed EtcdMembers alone cannot
+   * show whether the spec has changed, because policies and other functions patch them afterwards.
    */
   readonly pod: string;
 };
 
 export type ChosenRendering = {
   readonly current: RenderingRecord;
-  /** The rendering from before an unfinished rollout. Undoing the edit returns to it, so that the other members keep their Pods. */
+  /**
+   * The rendering from before an unfinished rollout. Reverting the edit restores it, so that the remaining members keep
+   * their Pods.
+   */
   readonly previous?: RenderingRecord;
 };
 
@@ -56,11 +59,11 @@ export const chooseRendering = (
   const isUsable = ({ quota }: Pick<Rendering, 'quota'>): boolean =>
     quota === undefined || !(isForeign || mayExceed(request, cluster, quota));
   const isUnchanged = (rendering: RenderingRecord): boolean => recordOf(rendering).pod === rendering.pod;
-  // A cluster without a derived quota may have more data than one would allow, so it never gets one later.
+  // A cluster without a derived quota may already hold more data than it would allow, so it never gets one later.
   const derived = present({ quota: derivedQuota(cluster) });
   const hasQuota = existing === undefined || (existing.current.quota !== undefined && isUsable(existing.current));
   const quota: Pick<Rendering, 'quota'> = hasQuota && isUsable(derived) ? derived : {};
-  // Removing the annotation withdraws a restart that has not finished, and is no request otherwise.
+  // Removing the annotation cancels an unfinished restart and otherwise has no effect.
   const unfinished = isSettled(request, cluster) ? undefined : existing?.previous;
   const restart = restartRequest(request) ?? (unfinished ?? existing?.current)?.restart;
   const newest = recordOf({ template: NEWEST_TEMPLATE, ...present({ restart }), ...quota });
@@ -68,10 +71,10 @@ export const chooseRendering = (
 
   const { current, previous } = existing;
   if (!isUsable(current)) return { current: newest };
-  // Until the cluster has formed, its volumes can also shrink.
+  // Until the cluster is bootstrapped, its volumes can also shrink.
   const isUnbootstrapped = !startedEmpty && hasBootstrapped(request, cluster) !== 'yes';
   if (hasQuota && isUnbootstrapped && quota.quota !== current.quota) return { current: newest };
-  // The second test keeps the rendering when a release computes the fingerprint differently.
+  // Comparing with the existing members keeps the rendering when a release computes the fingerprint differently.
   if (restart === current.restart && (isUnchanged(current) || members.some(runsAs(render(current))))) {
     return { ...existing, current: recordOf(current) };
   }
@@ -82,7 +85,7 @@ export const chooseRendering = (
   return { current: newest, ...present({ previous: previous ?? (isSame ? undefined : current) }) };
 };
 
-/** The rendering without its quota while a restore or a recovery needs that. The record keeps the quota, in case the operation fails. */
+/** Lifts the quota while a restore or recovery may exceed it. The annotation keeps it in case the operation fails. */
 export const effectiveRendering = (request: RunFunctionRequest, rendering: Rendering): Rendering => {
   const { quota, ...lifted } = rendering;
   return quota !== undefined && maySoonExceed(request, quota) ? lifted : rendering;
@@ -100,8 +103,8 @@ export const renderingAnnotation = (
 });
 
 /**
- * Whether all data of the cluster was written under its own quota. One EtcdMember remembers that, so that a cluster whose status is
- * lost does not look like one that found data on its volumes.
+ * Whether all of the cluster's data was written under its own quota. One EtcdMember records this, so that a cluster
+ * that has lost its status is not mistaken for one that found existing data on its volumes.
  */
 export const hasStartedEmpty = (request: RunFunctionRequest, cluster: Cluster): boolean =>
   wasBootstrapped(request) ||
@@ -125,13 +128,19 @@ const restartRequest = (request: RunFunctionRequest): string | undefined => {
   return isText(value) ? fingerprint(value) : undefined;
 };
 
-/** Without those of an earlier cluster of this name, and those of the Go operator, which have no template. */
+/**
+ * Excludes members of an earlier cluster with the same name, and those of `cozystack/etcd-operator`, which have no
+ * template.
+ */
 const existingMembers = (request: RunFunctionRequest, cluster: Cluster): EtcdMember[] =>
   slotsOf(request, cluster)
     .flatMap(({ observed, required }) => observed ?? (isDeleting(required) ? undefined : required) ?? [])
     .filter(({ spec }) => Array.isArray(record(record(record(spec).template).spec).containers));
 
-/** Undefined for a new cluster. The EtcdQuorum and each EtcdMember carry the record, so any of them can be deleted. */
+/**
+ * Undefined for a new cluster. The EtcdQuorum and every EtcdMember carry the annotation, so it survives the deletion of
+ * any of them.
+ */
 const existingRendering = (
   request: RunFunctionRequest,
   cluster: Cluster,
@@ -173,7 +182,7 @@ const readRecord = (value: unknown): RenderingRecord | undefined => {
   const { template, restart, quota, pod } = record(value);
   if (!isCount(template) || !isText(pod)) return undefined;
   return {
-    // After a rollback, the record may name a template that this release does not have.
+    // After an operator rollback, the annotation may name a template version that this release does not have.
     template: Math.min(template, NEWEST_TEMPLATE),
     ...present({ restart: isText(restart) ? restart : undefined, quota: isCount(quota) ? quota : undefined }),
     pod,

@@ -5,7 +5,7 @@ import { observedCluster } from '../composing/observed-cluster.fixture.ts';
 import { INPUT_API_VERSION } from '../composing/step-input.ts';
 import { composeNetwork } from './compose.ts';
 
-/** The Service for clients, before and after it exists. */
+/** The client Service as rendered before and after it exists. */
 const rendered = (wanted?: string): readonly Service[] => {
   const composite = observedCluster(wanted === undefined ? {} : { clientService: { trafficDistribution: wanted } });
   return [{}, { 'client-service': { resource: { kind: 'Service' } } }].map((resources) => {
@@ -15,14 +15,14 @@ const rendered = (wanted?: string): readonly Service[] => {
   });
 };
 
-describe('the Service for clients', () => {
+describe('the client Service', () => {
   for (const [wanted, written] of [
     ['PreferClose', 'PreferClose'],
     ['PreferSameZone', 'PreferClose'],
     ['PreferSameNode', 'PreferSameNode'],
     [undefined, undefined],
   ]) {
-    test(`has ${written ?? 'no preference'} for ${wanted ?? 'a claim without one'} once it exists, because an older API server may refuse it`, () => {
+    test(`renders trafficDistribution ${wanted ?? 'unset'} as ${written ?? 'unset'} once it exists, because an older API server may reject it`, () => {
       const preferences = rendered(wanted).map(({ spec }) => spec?.trafficDistribution);
       assert.deepEqual(preferences, [undefined, written]);
     });

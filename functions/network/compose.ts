@@ -1,4 +1,4 @@
-/** The step `Network` makes two Services, one by which members find each other and one for clients, and the NetworkPolicy. */
+/** The `Network` step composes the headless peer Service, the client Service and the NetworkPolicy. */
 import type { Service } from 'kubernetes-types/core/v1.js';
 import type { NetworkPolicy } from 'kubernetes-types/networking/v1.js';
 import {
@@ -52,15 +52,15 @@ const existing = (request: RunFunctionRequest, key: string, resource: Service | 
   return { resource, ready: observed !== undefined && !isDeleting(observed) ? 'True' : 'False' };
 };
 
-/** Where deploy/ installs the runtime. */
+/** The namespace in which deploy/ installs the controller. */
 const RUNTIME_NAMESPACE = 'etcd-operator-system';
 
-/** If this were wrong, the NetworkPolicy would keep the runtime away from the members. */
+/** With the wrong namespace, the NetworkPolicy would block the controller from reaching the members. */
 const runtimeNamespace = (request: RunFunctionRequest): string => {
   const namespace = inputOf(request).runtimeNamespace ?? RUNTIME_NAMESPACE;
   if (isText(namespace)) return namespace;
   throw new Unrenderable(
-    `the step's input.runtimeNamespace is ${quoted(namespace)}; set it to the namespace of the etcd-operator runtime`,
+    `the step's input.runtimeNamespace is ${quoted(namespace)}; set it to the namespace of the etcd-operator-runtime Deployment`,
   );
 };
 
@@ -85,18 +85,15 @@ const peerService = (cluster: Cluster): Service => ({
   },
 });
 
-/**
- * API servers before 1.34 know only the older name of the preference for the same zone. All later ones know it, too, and it means
- * the same.
- */
+/** API servers before 1.34 only accept PreferClose, the older name of PreferSameZone. Later versions accept both. */
 const trafficDistribution = ({ spec }: Cluster): string | undefined => {
   const wanted = spec.clientService?.trafficDistribution;
   return wanted === 'PreferSameZone' ? 'PreferClose' : wanted;
 };
 
 /**
- * An API server before 1.34 refuses a Service with PreferSameNode. So the Service gets the preference only when it exists: clients need
- * the Service in any case.
+ * API servers before 1.34 reject a Service with PreferSameNode. `trafficDistribution` is therefore only added once the
+ * Service exists, so that clients get a Service either way.
  */
 const clientService = (cluster: Cluster, exists: boolean): Service => ({
   apiVersion: 'v1',

@@ -1,6 +1,7 @@
 /**
- * Checks which Pods the NetworkPolicy of examples/networkpolicy.yaml lets through, by the labels and ports of the Pods that the
- * operator makes. The tests have no network plug-in that enforces policies, so they follow the rules of the API.
+ * Checks which Pods the NetworkPolicy for examples/networkpolicy.yaml admits, using the labels and ports of the Pods
+ * that the operator creates. No CNI plugin enforces policies here, so the tests implement the NetworkPolicy semantics
+ * themselves.
  */
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
@@ -32,7 +33,7 @@ const runtime = (await documents('deploy/runtime/deployment.yaml'))[0] as Deploy
 const [namespace] = (await documents('deploy/runtime/namespace.yaml')) as unknown as [{ metadata: { name: string } }];
 
 type Labels = Readonly<Record<string, string>>;
-/** A Pod and the name of its namespace. Kubernetes sets that name as a label of the namespace. */
+/** A Pod's labels and its namespace, whose name Kubernetes also sets as a namespace label. */
 type Caller = { readonly labels: Labels; readonly namespace: string };
 
 const HERE = 'default';
@@ -93,11 +94,11 @@ const comesFrom = ({ podSelector, namespaceSelector }: NetworkPolicyPeer, from: 
     : matches(namespaceSelector, { 'kubernetes.io/metadata.name': from.namespace })) &&
   (podSelector === undefined || matches(podSelector, from.labels));
 
-/** By the rules of the API, a connection is allowed if one rule has both its source and its port. */
+/** A connection is allowed if a single rule matches both its source and its port. */
 const reaches = (from: Caller, port: number, by = policy): boolean =>
   (by?.spec?.ingress ?? []).some(
     (rule) =>
-      // The API takes a rule without callers as one for every caller.
+      // A rule with an empty `from` matches every source.
       ((rule.from ?? []).length === 0 || rule.from?.some((peer) => comesFrom(peer, from)) === true) &&
       (rule.ports ?? []).some((each) => each.port === port && each.protocol === 'TCP'),
   );
@@ -105,10 +106,10 @@ const reaches = (from: Caller, port: number, by = policy): boolean =>
 const labelsOf = (name: string): Labels => member(name).metadata?.labels ?? {};
 const inside = (labels: Labels): Caller => ({ labels, namespace: HERE });
 
-test('it selects all members of its cluster, also learners and starting ones, and no other Pods', () => {
+test('the policy selects all members of its cluster, including learners and starting members, and no other Pods', () => {
   const guards = (labels: Labels): boolean => matches(policy?.spec?.podSelector, labels);
   assert.ok(guards(labelsOf('guarded')));
-  assert.equal(LABELS.role in labelsOf('guarded'), false, 'a member has no role before it votes');
+  assert.equal(LABELS.role in labelsOf('guarded'), false, 'a member has no role label until it is a voter');
   assert.ok(!guards(labelsOf('other')));
   assert.ok(!guards(snapshotOf('guarded')));
   assert.deepEqual(policy?.spec?.policyTypes, ['Ingress']);
@@ -117,28 +118,28 @@ test('it selects all members of its cluster, also learners and starting ones, an
 const cases: readonly (readonly [who: string, Caller, readonly number[]])[] = [
   ['another member', inside(labelsOf('guarded')), [PORTS.client, PORTS.peer]],
   ['a member of another cluster', inside(labelsOf('other')), []],
-  ['a member of another namespace', { labels: labelsOf('guarded'), namespace: 'elsewhere' }, []],
+  ['a member in another namespace', { labels: labelsOf('guarded'), namespace: 'elsewhere' }, []],
   [
     'the operator',
     { labels: runtime.spec?.template.metadata?.labels ?? {}, namespace: namespace.metadata.name },
     [PORTS.client, PORTS.metrics],
   ],
-  ['a snapshot of the cluster', inside(snapshotOf('guarded')), [PORTS.client]],
-  ['a snapshot of another cluster', inside(snapshotOf('other')), []],
-  ['an application that says so', inside({ 'example.com/uses-etcd': 'guarded' }), [PORTS.client]],
-  ['an application that does not', inside({ app: 'web' }), []],
-  ['an application of another namespace', { labels: { app: 'checkout' }, namespace: 'shop' }, [PORTS.client]],
-  ['another Pod of that namespace', { labels: { app: 'web' }, namespace: 'shop' }, []],
+  ['a snapshot Pod of the cluster', inside(snapshotOf('guarded')), [PORTS.client]],
+  ['a snapshot Pod of another cluster', inside(snapshotOf('other')), []],
+  ['an application with the client label', inside({ 'example.com/uses-etcd': 'guarded' }), [PORTS.client]],
+  ['an application without the client label', inside({ app: 'web' }), []],
+  ['a listed application in another namespace', { labels: { app: 'checkout' }, namespace: 'shop' }, [PORTS.client]],
+  ['another Pod in that namespace', { labels: { app: 'web' }, namespace: 'shop' }, []],
   ['Prometheus', { labels: {}, namespace: 'monitoring' }, [PORTS.metrics]],
 ];
 for (const [who, caller, ports] of cases) {
-  test(`${who} reaches ${ports.length === 0 ? 'no port of a member' : `the ports ${ports.join(', ')}`}`, () => {
+  test(`${who} can reach ${ports.length === 0 ? 'no member port' : `ports ${ports.join(', ')}`}`, () => {
     const open = Object.values(PORTS).filter((port) => reaches(caller, port));
     assert.deepEqual(open.toSorted(), [...ports].toSorted());
   });
 }
 
-test('members listen on every port that it opens', () => {
+test('members listen on every port that the policy opens', () => {
   const listening = member('guarded')
     .spec.containers.find(({ name }) => name === CONTAINER)
     ?.ports?.map(({ containerPort }) => containerPort);
@@ -146,33 +147,33 @@ test('members listen on every port that it opens', () => {
   assert.deepEqual([...new Set(opened)].toSorted(), listening?.toSorted());
 });
 
-test('without a list of clients, all Pods of the same namespace are clients', () => {
+test('without a clients list, all Pods in the same namespace are clients', () => {
   const open = policyOf(rendered({}));
   const ports = (from: Caller): number[] => Object.values(PORTS).filter((port) => reaches(from, port, open));
   assert.deepEqual(ports(inside({ app: 'web' })), [PORTS.client]);
   assert.deepEqual(ports({ labels: { app: 'web' }, namespace: 'elsewhere' }), []);
 });
 
-test('an empty list of clients allows no application, although an empty list in a NetworkPolicy means every caller', () => {
+test('an empty clients list admits no application, although an empty list in a NetworkPolicy admits everything', () => {
   const closed = policyOf(rendered({ clients: [], metrics: [] }));
   for (const port of Object.values(PORTS)) assert.ok(!reaches(inside({ app: 'web' }), port, closed));
   assert.ok(reaches(inside(labelsOf('guarded')), PORTS.peer, closed));
 });
 
-test('the runtime can connect from the namespace that the Composition names', () => {
+test('the controller can connect from the namespace set in the Composition', () => {
   const moved = policyOf(rendered({}, { runtimeNamespace: 'operators' }));
   assert.ok(reaches({ labels: {}, namespace: 'operators' }, PORTS.metrics, moved));
   assert.ok(!reaches({ labels: {}, namespace: namespace.metadata.name }, PORTS.metrics, moved));
   assert.match(rendered({}, { runtimeNamespace: 7 }).results?.[0]?.message ?? '', /runtimeNamespace is 7; set it/);
 });
 
-test('the runtime reaches the peer port only with peer TLS, to see the certificates during a CA change', () => {
+test('the controller can reach the peer port only with peer TLS, to check certificates during a CA rotation', () => {
   const operator = { labels: {}, namespace: namespace.metadata.name };
   const withTls = (tls: object | undefined) => policyOf(rendered({}, {}, { tls }));
   assert.ok(reaches(operator, PORTS.peer, withTls({ peer: { secretRef: { name: 'peer' } } })));
   assert.ok(!reaches(operator, PORTS.peer, withTls(undefined)));
 });
 
-test('a claim without networkPolicy gets no NetworkPolicy', () => {
+test('a cluster without spec.networkPolicy gets no NetworkPolicy', () => {
   assert.equal(policyOf(rendered(undefined)), undefined);
 });

@@ -8,9 +8,9 @@ metadata:
     meta.crossplane.io/description: >-
       Composition functions for EtcdCluster: members, Services and status of an etcd cluster.
     meta.crossplane.io/readme: |
-      Steps of a Composition for `EtcdCluster`, chosen by the kind of the step's input: `Members` (EtcdQuorum and one
-      EtcdMember per slot), `Network` (the two Services), `Status` (status, conditions and readiness of the claim).
-      The runtime of the same release acts on the members; without it they stay as they are.
+      Pipeline steps for the `EtcdCluster` Composition, selected by the kind of each step's input. They include
+      `Members` (the EtcdQuorum and one EtcdMember per slot), `Network` (the two Services) and `Status` (status,
+      conditions and readiness). Members are only reconciled if the controller from the same release is running.
 spec:
   capabilities:
     - composition

@@ -1,4 +1,4 @@
-# Inputs of the package's steps. Crossplane does not install these definitions. Tools use them to validate a Composition.
+# Input schemas for the package's steps. Crossplane does not install them, but tools use them to validate Compositions.
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
@@ -29,14 +29,14 @@ spec:
               minimum: 1
               default: 1
               description: >-
-                Which rendering of an unchanged claim is wanted. A newer package keeps the older ones, so that installing
-                it changes no running cluster.
+                Version of the contract between the Composition and the function. Newer packages still support older
+                versions, so upgrading the package changes no running cluster.
             imageRepository:
               type: string
               minLength: 1
               maxLength: 512
               description: >-
-                Image repository, without a tag, for every cluster whose claim does not name one. When absent,
+                Image repository, without a tag, for clusters that do not set one. Defaults to
                 quay.io/coreos/etcd.
 ---
 apiVersion: apiextensions.k8s.io/v1
@@ -59,7 +59,7 @@ spec:
       schema:
         openAPIV3Schema:
           type: object
-          description: The step that renders the Services of members and of clients, and the NetworkPolicy.
+          description: The step that renders the peer and client Services and the NetworkPolicy.
           properties:
             apiVersion: {type: string}
             kind: {type: string}
@@ -69,14 +69,14 @@ spec:
               minimum: 1
               default: 1
               description: >-
-                Which rendering of an unchanged claim is wanted. A newer package keeps the older ones, so that installing
-                it changes no running cluster.
+                Version of the contract between the Composition and the function. Newer packages still support older
+                versions, so upgrading the package changes no running cluster.
             runtimeNamespace:
               type: string
               minLength: 1
               maxLength: 63
               description: >-
-                Namespace of the runtime, which NetworkPolicies let in. When absent, etcd-operator-system.
+                The operator's namespace, which NetworkPolicies admit. Defaults to etcd-operator-system.
 ---
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
@@ -98,7 +98,7 @@ spec:
       schema:
         openAPIV3Schema:
           type: object
-          description: The step that renders cert-manager's Certificates from an EtcdCertificateSet.
+          description: The step that renders cert-manager Certificates from an EtcdCertificateSet.
           properties:
             apiVersion: {type: string}
             kind: {type: string}
@@ -108,8 +108,8 @@ spec:
               minimum: 1
               default: 1
               description: >-
-                Which rendering of an unchanged EtcdCertificateSet is wanted. A newer package keeps the older ones, so
-                that installing it changes no running cluster.
+                Version of the contract between the Composition and the function. Newer packages still support older
+                versions, so upgrading the package changes no running cluster.
 ---
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
@@ -131,7 +131,7 @@ spec:
       schema:
         openAPIV3Schema:
           type: object
-          description: The step that renders the EtcdCertificateSet and what applications need to connect.
+          description: The step that renders the EtcdCertificateSet and the connection ConfigMap.
           properties:
             apiVersion: {type: string}
             kind: {type: string}
@@ -141,14 +141,15 @@ spec:
               minimum: 1
               default: 1
               description: >-
-                Which rendering of an unchanged claim is wanted. A newer package keeps the older ones, so that installing
-                it changes no running cluster.
+                Version of the contract between the Composition and the function. Newer packages still support older
+                versions, so upgrading the package changes no running cluster.
             clusterDomain:
               type: string
               minLength: 1
               maxLength: 253
               description: >-
-                DNS domain of the Kubernetes cluster, for the full names in certificates. When absent, cluster.local.
+                DNS domain of the Kubernetes cluster, for the fully qualified names in certificates. Defaults to
+                cluster.local.
 ---
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
@@ -170,7 +171,7 @@ spec:
       schema:
         openAPIV3Schema:
           type: object
-          description: The step that fills the claim's status, conditions and readiness.
+          description: The step that sets the EtcdCluster's status, conditions and readiness.
           properties:
             apiVersion: {type: string}
             kind: {type: string}
@@ -180,8 +181,8 @@ spec:
               minimum: 1
               default: 1
               description: >-
-                Which rendering of an unchanged claim is wanted. A newer package keeps the older ones, so that installing
-                it changes no running cluster.
+                Version of the contract between the Composition and the function. Newer packages still support older
+                versions, so upgrading the package changes no running cluster.
 ---
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
@@ -203,7 +204,7 @@ spec:
       schema:
         openAPIV3Schema:
           type: object
-          description: The step that gives a claim what the EtcdPolicies have for it, and refuses what they do not allow.
+          description: The step that computes the effective spec from the EtcdPolicies and enforces their limits.
           properties:
             apiVersion: {type: string}
             kind: {type: string}
@@ -213,8 +214,8 @@ spec:
               minimum: 1
               default: 1
               description: >-
-                Which rendering of an unchanged claim is wanted. A newer package keeps the older ones, so that installing
-                it changes no running cluster.
+                Version of the contract between the Composition and the function. Newer packages still support older
+                versions, so upgrading the package changes no running cluster.
 ---
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
@@ -236,7 +237,7 @@ spec:
       schema:
         openAPIV3Schema:
           type: object
-          description: The step that applies the patches of EtcdPolicies to the objects of all steps before it.
+          description: The step that applies EtcdPolicy patches to the objects from all earlier steps.
           properties:
             apiVersion: {type: string}
             kind: {type: string}
@@ -246,5 +247,5 @@ spec:
               minimum: 1
               default: 1
               description: >-
-                Which rendering of an unchanged claim is wanted. A newer package keeps the older ones, so that installing
-                it changes no running cluster.
+                Version of the contract between the Composition and the function. Newer packages still support older
+                versions, so upgrading the package changes no running cluster.

@@ -1,7 +1,7 @@
 /**
- * Writes deploy/policy/admission.gen.yaml: for each kind that EtcdPolicies limit, a ValidatingAdmissionPolicy that refuses (mode
- * Enforce) and one that warns (mode Audit). The API server runs them with each EtcdPolicy as the parameter. So it applies a new
- * policy within a moment, and needs no webhook.
+ * Generates deploy/policy/admission.gen.yaml. Each kind that EtcdPolicies limit gets one ValidatingAdmissionPolicy that
+ * denies (Enforce mode) and one that warns (Audit mode). The API server evaluates them with each EtcdPolicy as the
+ * parameter, so a new policy takes effect almost immediately and no webhook is needed.
  */
 import { GROUP, VERSION } from '../../api/names.ts';
 import { LIMITS, type LimitedKind, type LimitName, refusals } from './limits.ts';
@@ -15,10 +15,13 @@ const RESOURCES: { readonly [Kind in LimitedKind]: string } = {
   EtcdRestore: 'etcdrestores',
 };
 
-/** The API server answers with "failed expression" in place of a message above 5 KiB. */
+/** The API server replaces a message longer than 5 KiB with "failed expression". */
 const MAX_MESSAGE_LENGTH = 4000;
 
-/** They write what follows from claims that the API server has accepted. If it refused that, a claim would never be carried out. */
+/**
+ * These accounts are exempt because their writes derive from admitted EtcdClusters, which could otherwise never be
+ * applied.
+ */
 export const OPERATOR_ACCOUNTS = [
   'system:serviceaccount:crossplane-system:crossplane',
   'system:serviceaccount:etcd-operator-system:etcd-operator-runtime',
@@ -72,7 +75,7 @@ const policy = (kind: LimitedKind, mode: 'Enforce' | 'Audit'): object => ({
       {
         expression: `!(${matching('variables.selector', 'variables.labels')}) || variables.problems.size() == 0`,
         reason: 'Forbidden',
-        message: 'an EtcdPolicy does not allow this; ask the platform team which limits there are',
+        message: 'denied by an EtcdPolicy; ask the platform team which limits apply',
         messageExpression: `[${message(mode)}].map(text, text.size() > ${MAX_MESSAGE_LENGTH} ? text.substring(0, ${MAX_MESSAGE_LENGTH}) + '…' : text)[0]`,
       },
     ],

@@ -1,8 +1,8 @@
-/** Runs the expressions of `limits.ts` as the API server does. */
+/** Evaluates the CEL expressions from `limits.ts` as the API server does. */
 import { Environment } from '@marcbachmann/cel-js';
 import { compare } from '../../api/quantity.ts';
 
-/** An amount such as 8Gi, as the function `quantity` of Kubernetes' CEL returns it. */
+/** An amount such as 8Gi, as returned by `quantity()` in Kubernetes CEL. */
 class Quantity {
   readonly text: string;
   constructor(text: string) {
@@ -12,7 +12,7 @@ class Quantity {
 
 const environment = new Environment({
   unlistedVariablesAreDyn: true,
-  // A claim is any JSON, so its lists and maps can have values of several types.
+  // A spec is arbitrary JSON, so its lists and maps can mix types.
   homogeneousAggregateLiterals: false,
   enableOptionalTypes: true,
 })

@@ -1,4 +1,4 @@
-/** The policies fail closed. These tests run the whole pipeline, with Crossplane's repeated calls of each step. */
+/** Checks that policies fail closed, by running the whole pipeline with Crossplane's repeated calls to each step. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import type { EtcdClusterSpec } from '../../api/generated/etcdcluster.gen.ts';
@@ -63,7 +63,7 @@ describe('a new cluster', () => {
     { ...full, takeover: { service: 'old' } },
   ] as EtcdClusterSpec[];
   for (const [why, refusing, reason] of refusals) {
-    test(`gets no object because of ${why}, also for a restore or takeover`, () => {
+    test(`gets no objects because of ${why}, even for a restore or takeover`, () => {
       for (const cluster of claims) {
         const first = reconcile({ claim: cluster, policies: [refusing] });
         for (const result of [first, reconcile({ claim: cluster, policies: [refusing], after: first })]) {
@@ -74,7 +74,7 @@ describe('a new cluster', () => {
     });
   }
 
-  test('is evaluated again after a minute while it is refused, and starts when the spec or the policy is corrected', () => {
+  test('is re-evaluated after a minute while it is rejected, and starts once the spec or the policy is fixed', () => {
     const after = reconcile({ claim: clusterSpec(), policies: [needsTls] });
     assert.equal(after.ttlSeconds, 60);
     for (const result of [
@@ -100,7 +100,7 @@ describe('a new cluster', () => {
     }
   });
 
-  test('stays refused when a custom function replaces the effective spec and adds an object', () => {
+  test('stays rejected when a custom function replaces the effective spec and adds an object', () => {
     const custom: Compose = (request) =>
       compose(
         stepOf(request) === 'Members'
@@ -115,7 +115,7 @@ describe('a new cluster', () => {
     assert.deepEqual([keys(result), condition(result)], [[], 'False PolicyRefused']);
   });
 
-  test('is not accepted by an EtcdQuorum that has neither spec.policy nor members', () => {
+  test('stays rejected despite an EtcdQuorum that has neither spec.policy nor members', () => {
     const observed = without(created(clusterSpec(), [], { phase: 'Pending' }), /^member/);
     const result = reconcile({ claim: clusterSpec(), policies: [needsTls], observed });
     assert.deepEqual([keys(result), condition(result)], [[], 'False PolicyRefused']);
@@ -127,14 +127,14 @@ describe('a new cluster', () => {
     'awaits garbage collection': { ownerReferences: [{ uid: 'deleted', controller: true }] },
   };
   for (const [state, metadata] of Object.entries(leftovers)) {
-    test(`is not accepted by the EtcdQuorum of a deleted cluster that ${state}`, () => {
+    test(`stays rejected despite a deleted cluster's EtcdQuorum that ${state}`, () => {
       const others = [POLICY_CRD, namespaceWith(), { ...old, metadata: { ...old.metadata, ...metadata } }];
       const result = reconcile({ claim: clusterSpec(), policies: [needsTls], others });
       assert.deepEqual([keys(result), condition(result)], [[], 'False PolicyRefused']);
     });
   }
 
-  test('gets no EtcdMember when it returns on retained volumes while a patch is broken', () => {
+  test('gets no EtcdMember when it resumes from retained volumes while a patch is broken', () => {
     const returning = { clusterID: 'c1', phase: 'Resuming', returning: { members: ['demo-0'] } };
     const observed = without(created(clusterSpec(), [policy('any')], returning), /^member/);
     const policies = [brokenPatch('EtcdMember', { existing: 'Change' })];
@@ -162,7 +162,7 @@ describe('nothing is created or deleted', () => {
     assert.equal(condition(reconcile({ ...run, policies: [policy('any')] })), 'True Accepted');
   });
 
-  test('if a refused cluster has members but no EtcdQuorum and no known cluster ID', () => {
+  test('if a rejected cluster has members but no EtcdQuorum and no known cluster ID', () => {
     const observed = without(created(clusterSpec(), []), /^quorum/);
     const result = reconcile({ claim: clusterSpec(), policies: [needsTls], observed });
     assert.match(result.fatal ?? '', /spec\.tls\.client missing/);
@@ -170,7 +170,7 @@ describe('nothing is created or deleted', () => {
   });
 });
 
-describe('a running cluster that a policy would refuse keeps its objects', () => {
+describe('a running cluster that a policy would reject keeps its objects', () => {
   const policies = [needsTls, policy('gold', memory)];
   const unrecorded = created(clusterSpec(), []);
   const recorded = created(clusterSpec(), [policy('any')]);
@@ -179,9 +179,9 @@ describe('a running cluster that a policy would refuse keeps its objects', () =>
     'if its EtcdQuorum has no spec.policy': { observed: unrecorded },
     'if its EtcdQuorum records the violating spec': { observed: recorded },
     'if its EtcdQuorum has lost its status': { observed: created(clusterSpec(), [], {}) },
-    'if it was orphaned and is applied again': { others: [POLICY_CRD, namespaceWith(), quorumIn(unrecorded)] },
+    'if it was orphaned and reapplied': { others: [POLICY_CRD, namespaceWith(), quorumIn(unrecorded)] },
     'if its EtcdQuorum is lost': { observed: without(recorded, /^quorum/), status: RUNNING, policies: [needsTls] },
-    'if only a member knows the cluster ID': {
+    'if only a member records the cluster ID': {
       observed: { ...without(recorded, /^quorum/), 'member-0': { resource: { ...member, status: RUNNING } } },
       policies: [needsTls],
     },
@@ -208,7 +208,7 @@ describe('while a patch is broken, a running cluster', () => {
   const working = policy('sandbox', { patches: [{ target: 'EtcdMember', operations: [sandbox] }] });
   const observed = created(clusterSpec(), [working]);
 
-  test('gets replaced and added members with the spec of its other members', () => {
+  test('copies the spec of its other members to replacements and new members', () => {
     const policies = [working, brokenPatch('EtcdMember', { existing: 'Change' })];
     const cluster = clusterSpec({ replicas: 5 });
     const { resources } = reconcile({ claim: cluster, policies, observed: without(observed, /member-0/) }).desired;
@@ -222,7 +222,7 @@ describe('while a patch is broken, a running cluster', () => {
     assert.deepEqual([keys(result), condition(result)], [Object.keys(observed).sort(), 'False PolicyBroken']);
   });
 
-  test('gets a deleted Service back, because it cannot serve without it', () => {
+  test('recreates a deleted Service, because it cannot serve without it', () => {
     const policies = [working, brokenPatch('Service', { existing: 'Change' })];
     const result = reconcile({ claim: clusterSpec(), policies, observed: without(observed, /peer-service/) });
     assert.deepEqual(keys(result), Object.keys(observed).sort());

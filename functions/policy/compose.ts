@@ -1,4 +1,4 @@
-/** The step `Policy` gives the later steps the effective claim, and refuses what the limits of the platform team do not allow. */
+/** The `Policy` step computes the effective spec for later steps and rejects specs that violate a policy's limits. */
 import type { EtcdCluster, EtcdClusterSpec } from '../../api/generated/etcdcluster.gen.ts';
 import type { EtcdPolicy } from '../../api/generated/etcdpolicy.gen.ts';
 import type { EtcdQuorum } from '../../api/generated/etcdquorum.gen.ts';
@@ -23,7 +23,7 @@ import { renderVersionOf } from '../composing/step-input.ts';
 import { type Accepted, decide } from './decide.ts';
 import type { Gift } from './effective.ts';
 
-/** Names of the requirements by which Crossplane gives the step what it needs. */
+/** Names of the resources that this step requires from Crossplane. */
 export const REQUIRED = {
   definition: 'policy-definition',
   policies: 'policies',
@@ -35,7 +35,7 @@ export const composePolicy: Compose = renderable((request) => {
   renderVersionOf(request);
   const cluster = clusterAsWritten(request);
   const resources = requirements(request, cluster);
-  // Crossplane calls this step again with what it requires. Until then, an absent list is not an empty one.
+  // Crossplane calls this step again with the required resources. Until then, a missing list does not mean empty.
   if (Object.keys(resources).some((name) => request.requiredResources?.[name] === undefined)) {
     return { ...respond(request, { requirements: { resources } }), context: contextWith(request, { pending: true }) };
   }
@@ -50,7 +50,7 @@ export const composePolicy: Compose = renderable((request) => {
     exists: bootstrapped === 'yes',
     unformed: bootstrapped === 'no',
   });
-  // Crossplane would delete members that are not rendered, and they may have data although no cluster ID is known.
+  // Crossplane would delete members that are not rendered, and they may hold data even without a known cluster ID.
   if (spec === undefined && verdict.refusal !== undefined && hasMembers(request, cluster)) {
     const { reason, message } = verdict.refusal;
     return {
@@ -58,7 +58,7 @@ export const composePolicy: Compose = renderable((request) => {
       conditions: [{ type: 'Accepted', status: 'False', reason, message }],
     };
   }
-  // Without policies there is nothing to remember. A new field would be a needless write of every EtcdQuorum.
+  // Without policies there is nothing to persist, and adding the field would needlessly update every EtcdQuorum.
   const isRemembered = policies.length > 0 || recordOf(request, cluster)?.spec.policy !== undefined;
   const { type, status, reason, message } = { type: 'PolicyCompliant' as const, ...verdict.compliance };
   const before = record(request.desired?.composite?.resource);
@@ -74,7 +74,7 @@ export const composePolicy: Compose = renderable((request) => {
       },
       conditions: [{ type, status, reason, ...present({ message }) }],
       requirements: { resources },
-      // Crossplane watches the EtcdPolicies, but its circuit breaker may drop the event of a correction.
+      // Crossplane watches the EtcdPolicies, but its circuit breaker may drop the event for a corrected policy.
       ...present({ ttlSeconds: verdict.refusal === undefined ? undefined : 60 }),
     }),
     context: contextWith(
@@ -89,13 +89,13 @@ export const composePolicy: Compose = renderable((request) => {
   };
 });
 
-/** Replaces both entries of this step, because Crossplane passes the context of one call on to the next call of the same step. */
+/** Replaces both of this step's entries, because Crossplane passes the context from one call of a step to the next. */
 const contextWith = (request: RunFunctionRequest, verdict: PolicyVerdict, spec?: EtcdClusterSpec): Struct => {
   const { [EFFECTIVE_CLUSTER]: _, ...others } = request.context ?? {};
   return { ...others, ...(spec === undefined ? {} : { [EFFECTIVE_CLUSTER]: { spec } }), [POLICY_VERDICT]: verdict };
 };
 
-/** Crossplane writes into `spec.crossplane`, so a change of it is no edit by a user. */
+/** Crossplane writes `spec.crossplane`, so changes to it do not count as user edits. */
 const withoutCrossplane = ({ crossplane: _, ...spec }: EtcdCluster['spec']): EtcdClusterSpec => spec;
 
 const isEmpty = (object: object): boolean => Object.keys(object).length === 0;
@@ -104,8 +104,8 @@ const found = (request: RunFunctionRequest, name: string): object[] =>
   (request.requiredResources?.[name] ?? []).flatMap(({ resource }) => resource ?? []);
 
 /**
- * Throws {@link Unrenderable} if a policy needs the labels and they are unknown: Crossplane's cache may not have a new Namespace
- * yet. Crossplane then changes nothing and retries.
+ * Throws {@link Unrenderable} if a policy selects on labels and the Namespace was not found, which happens while a new
+ * Namespace is missing from Crossplane's cache. Crossplane then changes nothing and retries.
  */
 const namespaceLabels = (
   request: RunFunctionRequest,
@@ -123,8 +123,8 @@ const namespaceLabels = (
 };
 
 /**
- * Whether the API server knows EtcdPolicies. If Crossplane were asked for a kind that does not exist, its pass would end with an
- * error, and the claim would get no condition.
+ * Whether the API server serves the EtcdPolicy kind. Requiring an unknown kind would fail Crossplane's reconcile and
+ * leave the EtcdCluster without a condition.
  */
 const isServed = (request: RunFunctionRequest): boolean => {
   const [definition] = found(request, REQUIRED.definition);
@@ -138,8 +138,8 @@ const requirements = (request: RunFunctionRequest, cluster: Cluster): Record<str
     matchName: `etcdpolicies.${GROUP}`,
   },
   [REQUIRED.namespace]: { apiVersion: 'v1', kind: 'Namespace', matchName: cluster.namespace },
-  // After a deletion with --cascade=orphan, the observed state lacks the EtcdQuorum. It is asked for only then: Crossplane watches what
-  // a step requires, and each change of the EtcdQuorum would cost the claim more tokens of its circuit breaker.
+  // After a deletion with --cascade=orphan, the observed state lacks the EtcdQuorum. It is only required when missing,
+  // because Crossplane watches required resources and every update would use more circuit-breaker budget.
   ...(quorumOf(request) === undefined
     ? {
         [REQUIRED.quorum]: {
@@ -155,12 +155,15 @@ const requirements = (request: RunFunctionRequest, cluster: Cluster): Record<str
 
 const recordOf = (request: RunFunctionRequest, cluster: Cluster): EtcdQuorum | undefined => {
   const quorum = quorumOf(request) ?? (found(request, REQUIRED.quorum)[0] as EtcdQuorum | undefined);
-  // The record of an earlier cluster of this name says nothing about the new one.
+  // Ignore the EtcdQuorum of an earlier cluster with the same name.
   const isOthers = isDeleting(quorum) || isControlledByAnother(quorum, cluster);
   return isOthers || record(quorum?.metadata).name !== cluster.name ? undefined : quorum;
 };
 
-/** True for the EtcdQuorum of a deleted EtcdCluster until the garbage collector gets to it. An orphaned one has no controller. */
+/**
+ * True for the EtcdQuorum of a deleted EtcdCluster until it is garbage collected. An orphaned one has no controller
+ * reference.
+ */
 const isControlledByAnother = (quorum: EtcdQuorum | undefined, { uid }: Cluster): boolean => {
   const owners = record(quorum?.metadata).ownerReferences;
   return (
@@ -168,7 +171,7 @@ const isControlledByAnother = (quorum: EtcdQuorum | undefined, { uid }: Cluster)
   );
 };
 
-/** What was last accepted. A cluster that started before there were policies has what its spec says. */
+/** The last accepted state. For a cluster that started before any policy existed, that is its current spec. */
 const acceptedBefore = (request: RunFunctionRequest, cluster: Cluster): Accepted | undefined => {
   const quorum = recordOf(request, cluster);
   if (quorum === undefined) return undefined;

@@ -34,7 +34,7 @@ describe('a new cluster', () => {
     assert.deepEqual(status, { matched: ['gold'], given: { 'resources.limits.memory': 'gold' } });
   });
 
-  test('is not made if a limit does not allow it, and the message has field, value, policy and what is allowed', () => {
+  test('is not created if it violates a limit, and the message names the field, value, policy and allowed values', () => {
     const { spec, refusal } = decide(input({ policies: [policy('free', { limits: { replicas: [0, 1] } })] }));
     assert.equal(spec, undefined);
     assert.deepEqual(refusal, {
@@ -43,7 +43,7 @@ describe('a new cluster', () => {
     });
   });
 
-  test('is not refused because of a default from a policy, since limits are for users', () => {
+  test('is not rejected because of a policy default, since limits only apply to user values', () => {
     const { spec } = decide(
       input({
         policies: [
@@ -55,7 +55,7 @@ describe('a new cluster', () => {
     assert.equal(spec?.image?.repository, 'registry.example/etcd');
   });
 
-  test('needs a required field, from its user or from any policy', () => {
+  test('must get a required field from either the user or a policy', () => {
     const bank = policy('bank', { limits: { required: ['tls.peer'] } });
     assert.match(decide(input({ policies: [bank] })).refusal?.message ?? '', /spec\.tls\.peer missing/);
     const peer = policy('peer', { defaults: { tls: { peer: { secretRef: { name: 'peer' } } } } });
@@ -64,7 +64,7 @@ describe('a new cluster', () => {
 });
 
 describe('an existing cluster', () => {
-  test('keeps its shape when a default changes, and its status has what it will get with the next edit', () => {
+  test('keeps its effective spec when a default changes, and its status lists what the next edit will change', () => {
     const accepted = running(clusterSpec(), memory('1Gi'));
     const { spec, status } = decide(input({ accepted, policies: [memory('2Gi')] }));
     assert.equal(spec?.resources?.limits?.memory, '1Gi');
@@ -80,14 +80,14 @@ describe('an existing cluster', () => {
     assert.equal(after(clusterSpec({ options: {} })).spec?.resources?.limits?.memory, '2Gi');
   });
 
-  test('gets the new default at once with existing: Change', () => {
+  test('gets the new default immediately with existing: Change', () => {
     const accepted = running(clusterSpec(), memory('1Gi'));
     const { spec, status } = decide(input({ accepted, policies: [memory('2Gi', { existing: 'Change' })] }));
     assert.equal(spec?.resources?.limits?.memory, '2Gi');
     assert.equal(status.waiting, undefined);
   });
 
-  test('keeps what was accepted when an edit is refused, and can be scaled only within the limits', () => {
+  test('keeps the last accepted spec when an edit is rejected, and can only be scaled within the limits', () => {
     const free = policy('free', { limits: { replicas: [0, 1], priorityClasses: [] } });
     const accepted = running(clusterSpec({ replicas: 1 }), free);
     const {
@@ -100,7 +100,7 @@ describe('an existing cluster', () => {
     assert.deepEqual(next, accepted);
   });
 
-  test('may have what it had before a limit, and its other fields can be edited', () => {
+  test('can keep values that predate a limit while its other fields are edited', () => {
     const accepted = running(clusterSpec({ priorityClassName: 'high' }));
     const strict = policy('strict', { limits: { priorityClasses: [] } });
     const cluster = clusterSpec({ priorityClassName: 'high', options: {} });
@@ -113,17 +113,17 @@ describe('an existing cluster', () => {
     });
   });
 
-  test('keeps its shape when every policy is deleted, also when its user edits it', () => {
+  test('keeps its policy values when every policy is deleted, even after an edit', () => {
     const accepted = running(clusterSpec(), memory('1Gi'));
     const cluster = clusterSpec({ options: {} });
     const { spec, compliance, accepted: next } = decide(input({ accepted, policies: [], claim: cluster }));
     assert.equal(spec?.resources?.limits?.memory, '1Gi');
     assert.equal(compliance.status, 'Unknown');
-    assert.match(compliance.message ?? '', /keeps what it got from these policies: gold/);
+    assert.match(compliance.message ?? '', /keeps the values that it received from these policies: gold/);
     assert.deepEqual(next, { claim: cluster, given: accepted.given });
   });
 
-  test('keeps its shape when a patch is broken', () => {
+  test('keeps its effective spec when a patch is broken', () => {
     const accepted = running(clusterSpec(), memory('1Gi'));
     const patches = [
       { target: 'EtcdCluster' as const, operations: [{ op: 'remove' as const, path: '/spec/nothing' }] },
@@ -139,7 +139,7 @@ describe('an existing cluster', () => {
     assert.equal(refusal?.reason, 'PolicyBroken');
   });
 
-  test('keeps the class of its volumes, and never gets smaller ones', () => {
+  test('keeps its storage class and never gets smaller volumes', () => {
     const storage = (storageClassName: string, size: string) =>
       policy('disk', { defaults: { storage: { storageClassName, size } } });
     const accepted = running(clusterSpec(), storage('slow', '10Gi'));
@@ -149,7 +149,7 @@ describe('an existing cluster', () => {
     assert.deepEqual(spec?.storage, { medium: '', storageClassName: 'slow', size: '10Gi' });
   });
 
-  test('gets the corrected default of a policy, also for its volumes, as long as it has not formed', () => {
+  test('gets a corrected default, even for its volumes, until it is bootstrapped', () => {
     const storage = (storageClassName: string) => policy('disk', { defaults: { storage: { storageClassName } } });
     const accepted = running(clusterSpec(), storage('fsat'));
     const classIf = (unformed: boolean) =>
@@ -157,12 +157,12 @@ describe('an existing cluster', () => {
     assert.deepEqual([classIf(true), classIf(false)], ['fast', 'fsat']);
   });
 
-  test('keeps its volumes of 1Gi when a policy would give smaller ones', () => {
+  test('keeps its default 1Gi volumes when a policy sets a smaller size', () => {
     const small = policy('disk', { defaults: { storage: { size: '500Mi' } }, existing: 'Change' });
     assert.equal(decide(input({ accepted: running(), policies: [small] })).spec?.storage?.size, '1Gi');
   });
 
-  test('is still rendered if its record is lost, even if a limit does not allow it', () => {
+  test('is still rendered if its EtcdQuorum is lost, even if it violates a limit', () => {
     const free = policy('free', { limits: { replicas: [0, 1] } });
     const { spec, refusal } = decide(input({ exists: true, policies: [free] }));
     assert.equal(spec?.replicas, 3);
@@ -170,7 +170,7 @@ describe('an existing cluster', () => {
   });
 });
 
-test('mode Audit refuses nothing and gives nothing, but says what it would do', () => {
+test('Audit mode rejects and changes nothing, but reports what it would do', () => {
   const audit = memory('1Gi', { mode: 'Audit', limits: { replicas: [1] } });
   const { spec, refusal, compliance, status } = decide(input({ policies: [audit] }));
   assert.deepEqual([spec, refusal, compliance.status], [clusterSpec(), undefined, 'False']);

@@ -1,4 +1,4 @@
-/** Decides what a cluster gets, and which changes of its claim are refused, from the policies of the platform team. */
+/** Evaluates the EtcdPolicies for a cluster: which defaults and patches it gets, and whether its spec is rejected. */
 import { equalJson } from '../../api/equal-json.ts';
 import type { EtcdClusterPolicy, EtcdClusterSpec } from '../../api/generated/etcdcluster.gen.ts';
 import type { EtcdPolicy } from '../../api/generated/etcdpolicy.gen.ts';
@@ -10,30 +10,31 @@ import { type Effective, effectiveSpec, type Gift, WHOLE } from './effective.ts'
 import { judge } from './judge.ts';
 import { isFor } from './match.ts';
 
-/** What was last accepted. The EtcdQuorum keeps it. */
+/** The last accepted state, which is persisted in the EtcdQuorum. */
 export type Accepted = {
-  /** What the user wrote, without `spec.crossplane`: Crossplane writes into that. */
+  /** The spec as the user wrote it, without `spec.crossplane`, which Crossplane manages. */
   readonly claim: EtcdClusterSpec;
-  /** What the cluster has from policies. */
+  /** The defaults and patches that the cluster has received from policies. */
   readonly given: readonly Gift[];
 };
 
 export type PolicyInput = {
+  /** The EtcdCluster's current spec, named after the field `spec.policy.claim` in which the EtcdQuorum stores it. */
   readonly claim: EtcdClusterSpec;
   readonly namespace: string;
   readonly namespaceLabels: { readonly [key: string]: string };
-  /** All EtcdPolicies. None if the API server does not know the kind. */
+  /** All EtcdPolicies. Empty if the API server does not serve the kind. */
   readonly policies: readonly EtcdPolicy[];
   /** Undefined for a new cluster, and for one whose EtcdQuorum is lost. */
   readonly accepted: Accepted | undefined;
-  /** Whether the cluster has ever formed. */
+  /** Whether the cluster was ever bootstrapped. */
   readonly exists: boolean;
-  /** Whether it has surely never formed. Then its volumes are empty and can be made anew. */
+  /** Whether it is known never to have been bootstrapped, so that its volumes are empty and can be recreated. */
   readonly unformed?: boolean;
 };
 
 export type Verdict = {
-  /** What the later steps render from. Undefined if a new cluster is refused: then nothing is made. */
+  /** The effective spec for later steps. Undefined if a new cluster is rejected, in which case nothing is created. */
   readonly spec: EtcdClusterSpec | undefined;
   readonly accepted: Accepted | undefined;
   readonly refusal: { readonly reason: Reason; readonly message: string } | undefined;
@@ -47,7 +48,7 @@ export type Verdict = {
 
 export const decide = (input: PolicyInput): Verdict => {
   const { policies, accepted } = input;
-  // The operator comes with a policy. So if there is none at all, they were deleted by mistake, or cannot be read.
+  // The operator ships with a policy, so if there are none, they may have been deleted by mistake or be unreadable.
   if (policies.length === 0) return withoutPolicies(input);
   const matched = policies.filter((policy) => isFor(policy, input.namespaceLabels));
   const enforced = matched.filter(({ spec }) => spec.mode === 'Enforce');
@@ -55,7 +56,8 @@ export const decide = (input: PolicyInput): Verdict => {
   const refusal = refusalOf(input, enforced, wanted);
   if (refusal === undefined) return verdict(input, matched, wanted, undefined);
   if (accepted !== undefined) return verdict(input, matched, lastShape(input, accepted, enforced), refusal);
-  // Its EtcdQuorum is lost, so what was last accepted is unknown. A refusal would stop the cluster from being looked after.
+  // If an existing cluster has lost its EtcdQuorum, the last accepted spec is unknown. Render the current one, because
+  // the cluster would otherwise be left unmanaged.
   return verdict(input, matched, input.exists ? wanted : undefined, refusal);
 };
 
@@ -67,8 +69,8 @@ const shapeOf = (accepted: Accepted): Shape => ({
 });
 
 /**
- * Edits that do not count when it is decided whether a user has touched the cluster. Autoscalers write `replicas`, `recovery` is
- * written while a quorum is lost, and `takeover` while members join or leave. These are no times for new defaults, which restart members.
+ * Fields whose changes do not count as an edit. Autoscalers write `replicas`, `recovery` is set during quorum loss, and
+ * `takeover` while members join or leave. None of these is a good time to restart members for new defaults.
  */
 const NOT_AN_EDIT = { replicas: undefined, recovery: undefined, takeover: undefined };
 
@@ -83,10 +85,10 @@ const giftOf = ({ metadata, spec: { order = 0, defaults, patches } }: EtcdPolicy
 
 const givesSomething = ({ defaults, patches }: Gift): boolean => defaults !== undefined || patches !== undefined;
 
-/** The shape that the claim asks for, with what its cluster gets from policies now. */
+/** Resolves the desired spec against the policy values that the cluster should have now. */
 const shape = ({ claim: cluster, accepted, unformed }: PolicyInput, enforced: readonly EtcdPolicy[]): Shape => {
   const gifts = enforced.map(giftOf).filter(givesSomething);
-  // A wrong default may be what keeps the cluster from forming, so it gets the corrected one.
+  // A wrong default may be what prevents bootstrap, so the cluster gets the corrected one immediately.
   if (accepted === undefined || unformed === true) return shapeOf({ claim: cluster, given: gifts });
   if (isEdited(accepted, cluster)) return keepingVolumes(accepted, { claim: cluster, given: gifts });
   const changing = enforced.filter(({ spec }) => spec.existing === 'Change').map(({ metadata }) => metadata.name);
@@ -95,7 +97,7 @@ const shape = ({ claim: cluster, accepted, unformed }: PolicyInput, enforced: re
   return keepingVolumes(accepted, { claim: cluster, given });
 };
 
-/** Kubernetes can neither shrink a volume nor change its class. So these fields stay, whatever policies say now. */
+/** Kubernetes can neither shrink a volume nor change its class, so policy changes never do either. */
 const keepingVolumes = (before: Accepted, after: Accepted): Shape => {
   const { accepted, effective } = shapeOf(after);
   const { storageClassName, size = DEFAULT_VOLUME_SIZE } = shapeOf(before).effective.spec.storage ?? {};
@@ -108,11 +110,11 @@ const keepingVolumes = (before: Accepted, after: Accepted): Shape => {
     : { accepted, effective: { ...effective, spec: { ...effective.spec, storage: kept } } };
 };
 
-/** The shape of a cluster whose present claim is refused. */
+/** Resolves the last accepted spec, for a cluster whose current spec is rejected. */
 const lastShape = (input: PolicyInput, accepted: Accepted, enforced: readonly EtcdPolicy[]): Shape => {
   const unedited = { ...input, claim: accepted.claim };
   const changed = shape(unedited, enforced);
-  // The change of a policy can itself be what is refused, for example if it withdraws the default for a required field.
+  // The policy change itself may be what is rejected, for example if it removes the default for a required field.
   return refusalOf(unedited, enforced, changed) === undefined ? changed : shapeOf(accepted);
 };
 
@@ -123,7 +125,7 @@ const refusalOf = (
 ): Verdict['refusal'] => {
   if (wanted.effective.problem !== undefined) return { reason: 'PolicyBroken', message: wanted.effective.problem };
   const before = accepted === undefined ? undefined : shapeOf(accepted).effective.spec;
-  // Without a change there is nothing to refuse, and judging takes most of the time of a reconcile.
+  // An unchanged spec cannot add violations, and evaluating the limits is the most expensive part of a reconcile.
   const isChanged = !equalJson(accepted?.claim, cluster);
   const problems = enforced.flatMap(({ metadata, spec: { limits = {} } }) => {
     const refused = isChanged
@@ -135,7 +137,7 @@ const refusalOf = (
     return sentence(metadata.name, [...refused, ...missing.map((field) => `spec.${field} missing`)]);
   });
   if (problems.length === 0) return undefined;
-  const kept = accepted === undefined ? '' : ' The cluster keeps what was accepted before.';
+  const kept = accepted === undefined ? '' : ' The cluster keeps its last accepted spec.';
   return { reason: 'PolicyRefused', message: `${problems.join('. ')}.${kept}` };
 };
 
@@ -145,19 +147,19 @@ const sentence = (policy: string | undefined, problems: readonly string[]): stri
 const missingFields = (required: readonly string[] = [], spec: EtcdClusterSpec): string[] =>
   required.filter((field) => field.split('.').reduce((value: unknown, key) => record(value)[key], spec) === undefined);
 
-/** The verdict while there is no policy. Nothing is refused, and the cluster keeps what it has from policies. */
+/** The result when no policy exists: nothing is rejected, and the cluster keeps its values from earlier policies. */
 const withoutPolicies = ({ claim: cluster, accepted, unformed }: PolicyInput): Verdict => {
   const given = accepted?.given ?? [];
   const isFree = accepted === undefined || unformed === true;
   const wanted = isFree ? shapeOf({ claim: cluster, given }) : keepingVolumes(accepted, { claim: cluster, given });
   const shown = wanted.effective.problem === undefined || accepted === undefined ? wanted : shapeOf(accepted);
   const names = given.map(({ name }) => name).join(', ');
-  const kept = names === '' ? '' : ` This cluster keeps what it got from these policies: ${names}.`;
+  const kept = names === '' ? '' : ` This cluster keeps the values that it received from these policies: ${names}.`;
   return {
     spec: shown.effective.spec,
     accepted: shown.accepted,
     refusal: undefined,
-    compliance: { status: 'Unknown', reason: 'PolicyMissing', message: `The API server has no EtcdPolicy.${kept}` },
+    compliance: { status: 'Unknown', reason: 'PolicyMissing', message: `No EtcdPolicy exists.${kept}` },
     status: statusOf([], shown, {}),
   };
 };
@@ -197,7 +199,7 @@ const verdict = (
   };
 };
 
-/** Leaves out empty parts, because every user reads this status. */
+/** Omits empty fields to keep the user-facing status short. */
 const statusOf = (
   matched: readonly string[],
   { effective }: Shape,
@@ -207,7 +209,7 @@ const statusOf = (
   return { ...(matched.length === 0 ? {} : { matched: [...matched] }), ...Object.fromEntries(maps) };
 };
 
-/** The texts that `say` returns for each policy, in one line. Policies without a text are left out. */
+/** Maps each policy's name to its messages, joined into one line. Policies without messages are omitted. */
 const byPolicy = (
   policies: readonly EtcdPolicy[],
   say: (policy: EtcdPolicy) => readonly string[],
@@ -219,7 +221,7 @@ const byPolicy = (
     }),
   );
 
-/** What the cluster would have if its user edited the claim now, and if policies in mode Audit were enforced. */
+/** The fields that the next spec edit would change, and those that Audit policies would change if enforced. */
 const awaited = (matched: readonly EtcdPolicy[], { accepted, effective }: Shape): Partial<EtcdClusterPolicy> => {
   const differing = (modes: readonly string[]) =>
     byPolicy(
@@ -227,7 +229,7 @@ const awaited = (matched: readonly EtcdPolicy[], { accepted, effective }: Shape)
       (policy) => {
         const gift = giftOf(policy);
         const before = accepted.given.find(({ name }) => name === gift.name);
-        // A settled cluster has what its policies give. To compare its shapes would double the time of its reconciles.
+        // In steady state the cluster has this policy's values, and comparing specs would double the reconcile time.
         if (before === undefined ? !givesSomething(gift) : equalJson(before, gift)) return [];
         const others = accepted.given.filter(({ name }) => name !== gift.name);
         const next = keepingVolumes(accepted, { claim: accepted.claim, given: [...others, gift] }).effective;
@@ -242,7 +244,7 @@ const awaited = (matched: readonly EtcdPolicy[], { accepted, effective }: Shape)
   return { waiting: differing(['Enforce']), audited: differing(['Audit']) };
 };
 
-/** The fields that differ, such as `resources.limits.memory`. */
+/** The paths of the fields that differ, such as `resources.limits.memory`. */
 export const differences = (a: unknown, b: unknown, path: string): string[] => {
   if (equalJson(a, b)) return [];
   const [left, right] = [record(a), record(b)];

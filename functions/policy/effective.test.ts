@@ -6,7 +6,7 @@ import { clusterSpec } from './policy.fixture.ts';
 const gift = (name: string, of: Omit<Gift, 'name' | 'order'>, order = 0): Gift => ({ name, order, ...of });
 
 describe('defaults', () => {
-  test('fill maps key by key, and say which policy gave which field', () => {
+  test('are merged into maps key by key, and record which policy set each field', () => {
     const cluster = clusterSpec({ resources: { requests: { cpu: '1' } } });
     const { spec, origins } = effectiveSpec(cluster, [
       gift('gold', { defaults: { resources: { requests: { cpu: '2', memory: '1Gi' } }, priorityClassName: 'data' } }),
@@ -16,7 +16,7 @@ describe('defaults', () => {
     assert.deepEqual(origins, { 'resources.requests.memory': 'gold', priorityClassName: 'gold' });
   });
 
-  test('never add the certificates of a policy to those of a user', () => {
+  test("never mix a policy's certificates with the user's", () => {
     const tls = { client: { serverSecretRef: { name: 'mine' } } };
     const { spec } = effectiveSpec(clusterSpec({ tls }), [
       gift('bank', {
@@ -31,14 +31,14 @@ describe('defaults', () => {
     assert.deepEqual(spec.tls, { ...tls, peer: { certManager: { issuerRef: { name: 'ca' } } } });
   });
 
-  test('of the policy with the higher order win, and at the same order those with the later name', () => {
+  test('from the policy with the higher order win, and ties go to the later name', () => {
     const repository = (name: string) => ({ defaults: { image: { repository: name } } });
     const of = (...gifts: Gift[]) => effectiveSpec(clusterSpec(), gifts).spec.image?.repository;
     assert.equal(of(gift('a', repository('high'), 1), gift('b', repository('low'))), 'high');
     assert.equal(of(gift('b', repository('later')), gift('a', repository('earlier'))), 'later');
   });
 
-  test('never request more than the limit of the user, nor limit below what the user requests', () => {
+  test("never set a request above the user's limit or a limit below the user's request", () => {
     const resources = (cluster: object) =>
       effectiveSpec(clusterSpec({ resources: cluster }), [
         gift('gold', { defaults: { resources: { requests: { memory: '1Gi' }, limits: { memory: '2Gi' } } } }),
@@ -53,20 +53,20 @@ describe('defaults', () => {
     });
   });
 
-  test('leave the claim itself unchanged', () => {
+  test('do not modify the input spec', () => {
     const cluster = clusterSpec();
     effectiveSpec(cluster, [gift('a', { defaults: { nodeSelector: { disk: 'ssd' } } })]);
     assert.deepEqual(cluster, clusterSpec());
   });
 });
 
-describe('patches of the claim', () => {
+describe('EtcdCluster patches', () => {
   const patch = (...operations: NonNullable<Gift['patches']>[number]['operations']) => ({
     patches: [{ target: 'EtcdCluster' as const, operations }],
   });
   const add = { op: 'add' as const, path: '/spec/nodeSelector/disk', value: 'nvme' };
 
-  test('come after the defaults, so that a default can make the parent', () => {
+  test('apply after the defaults, so that a default can create the parent', () => {
     const { spec, origins } = effectiveSpec(clusterSpec(), [
       gift('a', { defaults: { nodeSelector: {} }, ...patch(add) }),
     ]);
@@ -74,7 +74,7 @@ describe('patches of the claim', () => {
     assert.equal(origins['nodeSelector.disk'], 'a');
   });
 
-  test('apply all operations or none, and say which one does not apply', () => {
+  test('apply atomically and report the operation that failed', () => {
     const { spec, problem } = effectiveSpec(clusterSpec(), [
       gift('a', patch({ op: 'replace', path: '/spec/version', value: '3.6.17' }, add)),
     ]);
@@ -85,7 +85,7 @@ describe('patches of the claim', () => {
     );
   });
 
-  test('with a test that fails are meant for other clusters', () => {
+  test('are skipped if a test operation fails', () => {
     const test = { op: 'test' as const, path: '/spec/replicas', value: 5 };
     const { spec, problem } = effectiveSpec(clusterSpec({ nodeSelector: {} }), [gift('a', patch(test, add))]);
     assert.deepEqual([spec.nodeSelector, problem], [{}, undefined]);
@@ -99,7 +99,7 @@ describe('patches of the claim', () => {
     ['/spec/bootstrap', {}],
     ['/spec', {}],
   ] as const) {
-    test(`may not change ${path}, which its user decides`, () => {
+    test(`may not change ${path}, which only the user controls`, () => {
       const { problem } = effectiveSpec(clusterSpec(), [gift('a', patch({ op: 'add', path, value }))]);
       assert.match(problem ?? '', /a patch may not change spec\.[a-z.]+; correct the policy/);
     });

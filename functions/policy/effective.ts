@@ -1,11 +1,11 @@
-/** Makes the effective spec of a claim: what its user wrote, with the defaults and patches of policies. */
+/** Computes a cluster's effective spec: the user's spec with the defaults and patches of policies applied. */
 import type { EtcdClusterSpec } from '../../api/generated/etcdcluster.gen.ts';
 import type { EtcdPolicy } from '../../api/generated/etcdpolicy.gen.ts';
 import { compare } from '../../api/quantity.ts';
 import { record } from '../composing/cluster.ts';
 import { type Protected, patched } from './patches.ts';
 
-/** What a policy gives to a cluster. The EtcdQuorum keeps a copy, so that the cluster keeps it when the policy changes. */
+/** One policy's defaults and patches. The EtcdQuorum stores a copy, so the cluster keeps them if the policy changes. */
 export type Gift = {
   readonly name: string;
   readonly order: number;
@@ -15,21 +15,21 @@ export type Gift = {
 
 export type Effective = {
   readonly spec: EtcdClusterSpec;
-  /** For each field that a policy gave, the name of that policy. */
+  /** Maps each field that a policy set to the name of that policy. */
   readonly origins: { readonly [field: string]: string };
   /** Which patch does not apply, and why. */
   readonly problem?: string;
 };
 
 /**
- * Fields that come from the user or from a policy, but never from both: with the Secret of a user and the issuer of a policy, a
- * cluster would have two certificates for one purpose.
+ * Fields that come entirely from either the user or a policy. Merging a user's Secret with a policy's issuer, for
+ * example, would give the cluster two certificates for one purpose.
  */
 export const WHOLE = ['tls.client', 'tls.peer', 'affinity', 'backup.destination'];
 
 /**
- * Fields that only the user decides. `kubectl scale` and autoscalers read and write `replicas`, so it has to be what they wrote. The
- * others are about data.
+ * Fields that only the user controls. `kubectl scale` and autoscalers read back the `replicas` that they wrote, and the
+ * other fields affect the cluster's data.
  */
 const DECIDED_BY_USERS: Protected<{ spec: EtcdClusterSpec }> = {
   'spec.replicas': ({ spec }) => record(spec).replicas,
@@ -42,7 +42,7 @@ const DECIDED_BY_USERS: Protected<{ spec: EtcdClusterSpec }> = {
 const isMap = (value: unknown): value is { readonly [key: string]: unknown } =>
   typeof value === 'object' && value !== null && !Array.isArray(value);
 
-/** The value with the missing parts of `fallback`. Writes down which fields it took from there. */
+/** Fills the unset parts of `value` from `fallback`, and collects the paths of the fields that it filled in. */
 const filled = (value: unknown, fallback: unknown, path: string, taken: string[]): unknown => {
   if (!isMap(fallback) || WHOLE.includes(path)) {
     if (value !== undefined) return value;
@@ -58,8 +58,8 @@ const filled = (value: unknown, fallback: unknown, path: string, taken: string[]
 };
 
 /**
- * The API server refuses a Pod that requests more than its limit. So where a request of the user and a limit of a policy contradict
- * each other, or the other way round, the policy's amount becomes that of the user.
+ * The API server rejects a Pod whose request exceeds its limit. If a policy's default conflicts with the user's request
+ * or limit in this way, the default is adjusted to the user's value.
  */
 const withoutContradictions = (spec: EtcdClusterSpec, taken: readonly string[]): EtcdClusterSpec => {
   const { requests = {}, limits = {} } = spec.resources ?? {};
@@ -80,14 +80,14 @@ const withoutContradictions = (spec: EtcdClusterSpec, taken: readonly string[]):
   };
 };
 
-/** Lowest first: a later patch can change what an earlier one did. */
+/** Lowest order first, so that a higher-order patch can override a lower one. */
 const byOrder = (a: Gift, b: Gift): number => a.order - b.order || (a.name < b.name ? -1 : 1);
 
 export const effectiveSpec = (cluster: EtcdClusterSpec, gifts: readonly Gift[]): Effective => {
   const sorted = gifts.toSorted(byOrder);
   const origins: Record<string, string> = {};
   let spec = cluster;
-  // The highest first: once a field has a value, the others cannot change it.
+  // Highest order first, because the first default for a field wins.
   for (const { name, defaults } of sorted.toReversed()) {
     const taken: string[] = [];
     spec = withoutContradictions(filled(spec, defaults ?? {}, '', taken) as EtcdClusterSpec, taken);
@@ -108,7 +108,7 @@ export const effectiveSpec = (cluster: EtcdClusterSpec, gifts: readonly Gift[]):
   return { spec: object.spec, origins };
 };
 
-/** `/spec/nodeSelector/disk` as `nodeSelector.disk`. */
+/** Converts a JSON pointer such as `/spec/nodeSelector/disk` to `nodeSelector.disk`. */
 const fieldOf = (pointer: string): string =>
   pointer
     .split('/')

@@ -1,4 +1,4 @@
-/** Shows that the policies in examples/ do what docs/guides/policies.md says, and that its table has all limits. */
+/** Checks that the example policies behave as docs/guides/policies.md describes, and that it lists every limit. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { EtcdClusterSpec } from '../../api/generated/etcdcluster.gen.ts';
@@ -10,7 +10,7 @@ import { LIMITS } from './limits.ts';
 import { examplesInPage, limitsInPage, page, policiesOf } from './page.fixture.ts';
 import { clusterSpec, reconcile } from './policy.fixture.ts';
 
-/** What the operator makes of a claim, by kind. */
+/** Runs the pipeline and gives access to the composed objects by kind. */
 const made = (policies: readonly EtcdPolicy[], cluster: Partial<EtcdClusterSpec>, namespaceLabels = {}) => {
   const { desired, conditions } = reconcile({ claim: cluster, policies, namespaceLabels });
   const objects = Object.values(desired?.resources ?? {}).map(({ resource }) => record(resource));
@@ -21,10 +21,10 @@ const made = (policies: readonly EtcdPolicy[], cluster: Partial<EtcdClusterSpec>
   };
 };
 
-/** What the API server stores of the smallest claim. */
+/** A minimal spec as the API server stores it. */
 const smallest = { version: '3.6.16', replicas: 3 };
 
-test('at the bank, the smallest claim gets TLS, the own image, and backups that are encrypted and proven', async () => {
+test('the bank policy gives a minimal cluster TLS, the internal image, and encrypted backups with restore tests', async () => {
   const { specs } = made(await policiesOf('bank.yaml'), smallest);
   const certificates = specs('EtcdCertificateSet').flatMap((set) => set.certificates as object[]);
   assert.deepEqual(
@@ -40,7 +40,7 @@ test('at the bank, the smallest claim gets TLS, the own image, and backups that 
   assert.deepEqual(record(schedule?.destination).encryption, { keySecretRef: { name: 'backup-keys' } });
 });
 
-test('at the bank, a user cannot store backups without encryption', async () => {
+test('the bank policy rejects unencrypted backups', async () => {
   const destination = { s3: { endpoint: 'https://s3.bank.example', bucket: 'mine' } };
   const cluster = { ...smallest, backup: { schedule: '0 0 * * *', destination } };
   const { refusal } = decide({
@@ -56,7 +56,7 @@ test('at the bank, a user cannot store backups without encryption', async () => 
   assert.deepEqual(made(await policiesOf('bank.yaml'), cluster).specs('EtcdMember'), []);
 });
 
-test('a tenant of the free plan gets a small cluster, and its status is as in the page', async () => {
+test('a tenant on the free plan gets a small cluster with the status shown in the guide', async () => {
   const { specs, status } = made(await policiesOf('tenants.yaml'), { ...smallest, replicas: 1 }, { plan: 'free' });
   assert.equal(specs('EtcdMember').length, 1);
   assert.match(JSON.stringify(specs('EtcdMember')), /"limits":\{"memory":"256Mi"\}/);
@@ -85,14 +85,14 @@ test('a paid cluster gets more memory when its wave begins, and does not restart
   }
 });
 
-test('in the small team, the smallest claim gets fast volumes and nightly backups', async () => {
+test('the small-team policy gives a minimal cluster fast volumes and nightly backups', async () => {
   const { specs, conditions } = made(await policiesOf('small-team.yaml'), smallest);
   assert.equal(conditions.find(({ type }) => type === 'Accepted')?.status, 'True');
   assert.match(JSON.stringify(specs('EtcdMember')[0]), /"storageClassName":"fast"/);
   assert.equal(specs('EtcdSnapshotSchedule')[0]?.schedule, '30 2 * * *');
 });
 
-test('the table in the page has every limit, each with an example of its own', () => {
+test('the table in the guide lists every limit with a matching example', () => {
   const names = [...Object.keys(LIMITS), 'required'];
   assert.deepEqual(
     limitsInPage.map(({ name }) => name),
@@ -104,7 +104,7 @@ test('the table in the page has every limit, each with an example of its own', (
   );
 });
 
-test('the page shows the same warning as the API server', () => {
+test('the guide shows the same warning as the API server', () => {
   const change = { now: { priorityClassName: 'high' }, was: {}, namespace: 'shop' };
   const [problem] = judge({ priorityClasses: [] }, 'EtcdCluster', change);
   assert.ok(page.includes(`EtcdPolicy baseline would not allow in mode Enforce: ${problem}\n`), problem);

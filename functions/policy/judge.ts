@@ -1,11 +1,11 @@
-/** Judges a spec by the limits of an EtcdPolicy. The API server does the same when the spec is written: see `admission.ts`. */
+/** Checks a spec against an EtcdPolicy's limits. The API server does the same at admission; see `admission.ts`. */
 import type { EtcdPolicyLimits } from '../../api/generated/etcdpolicy.gen.ts';
 import { type Expression, parse } from './cel.ts';
 import { LIMITS, type LimitedKind, type LimitName, refusals } from './limits.ts';
 
 export type Change = {
   readonly now: object;
-  /** What was accepted before. Its values are not judged again. Empty for a new object. */
+  /** The previously accepted spec, whose values are not checked again. Empty for a new object. */
   readonly was: object;
   readonly namespace: string;
 };
@@ -14,7 +14,7 @@ const NAMES = { now: 'now', was: 'was', limits: 'limits', namespace: 'ownNamespa
 
 const limitNames = Object.keys(LIMITS) as readonly LimitName[];
 
-/** Parsed once: parsing takes a hundred times as long as running. */
+/** Cached, because parsing an expression takes a hundred times as long as evaluating it. */
 const expressions = new Map<string, Expression | undefined>();
 
 const expressionOf = (limit: LimitName, kind: LimitedKind): Expression | undefined => {
@@ -26,7 +26,7 @@ const expressionOf = (limit: LimitName, kind: LimitedKind): Expression | undefin
   return expressions.get(key);
 };
 
-/** A sentence for each value that a limit does not allow. */
+/** Returns one message for each value that violates a limit. */
 export const judge = (limits: EtcdPolicyLimits, kind: LimitedKind, change: Change): string[] =>
   limitNames.flatMap((name) => {
     if (limits[name] === undefined) return [];

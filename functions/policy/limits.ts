@@ -1,37 +1,37 @@
 /**
- * Everything that an EtcdPolicy can limit. The function and the API server judge by this one table: `judge.ts` runs its expressions,
- * and `admission.ts` writes them into ValidatingAdmissionPolicies. So both give the same answer in the same words.
+ * The table of everything that an EtcdPolicy can limit. The function evaluates its expressions, and `admission.ts`
+ * embeds them in ValidatingAdmissionPolicies, so both produce the same results and messages.
  *
- * To add a limit, add it here and to the schema in runtime/crds/etcdpolicy.yaml, then run `npm run generate`. Its expressions are in
- * CEL, as Kubernetes 1.30 knows it.
+ * To add a limit, add it here and to the schema in runtime/crds/etcdpolicy.yaml, then run `npm run generate`.
+ * Expressions may only use the CEL features of Kubernetes 1.30.
  */
 import type { EtcdPolicyLimits } from '../../api/generated/etcdpolicy.gen.ts';
 import type { StoreKind, Stores } from '../../api/stores.ts';
 
-/** The kinds that are limited. `kubectl scale` and autoscalers write a `Scale` in place of an EtcdCluster. */
+/** The kinds that limits apply to. `kubectl scale` and autoscalers write a `Scale` instead of an EtcdCluster. */
 export const LIMITED_KINDS = ['EtcdCluster', 'Scale', 'EtcdSnapshot', 'EtcdSnapshotSchedule', 'EtcdRestore'] as const;
 export type LimitedKind = (typeof LIMITED_KINDS)[number];
 
-/** `required` is missing: only the function can check it, since the API server does not know what policies fill in. */
+/** Excludes `required`, which only the function can check because the API server does not see policy defaults. */
 export type LimitName = Exclude<keyof EtcdPolicyLimits, 'required'>;
 
-/** Writes the CEL for a list of texts: the values in a spec. `spec` is the name of that spec. */
+/** Builds a CEL expression that lists the limited values as strings. `spec` is the CEL variable holding the spec. */
 type Values = (spec: string) => string;
 type ByKind = { readonly [Kind in LimitedKind]?: Values };
 
 type Limit = {
-  /** The field that has the values, as messages name it. */
+  /** How messages refer to the field. */
   readonly field: string;
-  /** What the limit holds: the patterns that are allowed, the largest quantity, or the range of versions. */
+  /** The form of the limit: allowed patterns, a maximum quantity, or a version range. */
   readonly allows: 'patterns' | 'quantity' | 'versions';
   readonly values: ByKind;
 };
 
-/** The values of those optional fields that are there. */
+/** The values of the optional fields that are set. */
 const given = (...fields: readonly string[]): string =>
   `[${fields.join(', ')}].filter(field, field.hasValue()).map(field, string(field.value()))`;
 
-/** One list of texts in place of a list of such lists. CEL cannot do that itself in Kubernetes 1.30. No text may have a space. */
+/** Flattens a list of string lists, which Kubernetes 1.30 has no CEL function for. Strings must not contain spaces. */
 const flat = (lists: string): string =>
   `${lists}.map(list, list.join(' ')).join(' ').split(' ').filter(text, text != '')`;
 
@@ -39,7 +39,7 @@ const cluster = (values: Values): ByKind => ({ EtcdCluster: values });
 
 const oneStore = (field: string): string => `(${field}.hasValue() ? [${field}.value()] : [])`;
 
-/** The places in a spec where snapshots are stored or read. */
+/** The fields in each kind's spec that refer to a snapshot store. */
 const STORES: ByKind = {
   EtcdCluster: (spec) =>
     `[${spec}.?backup.?destination, ${spec}.?bootstrap.?restore.?source, ${spec}.?recovery.?source]` +
@@ -49,7 +49,7 @@ const STORES: ByKind = {
   EtcdRestore: (spec) => oneStore(`${spec}.?source`),
 };
 
-/** Asks the same of every store in every kind. `value` is the CEL for the answer about `store`, which is an S3 server. */
+/** Evaluates the CEL expression `value` for every S3 store in every kind, with the store bound to `store`. */
 const ofStores = (value: string, condition = 'true'): ByKind =>
   Object.fromEntries(
     Object.entries(STORES).map(([kind, stores]) => [
@@ -58,7 +58,7 @@ const ofStores = (value: string, condition = 'true'): ByKind =>
     ]),
   );
 
-/** The fields of each kind of store that name a Secret. Without its entry here, a policy would allow every Secret in such a field. */
+/** The fields that reference a Secret, by store type. Policies would allow any Secret in a field not listed here. */
 const SECRETS_OF_KINDS: { readonly [Kind in StoreKind]: readonly (keyof Stores[Kind])[] } = {
   s3: ['credentialsSecretRef', 'caBundleSecretRef'],
   pvc: [],
@@ -88,7 +88,7 @@ const ISSUERS = [
   'peer.?certManager.?issuerRef',
 ];
 
-/** The terms of a kind of affinity, required and preferred ones. A preferred term is in a field of its own. */
+/** The required and preferred terms of one type of affinity. A preferred term is nested in the field `inPreferred`. */
 const affinityTerms = (spec: string, affinity: string, required: string, inPreferred: string): readonly string[] => [
   `${spec}.?affinity.?${affinity}.?requiredDuringSchedulingIgnoredDuringExecution${required}.orValue([])`,
   `${spec}.?affinity.?${affinity}.?preferredDuringSchedulingIgnoredDuringExecution.orValue([]).map(term, term.${inPreferred})`,
@@ -118,7 +118,7 @@ export const LIMITS: { readonly [Name in LimitName]: Limit } = {
     allows: 'patterns',
     values: {
       EtcdCluster: (spec) => given(`${spec}.?replicas`),
-      // A Scale for 0 members has no replicas.
+      // A Scale omits replicas if it is 0.
       Scale: (spec) => `[string(${spec}.?replicas.orValue(0))]`,
     },
   },
@@ -128,12 +128,12 @@ export const LIMITS: { readonly [Name in LimitName]: Limit } = {
     values: cluster((spec) => given(`${spec}.?storage.?size`)),
   },
   memory: {
-    field: 'the memory in spec.resources',
+    field: 'spec.resources memory',
     allows: 'quantity',
     values: cluster((spec) => given(`${spec}.?resources.?requests.?memory`, `${spec}.?resources.?limits.?memory`)),
   },
   cpu: {
-    field: 'the cpu in spec.resources',
+    field: 'spec.resources cpu',
     allows: 'quantity',
     values: cluster((spec) => given(`${spec}.?resources.?requests.?cpu`, `${spec}.?resources.?limits.?cpu`)),
   },
@@ -153,7 +153,7 @@ export const LIMITS: { readonly [Name in LimitName]: Limit } = {
     values: cluster((spec) => given(`${spec}.?priorityClassName`)),
   },
   tolerations: {
-    field: 'the key in spec.tolerations',
+    field: 'spec.tolerations',
     allows: 'patterns',
     // A toleration without a key tolerates every taint.
     values: cluster(
@@ -161,17 +161,17 @@ export const LIMITS: { readonly [Name in LimitName]: Limit } = {
     ),
   },
   nodeLabels: {
-    field: 'the label of nodes in spec.nodeSelector or spec.affinity',
+    field: 'spec.nodeSelector or spec.affinity node label',
     allows: 'patterns',
     values: cluster(nodeLabels),
   },
   affinityNamespaces: {
-    field: 'the namespace in spec.affinity',
+    field: 'spec.affinity namespace',
     allows: 'patterns',
     values: cluster(affinityNamespaces),
   },
   metadata: {
-    field: 'the key in spec.additionalMetadata',
+    field: 'spec.additionalMetadata key',
     allows: 'patterns',
     values: cluster((spec) =>
       ['labels', 'annotations']
@@ -180,7 +180,7 @@ export const LIMITS: { readonly [Name in LimitName]: Limit } = {
     ),
   },
   issuers: {
-    field: 'the issuer in spec.tls',
+    field: 'spec.tls issuer',
     allows: 'patterns',
     values: cluster(
       (spec) =>
@@ -189,7 +189,7 @@ export const LIMITS: { readonly [Name in LimitName]: Limit } = {
     ),
   },
   certificateNames: {
-    field: 'the name in spec.tls.client.certManager',
+    field: 'spec.tls.client.certManager name',
     allows: 'patterns',
     values: cluster((spec) =>
       ['dnsNames', 'ipAddresses']
@@ -198,7 +198,7 @@ export const LIMITS: { readonly [Name in LimitName]: Limit } = {
     ),
   },
   secrets: {
-    field: 'the Secret',
+    field: 'Secret',
     allows: 'patterns',
     values: {
       EtcdCluster: secretsOfCluster,
@@ -207,31 +207,34 @@ export const LIMITS: { readonly [Name in LimitName]: Limit } = {
       EtcdRestore: secretsOfStores('EtcdRestore'),
     },
   },
-  storeEndpoints: { field: 'the endpoint of the S3 store', allows: 'patterns', values: ofStores('store.s3.endpoint') },
+  storeEndpoints: { field: 'S3 endpoint', allows: 'patterns', values: ofStores('store.s3.endpoint') },
   storeIdentities: {
-    field: 'the identity at the S3 store',
+    field: 'S3 identity',
     allows: 'patterns',
     values: ofStores(
       "has(store.s3.credentialsSecretRef) ? 'Secret' : has(store.s3.serviceAccountName) ? 'ServiceAccount' : 'Node'",
     ),
   },
   serviceAccounts: {
-    field: 'the ServiceAccount of the S3 store',
+    field: 'S3 ServiceAccount',
     allows: 'patterns',
     values: ofStores('store.s3.serviceAccountName', 'has(store.s3.serviceAccountName)'),
   },
 };
 
-/** The names of what is judged, in an expression. */
+/** The names of the CEL variables that an expression reads. */
 export type Names = {
   readonly now: string;
-  /** The spec before the change. What was in it is not judged again. For a new object it is empty. */
+  /** The spec before the change, whose values are not checked again. Empty for a new object. */
   readonly was: string;
   readonly limits: string;
   readonly namespace: string;
 };
 
-/** Writes the CEL for a list of sentences: one for each value that a limit does not allow. Undefined if the kind has no such value. */
+/**
+ * Builds a CEL expression that lists one message per value that violates the limit. Undefined if the limit does not
+ * apply to the kind.
+ */
 export const refusals = (name: LimitName, kind: LimitedKind, names: Names): string | undefined => {
   const { field, allows, values: byKind } = LIMITS[name];
   const values = byKind[kind];
@@ -244,9 +247,9 @@ export const refusals = (name: LimitName, kind: LimitedKind, names: Names): stri
 
 type Rule = (limit: string, namespace: string) => { readonly refused: string; readonly allowed: string };
 
-/** For each form of limit: whether it refuses a `value`, and what it allows, in words. */
+/** For each form of limit, the CEL that tests whether `value` violates it and the CEL that describes what it allows. */
 const RULES: { readonly [Allows in Limit['allows']]: Rule } = {
-  // A pattern has at most one `*`. It stands for any text.
+  // A pattern has at most one `*`, which matches any string.
   patterns: (limit, namespace) => {
     const patterns = `${limit}.map(pattern, string(pattern).replace('{namespace}', ${namespace}))`;
     const matches =

@@ -1,8 +1,8 @@
-/** Which namespaces an EtcdPolicy is for. Function and API server use the same expression, as for `limits.ts`. */
+/** Matches EtcdPolicies to namespaces. As in `limits.ts`, the function and the API server use the same expression. */
 import type { EtcdPolicy } from '../../api/generated/etcdpolicy.gen.ts';
 import { parse } from './cel.ts';
 
-/** Writes the CEL that tells whether the selector matches the labels. Both are names of maps in the expression. */
+/** Builds a CEL expression that tests whether a label selector matches. Both arguments are names of CEL variables. */
 export const matching = (selector: string, labels: string): string => {
   const has = `rule.key in ${labels}`;
   const listed = `${has} && ${labels}[rule.key] in rule.?values.orValue([])`;

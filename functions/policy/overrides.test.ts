@@ -24,7 +24,7 @@ const accepted = ({ conditions }: PipelineResult) => conditions.find(({ type }) 
 
 const runtimeClass = { op: 'add', path: '/spec/template/spec/runtimeClassName', value: 'gvisor' } as const;
 
-test('a policy patches what the operator makes of a claim', () => {
+test('a policy can patch composed objects', () => {
   const response = pipeline([
     patching('EtcdMember', runtimeClass),
     policy('network', {
@@ -40,7 +40,7 @@ test('a policy patches what the operator makes of a claim', () => {
   assert.equal(accepted(response)?.status, 'True');
 });
 
-test('a patch that replaces all annotations of an EtcdMember keeps those of the operator', () => {
+test("a patch that replaces all annotations of an EtcdMember keeps the operator's annotations", () => {
   const annotations = { op: 'add', path: '/metadata/annotations', value: { a: 'b' } } as const;
   const member = memberOf(pipeline([patching('EtcdMember', annotations)]));
   const plain = memberOf(pipeline([]));
@@ -48,12 +48,12 @@ test('a patch that replaces all annotations of an EtcdMember keeps those of the 
 });
 
 const refused: readonly (readonly [EtcdPolicyPatchTarget, EtcdPolicyPatchOperation, RegExp])[] = [
-  ['EtcdMember', { op: 'replace', path: '/metadata/name', value: 'x' }, /the identity of an object/],
-  ['EtcdMember', { op: 'replace', path: '/spec/clusterName', value: 'x' }, /anything but the template/],
-  ['EtcdMember', { op: 'replace', path: '/spec/template/spec/containers/0/image', value: 'x' }, /the container etcd/],
-  ['EtcdMember', { op: 'remove', path: '/spec/template/spec/containers/0' }, /the container etcd/],
-  ['EtcdMember', { op: 'remove', path: '/spec/template/metadata/labels' }, /labels that the operator gives to Pods/],
-  ['Service', { op: 'replace', path: '/spec/selector', value: {} }, /the selector of a Service/],
+  ['EtcdMember', { op: 'replace', path: '/metadata/name', value: 'x' }, /the object's identity/],
+  ['EtcdMember', { op: 'replace', path: '/spec/clusterName', value: 'x' }, /spec fields other than template/],
+  ['EtcdMember', { op: 'replace', path: '/spec/template/spec/containers/0/image', value: 'x' }, /the etcd container/],
+  ['EtcdMember', { op: 'remove', path: '/spec/template/spec/containers/0' }, /the etcd container/],
+  ['EtcdMember', { op: 'remove', path: '/spec/template/metadata/labels' }, /the operator's Pod labels/],
+  ['Service', { op: 'replace', path: '/spec/selector', value: {} }, /the Service selector/],
 ];
 for (const [target, operation, message] of refused) {
   test(`a patch may not ${operation.op} ${operation.path} of ${target}`, () => {
@@ -63,7 +63,7 @@ for (const [target, operation, message] of refused) {
   });
 }
 
-test('a patch may change the resources of etcd', () => {
+test('a patch may change the resources of the etcd container', () => {
   const path = '/spec/template/spec/containers/0/resources';
   const member = memberOf(pipeline([patching('EtcdMember', { op: 'replace', path, value: { limits: { cpu: '1' } } })]));
   assert.deepEqual(member?.spec.template.spec.containers[0]?.resources, { limits: { cpu: '1' } });
@@ -71,11 +71,11 @@ test('a patch may change the resources of etcd', () => {
 
 const broken = patching('EtcdMember', { op: 'remove', path: '/spec/template/spec/nothing' });
 
-test('a new cluster is not made while a patch does not apply, since the patch may be there for security', () => {
+test('a new cluster is not created while a patch fails, since the patch may be needed for security', () => {
   assert.equal(memberOf(pipeline([broken])), undefined);
 });
 
-test('members that exist stay as they are while a patch does not apply', () => {
+test('existing members are unchanged while a patch fails', () => {
   const observed = structuredClone(memberOf(pipeline([patching('EtcdMember', runtimeClass)])));
   const quorum = {
     apiVersion: API_VERSION,

@@ -1,4 +1,4 @@
-/** The step `Overrides` applies the patches of policies to the objects that the steps before it have made. */
+/** The `Overrides` step applies policy patches to the objects that earlier steps have composed. */
 import type { EtcdMember } from '../../api/generated/etcdmember.gen.ts';
 import type { EtcdPolicyPatch, EtcdPolicyPatchTarget } from '../../api/generated/etcdpolicy.gen.ts';
 import { CONTAINER, GROUP, LABELS } from '../../api/names.ts';
@@ -28,7 +28,7 @@ export const composeOverrides: Compose = renderable((request) => {
   const refusal: Refusal = { reason: 'PolicyBroken', message: problem };
   const refused = respond(request, { conditions: [{ type: 'Accepted', status: 'False', ...refusal }] });
   if (hasExisted(quorumOf(request), cluster)) return withResources(refused, results);
-  // A new cluster gets no object at all, whichever kind the patch is for, since the patch may be there to confine it.
+  // A new cluster gets no objects at all, whichever kind the patch targets, since it may be needed for isolation.
   const existing = results.filter(({ key }) => request.observed?.resources?.[key] !== undefined);
   return withResources(hasMembers(request, cluster) ? refused : notBegun(request, refusal), existing);
 });
@@ -42,21 +42,21 @@ const withResources = (
   return { ...response, desired: { ...response.desired, resources: Object.fromEntries(entries) } };
 };
 
-/** What a patch may not change: by it the operator finds its objects, or etcd finds its data. */
+/** Fields that patches must not change, because the operator needs them to find its objects or etcd its data. */
 const PROTECTED: { readonly [Kind in Exclude<EtcdPolicyPatchTarget, 'EtcdCluster'>]: Protected<object> } = {
   EtcdMember: {
-    'anything but the template in spec': (object) => ({ ...record(record(object).spec), template: undefined }),
-    'the labels that the operator gives to Pods': (object) =>
+    'spec fields other than template': (object) => ({ ...record(record(object).spec), template: undefined }),
+    "the operator's Pod labels": (object) =>
       ownLabels(record(record(record(record(object).spec).template).metadata).labels),
-    'the volumes of a Pod': (object) => templateOf(object).volumes,
-    'the container etcd, except for its resources': (object) => ({ ...etcdOf(object), resources: undefined }),
+    'the Pod volumes': (object) => templateOf(object).volumes,
+    'the etcd container, except for its resources': (object) => ({ ...etcdOf(object), resources: undefined }),
   },
-  Service: { 'the selector of a Service': (object) => record(record(object).spec).selector },
-  EtcdSnapshotSchedule: { 'the cluster of a schedule': (object) => record(record(object).spec).clusterRef },
+  Service: { 'the Service selector': (object) => record(record(object).spec).selector },
+  EtcdSnapshotSchedule: { "the schedule's clusterRef": (object) => record(record(object).spec).clusterRef },
 };
 
 const COMMON: Protected<object> = {
-  'the identity of an object': (object) => {
+  "the object's identity": (object) => {
     const { apiVersion, kind, metadata } = record(object);
     const { name, namespace, ownerReferences, labels, annotations } = record(metadata);
     const own = { ownLabels: ownLabels(labels), ownAnnotations: ownLabels(annotations) };
@@ -64,7 +64,7 @@ const COMMON: Protected<object> = {
   },
 };
 
-/** The labels and annotations by which the operator finds its objects and what was asked of them. */
+/** The operator's own labels or annotations, which identify its objects and their desired state. */
 const ownLabels = (labels: unknown): object =>
   Object.fromEntries(Object.entries(record(labels)).filter(([key]) => key.startsWith(`${GROUP}/`)));
 
@@ -81,7 +81,7 @@ const overridden = (resource: Resource, gifts: readonly Gift[]): Overridden => {
   const kind = record(rendered).kind;
   if (rendered === undefined || typeof kind !== 'string' || !Object.hasOwn(PROTECTED, kind)) return { resource };
   const annotations = record(record(record(rendered).metadata).annotations);
-  // Patches do not see the operator's annotations, so one that replaces all annotations does not remove them.
+  // The operator's annotations are hidden from patches, so one that replaces all annotations does not remove them.
   const own = ownLabels(annotations);
   let object = withAnnotations(
     rendered,
@@ -110,8 +110,8 @@ const withAnnotations = (object: object, annotations: object): object => {
 };
 
 /**
- * What becomes of an object while a patch for it does not apply. An object that exists stays as it is. Of the missing ones, only
- * those that a running cluster needs for repairs are created: a Service without the patch, and a member as a copy of another one.
+ * The fallback for an object whose patch fails. An existing object keeps its spec. A missing one is only created if a
+ * running cluster needs it for repairs: a Service without the patch, or a member as a copy of another member.
  */
 const asItRuns = (request: RunFunctionRequest, key: string, rendered: Resource): Resource | undefined => {
   const { kind, metadata } = record(rendered.resource);
@@ -121,7 +121,7 @@ const asItRuns = (request: RunFunctionRequest, key: string, rendered: Resource):
   if (kind !== 'EtcdMember') return undefined;
   const sibling = slotsOf(request, clusterAsWritten(request)).find((slot) => slot.observed !== undefined)?.observed;
   if (sibling === undefined) return undefined;
-  // The specs of members differ only in the label that has the member's name.
+  // Member specs differ only in the label that holds the member's name.
   const renamed = (field: string, value: unknown): unknown => (field === LABELS.member ? record(metadata).name : value);
   return withSpec(rendered, JSON.parse(JSON.stringify(record(sibling.spec), renamed)));
 };

@@ -1,4 +1,4 @@
-/** Reads docs/guides/policies.md and the policies in examples/, so that tests can compare them with what the operator does. */
+/** Reads docs/guides/policies.md and the policies in examples/, so that tests can check them against the operator. */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { parse, parseAllDocuments } from 'yaml';
@@ -10,19 +10,19 @@ const root = join(import.meta.dirname, '../..');
 
 export const page = await readFile(join(root, 'docs/guides/policies.md'), 'utf8');
 
-/** The YAML examples of the page, from top to bottom. */
+/** The guide's YAML examples, in order. */
 export const examplesInPage = [...page.matchAll(/^ *```yaml\n([\s\S]*?)^ *```/gm)].map(([, yaml = '']) => parse(yaml));
 
 export const policiesInPage: readonly EtcdPolicy[] = examplesInPage.filter(
   ({ apiVersion }) => apiVersion === API_VERSION,
 );
 
-/** The rows of the table of limits: the name of the limit, and its example. */
+/** The name and example from each row of the limits table. */
 export const limitsInPage = [...page.matchAll(/^\| `(\w+)` \|.*\| `([^`]+: [^`]+)` \|$/gm)].map(
   ([, name = '', example = '']) => ({ name, example: parse(example) as EtcdPolicy['spec']['limits'] }),
 );
 
-/** A policy with all examples of the table. */
+/** A policy that combines all examples in the table. */
 export const allLimits = policy('all-limits', {
   limits: Object.assign({}, ...limitsInPage.map(({ example }) => example)),
 });

@@ -1,18 +1,18 @@
-/** Applies the patches of policies to an object. */
+/** Applies the JSON patches of policies to an object. */
 import patches, { type Operation } from 'fast-json-patch';
 import { equalJson } from '../../api/equal-json.ts';
 import type { EtcdPolicyPatch } from '../../api/generated/etcdpolicy.gen.ts';
 
 export type Patched<T extends object> = {
   readonly object: T;
-  /** Why the patch cannot apply. The object is then unchanged. */
+  /** Why the patch failed, in which case the object is unchanged. */
   readonly problem?: string;
 };
 
-/** What a patch must leave as it is: reads it from the object, by the name that the message gives it. */
+/** The parts of an object that a patch must not change, as getters keyed by the description to use in messages. */
 export type Protected<T extends object> = { readonly [name: string]: (object: T) => unknown };
 
-/** Applies the operations of one patch, all or none. A failed `test` is no problem: the patch is then meant for other objects. */
+/** Applies a patch atomically. A failed `test` operation is not an error: the patch is meant for other objects. */
 export const patched = <T extends object>(
   object: T,
   { operations }: EtcdPolicyPatch,
@@ -20,7 +20,7 @@ export const patched = <T extends object>(
 ): Patched<T> => {
   let result: T;
   try {
-    // The library puts values of the patch into the result, where a later patch could change them.
+    // Cloned because the library inserts the patch's values by reference, and a later patch could modify them.
     result = patches.applyPatch(object, patches.deepClone(operations) as Operation[], true, false).newDocument;
   } catch (error) {
     if (!(error instanceof patches.JsonPatchError)) throw error;
@@ -36,8 +36,8 @@ const WORDS: { readonly [name: string]: string } = {
   OPERATION_PATH_CANNOT_ADD: 'its parent does not exist',
   OPERATION_PATH_UNRESOLVABLE: 'the path does not exist',
   OPERATION_FROM_UNRESOLVABLE: 'the path in "from" does not exist',
-  OPERATION_PATH_ILLEGAL_ARRAY_INDEX: 'the list has no such position',
-  OPERATION_VALUE_OUT_OF_BOUNDS: 'the list is shorter',
-  // The schema of EtcdPolicy cannot require a value of any type.
+  OPERATION_PATH_ILLEGAL_ARRAY_INDEX: 'the list index is invalid',
+  OPERATION_VALUE_OUT_OF_BOUNDS: 'the list index is out of range',
+  // The EtcdPolicy schema cannot require a field of arbitrary type.
   OPERATION_VALUE_REQUIRED: 'it has no value',
 };

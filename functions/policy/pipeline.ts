@@ -1,4 +1,4 @@
-/** Runs the steps of the Composition for one claim, as Crossplane does. So a preview has the objects that a cluster would get. */
+/** Runs the Composition's steps for one EtcdCluster as Crossplane does, to preview the objects that it would get. */
 import type { EtcdClusterSpec } from '../../api/generated/etcdcluster.gen.ts';
 import type { EtcdPolicy } from '../../api/generated/etcdpolicy.gen.ts';
 import { API_VERSION, GROUP } from '../../api/names.ts';
@@ -12,22 +12,22 @@ export type ClaimInNamespace = {
   readonly name: string;
   readonly namespace: string;
   readonly namespaceLabels: { readonly [key: string]: string };
-  /** With the defaults of the API server. */
+  /** The spec with the API server's defaults applied. */
   readonly spec: EtcdClusterSpec;
 };
 
 export type Rendered = {
-  /** What the claim and the policies ask for together. Undefined if nothing is made. */
+  /** The effective spec. Undefined if nothing is composed. */
   readonly spec: EtcdClusterSpec | undefined;
-  /** The objects by their keys in the Composition. */
+  /** The composed objects, keyed by their composition resource name. */
   readonly objects: { readonly [key: string]: object };
-  /** Why a patch does not apply, or why nothing can be made. */
+  /** Why a patch fails, or why nothing can be rendered. */
   readonly problems: readonly string[];
-  /** What of the claim is not carried out, as its condition Accepted says. */
+  /** The reason and message of the Accepted condition, if it is False. */
   readonly refusal: { readonly reason: string; readonly message: string } | undefined;
 };
 
-/** `steps` are the inputs of the steps in the Composition, in their order. `observed` are the objects of a running cluster. */
+/** `steps` lists the inputs of the Composition's steps in order, and `observed` the objects of a running cluster. */
 export const render = (
   steps: readonly Struct[],
   { name, namespace, namespaceLabels, spec }: ClaimInNamespace,
@@ -58,14 +58,14 @@ export const render = (
   };
 };
 
-/** The part of the EtcdPolicy CRD that tells the step `Policy` that policies can be listed. */
+/** The parts of the EtcdPolicy CRD that the `Policy` step checks before it lists policies. */
 export const POLICY_CRD = {
   kind: 'CustomResourceDefinition',
   metadata: { name: `etcdpolicies.${GROUP}` },
   status: { conditions: [{ type: 'Established', status: 'True' }] },
 };
 
-/** Policies are not selected by their `kind` field: the items of a list from the API server need not have one. */
+/** Policies are not filtered by `kind`, because the items of a list from the API server may not have that field. */
 const fetchFrom =
   (policies: readonly EtcdPolicy[], others: readonly object[]): Fetch =>
   (selector) =>

@@ -14,7 +14,7 @@ export const policy = (name: string, spec: Partial<EtcdPolicy['spec']> = {}): Et
   spec: { mode: 'Enforce', ...spec },
 });
 
-/** The spec of a claim, as the API server stores it. */
+/** An EtcdCluster spec as the API server stores it. */
 export const clusterSpec = (spec: Partial<EtcdClusterSpec> = {}): EtcdClusterSpec => ({
   version: '3.6.16',
   replicas: 3,
@@ -28,7 +28,7 @@ type Run = {
   readonly namespaceLabels?: { readonly [key: string]: string };
   readonly observed?: Record<string, Resource>;
   readonly status?: object;
-  /** What else the API server has. Defaults to the EtcdPolicy CRD and the namespace. */
+  /** Other objects in the API server. Defaults to the EtcdPolicy CRD and the Namespace. */
   readonly others?: readonly object[];
   /** The previous reconcile, if Crossplane has not restarted since. */
   readonly after?: PipelineResult;
@@ -41,7 +41,7 @@ export const namespaceWith = (labels: object = {}): object => ({
   metadata: { name: 'shop', labels },
 });
 
-/** Runs the pipeline of the Composition for the EtcdCluster `shop/demo`. `run` can stand in for other functions. */
+/** Runs the Composition's pipeline for the EtcdCluster `shop/demo`. Override `run` to simulate other functions. */
 export const reconcile = (
   { claim: cluster, policies, namespaceLabels, observed = {}, status = {}, others, after }: Run,
   run = compose,

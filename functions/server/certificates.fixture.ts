@@ -1,6 +1,7 @@
 /**
- * Makes X.509 certificates for tests, because Node cannot make them. Tests also need wrong certificates: expired, or for
- * another usage. And they need certificates like Crossplane's: with the subject of their issuer, and no key identifiers.
+ * Creates X.509 certificates for tests, since Node.js has no API for that. Tests also need invalid certificates
+ * (expired, or with the wrong usage) and ones like Crossplane's, which have their issuer's subject and no key
+ * identifiers.
  */
 import { createPublicKey, generateKeyPairSync, type KeyObject, randomBytes, sign } from 'node:crypto';
 import { isIPv4 } from 'node:net';
@@ -24,7 +25,7 @@ const oid = (dotted: string): Buffer => {
 };
 const time = (at: number): Buffer =>
   tlv(0x18, Buffer.from(`${new Date(at).toISOString().replaceAll(/[-:T]/g, '').slice(0, 14)}Z`));
-/** With an empty organization the name is empty, as cert-manager writes it for a certificate with only DNS names or IPs. */
+/** An empty organization gives an empty name, which cert-manager uses for certificates with only DNS names or IPs. */
 const name = (organization: string, commonName?: string): Buffer =>
   sequence(
     ...(organization === '' ? [] : [tlv(0x31, sequence(oid('2.5.4.10'), tlv(0x0c, Buffer.from(organization))))]),
@@ -37,7 +38,7 @@ const ECDSA_SHA256 = sequence(oid('1.2.840.10045.4.3.2'));
 const ECDSA_SHA1 = sequence(oid('1.2.840.10045.4.1'));
 const RSA_SHA256 = sequence(oid('1.2.840.113549.1.1.11'), tlv(0x05));
 
-/** An RSA key whose private half does not exist. Its exponent decides how long the check of a signature takes. */
+/** An RSA public key without a private key. Its exponent determines how long signature verification takes. */
 export type PublicRsa = { readonly bits: number; readonly exponent: Buffer };
 
 const oddNumber = (bytes: number): Buffer => {
@@ -66,26 +67,26 @@ const altName = (host: string): Buffer =>
 
 export type Wish = {
   subject: string;
-  /** With authentication on, etcd takes the client for the user of this name. */
+  /** With authentication enabled, etcd uses this as the user name. */
   commonName?: string;
   issuer?: Authority;
-  /** Extended key usages. Without them the certificate has no such extension. */
+  /** Extended key usages. If unset, the extension is omitted. */
   usages?: string[];
-  /** IPv4 addresses may be among them. */
+  /** May include IPv4 addresses. */
   dnsNames?: string[];
   /** Milliseconds relative to now. */
   notBefore?: number;
   notAfter?: number;
   authority?: boolean;
-  /** The certificate gets such a key, and a signature that only looks like one of such a key. */
+  /** Gives the certificate such a public key and a fake RSA signature of the same size. */
   rsa?: PublicRsa;
-  /** The most CAs that may follow this one in a chain. */
+  /** The maximum number of CAs that may follow this one in a chain. */
   pathLength?: number;
-  /** Further extensions, in DER. */
+  /** Additional DER-encoded extensions. */
   extensions?: Buffer[];
   negativeSerial?: boolean;
   sha1?: boolean;
-  /** By default the certificate gets a new P-256 key. */
+  /** Defaults to a new P-256 key. */
   privateKey?: KeyObject;
 };
 
@@ -117,8 +118,8 @@ export const issue = (wish: Wish): Authority => {
     wish.rsa === undefined
       ? sign(wish.sha1 === true ? 'sha1' : 'sha256', unsigned, wish.issuer?.privateKey ?? privateKey)
       : Buffer.concat([Buffer.from([1]), randomBytes(wish.rsa.bits / 8 - 1)]);
-  // The text may not end with an empty line, even if its last line is full: readers of PEM take all before an empty line for
-  // headers.
+  // There must be no trailing empty line, even if the last line is full, because PEM parsers treat everything before an
+  // empty line as headers.
   const lines = (der: Buffer): string => (der.toString('base64').match(/.{1,64}/g) ?? []).join('\n');
   const der = sequence(unsigned, algorithm, tlv(0x03, Buffer.from([0]), signature));
   return {
@@ -129,12 +130,12 @@ export const issue = (wish: Wish): Authority => {
   };
 };
 
-/** The organization in the subject of all of Crossplane's certificates: of its CA, its servers and its client. */
+/** The organization in the subject of all Crossplane certificates: CA, server and client. */
 export const CROSSPLANE = 'Crossplane';
 
 export const crossplaneAuthority = (): Authority => issue({ subject: CROSSPLANE, authority: true });
 
-/** A client certificate as Crossplane makes it. It has the same subject as Crossplane's CA; only the keys differ. */
+/** A client certificate as Crossplane issues it, with the same subject as its CA and a different key. */
 export const crossplaneClient = (issuer: Authority, more: Partial<Wish> = {}): Identity =>
   issue({ subject: CROSSPLANE, issuer, usages: [CLIENT_AUTH], ...more });
 

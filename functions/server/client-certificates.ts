@@ -2,7 +2,7 @@ import { X509Certificate } from 'node:crypto';
 
 const CLIENT_AUTH = '1.3.6.1.5.5.7.3.2';
 
-/** Why the server refused a client, as the label `reason` of the metric. */
+/** Why the server rejected a client. Used as the metric's `reason` label. */
 export type Refusal =
   | 'NoCertificate'
   | 'ForeignIssuer'
@@ -12,20 +12,20 @@ export type Refusal =
   | 'NotForClients'
   | 'NoHttp2';
 
-/** The CA certificates of a PEM file. Throws if the file has none, or if one of its certificates cannot be read. */
+/** Parses the CA certificates in a PEM file. Throws if there are none or if any certificate is malformed. */
 export const authoritiesOf = (pem: string): X509Certificate[] => {
   const blocks = pem.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g) ?? [];
   const authorities = blocks.map((block) => new X509Certificate(block)).filter(({ ca }) => ca);
-  if (authorities.length === 0) throw new Error('there is no CA certificate in it');
+  if (authorities.length === 0) throw new Error('no CA certificate found');
   return authorities;
 };
 
 /**
- * Checks a client's certificate against our authorities. Returns undefined if the client may call.
+ * Verifies a client certificate against the trusted CAs, and returns undefined if it is valid.
  *
- * OpenSSL's own check would refuse Crossplane. Crossplane gives its client certificate the subject of its CA and no key
- * identifiers, so OpenSSL takes the certificate for a self-signed one. This check refuses certificates of intermediate
- * authorities, because Crossplane has none.
+ * OpenSSL's own verification would reject Crossplane's client certificate as self-signed, because it has the same
+ * subject as its CA and no key identifiers. This check does not follow chains, since Crossplane uses no intermediate
+ * CAs.
  */
 export const refusalOf = (
   certificate: X509Certificate | undefined,
@@ -38,8 +38,8 @@ export const refusalOf = (
   if (!issuers.some((ca) => isWithin(ca, now))) return 'AuthorityExpired';
   if (now < Date.parse(certificate.validFrom)) return 'NotYetValid';
   if (now > Date.parse(certificate.validTo)) return 'Expired';
-  // Node.js calls the extended key usages `keyUsage`. By the standard, a certificate without them is good for any usage. Here it
-  // must name client authentication.
+  // Node.js exposes extended key usages as `keyUsage`. The standard allows any usage if the extension is missing, but
+  // this server requires an explicit client authentication usage.
   if (!(certificate.keyUsage as string[] | undefined)?.includes(CLIENT_AUTH)) return 'NotForClients';
   return undefined;
 };

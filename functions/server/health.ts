@@ -5,12 +5,12 @@ import type { Registry } from 'prom-client';
 import { present } from '../../api/present.ts';
 import type { Address } from './options.ts';
 
-/** Starts an HTTP server without TLS. Rejects if it cannot listen on the address. */
+/** Starts a plain HTTP server. Rejects if it cannot listen on the address. */
 const serve = async (address: Address, listener: RequestListener): Promise<Server> => {
   const server = createServer({ requestTimeout: 5_000, headersTimeout: 5_000, keepAliveTimeout: 5_000 }, listener);
   server.listen({ port: address.port, ...present({ host: address.host }) });
   await once(server, 'listening');
-  // Closes the connection of a client that does not speak HTTP. Without this listener, Node.js would first answer with 400.
+  // Drop clients that do not speak HTTP. By default, Node.js would respond with 400 first.
   server.on('clientError', (_error, socket) => socket.destroy());
   return server;
 };
@@ -18,9 +18,9 @@ const serve = async (address: Address, listener: RequestListener): Promise<Serve
 export const portOf = (server: Server): number => (server.address() as AddressInfo).port;
 
 /**
- * Serves two paths on a port of their own, because the kubelet has no client certificate:
- * - `/healthz` is 200 as long as the process answers. A restart would not help a process that is only not ready.
- * - `/readyz` is 200 if the server can answer calls now, otherwise 503 with the reason.
+ * Serves the probes on a separate port, because the kubelet has no client certificate:
+ * - `/healthz` returns 200 as long as the process responds, since a restart would not help one that is merely unready.
+ * - `/readyz` returns 200 if the server can handle calls, and otherwise 503 with the reason.
  */
 export const serveHealth = (address: Address, unready: () => string | undefined): Promise<Server> =>
   serve(address, (request, response) => {
@@ -37,7 +37,7 @@ export const serveHealth = (address: Address, unready: () => string | undefined)
     }
   });
 
-/** `/metrics` in Prometheus' text format. */
+/** Serves `/metrics` in the Prometheus text format. */
 export const serveMetrics = (address: Address, registry: Registry): Promise<Server> =>
   serve(address, (request, response) => {
     if (request.url?.split('?')[0] !== '/metrics') {

@@ -70,7 +70,7 @@ const callOnce = async (port: number, peer: Peer | 'insecure', version = 'v1'): 
 
 const isRefused = (error: ServiceError): boolean => error.code === status.UNAVAILABLE;
 
-/** A directory like a Secret volume of the kubelet: each file is a link through `..data`, and a write replaces only that link. */
+/** A directory laid out like a Secret volume: each file links through `..data`, which an update swaps atomically. */
 const secretVolume = async () => {
   const directory = await mkdtemp(join(tmpdir(), 'function-tls-'));
   let generation = 0;
@@ -152,20 +152,20 @@ describe('client certificates', () => {
     assert.ok(answer.includes(Buffer.from('t')));
   });
 
-  test('the server accepts a client of an intermediate CA that is alone in ca.crt', async (t) => {
+  test('the server accepts a client from an intermediate CA if ca.crt contains only that CA', async (t) => {
     const intermediate = issue({ subject: 'team', issuer: ca, authority: true });
     const other = await start(filesOf(intermediate, functionServer(ca)));
     t.after(() => other.stop());
     await callOnce(other.listener.port, { identity: crossplaneClient(intermediate), trusts: ca });
   });
 
-  test('the server also answers v1beta1, which Crossplane calls if v1 is missing', async () => {
+  test('the server also serves v1beta1, which Crossplane falls back to if v1 is missing', async () => {
     assert.ok((await callOnce(listener.port, { identity: crossplaneClient(ca), trusts: ca }, 'v1beta1')).length > 0);
   });
 
   const refused: [what: string, reason: string, identity: () => Identity | undefined][] = [
     ['without a certificate', 'NoCertificate', () => undefined],
-    ['with a certificate of another CA with the same name', 'ForeignIssuer', () => crossplaneClient(otherCa)],
+    ['with a certificate from another CA with the same name', 'ForeignIssuer', () => crossplaneClient(otherCa)],
     [
       "with a self-signed certificate in the CA's name",
       'ForeignIssuer',
@@ -173,29 +173,29 @@ describe('client certificates', () => {
     ],
     ['with an expired certificate', 'Expired', () => crossplaneClient(ca, { notAfter: -1_000 })],
     ['with a certificate that is not valid yet', 'NotYetValid', () => crossplaneClient(ca, { notBefore: 60_000 })],
-    ['with a certificate for servers', 'NotForClients', () => crossplaneClient(ca, { usages: [SERVER_AUTH] })],
+    ['with a server certificate', 'NotForClients', () => crossplaneClient(ca, { usages: [SERVER_AUTH] })],
     ['with a certificate without key usages', 'NotForClients', () => issue({ subject: CROSSPLANE, issuer: ca })],
     [
-      'with a certificate that a client signed and not the CA',
+      'with a certificate signed by another client instead of the CA',
       'ForeignIssuer',
       () => crossplaneClient(issue({ subject: CROSSPLANE, issuer: ca, usages: [CLIENT_AUTH] })),
     ],
   ];
   for (const [what, reason, identity] of refused) {
-    test(`the server refuses a client ${what}`, async () => {
+    test(`the server rejects a client ${what}`, async () => {
       const before = (await refusals(serving.metrics))[reason] ?? 0;
       await assert.rejects(callOnce(listener.port, { identity: identity(), trusts: ca }), isRefused);
       assert.ok(((await refusals(serving.metrics))[reason] ?? 0) > before, `counted as ${reason}`);
     });
   }
 
-  test('the server refuses a client without TLS', async () => {
+  test('the server rejects a client without TLS', async () => {
     await assert.rejects(callOnce(listener.port, 'insecure'), isRefused);
   });
 });
 
 describe('certificate files', () => {
-  test('without its certificate files the server does not start and names the missing files', async () => {
+  test('the server fails to start with missing or invalid certificate files, and names them', async () => {
     const directory = await mkdtemp(join(tmpdir(), 'function-tls-'));
     const metrics = createMetrics();
     const serving = {
@@ -211,11 +211,11 @@ describe('certificate files', () => {
     for (const [name, text] of Object.entries(files)) await writeFile(join(directory, name), text);
     await assert.rejects(listen({ ...serving, directory }), /tls\.key with tls\.crt/);
     await writeFile(join(directory, 'ca.crt'), crossplaneClient(ca).certificate);
-    await assert.rejects(listen({ ...serving, directory }), /ca\.crt: there is no CA certificate/);
+    await assert.rejects(listen({ ...serving, directory }), /ca\.crt: no CA certificate found/);
     await rm(directory, { recursive: true });
   });
 
-  test('the server uses new files without a restart and closes connections of clients that only the old CA signed', async () => {
+  test('the server reloads changed files without a restart and disconnects clients of the old CA', async () => {
     const old = crossplaneAuthority();
     const next = crossplaneAuthority();
     const serving = await start(filesOf(old, functionServer(old)));
@@ -229,7 +229,7 @@ describe('certificate files', () => {
     await serving.stop();
   });
 
-  test('a client of the old CA cannot avoid the check by resuming an old TLS session', async () => {
+  test('a client of the old CA cannot bypass verification by resuming a TLS session', async () => {
     const old = crossplaneAuthority();
     const next = crossplaneAuthority();
     const serving = await start(filesOf(old, functionServer(old)));
@@ -246,7 +246,7 @@ describe('certificate files', () => {
     const first = connectTls(options);
     await once(first, 'secureConnect');
     const session = first.getSession();
-    assert.ok(session !== undefined, 'the server gave a session');
+    assert.ok(session !== undefined, 'the server issued a session');
     await serving.write(filesOf(next, functionServer(next)));
     await eventually(() => callOnce(serving.listener.port, { identity: crossplaneClient(next), trusts: next }));
     const before = await allRefusals(serving.metrics);
@@ -257,7 +257,7 @@ describe('certificate files', () => {
     await serving.stop();
   });
 
-  test('if the new files are incomplete, the server goes on with the old ones and counts the failure', async () => {
+  test('if the new files are incomplete, the server keeps the old certificates and counts the failure', async () => {
     const ca = crossplaneAuthority();
     const serving = await start(filesOf(ca, functionServer(ca)));
     await serving.write({ ...filesOf(ca, functionServer(ca)), 'tls.key': 'half' });
@@ -272,15 +272,15 @@ describe('certificate files', () => {
     await serving.stop();
   });
 
-  test('a server with an expired certificate says that it is not ready', async () => {
+  test('a server with an expired certificate is not ready', async () => {
     const ca = crossplaneAuthority();
     const serving = await start(filesOf(ca, functionServer(ca, { notAfter: -1_000 })));
-    assert.match(serving.listener.unready() ?? '', /certificate ended/);
+    assert.match(serving.listener.unready() ?? '', /certificate expired/);
     await serving.stop();
   });
 });
 
-describe('life of the server', () => {
+describe('server lifecycle', () => {
   const serveInsecurely = (compose: Compose, maxReceiveBytes = 1024 * 1024) => {
     const metrics = createMetrics();
     return listenInsecurely({
@@ -292,7 +292,7 @@ describe('life of the server', () => {
     });
   };
 
-  test('if a step throws, the response is a FATAL result with tag and cause, and the server answers the next call', async () => {
+  test('if a step throws, the server returns a fatal result with the tag and cause, and handles the next call', async () => {
     let calls = 0;
     const listener = await serveInsecurely((request) => {
       if (++calls === 1) throw new TypeError('x is not a function');
@@ -307,7 +307,7 @@ describe('life of the server', () => {
     await listener.drain(100);
   });
 
-  test('the server refuses a request that is too large with the gRPC status RESOURCE_EXHAUSTED', async () => {
+  test('the server rejects an oversized request with the gRPC status RESOURCE_EXHAUSTED', async () => {
     const listener = await serveInsecurely(echo, 4);
     await assert.rejects(callOnce(listener.port, 'insecure'), (error: ServiceError) => {
       return error.code === status.RESOURCE_EXHAUSTED;
@@ -335,7 +335,7 @@ describe('life of the server', () => {
     await listener.drain(100);
   });
 
-  test('draining breaks a call that does not end in time, so a stuck client cannot keep the process running', async () => {
+  test('draining aborts a call that does not finish in time, so that a stuck client cannot keep the process running', async () => {
     const listener = await serveInsecurely(echo);
     const session = connectHttp2(`http://127.0.0.1:${listener.port}`);
     const closed = closedBy(session);
@@ -346,7 +346,7 @@ describe('life of the server', () => {
       te: 'trailers',
     });
     stream.on('error', () => {});
-    // The header promises five bytes and only one follows, so the server waits for the others.
+    // The header announces five bytes but only one follows, so the server waits for the rest.
     stream.write(Buffer.from([0, 0, 0, 0, 5, 0x0a]));
     await once(session, 'remoteSettings');
     await callOnce(listener.port, 'insecure');
@@ -355,7 +355,7 @@ describe('life of the server', () => {
   });
 
   for (const kind of ['mTLS', 'insecure'] as const) {
-    test(`draining closes idle ${kind} connections at once and accepts no new call`, async () => {
+    test(`draining closes idle ${kind} connections immediately and accepts no new calls`, async () => {
       const ca = crossplaneAuthority();
       const serving = kind === 'mTLS' ? await start(filesOf(ca, functionServer(ca))) : undefined;
       const listener = serving?.listener ?? (await serveInsecurely(echo));
@@ -364,7 +364,7 @@ describe('life of the server', () => {
       await call(client);
       const drained = listener.drain(60_000);
       assert.equal(listener.unready(), 'stopping');
-      assert.equal(await drained, 'drained', 'the idle connections were closed before the time limit');
+      assert.equal(await drained, 'drained', 'the idle connections were closed before the timeout');
       await assert.rejects(call(client, 'v1', 1_000));
       client.close();
       if (serving !== undefined) await rm(serving.directory, { recursive: true });
@@ -372,7 +372,7 @@ describe('life of the server', () => {
   }
 });
 
-/** Repeats `attempt` until it no longer throws, for at most a minute. A test cannot see when the server has read new files. */
+/** Retries `attempt` for up to a minute, because tests cannot observe when the server has reloaded its files. */
 const eventually = async (attempt: () => Promise<unknown>): Promise<void> => {
   const deadline = Date.now() + 60_000;
   for (;;) {

@@ -12,13 +12,13 @@ import type { Run } from './runner.ts';
 import { type Certificates, loadCertificates, watchCertificates } from './server-certificates.ts';
 
 export type Listener = {
-  /** The port on which the server listens. The system chose it if the address had port 0. */
+  /** The port that the server listens on, chosen by the OS if the address had port 0. */
   readonly port: number;
-  /** Why the server cannot answer calls now. Undefined if it can. */
+  /** Why the server cannot handle calls, or undefined if it is ready. */
   unready(): string | undefined;
-  /** From now on the server says that it is not ready. It still answers calls and takes new connections. */
+  /** Marks the server as not ready. It still handles calls and accepts new connections. */
   retire(): void;
-  /** Takes no new connection and waits `graceMs` for running calls. Then it breaks the connections that are left. */
+  /** Stops accepting connections, waits up to `graceMs` for running calls, and closes the remaining connections. */
   drain(graceMs: number): Promise<'drained' | 'broken'>;
 };
 
@@ -31,8 +31,8 @@ type Serving = {
 };
 
 /**
- * For each connection. Steps run one after another, so more calls would only fill the memory with requests that wait. Crossplane
- * sends the others later.
+ * The limit per connection. Steps run sequentially, so further calls would only wait in memory. Crossplane queues them
+ * instead.
  */
 const CONCURRENT_CALLS = 4;
 
@@ -89,9 +89,9 @@ const shutDown = (server: Server, graceMs: number): Promise<'drained' | 'broken'
   });
 
 /**
- * Serves with mutual TLS. If grpc-js checked the client certificates, it would refuse Crossplane's (see `refusalOf`). So a
- * TLS server of our own takes the connections and checks the certificates. It gives grpc-js only the connections that pass.
- * Rejects if the certificates cannot be read, or if the server cannot listen on the address.
+ * Serves with mutual TLS. grpc-js would reject Crossplane's client certificate (see {@link refusalOf}), so a separate
+ * TLS server accepts and verifies connections and injects only the valid ones into grpc-js. Rejects if the certificates
+ * cannot be read or the server cannot listen on the address.
  */
 export const listen = async (
   serving: Serving & { readonly directory: string; readonly pollMs?: number },
@@ -120,17 +120,17 @@ export const listen = async (
       cert: certificates.certificate,
       key: certificates.key,
       requestCert: true,
-      // This is safe: the function below checks the certificate of each connection before grpc-js reads from it.
+      // This is safe because the callback below verifies each connection's certificate before grpc-js reads from it.
       rejectUnauthorized: false,
       ALPNProtocols: ['h2'],
       minVersion: 'TLSv1.2',
       handshakeTimeout: 10_000,
     },
     (socket) => {
-      socket.on('error', (error) => log.debug({ err: error, peer: socket.remoteAddress }, 'the connection broke'));
+      socket.on('error', (error) => log.debug({ err: error, peer: socket.remoteAddress }, 'connection error'));
       const reason = refusal(socket);
       if (reason !== undefined) {
-        refuse(socket, reason, 'refused a client for its certificate');
+        refuse(socket, reason, 'rejected client certificate');
         return;
       }
       admitted.add(socket);
@@ -139,9 +139,9 @@ export const listen = async (
     },
   );
   server.on('tlsClientError', (error, socket) => {
-    // Not a warning: port scanners and TCP probes cause this error all the time. The metric counts them.
+    // Logged at debug level because port scanners and TCP probes cause this constantly. The metric counts it.
     metrics.refused('Handshake');
-    log.debug({ err: error, peer: socket.remoteAddress }, 'the TLS handshake failed');
+    log.debug({ err: error, peer: socket.remoteAddress }, 'TLS handshake failed');
   });
 
   const { host, port } = serving.address;
@@ -150,7 +150,7 @@ export const listen = async (
   let broken: Error | undefined;
   server.on('error', (error) => {
     broken = error;
-    log.error({ err: error }, 'the listener failed');
+    log.error({ err: error }, 'listener failed');
   });
 
   const stop = new AbortController();
@@ -161,10 +161,7 @@ export const listen = async (
       next = await loadCertificates(directory);
     } catch (error) {
       metrics.reloaded('failed');
-      log.error(
-        { err: error, directory },
-        'cannot read the changed certificates, so the server goes on with the old ones',
-      );
+      log.error({ err: error, directory }, 'cannot reload certificates; keeping the previous ones');
       return;
     }
     if (!isSame(next, certificates)) {
@@ -172,13 +169,13 @@ export const listen = async (
       server.setSecureContext({ cert: next.certificate, key: next.key, minVersion: 'TLSv1.2' });
       metrics.certificateEnds(next.notAfter);
       metrics.reloaded('ok');
-      log.info({ ends: new Date(next.notAfter).toISOString() }, 'the server uses the new certificates');
+      log.info({ ends: new Date(next.notAfter).toISOString() }, 'reloaded certificates');
     }
-    // Also if the files did not change: a client's certificate can expire while its connection is open.
+    // Check even if the files are unchanged, because a client certificate can expire while its connection is open.
     for (const socket of admitted) {
       const reason = refusal(socket);
       if (reason !== undefined)
-        refuse(socket, reason, 'closed the connection of a client whose certificate is no longer valid');
+        refuse(socket, reason, 'closed connection because the client certificate is no longer valid');
     }
   };
   watchCertificates(
@@ -196,7 +193,7 @@ export const listen = async (
       if (broken !== undefined) return `the listener failed: ${broken.message}`;
       if (!server.listening) return 'not listening';
       if (Date.now() > certificates.notAfter) {
-        return `the server certificate ended at ${new Date(certificates.notAfter).toISOString()}`;
+        return `the server certificate expired at ${new Date(certificates.notAfter).toISOString()}`;
       }
       return undefined;
     },

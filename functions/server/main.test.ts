@@ -12,7 +12,7 @@ import { test } from 'node:test';
 import { crossplaneAuthority, functionServer } from './certificates.fixture.ts';
 
 const main = join(import.meta.dirname, 'main.ts');
-/** The server starts in half a second, but on a busy machine it takes up to 20 s. */
+/** The server normally starts in half a second, but can take 20 s on a busy machine. */
 const PATIENCE_MS = 120_000;
 const ANYWHERE = ['--address=127.0.0.1:0', '--health-address=127.0.0.1:0', '--metrics-address=127.0.0.1:0'];
 
@@ -31,7 +31,7 @@ const ended = async (
 
 type Line = { msg: string; healthPort: number; metricsPort: number; port: number; clientCertificates: string };
 
-/** Waits for the log line in which the server names its ports. */
+/** Waits for the log line that lists the server's ports. */
 const started = async (child: ChildProcessWithoutNullStreams): Promise<Line> => {
   let written = '';
   for await (const chunk of child.stdout.iterator({ destroyOnReturn: false })) {
@@ -39,7 +39,7 @@ const started = async (child: ChildProcessWithoutNullStreams): Promise<Line> => 
     const line = written.split('\n').find((each) => each.includes('"serving functions'));
     if (line !== undefined && written.endsWith('\n')) return JSON.parse(line) as Line;
   }
-  throw new Error(`it ended before it served: ${written}`);
+  throw new Error(`the server exited before it started serving: ${written}`);
 };
 
 const certificateDirectory = async (): Promise<string> => {
@@ -55,17 +55,17 @@ const certificateDirectory = async (): Promise<string> => {
 test('without a certificate directory the server does not start and names the flag for it', async () => {
   const { code, err } = await ended(run(ANYWHERE));
   assert.equal(code, 2);
-  assert.match(err, /no certificates: give --tls-certs-dir or TLS_SERVER_CERTS_DIR/);
+  assert.match(err, /no certificates: set --tls-certs-dir or TLS_SERVER_CERTS_DIR/);
 });
 
-test('if the certificate directory does not exist, the server ends with code 1 and names the missing file', async () => {
+test('if the certificate directory does not exist, the server exits with code 1 and names the missing file', async () => {
   const { code, out } = await ended(run([...ANYWHERE, '--tls-certs-dir=/does/not/exist']));
   assert.equal(code, 1);
   assert.match(out, /cannot serve functions on 127\.0\.0\.1:0: .*\/does\/not\/exist\/ca\.crt/);
 });
 
 for (const flag of ['--address', '--health-address', '--metrics-address']) {
-  test(`if the address of ${flag} is in use, the server ends with code 1 and names the address`, async () => {
+  test(`if the address of ${flag} is in use, the server exits with code 1 and names the address`, async () => {
     const taken = createServer().listen(0, '127.0.0.1');
     await once(taken, 'listening');
     const { port } = taken.address() as AddressInfo;
@@ -81,7 +81,7 @@ for (const [how, args, environment] of [
   ['--tls-server-certs-dir', (directory: string) => [`--tls-server-certs-dir=${directory}`], () => ({})],
   ['TLS_SERVER_CERTS_DIR', () => [], (directory: string) => ({ TLS_SERVER_CERTS_DIR: directory })],
 ] as const) {
-  test(`the server uses the certificates that ${how} names, requires client certificates, and ends with code 0 on SIGTERM`, async () => {
+  test(`the server uses the certificates from ${how}, requires client certificates, and exits with code 0 on SIGTERM`, async () => {
     const directory = await certificateDirectory();
     const child = run([...ANYWHERE, ...args(directory)], environment(directory));
     const line = await started(child);
@@ -97,7 +97,7 @@ for (const [how, args, environment] of [
   });
 }
 
-test('after SIGTERM the server is not ready but still answers, and a second signal ends it at once', async () => {
+test('after SIGTERM the server is unready but still responds, and a second signal stops it immediately', async () => {
   const child = run(['--insecure', ...ANYWHERE, '--linger-seconds=600']);
   const line = await started(child);
   const end = ended(child);
@@ -117,10 +117,10 @@ test('after SIGTERM the server is not ready but still answers, and a second sign
   assert.equal((await end).code, 0);
 });
 
-test('after a wrong flag or value the server ends with code 2 and prints the usage', async () => {
+test('for an invalid flag or value, the server exits with code 2 and prints the usage', async () => {
   for (const [args, message] of [
     [['--insecure', '--adress=:1'], /--adress/],
-    [['--insecure', '--address=9443'], /--address is "9443"; write it as host:port/],
+    [['--insecure', '--address=9443'], /--address is "9443"; expected host:port/],
     [['--insecure', '--max-recv-message-size=0'], /--max-recv-message-size is "0"/],
   ] as const) {
     const { code, err } = await ended(run([...args]));

@@ -1,4 +1,4 @@
-/** The process of the function server: it reads the flags, starts the three ports and ends on SIGTERM. */
+/** Entry point of the function server: parses the flags, listens on the three ports and shuts down on SIGTERM. */
 import { pino } from 'pino';
 import { compose } from '../steps.ts';
 import { portOf, serveHealth, serveMetrics } from './health.ts';
@@ -23,7 +23,7 @@ const serve = async (options: Options): Promise<void> => {
     try {
       return await start();
     } catch (error) {
-      // Without this exit the process would run on without the port, and Kubernetes would not restart it.
+      // Otherwise the process would keep running without the port, and Kubernetes would not restart it.
       log.fatal({ err: error }, `cannot serve ${what}: ${error instanceof Error ? error.message : String(error)}`);
       process.exit(1);
     }
@@ -32,7 +32,7 @@ const serve = async (options: Options): Promise<void> => {
   try {
     selfCheck(compose);
   } catch (error) {
-    log.fatal({ err: error }, 'a step of this build cannot answer a simple request, so the server does not start');
+    log.fatal({ err: error }, 'startup self-check failed');
     process.exit(1);
   }
 
@@ -56,8 +56,8 @@ const serve = async (options: Options): Promise<void> => {
     endLinger = resolve;
     log.info({ signal, lingerMs: options.lingerMs, drainMs: options.drainMs }, 'stopping');
     listener.retire();
-    // Crossplane stops the Pods of the old revision before those of the new one serve. Until then it keeps its connections to
-    // the old Pods, so this server goes on answering on them.
+    // Crossplane terminates the old revision's Pods before the new ones are serving and keeps using its connections to
+    // them until then, so keep handling calls for a while.
     setTimeout(resolve, options.lingerMs).unref();
     await lingered;
     const outcome = await listener.drain(options.drainMs);
@@ -67,10 +67,10 @@ const serve = async (options: Options): Promise<void> => {
   process.on('SIGTERM', stop);
   process.on('SIGINT', stop);
   process.on('uncaughtException', (error) => {
-    log.fatal({ err: error }, 'the server failed outside of a call, by a bug in function-etcd');
+    log.fatal({ err: error }, 'uncaught exception; this is a bug in function-etcd');
     process.exit(1);
   });
-  // The last step: a test that reads this line may send a signal at once, and the handlers above must be there by then.
+  // Logged after the signal handlers are installed, because a test may send a signal as soon as it reads this line.
   log.info(
     {
       port: listener.port,

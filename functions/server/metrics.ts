@@ -10,7 +10,7 @@ import type { Severity } from '../composing/exchange.ts';
 import type { StepName } from '../steps.ts';
 import type { Refusal } from './client-certificates.ts';
 
-/** How a call ended: well (`ok`), with a FATAL result that the step returned (`fatal`), or by a bug (`defect`). */
+/** The outcome of a call: success (`ok`), a fatal result from the step (`fatal`), or a bug (`defect`). */
 export type Outcome = 'ok' | 'fatal' | 'defect';
 
 export type Metrics = {
@@ -29,7 +29,7 @@ export const createMetrics = (): Metrics => {
   for (const register of [registerCpu, registerMemory, registerStartTime]) register(registry);
   const run = new Histogram({
     name: 'function_run_seconds',
-    help: 'Time to answer one RunFunction call, without the time to decode the request.',
+    help: 'Duration of a RunFunction call, excluding request decoding.',
     labelNames: ['step', 'outcome'],
     buckets: [0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.1, 1],
     registers,
@@ -42,19 +42,19 @@ export const createMetrics = (): Metrics => {
   });
   const refusals = new Counter({
     name: 'function_connections_refused_total',
-    help: 'Connections that the server refused because of the client certificate, by reason.',
+    help: 'Connections rejected because of the client certificate, by reason.',
     labelNames: ['reason'],
     registers,
   });
   const reloads = new Counter({
     name: 'function_certificate_reloads_total',
-    help: 'How often the server read its certificates again after the files changed, by outcome.',
+    help: 'Certificate reloads after the files changed, by outcome.',
     labelNames: ['outcome'],
     registers,
   });
   const expiry = new Gauge({
     name: 'function_certificate_expiry_timestamp_seconds',
-    help: 'When the server certificate expires, in seconds since the epoch.',
+    help: 'Expiry time of the server certificate, in seconds since the epoch.',
     registers,
   });
   return {

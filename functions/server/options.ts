@@ -14,7 +14,7 @@ export type Options = {
   readonly debug: boolean;
 };
 
-/** The command line is wrong. The person who wrote it reads this message. */
+/** An invalid command line. The message is shown to the user. */
 export class UsageError extends Error {
   override readonly name = 'UsageError';
 }
@@ -22,20 +22,20 @@ export class UsageError extends Error {
 export const USAGE = `function-etcd: composition functions for EtcdCluster, served to Crossplane over gRPC
 
   --tls-certs-dir, --tls-server-certs-dir DIR   directory with ca.crt, tls.crt and tls.key
-                                                (default: the variable TLS_SERVER_CERTS_DIR)
-  --insecure                                    no TLS and no client certificates; for crossplane composition render
-  --address HOST:PORT                           where Crossplane calls the functions (default :9443)
-  --health-address HOST:PORT                    /healthz and /readyz over HTTP (default :8081)
-  --metrics-address HOST:PORT                   /metrics over HTTP (default :8080)
-  --max-recv-message-size MB                    largest request (default 16)
-  --linger-seconds SECONDS                      how long the server still answers calls after SIGTERM, while /readyz
-                                                says that it is not ready (default 0)
-  --drain-seconds SECONDS                       how long the server then waits for running calls (default 10)
+                                                (default: $TLS_SERVER_CERTS_DIR)
+  --insecure                                    disable TLS and client authentication, for crossplane composition render
+  --address HOST:PORT                           gRPC address for Crossplane (default :9443)
+  --health-address HOST:PORT                    HTTP address for /healthz and /readyz (default :8081)
+  --metrics-address HOST:PORT                   HTTP address for /metrics (default :8080)
+  --max-recv-message-size MB                    maximum request size (default 16)
+  --linger-seconds SECONDS                      how long to keep handling calls after SIGTERM while /readyz
+                                                reports not ready (default 0)
+  --drain-seconds SECONDS                       how long to wait for running calls after that (default 10)
   -d, --debug                                   log every call
-  -h, --help                                    this text
+  -h, --help                                    show this help
 `;
 
-/** Throws {@link UsageError}. Returns `help` if the person asked for the usage. */
+/** Parses the command line, returning `help` for `--help`. Throws {@link UsageError}. */
 export const optionsOf = (args: readonly string[], environment: NodeJS.ProcessEnv): Options | 'help' => {
   const values = parse(args);
   if (values.help === true) return 'help';
@@ -44,8 +44,8 @@ export const optionsOf = (args: readonly string[], environment: NodeJS.ProcessEn
   const insecure = values.insecure === true;
   if (!insecure && (directory === undefined || directory === '')) {
     throw new UsageError(
-      'no certificates: give --tls-certs-dir or TLS_SERVER_CERTS_DIR a directory with ca.crt, tls.crt and tls.key, ' +
-        'or add --insecure to serve every client without TLS',
+      'no certificates: set --tls-certs-dir or TLS_SERVER_CERTS_DIR to a directory with ca.crt, tls.crt and tls.key, ' +
+        'or pass --insecure to serve all clients without TLS',
     );
   }
   return {
@@ -87,12 +87,12 @@ const parse = (args: readonly string[]) => {
   }
 };
 
-/** Reads `:9443`, `127.0.0.1:9443` or `[::1]:9443`. Without a host the server listens on every address of the machine. */
+/** Parses `:9443`, `127.0.0.1:9443` or `[::1]:9443`. Without a host, the server listens on all interfaces. */
 const addressOf = (flag: string, text: string): Address => {
   const match = /^(?:\[([^\]]+)\]|([^:[\]]*)):(\d{1,5})$/.exec(text);
   const port = Number(match?.[3]);
   if (match === null || port > 65535) {
-    throw new UsageError(`${flag} is ${JSON.stringify(text)}; write it as host:port or :port`);
+    throw new UsageError(`${flag} is ${JSON.stringify(text)}; expected host:port or :port`);
   }
   return { host: match[1] ?? (match[2] || undefined), port };
 };
@@ -100,7 +100,7 @@ const addressOf = (flag: string, text: string): Address => {
 const whole = (flag: string, text: string, smallest: number, largest: number): number => {
   const number = Number(text);
   if (!Number.isInteger(number) || number < smallest || number > largest) {
-    throw new UsageError(`${flag} is ${JSON.stringify(text)}; write a whole number from ${smallest} to ${largest}`);
+    throw new UsageError(`${flag} is ${JSON.stringify(text)}; expected an integer from ${smallest} to ${largest}`);
   }
   return number;
 };

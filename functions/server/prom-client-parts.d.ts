@@ -1,6 +1,6 @@
 /**
- * Types for the parts of prom-client that this server imports one by one. The whole package also loads a client for push
- * gateways and a mode for clusters of processes. This server needs neither, and they cost 10 MB and 30 ms at each start.
+ * Types for the prom-client modules that this server imports individually. The package's entry point also loads
+ * Pushgateway and cluster-mode support, which the server does not need and which cost 10 MB and 30 ms at startup.
  */
 declare module 'prom-client/lib/registry.js' {
   import { Registry } from 'prom-client';

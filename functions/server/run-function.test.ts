@@ -109,11 +109,11 @@ test('Crossplane gets every field that a step returns', () => {
   });
 });
 
-test('a response has no TTL if the step gives none; with a default TTL Crossplane would call again each minute', () => {
+test('a response has no TTL unless the step sets one, because a default TTL would make Crossplane poll every minute', () => {
   assert.deepEqual(received({ tag: 't' }), { meta: { tag: 't' } });
 });
 
-test('decoding and encoding change no JSON object', () => {
+test('any JSON object survives decoding and encoding unchanged', () => {
   const json = fc
     .dictionary(fc.string({ unit: 'grapheme' }), fc.jsonValue({ stringUnit: 'grapheme' }))
     .map((object) => JSON.stringify(object))
@@ -128,7 +128,7 @@ test('decoding and encoding change no JSON object', () => {
   );
 });
 
-test('a key named __proto__ is dropped, so its value cannot replace the value of a missing key', () => {
+test('a key named __proto__ is dropped, so that it cannot supply values for missing keys', () => {
   const object = { __pr0to__: { spec: 'x' }, kind: 'K' };
   const honest = sent({ input: object, observed: { resources: { __pr0to__: { resource: object } } } });
   const request = decodeRequest(Buffer.from(honest.toString('latin1').replaceAll('pr0to', 'proto'), 'latin1'));
@@ -136,12 +136,12 @@ test('a key named __proto__ is dropped, so its value cannot replace the value of
   assert.deepEqual(request.observed?.resources, {});
 });
 
-test('a truncated request is refused', () => {
+test('a truncated request is rejected', () => {
   const whole = sent({ meta: { tag: 't' }, input: { kind: 'Members' } });
   assert.throws(() => decodeRequest(whole.subarray(0, -1)), RangeError);
 });
 
-test('objects of 30 levels are read; objects of 100 levels are refused, because deeper ones would exhaust the stack', () => {
+test('objects nested 30 levels deep are decoded, but 100 levels are rejected to protect the stack', () => {
   const nested = (depth: number): object => (depth === 0 ? {} : { more: nested(depth - 1) });
   assert.deepEqual(decodeRequest(sent({ input: nested(30) })).input, nested(30));
   assert.throws(() => decodeRequest(sent({ input: nested(100) })), /recursion limit/);

@@ -1,7 +1,7 @@
 /**
- * Crossplane's function protocol for grpc-js. The official SDK decodes and encodes the messages. This file turns them into
- * the plain values that the steps use, and back. `listener.ts` serves them, because the SDK's own server also answers clients
- * without a certificate.
+ * Crossplane's function protocol for grpc-js. The official SDK decodes and encodes the messages, and this file converts
+ * them to and from the plain values that the steps use. `listener.ts` serves them, because the SDK's own server also
+ * accepts clients without a certificate.
  */
 import {
   FunctionRunnerServiceService,
@@ -96,22 +96,25 @@ const writeSelector = ({ matchLabels, ...selector }: ResourceSelector) => ({
   ...present({ matchLabels: matchLabels && { labels: matchLabels } }),
 });
 
-/** A request that was not decoded, since this process may lack the memory for it. */
+/** A request that was not decoded because doing so could exhaust the process's memory. */
 export type Oversized = { readonly requestBytes: number };
 
-/** Decoding needs many times the memory, if the request has many small values. The longest allowed spec makes requests of 3 MiB. */
+/**
+ * Decoding a request with many small values takes many times its size in memory. The longest valid spec produces 3 MiB
+ * requests.
+ */
 export const MAX_REQUEST = 4 * 1024 * 1024;
 
 const read = (bytes: Buffer): RunFunctionRequest | Oversized =>
   bytes.length > MAX_REQUEST ? { requestBytes: bytes.length } : decodeRequest(bytes);
 
-/** The gRPC service of one protocol version. Crossplane calls v1beta1, with the same messages, if a server has no v1. */
+/** The gRPC service for one protocol version. Crossplane falls back to v1beta1, with the same messages, without v1. */
 export const runFunctionService = (version: 'v1' | 'v1beta1'): ServiceDefinition => ({
   RunFunction: {
     ...FunctionRunnerServiceService.runFunction,
     path: `/apiextensions.fn.proto.${version}.FunctionRunnerService/RunFunction`,
     requestDeserialize: read,
-    // The handler has already encoded the response. An error of the encoding here would end the call without a result.
+    // The handler encodes the response itself, because an encoding error here would end the call without a result.
     responseSerialize: (bytes: Buffer) => bytes,
   },
 });

@@ -11,7 +11,7 @@ import { createRunner, MAX_RESPONSE } from './runner.ts';
 
 const log = pino({ level: 'silent' });
 
-/** Sends the request of the step `Members` in the way in which the listener receives it. */
+/** Runs a `Members` request as the listener would, including deserialization. */
 const answerTo = (spec: object, step = compose): { readonly bytes: number; readonly refused: string | undefined } => {
   const cluster = { apiVersion: API_VERSION, kind: 'EtcdCluster', metadata: { name: 'demo', namespace: 'a' }, spec };
   const message = RunFunctionRequest.fromJSON({
@@ -33,25 +33,25 @@ const annotated = (characters: number) => ({
   additionalMetadata: { annotations: { note: 'x'.repeat(characters) } },
 });
 
-test('nine members with the longest annotations that the definition allows fit into a response', () => {
+test('nine members with the longest annotations that the XRD allows fit in a response', () => {
   const { bytes, refused } = answerTo(annotated(32_768));
   assert.equal(refused, undefined);
   assert.ok(bytes < MAX_RESPONSE / 2, `${bytes} bytes leave room for the other steps`);
 });
 
-test('a longer spec is refused before it is copied, with the field to shorten', () => {
+test('a longer spec is rejected before it is copied, naming the field to shorten', () => {
   const { bytes, refused = '' } = answerTo(annotated(1_300_000));
-  assert.match(refused, /^Unrenderable: .*shorten spec\.additionalMetadata, which has 13\d{5}$/);
+  assert.match(refused, /^Unrenderable: .*shorten spec\.additionalMetadata \(13\d{5} characters\)$/);
   assert.ok(bytes < 2_000);
 });
 
-test('a request that is too large is refused without decoding it', () => {
+test('an oversized request is rejected without being decoded', () => {
   const { bytes, refused = '' } = answerTo(annotated(MAX_REQUEST), () => assert.fail('no step may run'));
   assert.match(refused, /^TooLarge: The request .*Shorten the spec/);
   assert.ok(bytes < 2_000);
 });
 
-test('a response that Crossplane would not accept is replaced by its reason', () => {
+test('a response that is too large for Crossplane is replaced with a fatal result', () => {
   const resource = { text: 'x'.repeat(MAX_RESPONSE) };
   const { bytes, refused = '' } = answerTo({}, () => ({ desired: { resources: { one: { resource } } } }));
   assert.match(refused, /^TooLarge: The response .*Shorten the spec/);

@@ -6,20 +6,20 @@ import { stepOf } from '../steps.ts';
 import type { Metrics } from './metrics.ts';
 import { encodeResponse, MAX_REQUEST, type Oversized } from './run-function.ts';
 
-/** Answers one call. It always returns a response and never throws. */
+/** Handles one call. It always returns a response and never throws. */
 export type Run = (request: RunFunctionRequest | Oversized) => Buffer;
 
-/** Crossplane accepts 4 MiB. Its own error would not say what to do. */
+/** Below Crossplane's limit of 4 MiB, because Crossplane's own error would not explain the fix. */
 export const MAX_RESPONSE = 3 * 1024 * 1024;
 
-/** Refuses this claim alone. The response has no objects, since Crossplane reads none beside a FATAL result. */
+/** Fails only this composite resource. The response has no objects, since a fatal result makes Crossplane skip them. */
 const tooLarge = (what: 'request' | 'response', bytes: number, most: number): RunFunctionResponse => ({
   results: [
     {
       severity: 'Fatal',
       reason: 'TooLarge',
       message:
-        `The ${what} for this claim has ${bytes} bytes, and function-etcd allows ${most}, so Crossplane changed nothing. ` +
+        `The ${what} for this resource is ${bytes} bytes, above function-etcd's limit of ${most}, so Crossplane changed nothing. ` +
         'Shorten the spec: its annotations, affinity and tolerations are copied to every member.',
     },
   ],
@@ -46,16 +46,17 @@ export const createRunner = (compose: Compose, log: Logger, metrics: Metrics): R
     try {
       answer = answerTo(received, compose);
     } catch (error) {
-      // With a FATAL result Crossplane changes nothing and writes the message into the claim. A gRPC error would say less.
+      // With a fatal result, Crossplane changes nothing and shows the message on the resource. A gRPC error would be
+      // less informative.
       defect = true;
       const message = error instanceof Error ? `${error.name}: ${error.message}` : String(error);
-      log.error({ err: error, step, ...clusterIn(request) }, 'the step failed because of a bug in function-etcd');
+      log.error({ err: error, step, ...clusterIn(request) }, 'step failed because of a bug in function-etcd');
       answer = encoded(
         refuse(
           request,
           'FunctionDefect',
           `Step ${step} failed because of a bug in function-etcd, so Crossplane changed nothing. ` +
-            `The log of function-etcd has the stack. ${message.slice(0, 500)}`,
+            `The function-etcd log has the stack trace. ${message.slice(0, 500)}`,
         ),
       );
     }
@@ -67,7 +68,10 @@ export const createRunner = (compose: Compose, log: Logger, metrics: Metrics): R
       metrics.result(step, severity);
       if (!defect) log.warn({ step, severity, reason, ...clusterIn(request) }, message);
     }
-    log.debug({ step, tag: request.tag, ms: seconds * 1000, bytes: bytes.length, ...clusterIn(request) }, 'answered');
+    log.debug(
+      { step, tag: request.tag, ms: seconds * 1000, bytes: bytes.length, ...clusterIn(request) },
+      'handled call',
+    );
     return bytes;
   };
 };

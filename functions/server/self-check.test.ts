@@ -3,17 +3,17 @@ import { test } from 'node:test';
 import { compose } from '../steps.ts';
 import { selfCheck } from './self-check.ts';
 
-test('every step of this build answers a simple request', () => {
+test('every step handles a sample request', () => {
   selfCheck(compose);
 });
 
-test('a build with a broken step fails before it serves', () => {
+test('a build with a broken step fails before it starts serving', () => {
   const throwing = (): never => {
     throw new TypeError('x is not a function');
   };
   assert.throws(() => selfCheck(throwing), TypeError);
   const refusing = () => ({ results: [{ severity: 'Fatal', message: 'no' }] as const });
-  assert.throws(() => selfCheck(refusing), /step Policy cannot answer a simple request: no/);
+  assert.throws(() => selfCheck(refusing), /step Policy failed on a sample request: no/);
   const circular: { self?: object } = {};
   circular.self = circular;
   assert.throws(() => selfCheck(() => ({ context: circular })), RangeError);

@@ -35,14 +35,14 @@ const sample = (step: StepName): RunFunctionRequest => ({
 });
 
 /**
- * Runs every step once before the port opens, and throws if a step cannot answer. A new revision of the package takes over
- * all claims at once. So a broken revision must fail here, before its Pods become ready.
+ * Runs every step once before the port opens, and throws if one fails. A new package revision takes over all clusters
+ * at once, so a broken revision must fail here, before its Pods become ready.
  */
 export const selfCheck = (compose: Compose): void => {
   for (const step of stepNames) {
     const response = compose(sample(step));
     const fatal = response.results?.find(({ severity }) => severity === 'Fatal');
-    if (fatal !== undefined) throw new Error(`step ${step} cannot answer a simple request: ${fatal.message}`);
+    if (fatal !== undefined) throw new Error(`step ${step} failed on a sample request: ${fatal.message}`);
     encodeResponse(response);
   }
 };

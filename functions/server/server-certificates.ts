@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { createSecureContext, type SecureContext } from 'node:tls';
 import { authoritiesOf } from './client-certificates.ts';
 
-/** The content of the files in a certificate directory, read together: the key belongs to the certificate. */
+/** The contents of a certificate directory, loaded together so that the key matches the certificate. */
 export type Certificates = {
   readonly certificate: string;
   readonly key: string;
@@ -24,7 +24,7 @@ const readAll = async (paths: readonly string[]): Promise<readonly string[]> => 
   return read.flatMap((one) => (one.status === 'fulfilled' ? [one.value] : []));
 };
 
-/** Throws if a file is missing or unreadable, or if the key is not that of the certificate. The error names the file. */
+/** Throws an error that names the file if it is missing or invalid, or if the key does not match the certificate. */
 export const loadCertificates = async (directory: string): Promise<Certificates> => {
   const [ca = '', certificate = '', key = ''] = await readAll(
     ['ca.crt', 'tls.crt', 'tls.key'].map((name) => join(directory, name)),
@@ -46,9 +46,9 @@ const within = <T>(path: string, read: () => T): T => {
 };
 
 /**
- * Calls `changed` when the files in the directory may have changed, until the signal is aborted. To change a Secret volume,
- * the kubelet replaces one symbolic link. A watch on the directory sees that, a watch on the files would not. The timer is
- * for file systems that report no changes.
+ * Calls `changed` whenever the files in the directory may have changed, until the signal is aborted. The kubelet
+ * updates a Secret volume by replacing one symlink, which is only visible to a watch on the directory, not on the
+ * files. Polling covers file systems without change notifications.
  */
 export const watchCertificates = (
   directory: string,
@@ -57,7 +57,8 @@ export const watchCertificates = (
 ): void => {
   let pending: NodeJS.Timeout | undefined;
   const soon = (): void => {
-    // A tool may write the three files one after another. Without this wait we could read the new certificate and the old key.
+    // Debounce, because a tool may write the files one at a time and we could pair the new certificate with the old
+    // key.
     clearTimeout(pending);
     pending = setTimeout(changed, 100);
     pending.unref();
@@ -67,7 +68,7 @@ export const watchCertificates = (
     watcher = watch(directory, { persistent: false }, soon);
     watcher.on('error', () => watcher?.close());
   } catch {
-    // The node allows no more inotify watches, so only the timer finds changes.
+    // The node is out of inotify watches, so rely on polling.
   }
   const timer = setInterval(changed, pollMs);
   timer.unref();

@@ -1,4 +1,4 @@
-/** The step `Status` writes the claim's status, conditions and readiness. It reads them from the EtcdQuorum only. */
+/** The `Status` step derives the EtcdCluster's status, conditions and readiness from the EtcdQuorum alone. */
 
 import { type ConditionType, PROJECTED_CONDITIONS } from '../../api/conditions.ts';
 import type { EtcdClusterStatus } from '../../api/generated/etcdcluster.gen.ts';
@@ -23,7 +23,7 @@ import { hasExisted, isAnswered, isText, quorumOf, ttlSeconds, UNSETTLED_SECONDS
 import { isDeleting } from '../composing/slots.ts';
 import { renderVersionOf } from '../composing/step-input.ts';
 
-/** Without conditions: Crossplane writes those, from a separate list in the response. */
+/** Excludes conditions, which Crossplane writes from a separate list in the response. */
 type ProjectedStatus = Omit<EtcdClusterStatus, 'conditions'>;
 
 export const composeStatus: Compose = renderable((request) => {
@@ -36,7 +36,7 @@ export const composeStatus: Compose = renderable((request) => {
     acceptance(refusal, consentRefusal(request, cluster)),
     ...conditions(request, cluster).map((condition) => stalledBy(condition, refusal)),
   ];
-  // After a change of the claim, the EtcdQuorum is still Ready from before until the runtime has seen the change.
+  // After a spec change, the EtcdQuorum keeps its old Ready=True until the controller has observed the change.
   const ready = isTrue(quorum, 'Ready') && !isDeleting(quorum) && isAsked(request, cluster) ? 'True' : 'False';
   const judged = isJudged(request, reported, ready);
   const status = {
@@ -44,19 +44,21 @@ export const composeStatus: Compose = renderable((request) => {
     ...present({ observedGeneration: judged ? observedGeneration : cluster.status.observedGeneration }),
   };
   return respond(request, {
-    // Without `ready` Crossplane derives it from all objects. It would wait for ever for an object that a platform team's own step
-    // adds without a ready flag.
+    // Without `ready`, Crossplane derives readiness from all composed objects and would wait forever for one that a
+    // custom step adds without a ready flag.
     composite: { resource: clusterWith(request, status), ready },
     conditions: reported,
-    // The write of the conditions causes the next call, which writes `observedGeneration`. An open circuit breaker may drop that event.
+    // Writing the conditions triggers the next call, which writes `observedGeneration`. An open circuit breaker may
+    // drop that event, hence the short TTL.
     ttlSeconds: judged && isAsked(request, cluster) ? ttlSeconds(request, cluster) : UNSETTLED_SECONDS,
   });
 });
 
 /**
- * The claim as Crossplane shall apply it. Crossplane adds the conditions that it has read from its cache, which often lacks its own
- * last write. Old conditions would then come back, such as Ready=True in the middle of a change. With the `resourceVersion` of the
- * cached copy, the API server refuses that write, and Crossplane reads the claim again (see docs/design/architecture.md).
+ * The desired EtcdCluster. Crossplane merges in the conditions from its cache, which often lacks its own last write, so
+ * stale conditions could reappear, such as Ready=True in the middle of a change. Including the cached `resourceVersion`
+ * makes that write fail with a conflict, and Crossplane reads the object again (see
+ * docs/design/architecture.md#stale-status-writes).
  */
 const clusterWith = ({ observed, desired }: RunFunctionRequest, status: ProjectedStatus): object => {
   const before = record(desired?.composite?.resource);
@@ -70,7 +72,7 @@ const clusterWith = ({ observed, desired }: RunFunctionRequest, status: Projecte
   };
 };
 
-/** The status of a new cluster that a policy refuses. No other step has made anything for it. */
+/** The status of a new cluster that a policy has rejected. No other step has composed anything for it. */
 export const notBegun = (request: RunFunctionRequest, refusal: Refusal | undefined): RunFunctionResponse => {
   const cluster = clusterAsWritten(request);
   const { reason = 'PolicyRefused', message = '' } = refusal ?? {};
@@ -90,25 +92,25 @@ export const notBegun = (request: RunFunctionRequest, refusal: Refusal | undefin
       no('Degraded'),
       { ...no('Stalled'), status: 'True' },
     ],
-    // Crossplane watches the EtcdPolicies, but its circuit breaker may drop the event of a correction.
+    // Crossplane watches the EtcdPolicies, but its circuit breaker may drop the event for a corrected policy.
     ttlSeconds: 60,
   });
 };
 
-/** The conditions by which programs judge whether a claim was carried out. */
+/** The conditions that tools use to determine whether a spec was applied. */
 const VERDICTS: readonly ConditionType[] = ['Accepted', 'Stalled'];
 
 /**
- * Whether the claim already has the verdict on its present generation. Only then does it get the new `observedGeneration`, because
- * `kubectl wait`, Argo CD and Flux take the conditions for the answer to that generation. Those of the former one would call a change
- * finished before it begins, or accepted although it is refused.
+ * Whether the EtcdCluster's conditions already reflect its current generation. `observedGeneration` only advances then,
+ * because `kubectl wait`, Argo CD and Flux attribute the conditions to that generation. Stale conditions would report a
+ * change as complete before it starts, or as accepted although it was rejected.
  */
 const isJudged = (request: RunFunctionRequest, conditions: readonly Condition[], ready: Ready): boolean => {
   const composite = request.observed?.composite?.resource;
   const available = conditionOf(composite, 'Available');
-  // A new claim has no former conditions.
+  // A new EtcdCluster has no stale conditions.
   if (available === undefined) return true;
-  // A pause counts as finished, so a claim that resumes must not look paused.
+  // Paused counts as complete, so a resuming cluster must not still appear paused.
   const isPaused = conditions.some(({ reason }) => reason === 'Paused');
   if (available.reason === 'Paused' && !isPaused) return false;
   if (ready !== 'True' && isTrue(composite, 'Ready')) return false;
@@ -118,8 +120,8 @@ const isJudged = (request: RunFunctionRequest, conditions: readonly Condition[],
 };
 
 /**
- * Why a consent to a recovery has no effect. Undefined if the recovery was carried out: the consent may stay in Git. While
- * quorum is lost, the runtime judges the consent.
+ * Why `spec.recovery` has no effect. Undefined once the recovery has been performed, so that the field can stay in Git,
+ * and while quorum is lost, when the controller validates it.
  */
 const consentRefusal = (request: RunFunctionRequest, cluster: Cluster): string | undefined => {
   const consent = cluster.spec.recovery;
@@ -130,8 +132,8 @@ const consentRefusal = (request: RunFunctionRequest, cluster: Cluster): string |
   if ((status.recovered ?? []).some(({ lostClusterID }) => lostClusterID === clusterID)) return undefined;
   if (status.operation?.kind === 'RecoverQuorum') return undefined;
   return clusterID === status.clusterID
-    ? 'spec.recovery consents to give up this cluster, but it has its quorum, so nothing is done; remove spec.recovery'
-    : `spec.recovery names cluster ${clusterID}, but this cluster never had that ID, so nothing is done; remove spec.recovery`;
+    ? 'spec.recovery is ignored because this cluster has quorum; remove spec.recovery'
+    : `spec.recovery is ignored because this cluster never had the ID ${clusterID}; remove spec.recovery`;
 };
 
 const acceptance = (refusal: Refusal | undefined, consent: string | undefined): Condition =>
@@ -141,13 +143,16 @@ const acceptance = (refusal: Refusal | undefined, consent: string | undefined): 
       : { type: 'Accepted', status: 'False', reason: 'RecoveryRefused' satisfies Reason, message: consent }
     : { type: 'Accepted', status: 'False', ...refusal };
 
-/** A refused claim needs a person, so `Stalled` is True. Tools that follow kstatus then stop waiting. */
+/** A rejected spec needs user action, so `Stalled` is True and kstatus-based tools stop waiting. */
 const stalledBy = (condition: Condition, refusal: Refusal | undefined): Condition =>
   refusal === undefined || condition.type !== 'Stalled' || condition.status === 'True'
     ? condition
     : { type: 'Stalled', status: 'True', ...refusal };
 
-/** Returns all conditions on every call. Crossplane does not change a missing one, and after a FATAL result it is Unknown. */
+/**
+ * Returns every condition on every call, because Crossplane leaves an omitted one unchanged, and a fatal result sets it
+ * to Unknown.
+ */
 const conditions = (request: RunFunctionRequest, cluster: Cluster): Condition[] => {
   const quorum = quorumOf(request);
   if (quorum?.status?.conditions === undefined) return unreported(hasExisted(undefined, cluster));
@@ -160,7 +165,7 @@ const conditions = (request: RunFunctionRequest, cluster: Cluster): Condition[] 
         type,
         status: 'True',
         reason: 'SpecChanged' satisfies Reason,
-        message: 'The runtime has not seen the change yet.',
+        message: 'The operator has not observed the change yet.',
       };
     }
     const { status, reason, message } = condition;
@@ -169,15 +174,15 @@ const conditions = (request: RunFunctionRequest, cluster: Cluster): Condition[] 
 };
 
 /** `crossplane resource trace` shows only the end of a message, so the next step comes last. */
-const WAITING = 'Waiting for the runtime to act; if this stays, check the etcd-operator runtime Deployment.';
+const WAITING = 'Waiting for the operator; if this persists, check the etcd-operator-runtime Deployment.';
 
 const unreported = (existed: boolean): Condition[] => {
   const reason: Reason = existed ? 'RecordLost' : 'Creating';
   const message = existed
-    ? 'This cluster exists, but its EtcdQuorum has no status. Waiting for the runtime to write it again; if this stays, check the etcd-operator runtime Deployment.'
+    ? 'This cluster exists, but its EtcdQuorum has no status. Waiting for the operator to rebuild it; if this persists, check the etcd-operator-runtime Deployment.'
     : WAITING;
   return [
-    // Members run without the status of the EtcdQuorum, so they may well serve: Unknown, not False.
+    // Members do not need the EtcdQuorum's status and may still be serving, so this is Unknown rather than False.
     { type: 'Available', status: existed ? 'Unknown' : 'False', reason, message },
     { type: 'Progressing', status: 'True', reason, message },
     { type: 'Degraded', status: existed ? 'Unknown' : 'False', reason, message },
@@ -186,8 +191,9 @@ const unreported = (existed: boolean): Condition[] => {
 };
 
 /**
- * Whether the runtime's status is about the present claim: the EtcdQuorum and the EtcdMembers have the claim's values, and the
- * runtime has seen them. It has not in the call that changes the EtcdQuorum. Without this check, a change would look finished at once.
+ * Whether the controller's status reflects the current spec: the EtcdQuorum and EtcdMembers have the desired values and
+ * the controller has observed them. That is never the case in the call that changes the EtcdQuorum, so a change cannot
+ * appear complete immediately.
  */
 const isAsked = (request: RunFunctionRequest, cluster: Cluster): boolean => {
   const quorum = quorumOf(request);
@@ -209,7 +215,7 @@ const projectedStatus = (request: RunFunctionRequest, cluster: Cluster): Project
   return {
     ...present({ observedGeneration }),
     selector,
-    // Crossplane 2.4 confirms this request for managed resources only. For a claim, this call confirms it.
+    // Crossplane 2.4 only acknowledges reconcile requests for managed resources, so this step does it instead.
     ...present({ lastHandledReconcileAt: cluster.reconcileRequest }),
     ...(status?.phase === undefined ? lastKnown(cluster) : fromQuorum(status, cluster)),
     ...present({ oldMembers: oldMembersLeft(status, cluster) }),
@@ -217,22 +223,23 @@ const projectedStatus = (request: RunFunctionRequest, cluster: Cluster): Project
 };
 
 /**
- * While the EtcdQuorum has lost its record of the takeover, the last number stays. By it, the API server refuses to delete the members
- * that vote together with the old ones.
+ * Keeps the last known count while the EtcdQuorum has lost its takeover status. The API server relies on it to block
+ * deletion while the new members share a quorum with the old ones.
  */
 const oldMembersLeft = (status: EtcdQuorumStatus | undefined, cluster: Cluster): number | undefined =>
   status?.takingOver?.oldMembers.length ??
   (cluster.spec.takeover === undefined ? undefined : cluster.status.oldMembers);
 
 const fromQuorum = (status: EtcdQuorumStatus, cluster: Cluster): ProjectedStatus => {
-  // The record may be from an earlier claim of this name. With its cluster ID, the new cluster would never be bootstrapped.
+  // The status may belong to an earlier EtcdCluster with the same name, whose cluster ID would prevent the new one from
+  // bootstrapping.
   const own = cluster.uid === '' || status.clusterUID === undefined || status.clusterUID === cluster.uid;
   const clusterID = (own ? status.clusterID : undefined) ?? cluster.status.clusterID;
   const lastRecovery = own ? status.recovered?.at(-1)?.lost?.message : undefined;
   return {
     ...present({ phase: status.phase, members: status.members }),
     readyMembers: status.readyMembers ?? 0,
-    // The claim keeps the cluster ID, even if the EtcdQuorum has lost it: without any record, the cluster would be formed anew.
+    // Keep the cluster ID even if the EtcdQuorum has lost it, or the cluster could be bootstrapped again.
     ...present({ clusterID, version: status.version, leader: status.leader }),
     voters: status.voters?.length ?? 0,
     learners: status.learners?.length ?? 0,
@@ -242,9 +249,8 @@ const fromQuorum = (status: EtcdQuorumStatus, cluster: Cluster): ProjectedStatus
 };
 
 /**
- * While the EtcdQuorum has no status, the state of the cluster is unknown. The last known values stay, and the conditions say
- * that they are old.
- * Zeros would be wrong: an autoscaler reads `readyMembers`.
+ * While the EtcdQuorum has no status, keeps the last known values and lets the conditions report that they are stale.
+ * Zeros would be wrong, because autoscalers read `readyMembers`.
  */
 const lastKnown = (cluster: Cluster): ProjectedStatus => {
   if (!isText(cluster.status.clusterID)) {

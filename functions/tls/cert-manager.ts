@@ -1,4 +1,4 @@
-/** The kind Certificate of cert-manager, and whether cert-manager is installed. */
+/** cert-manager's Certificate kind, and the check for whether cert-manager is installed. */
 
 import { record } from '../composing/cluster.ts';
 import { conditionOf } from '../composing/conditions.ts';
@@ -10,7 +10,7 @@ const VERSION = 'v1';
 
 export const CERTIFICATE = { apiVersion: `${GROUP}/${VERSION}`, kind: 'Certificate', group: GROUP } as const;
 
-/** Name of the requirement by which Crossplane gives the function the definition of Certificate. */
+/** Name of the requirement that fetches the Certificate CRD. */
 export const CERT_MANAGER_REQUIRED = 'cert-manager';
 
 export const certManagerRequirement: ResourceSelector = {
@@ -20,8 +20,8 @@ export const certManagerRequirement: ResourceSelector = {
 };
 
 /**
- * Whether the API server serves the kind Certificate. Without it, one Certificate would end Crossplane's pass with an error,
- * and the claim would get no condition. Undefined until Crossplane has looked.
+ * Whether the API server serves the Certificate kind. If it does not, composing a Certificate would fail Crossplane's
+ * reconcile and leave the EtcdCluster without a condition. Undefined until Crossplane has fetched the CRD.
  */
 export const isCertManagerInstalled = (request: RunFunctionRequest): boolean | undefined => {
   const found = request.requiredResources?.[CERT_MANAGER_REQUIRED];

@@ -1,12 +1,13 @@
 /**
- * What an EtcdCertificateSet may ask of cert-manager. The operator writes these objects, but a person with rights in the namespace
- * may write one as well. Crossplane then makes the Certificate with its own rights, whether that person may or not.
+ * Restricts what an EtcdCertificateSet can request from cert-manager. The operator normally writes these objects, but
+ * so can a user with permissions in the namespace. Crossplane then creates the Certificate with its own permissions,
+ * regardless of the user's.
  */
 import type { EtcdCertificateSetCertificateSpec } from '../../api/generated/etcdcertificateset.gen.ts';
 import { quoted, record } from '../composing/cluster.ts';
 import { isForeignAddress, isForeignName, isShared } from '../composing/shared-issuer.ts';
 
-/** The compiler reports a field of the definition that is missing here. */
+/** Typed so that the compiler reports any XRD field that is missing here. */
 const FIELDS: Readonly<Record<keyof EtcdCertificateSetCertificateSpec, true>> = {
   secretName: true,
   secretTemplate: true,
@@ -25,11 +26,11 @@ const USAGES: readonly unknown[] = ['digital signature', 'key encipherment', 'se
 
 const listOf = (value: unknown): readonly unknown[] => (Array.isArray(value) ? value : []);
 
-/** Why the operator does not make this Certificate. Undefined if nothing is wrong. */
+/** Why this Certificate is not allowed, or undefined if it is. */
 export const limitProblem = (spec: { readonly [key: string]: unknown }, namespace: string): string | undefined => {
   const stray = Object.keys(spec).find((key) => !Object.hasOwn(FIELDS, key));
   if (stray !== undefined) return `spec.${stray} is not allowed`;
-  // Without usages, cert-manager chooses some.
+  // Without explicit usages, cert-manager would apply its defaults.
   const usages = listOf(spec.usages);
   if (usages.length === 0 || !usages.every((usage) => USAGES.includes(usage))) {
     return `spec.usages is ${quoted(spec.usages)}, but only ${USAGES.join(', ')} are allowed`;

@@ -25,7 +25,7 @@ const place = fc.record({ cluster, namespace, domain });
 const ordinal = fc.nat({ max: 30 });
 const token = fc.stringMatching(/^[a-z0-9]{5}$/);
 
-/** As in RFC 6125 and in Go: a star matches exactly one label, the first. */
+/** As in RFC 6125 and Go, a wildcard matches exactly the leftmost label. */
 const covers = ({ dnsNames }: CertificateNames, host: string): boolean =>
   dnsNames.some((name) =>
     name.startsWith('*.') ? host.split('.').slice(1).join('.') === name.slice(2) : host === name,
@@ -33,8 +33,8 @@ const covers = ({ dnsNames }: CertificateNames, host: string): boolean =>
 
 const hostOf = (url: string): string => new URL(url).hostname;
 
-describe('names in certificates', () => {
-  test('the certificate has every name by which members and clients reach any member', () => {
+describe('certificate names', () => {
+  test('cover every name that peers and clients use to reach a member', () => {
     fc.assert(
       fc.property(place, ordinal, token, (at, number, of) => {
         const incarnation = incarnationName(memberName(at.cluster, number), of);
@@ -48,7 +48,7 @@ describe('names in certificates', () => {
     );
   });
 
-  test('the certificate has every name by which a Pod of any namespace can reach the two Services', () => {
+  test('cover every name that a Pod in any namespace can use to reach the two Services', () => {
     fc.assert(
       fc.property(place, (at) => {
         const names = serverNames(at, {});
@@ -64,7 +64,7 @@ describe('names in certificates', () => {
     );
   });
 
-  test('the certificate has no name of another cluster, even if the names of the clusters are similar', () => {
+  test('do not cover another cluster, even one with a similar name', () => {
     fc.assert(
       fc.property(place, label(20), ordinal, token, (at, other, number, of) => {
         for (const name of [`${at.cluster}-${other}`, `${other}-${at.cluster}`]) {
@@ -77,17 +77,17 @@ describe('names in certificates', () => {
     );
   });
 
-  test('etcd can verify the address of a member that connects, even if the configured domain is wrong', () => {
+  test("let etcd verify a connecting peer's address, even if the configured domain is wrong", () => {
     fc.assert(
       fc.property(place, (at) => {
-        // etcd asks DNS for the addresses of a name without a star. The headless Service has those of all members.
+        // etcd resolves each name without a wildcard, and the headless Service resolves to all members.
         const exact = peerNames(at).dnsNames.filter((name) => !name.startsWith('*.'));
         assert.ok(exact.includes(`${peerServiceName(at.cluster)}.${at.namespace}.svc`));
       }),
     );
   });
 
-  test('each name is valid in a certificate, and no name occurs twice', () => {
+  test('are valid and unique', () => {
     fc.assert(
       fc.property(place, fc.array(label(20), { maxLength: 5 }), (at, more) => {
         const { dnsNames } = serverNames(at, { dnsNames: [...more, ...more, 'localhost'], ipAddresses: ['::1'] });

@@ -1,6 +1,7 @@
 /**
- * The names in the certificates of a cluster. They follow from the cluster's name alone, so all members share one
- * certificate. If each member had its own, a new member would have to wait for it, and more certificates could expire.
+ * The subject alternative names in a cluster's certificates. They do not depend on individual members, so all members
+ * share one certificate. With one per member, each new member would have to wait for issuance, and more certificates
+ * could expire.
  */
 import { clientServiceName, peerServiceName } from '../../api/names.ts';
 
@@ -20,7 +21,7 @@ const everyMember = ({ cluster, namespace, domain }: Place): string[] => {
   return [name, `${name}.${domain}`];
 };
 
-/** The names by which any namespace can reach a Service. */
+/** The names that resolve to a Service from any namespace. */
 const serviceNames = (service: string, { namespace, domain }: Place): string[] => [
   `${service}.${namespace}.svc`,
   `${service}.${namespace}.svc.${domain}`,
@@ -37,7 +38,7 @@ export const serverNames = (place: Place, extra: Extra): CertificateNames => {
       ...everyMember(place),
       ...ofService(clientServiceName(place.cluster)),
       ...ofService(peerServiceName(place.cluster)),
-      // For a person who connects from inside the member's Pod, or by `kubectl port-forward`.
+      // For connections from inside the member's Pod or through `kubectl port-forward`.
       'localhost',
       ...(extra.dnsNames ?? []),
     ]),
@@ -46,10 +47,10 @@ export const serverNames = (place: Place, extra: Extra): CertificateNames => {
 };
 
 /**
- * When a member connects to another one, etcd checks its IP address against the names in its certificate, in two ways:
- * - It asks DNS for the name of the address and compares it with the wildcards. That name ends in the cluster's real domain.
- * - It asks DNS for the addresses of each name without a wildcard. The headless Service is such a name: it has the addresses
- *   of all members, whatever the domain is. Without it, members could not connect if the configured domain is wrong.
+ * When a peer connects, etcd verifies its IP address against the names in its certificate in two ways:
+ * - It compares a reverse lookup of the address with the wildcard names. The result ends in the real cluster domain.
+ * - It resolves each name without a wildcard. The headless Service resolves to all members whatever the domain is, so
+ *   members can still connect if the configured domain is wrong.
  */
 export const peerNames = (place: Place): CertificateNames => ({
   dnsNames: unique([...everyMember(place), ...serviceNames(peerServiceName(place.cluster), place)]),

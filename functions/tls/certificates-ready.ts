@@ -1,4 +1,4 @@
-/** The conditions about certificates: CertificatesReady on an EtcdCertificateSet, and CertificatesValid on the claim. */
+/** The conditions CertificatesReady (on the EtcdCertificateSet) and CertificatesValid (on the EtcdCluster). */
 import type { Reason } from '../../api/reasons.ts';
 import type { Cluster } from '../composing/cluster.ts';
 import { conditionOf } from '../composing/conditions.ts';
@@ -9,7 +9,7 @@ import { isCertManagerInstalled } from './cert-manager.ts';
 /** Whether cert-manager has issued all certificates. */
 export const CERTIFICATES_READY = 'CertificatesReady';
 
-/** Whether the certificates in use are good. The runtime judges that, unless none could be issued. */
+/** Whether the certificates in use are valid. The controller determines this, unless they could not be issued. */
 const CERTIFICATES_VALID = 'CertificatesValid';
 
 export const notInstalled: Condition = {
@@ -17,23 +17,23 @@ export const notInstalled: Condition = {
   status: 'False',
   reason: 'CertManagerNotInstalled' satisfies Reason,
   message:
-    'The claim asks for certificates of cert-manager, which is not installed here. Members that run keep what they ' +
-    'have. Waiting for cert-manager to be installed.',
+    'spec.tls uses cert-manager, which is not installed. Running members keep their current certificates. ' +
+    'Waiting for cert-manager to be installed.',
 };
 
-/** Undefined if the claim asks for no TLS. */
+/** Undefined if the spec has no TLS. */
 export const certificatesValid = (
   request: RunFunctionRequest,
   cluster: Cluster,
   { issues }: { readonly issues: boolean },
 ): Condition | undefined => {
   if (cluster.spec.tls?.client === undefined && cluster.spec.tls?.peer === undefined) return undefined;
-  // Checked here as well: an EtcdCertificateSet gets no conditions any more once cert-manager is removed.
+  // Checked here too, because an EtcdCertificateSet's conditions are no longer updated once cert-manager is removed.
   if (issues && isCertManagerInstalled(request) === false) return { ...notInstalled, type: CERTIFICATES_VALID };
   const found = conditionOf(quorumOf(request), CERTIFICATES_VALID);
   const issued = issues ? issuedBy(request) : undefined;
   if (issued?.status === 'False') return { ...issued, type: CERTIFICATES_VALID };
-  // The set's condition is Unknown for example while the function is updated. Certificates that are in use stay valid then.
+  // The set's condition can be Unknown, for example during a function upgrade, while the certificates stay valid.
   if (issued?.status === 'Unknown' && found?.status !== 'True') {
     return { ...issued, type: CERTIFICATES_VALID, status: 'False' };
   }
@@ -42,7 +42,7 @@ export const certificatesValid = (
       type: CERTIFICATES_VALID,
       status: 'Unknown',
       reason: 'NotReported' satisfies Reason,
-      message: 'Waiting for the runtime to check the Secrets.',
+      message: 'Waiting for the operator to check the Secrets.',
     }
   );
 };
@@ -51,9 +51,10 @@ const issuedBy = (request: RunFunctionRequest): Condition => {
   const set = request.observed?.resources?.[CERTIFICATES_KEY]?.resource;
   const condition = conditionOf(set, CERTIFICATES_READY);
   if (condition !== undefined && condition.status !== 'Unknown') return condition;
-  // If Crossplane could not compose the set, its condition Synced has the cause.
+  // If Crossplane could not compose the set, its Synced condition has the cause.
   const synced = conditionOf(set, 'Synced');
-  const why = synced?.status === 'False' && synced.message !== '' ? synced.message : 'Waiting for Crossplane to act.';
+  const why =
+    synced?.status === 'False' && synced.message !== '' ? synced.message : 'Waiting for Crossplane to reconcile it.';
   return {
     type: CERTIFICATES_READY,
     status: 'Unknown',

@@ -1,7 +1,7 @@
 /**
- * Puts the Certificates that cert-manager issues for a cluster into an EtcdCertificateSet. The EtcdCluster does not compose them
- * itself, for two reasons. When cert-manager is removed, Crossplane fails to look for them, and would do nothing else for the
- * EtcdCluster. And each Certificate that is issued costs thirteen tokens of the circuit breaker.
+ * Builds the EtcdCertificateSet that lists a cluster's cert-manager Certificates. The EtcdCluster does not compose them
+ * directly, for two reasons: if cert-manager is removed, Crossplane fails to observe them and stops reconciling the
+ * EtcdCluster, and each issued Certificate would use 13 tokens of its circuit-breaker budget.
  */
 
 import type {
@@ -31,7 +31,7 @@ import { userName } from '../composing/shared-issuer.ts';
 import { CERTIFICATE } from './cert-manager.ts';
 import { peerNames, serverNames } from './certificate-names.ts';
 
-/** Undefined if cert-manager has nothing to issue. Equal claims give equal sets, and a renewal changes no set. */
+/** Undefined if cert-manager has nothing to issue. The result is deterministic and does not change on renewal. */
 export const certificateSetOf = (cluster: Cluster, domain: string): EtcdCertificateSet | undefined => {
   const certificates = certificatesOf(cluster, domain);
   if (certificates.length === 0) return undefined;
@@ -59,8 +59,8 @@ const certificatesOf = (cluster: Cluster, domain: string): EtcdCertificateSetCer
   const place = { cluster: cluster.name, namespace: cluster.namespace, domain };
   const client = cluster.spec.tls?.client?.certManager;
   if (client !== undefined) {
-    // No common name: with auth on, etcd takes a client's common name for its user. etcd's own gateway is such a client, and it
-    // uses this certificate.
+    // No common name, because etcd with auth enabled treats it as the user name, and etcd's own gRPC gateway connects
+    // as a client with this certificate.
     add('server', { life: client, issuer: client.serverIssuerRef, usages: BOTH_SIDES, ...serverNames(place, client) });
     const issuer = client.operatorClientIssuerRef;
     if (issuer !== undefined) {
@@ -71,7 +71,7 @@ const certificatesOf = (cluster: Cluster, domain: string): EtcdCertificateSetCer
           usages: CLIENT,
           commonName: userName(issuer, user, nameEnding(cluster.name, `-${purpose}`, MAX_COMMON_NAME_LENGTH)),
         });
-      // With auth on, this name makes the runtime root. So a wrong password in the Secret cannot lock it out.
+      // This name authenticates the controller as root, so a wrong password in the Secret cannot lock it out.
       clientOf('operator-client', 'root');
       if (client.consumer !== undefined) clientOf('consumer', client.consumer.commonName ?? cluster.name);
     }
@@ -81,12 +81,12 @@ const certificatesOf = (cluster: Cluster, domain: string): EtcdCertificateSetCer
   return certificates;
 };
 
-/** By X.509. cert-manager refuses longer ones. */
+/** The X.509 limit, which cert-manager enforces. */
 const MAX_COMMON_NAME_LENGTH = 64;
 
 const CLIENT: EtcdCertificateSetCertificateSpecUsage[] = ['digital signature', 'key encipherment', 'client auth'];
 
-/** A member uses its certificate also as a client: of other members, and of itself through etcd's gateway. */
+/** A member also uses its certificate as a client, to connect to its peers and to itself through the gRPC gateway. */
 const BOTH_SIDES: EtcdCertificateSetCertificateSpecUsage[] = [
   'digital signature',
   'key encipherment',
@@ -131,7 +131,7 @@ const certificateSpec = (
   };
 };
 
-/** cert-manager does not delete the Secret with its Certificate. The runtime finds it by these labels. */
+/** cert-manager does not delete the Secret with its Certificate, so the controller finds it by these labels. */
 const secretTemplate = (
   cluster: Cluster,
   purpose: CertificatePurpose,
@@ -140,7 +140,7 @@ const secretTemplate = (
     ...clusterLabels(cluster.name),
     [LABELS.certificate]: purpose,
   });
-  // cert-manager refuses a Certificate that has an annotation with cert-manager's own prefix.
+  // cert-manager rejects a secretTemplate that has annotations with its own prefix.
   const allowed = Object.entries(annotations).filter(([key]) => !key.includes(`${CERTIFICATE.group}/`));
   return { labels, ...(allowed.length > 0 ? { annotations: Object.fromEntries(allowed) } : {}) };
 };

@@ -1,4 +1,4 @@
-/** The step `Certificates` makes cert-manager's Certificates from an EtcdCertificateSet. */
+/** The `Certificates` step composes cert-manager Certificates from an EtcdCertificateSet. */
 
 import type { EtcdCertificateSetCertificate } from '../../api/generated/etcdcertificateset.gen.ts';
 import { present } from '../../api/present.ts';
@@ -23,7 +23,7 @@ export const composeCertificates: Compose = renderable((request) => {
   return respond(request, {
     resources: Object.fromEntries(
       wanted
-        // Until Crossplane has looked for cert-manager, return existing Certificates: Crossplane deletes those that are missing.
+        // Return existing Certificates until Crossplane has fetched the CRD, because it deletes omitted objects.
         .filter(({ name }) => installed ?? observedAt(request, name) !== undefined)
         .map((certificate) => [certificate.name, resourceOf(request, set, certificate)]),
     ),
@@ -49,7 +49,7 @@ const wantedOf = (set: { readonly [key: string]: unknown }): readonly EtcdCertif
   for (const { name, spec } of certificates) {
     const problem = limitProblem(record(spec), namespace);
     if (problem !== undefined)
-      throw new Unrenderable(`Certificate ${name}: ${problem}; only the operator writes this object`);
+      throw new Unrenderable(`Certificate ${name}: ${problem}; only the operator should write this object`);
   }
   return certificates;
 };
@@ -93,9 +93,9 @@ const issued = (request: RunFunctionRequest, wanted: readonly EtcdCertificateSet
   };
 };
 
-/** The condition Issuing has the cause of a failure. Ready then says only that the Secret does not exist. */
+/** The Issuing condition has the cause of a failure, whereas Ready only reports that the Secret does not exist. */
 const whyNotReady = (certificate: object | undefined): string => {
   const issuing = conditionOf(certificate, 'Issuing');
   const told = issuing?.status === 'False' && issuing.message !== '' ? issuing : conditionOf(certificate, 'Ready');
-  return told === undefined || told.message === '' ? 'Waiting for cert-manager to act.' : told.message;
+  return told === undefined || told.message === '' ? 'Waiting for cert-manager to issue it.' : told.message;
 };

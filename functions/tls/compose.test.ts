@@ -32,7 +32,7 @@ const installed = [definition()];
 type Environment = {
   tls?: EtcdClusterSpec['tls'];
   status?: object;
-  /** Absent: Crossplane has not looked yet. */
+  /** Unset means that Crossplane has not fetched the CRD yet. */
   certManager?: object[];
   observed?: Record<string, object>;
   input?: object;
@@ -45,7 +45,7 @@ const required = (certManager: object[] | undefined): Pick<RunFunctionRequest, '
 const resources = (observed: Record<string, object> | undefined) =>
   Object.fromEntries(Object.entries(observed ?? {}).map(([key, resource]) => [key, { resource }]));
 
-/** The step of the claim. */
+/** Runs the Tls step for an EtcdCluster. */
 const composed = ({ tls, status, certManager, observed, input }: Environment): RunFunctionResponse =>
   composeTls({
     input: { apiVersion: INPUT_API_VERSION, kind: 'Tls', ...input },
@@ -63,7 +63,7 @@ const namesOf = (response: RunFunctionResponse): string[] =>
 const certificate = (response: RunFunctionResponse, name: string): EtcdCertificateSetCertificateSpec =>
   setOf(response)?.spec.certificates.find((each) => each.name === name)?.spec as EtcdCertificateSetCertificateSpec;
 
-/** The step of the EtcdCertificateSet that a claim with mutual TLS gets. */
+/** Runs the Certificates step for the EtcdCertificateSet of a cluster with mutual TLS. */
 const issuing = (certManager?: object[], observed?: Record<string, object>): RunFunctionResponse =>
   composeCertificates({
     input: { apiVersion: INPUT_API_VERSION, kind: 'Certificates' },
@@ -85,32 +85,32 @@ const at = (...conditions: object[]): object => ({ status: { conditions } });
 const ready = at({ type: 'Ready', status: 'True', reason: 'Ready', message: 'up to date' });
 const allReady = Object.fromEntries(CERTIFICATES.map((name) => [name, ready]));
 
-describe('certificates that the claim requests from cert-manager', () => {
-  test('a claim without TLS does not need cert-manager, and has no condition about certificates', () => {
+describe('certificates requested from cert-manager', () => {
+  test('a cluster without TLS does not need cert-manager and has no certificate condition', () => {
     const response = composed({});
     assert.equal(setOf(response), undefined);
     assert.equal(response.requirements, undefined);
     assert.equal(condition(response), 'none');
   });
 
-  test('a claim with Secrets of the user does not need cert-manager', () => {
+  test('a cluster with user-provided Secrets does not need cert-manager', () => {
     const response = composed({ tls: OWN });
     assert.equal(setOf(response), undefined);
     assert.equal(response.requirements, undefined);
   });
 
-  test('a claim with mutual TLS for clients and members needs three certificates, and with TLS only for the server one', () => {
+  test('mutual client and peer TLS needs three certificates, and server-only TLS needs one', () => {
     assert.deepEqual(namesOf(composed({ tls: MUTUAL })), CERTIFICATES);
     const tls = { client: { certManager: { serverIssuerRef: issuer } } };
     assert.deepEqual(namesOf(composed({ tls })), ['demo-server']);
   });
 
-  test('the set does not depend on observed objects, because Crossplane deletes a missing key', () => {
+  test('the set does not depend on observed objects, because Crossplane deletes omitted objects', () => {
     const set = setOf(composed({ tls: MUTUAL }));
     for (const certManager of [[], installed]) assert.deepEqual(setOf(composed({ tls: MUTUAL, certManager })), set);
   });
 
-  test('an application gets a certificate with its own name, and is root only if the claim says so', () => {
+  test('the consumer certificate is named after the cluster unless the spec sets a common name', () => {
     const consumer = (named: object) =>
       composed({
         tls: {
@@ -153,14 +153,14 @@ describe('certificates that the claim requests from cert-manager', () => {
     assert.deepEqual(shared.ipAddresses, ['127.0.0.1', '::1', '203.0.113.7']);
   });
 
-  test('certificates of members have no common name, because etcd with auth would take it for a user', () => {
+  test('member certificates have no common name, because etcd with auth would treat it as a user name', () => {
     const response = composed({ tls: MUTUAL });
     assert.equal(certificate(response, 'demo-server').commonName, undefined);
     assert.equal(certificate(response, 'demo-peer').commonName, undefined);
     assert.equal(certificate(response, 'demo-operator-client').commonName, 'root');
   });
 
-  test('members can also use their certificates as clients, and certificates of clients are only for clients', () => {
+  test('member certificates also allow client auth, and client certificates allow only that', () => {
     const response = composed({ tls: MUTUAL });
     const usages = (name: string) => certificate(response, name).usages.filter((usage) => usage.endsWith('auth'));
     assert.deepEqual(usages('demo-server'), ['server auth', 'client auth']);
@@ -168,7 +168,7 @@ describe('certificates that the claim requests from cert-manager', () => {
     assert.deepEqual(usages('demo-operator-client'), ['client auth']);
   });
 
-  test('keys are ECDSA P-256 unless the claim asks for RSA', () => {
+  test('keys are ECDSA P-256 unless the spec selects RSA', () => {
     const peer = (privateKey: object) =>
       certificate(composed({ tls: { peer: { certManager: { issuerRef: issuer, privateKey } } } }), 'demo-peer');
     assert.partialDeepStrictEqual(peer({}).privateKey, { algorithm: 'ECDSA', size: 256 });
@@ -176,20 +176,20 @@ describe('certificates that the claim requests from cert-manager', () => {
     assert.partialDeepStrictEqual(peer({ algorithm: 'RSA', size: 4096 }).privateKey, { algorithm: 'RSA', size: 4096 });
   });
 
-  test('an invalid DNS domain is refused, because every certificate would contain it', () => {
+  test('an invalid DNS domain is rejected, because every certificate would contain it', () => {
     const results = composed({ tls: MUTUAL, input: { clusterDomain: 'Cluster Local' } }).results;
     assert.match(results?.[0]?.message ?? '', /input\.clusterDomain is "Cluster Local"; set it to the DNS domain/);
   });
 
-  test('a reference without a name is refused, because a member would wait for ever for a Secret without a name', () => {
+  test('a Secret reference without a name is rejected, because a member would wait for it forever', () => {
     const tls = { client: { serverSecretRef: {} } } as unknown as EtcdClusterSpec['tls'];
     const message = composed({ tls }).results?.[0]?.message ?? '';
-    assert.match(message, /spec\.tls\.client\.serverSecretRef\.name is absent; it has to be text/);
+    assert.match(message, /spec\.tls\.client\.serverSecretRef\.name is unset; it must be a string/);
   });
 });
 
 describe('the Certificates of a set', () => {
-  test('the step looks for cert-manager first, because Crossplane stops at an object of an unknown kind', () => {
+  test('the step checks for cert-manager first, because Crossplane fails on an object of an unknown kind', () => {
     const first = issuing();
     assert.equal(first.requirements?.resources?.[CERT_MANAGER_REQUIRED]?.matchName, 'certificates.cert-manager.io');
     assert.deepEqual(keys(first), []);
@@ -197,27 +197,27 @@ describe('the Certificates of a set', () => {
   });
 
   for (const [what, certManager] of [
-    ['is not there', []],
+    ['does not exist', []],
     ['is not established yet', [definition({ established: 'False' })]],
-    ['serves another version only', [definition({ served: false })]],
+    ['only serves another version', [definition({ served: false })]],
     ['is being deleted', [definition({ metadata: { deletionTimestamp: '2026-01-01T00:00:00Z' } })]],
   ] as const) {
-    test(`no Certificate is made while their kind ${what}, and the condition says what to install`, () => {
+    test(`no Certificate is composed while the CRD ${what}, and the condition names what to install`, () => {
       const response = issuing([...certManager], allReady);
       assert.deepEqual(keys(response), []);
       assert.match(condition(response), /^False CertManagerNotInstalled .*Waiting for cert-manager to be installed\.$/);
       assert.equal(response.desired?.composite?.ready, 'False');
-      // Crossplane calls the step again, so the claim recovers once cert-manager is installed.
+      // Crossplane calls the step again, so the cluster recovers once cert-manager is installed.
       assert.ok(response.requirements?.resources?.[CERT_MANAGER_REQUIRED]);
       assert.equal(response.ttlSeconds, 5);
     });
   }
 
-  test('existing Certificates stay until Crossplane has looked for cert-manager, because it deletes missing keys', () => {
+  test('existing Certificates are kept until Crossplane has fetched the CRD, because it deletes omitted objects', () => {
     assert.deepEqual(keys(issuing(undefined, allReady)), CERTIFICATES);
   });
 
-  test('a Certificate is ready if cert-manager reports that, unless it is being deleted', () => {
+  test('a Certificate is ready if its Ready condition is True and it is not being deleted', () => {
     const observed = {
       'demo-server': ready,
       'demo-peer': { ...ready, metadata: { deletionTimestamp: '2026-01-01T00:00:00Z' } },
@@ -244,7 +244,7 @@ describe('the Certificates of a set', () => {
     );
   });
 
-  test('the condition has the message of the Certificate if nothing has failed', () => {
+  test("the condition uses the Certificate's Ready message if issuing has not failed", () => {
     const observed = { 'demo-server': at({ type: 'Ready', status: 'False', message: 'Issuer ca not found' }) };
     assert.equal(
       condition(issuing(installed, observed)),
@@ -252,13 +252,13 @@ describe('the Certificates of a set', () => {
     );
   });
 
-  test('the step refuses an object of another kind, and says in which Composition it belongs', () => {
+  test('the step rejects a composite resource of another kind, and names the kind that it expects', () => {
     const { results } = composeCertificates({ input: {}, observed: { composite: { resource: { spec: {} } } } });
     assert.match(results?.[0]?.message ?? '', /no spec\.certificates; run this step in a Composition for/);
   });
 });
 
-describe('what an EtcdCertificateSet may ask for, also if a person wrote it', () => {
+describe('limits on an EtcdCertificateSet, which a user can also write', () => {
   const wanted = certificate(composed({ tls: MUTUAL }), 'demo-server');
   const shared = { issuerRef: { group: 'cert-manager.io', kind: 'ClusterIssuer', name: 'ca' } };
   const answer = (change: object): string | undefined => {
@@ -273,27 +273,31 @@ describe('what an EtcdCertificateSet may ask for, also if a person wrote it', ()
   };
 
   const refused: [what: string, change: object, why: RegExp][] = [
-    ['a CA of its own', { isCA: true }, /demo-server: spec\.isCA is not allowed/],
-    ['another subject', { literalSubject: 'CN=root' }, /spec\.literalSubject is not allowed/],
-    ['a certificate that signs others', { usages: ['cert sign'] }, /spec\.usages is \["cert sign"\], but only/],
-    ['usages that cert-manager would choose', { usages: undefined }, /spec\.usages is absent/],
-    ['a foreign name of a ClusterIssuer', { ...shared, dnsNames: ['vault.prod.svc'] }, /sign vault\.prod\.svc,/],
-    ['a foreign address of a ClusterIssuer', { ...shared, ipAddresses: ['10.96.0.1'] }, /sign 10\.96\.0\.1,/],
-    ['root of a ClusterIssuer', { ...shared, commonName: 'root' }, /sign root,/],
+    ['a CA certificate', { isCA: true }, /demo-server: spec\.isCA is not allowed/],
+    ['a custom subject', { literalSubject: 'CN=root' }, /spec\.literalSubject is not allowed/],
+    ['a certificate that can sign others', { usages: ['cert sign'] }, /spec\.usages is \["cert sign"\], but only/],
+    ['a certificate without explicit usages', { usages: undefined }, /spec\.usages is unset/],
+    [
+      "another namespace's DNS name from a ClusterIssuer",
+      { ...shared, dnsNames: ['vault.prod.svc'] },
+      /sign vault\.prod\.svc,/,
+    ],
+    ['a private IP address from a ClusterIssuer', { ...shared, ipAddresses: ['10.96.0.1'] }, /sign 10\.96\.0\.1,/],
+    ['the common name root from a ClusterIssuer', { ...shared, commonName: 'root' }, /sign root,/],
   ];
   for (const [what, change, why] of refused) {
-    test(`${what} is refused`, () => {
+    test(`${what} is rejected`, () => {
       assert.match(answer(change) ?? '', why);
     });
   }
 
-  test('everything that the operator itself writes is accepted, also from a ClusterIssuer', () => {
+  test('everything that the operator writes is accepted, even with a ClusterIssuer', () => {
     assert.equal(answer({}), undefined);
     assert.equal(answer(shared), undefined);
   });
 });
 
-describe('the condition Exposed of a claim', () => {
+describe('the Exposed condition', () => {
   const said = (spec: Partial<EtcdClusterSpec>, status?: object): string => {
     const resources = status === undefined ? {} : { [QUORUM_KEY]: { resource: { status } } };
     const response = composeTls({
@@ -306,16 +310,16 @@ describe('the condition Exposed of a claim', () => {
   const auth = { enabled: true, rootCredentialsSecretRef: { name: 'root' } };
   const shared = { name: 'all', kind: 'ClusterIssuer' } as const;
 
-  test('is absent without TLS, because such a claim asks for no protection', () => {
+  test('is not set without TLS, because the spec requests no protection', () => {
     assert.equal(said({}), 'none');
   });
 
-  test('is True if clients need passwords but members use no TLS, and says how to correct that', () => {
+  test('is True with auth but no peer TLS, and explains the fix', () => {
     assert.match(said({ tls: OWN, auth }), /^True PeersUnprotected .*port 2380.*Add spec\.tls\.peer$/);
     assert.equal(said({ tls: OWN }), 'False NothingExposed');
   });
 
-  test('is False only after the runtime has seen that members enforce TLS and authentication', () => {
+  test('is False only after the controller has verified that members enforce TLS and authentication', () => {
     const tls = { ...OWN, peer: { secretRef: { name: 'peer' } } };
     const reported = (status: string, reason: string, authEnabled: boolean): object => ({
       clusterID: 'c1',
@@ -325,16 +329,16 @@ describe('the condition Exposed of a claim', () => {
     assert.equal(said({ tls, auth }, reported('True', 'Settled', true)), 'False NothingExposed');
     assert.equal(said({ tls, auth }, reported('False', 'AuthNotEnforced', true)), 'True AuthNotEnforced why');
     assert.equal(said({ tls }, reported('False', 'TLSNotEnforced', false)), 'True TLSNotEnforced why');
-    // The runtime has not seen the spec yet.
+    // The controller has not observed the spec yet.
     assert.match(said({ tls, auth }), /^Unknown NotReported/);
     assert.match(said({ tls, auth }, reported('True', 'Settled', false)), /^Unknown NotReported/);
     assert.match(said({ tls }, { clusterID: 'c1' }), /^Unknown NotReported/);
   });
 
-  test('is True if clients of other namespaces can get a certificate that members accept', () => {
+  test('is True if clients in other namespaces can get a certificate that members accept', () => {
     const client = { certManager: { serverIssuerRef: shared, operatorClientIssuerRef: shared } };
     assert.match(said({ tls: { client } }), /^True IssuerShared .*ClusterIssuer all, .*operatorClientIssuerRef$/);
-    // Without mutual TLS, members ask clients for no certificate.
+    // Without mutual TLS, members do not request a client certificate.
     assert.equal(said({ tls: { client: { certManager: { serverIssuerRef: shared } } } }), 'False NothingExposed');
   });
 
@@ -347,7 +351,7 @@ describe('the condition Exposed of a claim', () => {
     );
   });
 
-  test('names every gap', () => {
+  test('lists every gap', () => {
     const client = { certManager: { serverIssuerRef: shared, operatorClientIssuerRef: shared } };
     assert.match(
       said({ tls: { client }, auth }),
@@ -356,7 +360,7 @@ describe('the condition Exposed of a claim', () => {
   });
 });
 
-describe('the condition CertificatesValid of a claim', () => {
+describe('the CertificatesValid condition', () => {
   const quorum = (condition: object) => ({ quorum: at({ ...condition, type: 'CertificatesValid' }) });
   const set = (...conditions: object[]) => ({ certificates: at(...conditions) });
   const is = (status: string, reason: string, message: string) => ({
@@ -368,7 +372,7 @@ describe('the condition CertificatesValid of a claim', () => {
   const environment = { tls: MUTUAL, certManager: installed };
   const issued = is('True', 'CertificatesIssued', '');
 
-  test('says that cert-manager is not installed, even if the set gets no conditions any more', () => {
+  test("reports that cert-manager is not installed, even if the set's conditions are no longer updated", () => {
     const frozen = set(is('Unknown', 'FatalError', 'A fatal error occurred'));
     assert.match(
       condition(composed({ ...environment, certManager: [], observed: frozen })),
@@ -376,12 +380,12 @@ describe('the condition CertificatesValid of a claim', () => {
     );
   });
 
-  test('has the reason of the set while a certificate is not issued', () => {
+  test("uses the set's reason while a certificate is not issued", () => {
     const observed = { ...set(is('False', 'CertificateNotIssued', 'see x')), ...quorum(issued) };
     assert.equal(condition(composed({ ...environment, observed })), 'False CertificateNotIssued see x');
   });
 
-  test('says why Crossplane could not compose the set', () => {
+  test('reports why Crossplane could not compose the set', () => {
     const synced = { type: 'Synced', status: 'False', reason: 'ReconcileError', message: 'forbidden' };
     const frozen = set(is('Unknown', 'FatalError', ''), synced);
     assert.equal(
@@ -390,7 +394,7 @@ describe('the condition CertificatesValid of a claim', () => {
     );
   });
 
-  test('has the result of the runtime if the set has no conditions, because members keep their certificates', () => {
+  test("uses the controller's result while the set's condition is Unknown, because members keep their certificates", () => {
     const frozen = set(is('Unknown', 'FatalError', ''));
     const valid = quorum(is('True', 'CertificatesValid', ''));
     assert.equal(condition(composed({ ...environment, observed: { ...frozen, ...valid } })), 'True CertificatesValid');
@@ -401,7 +405,7 @@ describe('the condition CertificatesValid of a claim', () => {
     );
   });
 
-  test('has the result of the runtime once all certificates are issued', () => {
+  test("uses the controller's result once all certificates are issued", () => {
     const found = is('False', 'CertificateExpired', 'see Secret mine');
     assert.match(condition(composed({ ...environment, observed: set(issued) })), /^Unknown NotReported/);
     const observed = { ...set(issued), ...quorum(found) };
@@ -412,12 +416,12 @@ describe('the condition CertificatesValid of a claim', () => {
     );
   });
 
-  test('is Unknown for Secrets of the user until the runtime has checked them', () => {
+  test('is Unknown for user-provided Secrets until the controller has checked them', () => {
     assert.match(condition(composed({ tls: OWN })), /^Unknown NotReported/);
   });
 });
 
-describe('the ConfigMap with which applications connect', () => {
+describe('the connection ConfigMap', () => {
   const connection = (environment: Environment): { data: Record<string, string>; ready: string | undefined } => {
     const { resource, ready: is } = composed(environment).desired?.resources?.connection ?? {};
     return { data: (resource as { data: Record<string, string> }).data, ready: is };
@@ -428,12 +432,12 @@ describe('the ConfigMap with which applications connect', () => {
   const HTTP = 'http://demo-client.team-a.svc:2379';
   const HTTPS = 'https://demo-client.team-a.svc:2379';
 
-  test('has an http URL of the client Service if the claim has no TLS', () => {
+  test("has the client Service's http URL if the spec has no TLS", () => {
     assert.deepEqual(connection({}).data, { endpoints: HTTP });
     assert.equal(connection({ observed: { connection: {} } }).ready, 'True');
   });
 
-  test('has the CA that the runtime reports, and is not ready before', () => {
+  test('has the CA that the controller reports, and is not ready until then', () => {
     const before = connection({ tls: OWN, observed: { connection: {} } });
     assert.deepEqual(before, { data: { endpoints: HTTPS }, ready: 'False' });
     const after = connection({ tls: OWN, observed: { connection: {}, quorum: quorum({ clientCA: CA }) } });

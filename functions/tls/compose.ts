@@ -1,4 +1,4 @@
-/** The step `Tls` makes the EtcdCertificateSet, the ConfigMap for applications, and the conditions CertificatesValid and Exposed. */
+/** The `Tls` step composes the EtcdCertificateSet and connection ConfigMap, and sets CertificatesValid and Exposed. */
 
 import type { EtcdCertificateSet } from '../../api/generated/etcdcertificateset.gen.ts';
 import { certificateName, connectionName, inUseName } from '../../api/names.ts';
@@ -55,7 +55,7 @@ const certificateSet = (request: RunFunctionRequest, resource: EtcdCertificateSe
   return { resource, ready: isTrue(observed, 'Ready') && !isDeleting(observed) ? 'True' : 'False' };
 };
 
-/** The domain of most clusters. Members can connect to each other under another one as well, see `peerNames`. */
+/** The usual cluster domain. Members can still connect to each other if the real one differs; see `peerNames`. */
 const DEFAULT_CLUSTER_DOMAIN = 'cluster.local';
 
 const clusterDomain = (request: RunFunctionRequest): string => {

@@ -1,4 +1,4 @@
-/** Makes the ConfigMap that applications need to connect to the cluster. */
+/** Composes the ConfigMap that applications use to connect to the cluster. */
 import type { ConfigMap } from 'kubernetes-types/core/v1.js';
 import { clientServiceName, clusterLabels, connectionName, PORTS, TLS_FILES } from '../../api/names.ts';
 import { metadataWith } from '../composing/additional-metadata.ts';
@@ -10,8 +10,8 @@ import { isDeleting } from '../composing/slots.ts';
 export const CONNECTION_KEY = 'connection';
 
 /**
- * Applications mount this ConfigMap, not the Secret of the server, which contains its private key. The runtime reports the CA
- * from that Secret. While it reports none, the ConfigMap keeps the CA that it has.
+ * Applications mount this ConfigMap instead of the server's Secret, which contains the private key. The CA comes from
+ * that Secret through the EtcdQuorum's status, and the ConfigMap keeps its current CA while none is reported.
  */
 export const connection = (request: RunFunctionRequest, cluster: Cluster): Resource => {
   const observed = request.observed?.resources?.[CONNECTION_KEY]?.resource;
@@ -21,7 +21,7 @@ export const connection = (request: RunFunctionRequest, cluster: Cluster): Resou
   const reported = quorumOf(request)?.status?.clientCA;
   const known = isText(reported) ? reported : before[TLS_FILES.ca];
   const ca = asked && isText(known) ? known : undefined;
-  // While TLS is being turned on, some members serve TLS and some do not. The URL changes once all of them serve TLS.
+  // While TLS is being enabled, only some members serve it. The URL changes once all of them do.
   const encrypted = asked && (ca !== undefined || !hasExisted(quorumOf(request), cluster));
   return {
     resource: {

@@ -1,4 +1,4 @@
-/** The condition Exposed: who can get around the TLS and the passwords that the claim asks for. */
+/** The Exposed condition, which reports ways to bypass the TLS and authentication that the spec configures. */
 import { checksNames } from '../../api/allowed-names.ts';
 import type { Reason } from '../../api/reasons.ts';
 import type { Cluster } from '../composing/cluster.ts';
@@ -9,7 +9,7 @@ import { isShared } from '../composing/shared-issuer.ts';
 
 type Gap = { readonly reason: Reason; readonly message: string };
 
-/** The gaps, the worst first. Nothing is refused for them, since such claims have always been accepted. */
+/** The gaps, most severe first. They are only reported, because such specs have always been accepted. */
 const gapsOf = ({ spec, version }: Cluster): readonly Gap[] => {
   const { client, peer } = spec.tls ?? {};
   const clients = client?.certManager?.operatorClientIssuerRef;
@@ -20,8 +20,8 @@ const gapsOf = ({ spec, version }: Cluster): readonly Gap[] => {
           {
             reason: 'PeersUnprotected',
             message:
-              'Clients must log in, but any process that reaches port 2380 of a member can act as a member, write data and ' +
-              'turn the passwords off. Add spec.tls.peer',
+              'Clients must authenticate, but any process that can reach port 2380 of a member can act as a peer, write data and ' +
+              'disable authentication. Add spec.tls.peer',
           } as const,
         ]
       : []),
@@ -30,8 +30,8 @@ const gapsOf = ({ spec, version }: Cluster): readonly Gap[] => {
           {
             reason: 'IssuerShared',
             message:
-              `etcd ${version} accepts members of other clusters with a certificate of ClusterIssuer ${peers.name}. Name an Issuer ` +
-              'of this namespace in spec.tls.peer.certManager.issuerRef, or use etcd 3.5.15 or later',
+              `etcd ${version} accepts members of other clusters with a certificate from ClusterIssuer ${peers.name}. Use an Issuer ` +
+              'in this namespace for spec.tls.peer.certManager.issuerRef, or use etcd 3.5.15 or later',
           } as const,
         ]
       : []),
@@ -40,15 +40,15 @@ const gapsOf = ({ spec, version }: Cluster): readonly Gap[] => {
           {
             reason: 'IssuerShared',
             message:
-              `Members accept every client certificate of ClusterIssuer ${clients.name}, also those of other namespaces. Name an ` +
-              'Issuer of this namespace in spec.tls.client.certManager.operatorClientIssuerRef',
+              `Members accept every client certificate from ClusterIssuer ${clients.name}, including those of other namespaces. Use an ` +
+              'Issuer in this namespace for spec.tls.client.certManager.operatorClientIssuerRef',
           } as const,
         ]
       : []),
   ];
 };
 
-/** Undefined without TLS: such a claim asks for no protection. TLS is never removed again, so the condition cannot get stuck. */
+/** Undefined without TLS, where the spec requests no protection. TLS cannot be removed, so this never goes stale. */
 export const exposed = (request: RunFunctionRequest, cluster: Cluster): Condition | undefined => {
   if (cluster.spec.tls?.client === undefined && cluster.spec.tls?.peer === undefined) return undefined;
   const quorum = quorumOf(request);
@@ -59,7 +59,7 @@ export const exposed = (request: RunFunctionRequest, cluster: Cluster): Conditio
     const message = gaps.map((gap) => gap.message).join('. ');
     return { type: 'Exposed', status: 'True', reason: worst.reason, message };
   }
-  // The report of the runtime may be older than the spec. A cluster that has never run has no member without TLS.
+  // The controller's status may be older than the spec. A cluster that has never run has no member without TLS.
   const isAuthPending =
     cluster.spec.auth?.enabled === true && cluster.replicas > 0 && quorum?.status?.authEnabled !== true;
   return isAuthPending || (enforced === undefined && hasExisted(quorum, cluster))
@@ -67,7 +67,7 @@ export const exposed = (request: RunFunctionRequest, cluster: Cluster): Conditio
         type: 'Exposed',
         status: 'Unknown',
         reason: 'NotReported' satisfies Reason,
-        message: 'Waiting for the runtime to report that members enforce spec.tls and spec.auth.',
+        message: 'Waiting for the operator to verify that members enforce spec.tls and spec.auth.',
       }
     : { type: 'Exposed', status: 'False', reason: 'NothingExposed' satisfies Reason };
 };
