@@ -8,7 +8,7 @@ import { askProgress } from './agent-progress.ts';
 const { signal } = new AbortController();
 const GOOD = JSON.stringify({ bytes: '5', expected: '10', bytesPerSecond: '2' });
 
-/** For an answer that comes at once, unless the machine is busy. */
+/** A generous deadline for responses that are immediate unless the machine is busy. */
 const PATIENT_MS = 60_000;
 
 const askedOf = async (listener: RequestListener, deadlineMs = PATIENT_MS) => {
@@ -23,12 +23,12 @@ const askedOf = async (listener: RequestListener, deadlineMs = PATIENT_MS) => {
   }
 };
 
-test('the agent reports its progress', async () => {
+test("parses the agent's progress", async () => {
   const progress = await askedOf((_, response) => response.end(GOOD));
   assert.deepEqual(progress, { bytes: 5n, expected: 10n, bytesPerSecond: 2n });
 });
 
-test('a redirect is not followed, since it could lead to any address that the runtime reaches', async () => {
+test('does not follow a redirect, which could point at any address that the controller can reach', async () => {
   const paths: (string | undefined)[] = [];
   const progress = await askedOf(({ url }, response) => {
     paths.push(url);
@@ -39,7 +39,7 @@ test('a redirect is not followed, since it could lead to any address that the ru
   assert.deepEqual(paths, ['/progress']);
 });
 
-test('an endless answer is cut after a few bytes, and one that comes byte by byte ends at the deadline', async () => {
+test('aborts an endless response at the size limit, and a trickling one at the deadline', async () => {
   let sent = 0;
   const endless: RequestListener = (_, response) => {
     const more = () => {
@@ -50,7 +50,7 @@ test('an endless answer is cut after a few bytes, and one that comes byte by byt
     more();
   };
   assert.equal(await askedOf(endless), undefined);
-  // Buffers of the two sockets. Without the limit it would be all that fits into a minute.
+  // Allows for the two socket buffers. Without the limit, the server would send for a full minute.
   assert.ok(sent < 32 * 1024 * 1024, `${sent} bytes`);
   const drip: RequestListener = (_, response) => {
     const timer = setInterval(() => response.write(' '), 50);
@@ -59,7 +59,7 @@ test('an endless answer is cut after a few bytes, and one that comes byte by byt
   assert.equal(await askedOf(drip, 200), undefined);
 });
 
-test('a number that is too large for a status does not count as progress', async () => {
+test('ignores a number that is too large for a status', async () => {
   const told = (bytes: unknown) => askedOf((_, response) => response.end(JSON.stringify({ bytes, expected: '1' })));
   for (const bytes of ['9'.repeat(500), '-1', 5, null]) assert.equal(await told(bytes), undefined);
 });

@@ -1,12 +1,12 @@
-/** Asks an agent for its progress. If it does not answer within a second, the next pass asks again. */
+/** Deadline for fetching an agent's progress. After a timeout, the next reconcile tries again. */
 import type { SnapshotProgress } from '../core/snapshots/snapshot-plan.ts';
 import { shortAnswer } from './short-answer.ts';
 
 const DEADLINE_MS = 1_000;
-/** The answer has only three numbers, so more bytes cannot be from the agent. */
+/** The response contains only three numbers, so a larger one cannot be from the agent. */
 const MAX_BYTES = 1_024;
 
-/** At most 15 digits, a petabyte: the API server refuses a status with a number that does not fit into 64 bits. */
+/** At most 15 digits (a petabyte), because the API server rejects a status with a number that overflows 64 bits. */
 const count = (text: unknown): bigint | undefined =>
   typeof text === 'string' && /^\d{1,15}$/.test(text) ? BigInt(text) : undefined;
 

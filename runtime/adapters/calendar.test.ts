@@ -8,8 +8,8 @@ const around = (schedule: string, timeZone: string | undefined, now: string): (s
   return [times.before, times.last, times.next].map((one) => (one === undefined ? one : new Date(one).toISOString()));
 };
 
-describe('the times of a schedule', () => {
-  test('are the last and the next one, in UTC if no zone is given', () => {
+describe('cron schedule times', () => {
+  test('returns the previous and next runs, in UTC by default', () => {
     assert.deepEqual(around('0 3 * * *', undefined, '2026-11-30T12:00:00Z'), [
       '2026-11-29T03:00:00.000Z',
       '2026-11-30T03:00:00.000Z',
@@ -17,7 +17,7 @@ describe('the times of a schedule', () => {
     ]);
   });
 
-  test('count the present moment as passed, since a timer that fires exactly on time would otherwise miss it', () => {
+  test('counts the current instant as past, so that a timer that fires exactly on time sees its run', () => {
     assert.deepEqual(around('0 * * * *', undefined, '2026-11-30T12:00:00.000Z'), [
       '2026-11-30T11:00:00.000Z',
       '2026-11-30T12:00:00.000Z',
@@ -25,14 +25,14 @@ describe('the times of a schedule', () => {
     ]);
   });
 
-  test('follow the time zone, also on days on which its clocks change', () => {
-    // Winter time begins: half past two comes twice, but there is only one backup.
+  test('follows the time zone, including daylight saving changes', () => {
+    // Daylight saving time ends: 02:30 occurs twice, but the backup runs once.
     assert.deepEqual(around('30 2 * * *', 'Europe/Berlin', '2026-10-25T12:00:00Z'), [
       '2026-10-24T00:30:00.000Z',
       '2026-10-25T00:30:00.000Z',
       '2026-10-26T01:30:00.000Z',
     ]);
-    // Summer time begins: half past two does not exist on this day, but there is a backup.
+    // Daylight saving time starts: 02:30 does not exist, but the backup still runs.
     const [before, last, next] = around('30 2 * * *', 'Europe/Berlin', '2026-03-29T12:00:00Z');
     assert.deepEqual([before, next], ['2026-03-28T01:30:00.000Z', '2026-03-30T00:30:00.000Z']);
     assert.match(last ?? '', /^2026-03-29T01:/);
@@ -42,18 +42,14 @@ describe('the times of a schedule', () => {
     ]);
   });
 
-  test('that never come, or that cannot be read, give a message with the correct form', () => {
+  test('reports an invalid or never-matching schedule along with the expected format', () => {
     for (const [schedule, zone, words] of [
-      [
-        '61 * * * *',
-        undefined,
-        /^schedule "61 \* \* \* \*" is not understood \(Invalid value for minute: 61\): write five/,
-      ],
-      ['* * * *', undefined, /^schedule .* is not understood .*: write five fields/],
-      ['* * * * * *', undefined, /^schedule .* is not understood .*: write five fields/],
-      ['0 3 * * *', 'Europe/Nowhere', /^timeZone "Europe\/Nowhere" is not known: write one like Europe\/Berlin/],
-      ['0 0 31 2 *', undefined, /^schedule "0 0 31 2 \*" names no time that will ever come/],
-      ['2026-01-01T00:00:00', undefined, /names no time that will ever come/],
+      ['61 * * * *', undefined, /^schedule "61 \* \* \* \*" is invalid \(Invalid value for minute: 61\): use five/],
+      ['* * * *', undefined, /^schedule .* is invalid .*: use five fields/],
+      ['* * * * * *', undefined, /^schedule .* is invalid .*: use five fields/],
+      ['0 3 * * *', 'Europe/Nowhere', /^unknown timeZone "Europe\/Nowhere": use a name such as Europe\/Berlin/],
+      ['0 0 31 2 *', undefined, /^schedule "0 0 31 2 \*" never matches a date/],
+      ['2026-01-01T00:00:00', undefined, /never matches a date/],
     ] as const) {
       const times = timesOf(schedule, zone, Date.parse('2026-11-30T12:00:00Z'));
       assert.match('invalid' in times ? times.invalid : 'valid', words, `${schedule} ${zone}`);

@@ -1,10 +1,10 @@
-/** Reads DER, for the fields of a certificate that Node.js does not expose. Throws a RangeError if the bytes are not DER. */
+/** A minimal DER parser for the certificate fields that Node.js does not expose. Throws a RangeError on invalid DER. */
 
 export type Element = { readonly tag: number; readonly content: Buffer };
 
 export const TAGS = { boolean: 0x01, integer: 0x02, oid: 0x06, printableString: 0x13 } as const;
 
-/** The elements that follow each other in `bytes`. */
+/** Parses the consecutive elements in `bytes`. */
 export const readElements = (bytes: Buffer): Element[] => {
   const elements: Element[] = [];
   for (let at = 0; at < bytes.length; ) {
@@ -13,20 +13,20 @@ export const readElements = (bytes: Buffer): Element[] => {
     const length = first < 0x80 ? first : bytes.readUIntBE(at + 2, lengthBytes);
     const isShortest = first < 0x80 || length >= Math.max(0x80, 256 ** (lengthBytes - 1));
     const start = at + 2 + lengthBytes;
-    if (!isShortest || start + length > bytes.length) throw new RangeError('wrong length');
+    if (!isShortest || start + length > bytes.length) throw new RangeError('invalid length');
     elements.push({ tag: bytes.readUInt8(at), content: bytes.subarray(start, start + length) });
     at = start + length;
   }
   return elements;
 };
 
-/** The elements inside a SEQUENCE, a SET or an OCTET STRING. None if it is absent. */
+/** The elements inside a SEQUENCE, SET or OCTET STRING, or none if `element` is undefined. */
 export const children = (element: Element | undefined): Element[] =>
   element === undefined ? [] : readElements(element.content);
 
 /** An OBJECT IDENTIFIER in dotted form. */
 export const readOid = (element: Element | undefined): string => {
-  if (element?.tag !== TAGS.oid) throw new RangeError('no object identifier');
+  if (element?.tag !== TAGS.oid) throw new RangeError('not an object identifier');
   const arcs: number[] = [];
   let arc = 0;
   for (const byte of element.content) {
@@ -35,7 +35,7 @@ export const readOid = (element: Element | undefined): string => {
     arcs.push(arc);
     arc = 0;
   }
-  // The first number holds two arcs.
+  // The first value encodes two arcs.
   const [both = 0, ...rest] = arcs;
   const first = Math.min(2, Math.floor(both / 40));
   return [first, both - 40 * first, ...rest].join('.');

@@ -22,7 +22,7 @@ const listening = async (
 };
 const options = () => ({ signal: new AbortController().signal, deadlineMs: 60_000 });
 
-test('the certificate of a server is read without a client certificate, although the server asks for one', async (t) => {
+test("reads the server's certificate even if the server requires a client certificate", async (t) => {
   const { certificate, key } = peerIdentity(ca, of);
   const server = createServer({
     cert: certificate,
@@ -38,7 +38,7 @@ test('the certificate of a server is read without a client certificate, although
   assert.equal(await handshake(at, options()), expected);
 });
 
-test('a server that does not answer, or closes the connection, is an error with a message', async (t) => {
+test('fails with a descriptive error if the server does not respond or closes the connection', async (t) => {
   const silent = createTcpServer((socket) => t.after(() => socket.destroy()));
   const at = await listening(t, silent);
   await assert.rejects(handshake(at, { ...options(), deadlineMs: 50 }), /timeout/i);

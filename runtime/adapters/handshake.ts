@@ -2,9 +2,9 @@ import { connect } from 'node:tls';
 import type { Handshake } from '../ports/handshake.ts';
 
 /**
- * Returns the SHA-256 of the server's certificate in lower-case hex. It sends no data and trusts no answer, so it does not verify
- * the certificate. It has no client certificate either. In TLS 1.3, which etcd uses, the server shows its own certificate before
- * it can refuse a client without one.
+ * Returns the SHA-256 fingerprint of the server's certificate in lowercase hex. No application data is exchanged, so
+ * the certificate is not verified. No client certificate is needed either: in TLS 1.3, which etcd uses, the server
+ * presents its certificate before it can reject the client.
  */
 export const handshake: Handshake = ({ host, port, serverName }, { signal, deadlineMs }) =>
   new Promise((resolve, reject) => {

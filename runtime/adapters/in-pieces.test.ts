@@ -7,8 +7,8 @@ async function* streamOf(chunks: readonly Uint8Array[]): AsyncGenerator<Uint8Arr
   yield* chunks;
 }
 
-describe('the pieces of a stream', () => {
-  test('have all bytes in order and the same size, except for the last piece, which is marked', async () => {
+describe('fixed-size chunks of a stream', () => {
+  test('contain all bytes in order and have equal size, except for the last, which is flagged', async () => {
     await fc.assert(
       fc.asyncProperty(
         fc.array(fc.uint8Array({ maxLength: 20 })),
@@ -27,14 +27,14 @@ describe('the pieces of a stream', () => {
           for (const { bytes, last } of observed) assert.ok(last ? bytes.length <= size : bytes.length === size);
           assert.ok(
             observed.length === 1 || (observed.at(-1)?.bytes.length ?? 0) > 0,
-            'a piece is empty only if the stream is empty',
+            'a chunk is empty only if the stream is empty',
           );
         },
       ),
     );
   });
 
-  test('stay unchanged until the reader asks for as many others as there are buffers', async () => {
+  test('remain valid until the consumer has requested as many more as there are buffers', async () => {
     const pieces = inPieces(streamOf([Buffer.from('aabbccdd')]), 2, 3);
     const next = async (): Promise<Uint8Array> => {
       const { value } = await pieces.next();
@@ -44,11 +44,11 @@ describe('the pieces of a stream', () => {
     const [a, b, c] = [await next(), await next(), await next()];
     assert.deepEqual([a, b, c].map(String), [Buffer.from('aa'), Buffer.from('bb'), Buffer.from('cc')].map(String));
     const d = await next();
-    assert.equal(d.buffer, a.buffer, 'the fourth piece reuses the memory of the first');
+    assert.equal(d.buffer, a.buffer, 'the fourth chunk reuses the buffer of the first');
     assert.equal(Buffer.from(b).toString(), 'bb');
   });
 
-  test('end the stream when their reader stops', async () => {
+  test('close the source when the consumer stops', async () => {
     let ended = false;
     async function* stream(): AsyncGenerator<Uint8Array> {
       try {

@@ -1,25 +1,26 @@
-/** Gathers a stream of bytes into pieces of one size, in a few buffers that are reused. */
+/** Splits a byte stream into fixed-size chunks, reusing a small ring of buffers. */
 
 export type Piece = {
-  /** Valid only for a time: with n buffers, the reader's request for the n-th piece after this one overwrites it. */
+  /** With n buffers, these bytes are overwritten when the consumer requests the nth chunk after this one. */
   readonly bytes: Uint8Array;
   readonly last: boolean;
 };
 
 /**
- * Yields pieces of exactly `size` bytes. The last one may be shorter, and it is empty only if the stream is. Each piece tells
- * whether it is the last.
+ * Yields chunks of exactly `size` bytes. The last one is flagged and may be shorter, but is empty only if the stream
+ * is.
  *
- * The bytes are copied because keeping the chunks of a whole piece would cost more. Node frees memory late if it was in use for a
- * while, so the process would grow by a multiple of the piece. New memory also costs about as much time as hashing it.
- * @param buffers how many pieces may be in use at the same time, with the one that is being filled
+ * Copying into reused buffers is cheaper than retaining the input chunks. Node.js is slow to free memory that has been
+ * live for a while, so the process would grow by a multiple of `size`, and allocating memory takes about as long as
+ * hashing it.
+ * @param buffers how many chunks may be in use at once, including the one being filled
  */
 export async function* inPieces(
   stream: AsyncIterable<Uint8Array>,
   size: number,
   buffers: number,
 ): AsyncGenerator<Piece, void, undefined> {
-  // A buffer is created when it is first needed, because most databases do not fill all of them.
+  // Allocated lazily, because most databases are too small to need all buffers.
   const made: Uint8Array[] = [];
   const buffer = (number: number): Uint8Array => (made[number % buffers] ??= Buffer.allocUnsafeSlow(size));
   let number = 0;
@@ -27,7 +28,7 @@ export async function* inPieces(
   let filled = 0;
   for await (const chunk of stream) {
     for (let from = 0; from < chunk.length; ) {
-      // A full piece is passed on only when another byte has come. Only then is it certain that it is not the last.
+      // Yield a full chunk only once another byte has arrived, which shows that it is not the last.
       if (filled === size) {
         yield { bytes: filling, last: false };
         filling = buffer(++number);

@@ -1,6 +1,7 @@
 /**
- * etcd, kubectl and other Go programs trust every certificate in a CA bundle. OpenSSL by default requires a self-signed root, which
- * the bundle lacks if an organization keeps its root CA offline. Each TLS client of the runtime must follow Go's rule.
+ * etcd, kubectl and other Go software trust every certificate in a CA bundle. By default OpenSSL requires a self-signed
+ * root, which the bundle lacks if an organization keeps its root CA offline. Every TLS client in the operator must
+ * follow Go's rule.
  */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
@@ -88,7 +89,7 @@ const CLIENTS: Readonly<Record<string, (t: TestContext, ca: string) => Promise<u
     t.after(() => client.close());
     await client.alarms({ deadlineMs: 60_000 });
   },
-  'the check of the peers of a takeover': async (t, ca) => {
+  'the peer check before a takeover': async (t, ca) => {
     const address = { host: '127.0.0.1', port: await httpsServer(t) };
     const { distrusted } = await peers.greet(address, { ca: Buffer.from(ca) }, AbortSignal.timeout(60_000));
     if (distrusted !== undefined) throw new Error(distrusted);

@@ -8,7 +8,10 @@ import { contextOptions } from './tls-context.ts';
 
 const codeOf = (error: unknown): string => (error instanceof Error && 'code' in error ? String(error.code) : '');
 
-/** The names that a Pod in this namespace tries for a host. Undefined if the resolv.conf is not that of a Pod. */
+/**
+ * The names that a Pod in `namespace` would look up for `host`, given its search domains. Undefined if `resolvConf` is
+ * not a Pod's.
+ */
 export const namesTried = (resolvConf: string, host: string, namespace: string): readonly string[] | undefined => {
   const [own = '', ...others] = /^search\s+(.*\S)/m.exec(resolvConf)?.[1]?.split(/\s+/) ?? [];
   const [services] = others;
@@ -17,7 +20,7 @@ export const namesTried = (resolvConf: string, host: string, namespace: string):
   return [...domains.map((domain) => `${host}.${domain}`), host];
 };
 
-/** Not `dns.lookup`: it cannot be cancelled, so the slow names of one tenant would delay those of all others. */
+/** Avoids `dns.lookup`, which cannot be cancelled, so one tenant's slow lookups would delay everyone else's. */
 const isNameMissing: Peers['isNameMissing'] = async (host, namespace, signal) => {
   const names = namesTried(await readFile('/etc/resolv.conf', { encoding: 'utf8', signal }), host, namespace);
   if (names === undefined || isIP(host) !== 0) return false;
@@ -38,7 +41,10 @@ const isNameMissing: Peers['isNameMissing'] = async (host, namespace, signal) =>
   }
 };
 
-/** If the runtime closed at once, a peer that closes too would reset the connection, and its refusal could be lost. */
+/**
+ * If the controller closed immediately, a peer that is also closing would reset the connection and its TLS alert could
+ * be lost.
+ */
 const LISTEN_MS = 500;
 
 const greet: Peers['greet'] = async (address, tls, signal) => {
@@ -53,8 +59,8 @@ const greet: Peers['greet'] = async (address, tls, signal) => {
   try {
     await once(socket, 'secureConnect', { signal });
     distrusted = socket.authorized ? undefined : String(socket.authorizationError);
-    // In TLS 1.3 the refusal of a certificate comes after the handshake. etcd may also close without one, because the names in the
-    // certificate do not lead to the runtime's address. A member will not have that problem.
+    // In TLS 1.3 a client certificate is rejected after the handshake. etcd may also close without an alert because the
+    // certificate's names do not resolve to the controller's address, which will not apply to a member.
     socket.setTimeout(LISTEN_MS, () => socket.end());
     await once(socket.resume(), 'end', { signal });
     return { distrusted, refuses: false };

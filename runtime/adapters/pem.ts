@@ -1,25 +1,27 @@
 /**
- * Reads certificates and keys in PEM that a tenant has put into a Secret. One process looks after all clusters, and OpenSSL holds it
- * while it works. So this refuses what would take long: with 790 keys that are slow on purpose, a single Secret took 92 s.
+ * Parses PEM certificates and keys from a tenant's Secret. One process manages all clusters and OpenSSL blocks its
+ * event loop, so expensive input is rejected: a Secret with 790 deliberately slow keys would take 92 s.
  */
 import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto';
 import { plainText } from '../../api/plain-text.ts';
 
-/** The message says what is too large, and what is allowed. */
+/** The message states which limit was exceeded. */
 export class TooLarge extends Error {
   override readonly name = 'TooLarge';
 }
 
 const BLOCK = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g;
 
-/** The largest keys that authorities use. Each check of a signature takes about a millisecond with them. */
+/** The largest key size that CAs use. Verifying a signature with it takes about a millisecond. */
 const MAX_RSA_BITS = 8_192;
-/** etcd accepts no larger one either. Almost all keys have 65537. With the largest possible, a check takes 30 times as long. */
+/**
+ * Also etcd's limit. Almost all keys use 65537, and the largest possible exponent makes verification 30 times slower.
+ */
 const MAX_EXPONENT = 2n ** 31n - 1n;
 const CURVES = ['secp224r1', 'prime256v1', 'secp384r1', 'secp521r1'];
-const ALLOWED = `allowed are RSA keys of up to ${MAX_RSA_BITS} bits with a usual exponent such as 65537, ECDSA keys (P-224 to P-521) and Ed25519`;
+const ALLOWED = `supported keys are RSA (up to ${MAX_RSA_BITS} bits, with a standard exponent such as 65537), ECDSA (P-224 to P-521) and Ed25519`;
 
-/** Why the key is not allowed, or undefined if it is. */
+/** Describes the key if it is unsupported, otherwise returns undefined. */
 const keyProblem = ({ asymmetricKeyType: type, asymmetricKeyDetails: details = {} }: KeyObject): string | undefined => {
   const { modulusLength: bits = 0, publicExponent: exponent = 0n, namedCurve: curve = 'unnamed' } = details;
   if (type === 'ed25519') return undefined;
@@ -29,11 +31,11 @@ const keyProblem = ({ asymmetricKeyType: type, asymmetricKeyDetails: details = {
   return exponent > MAX_EXPONENT ? `an RSA key with an exponent of ${exponent.toString(2).length} bits` : undefined;
 };
 
-/** Throws {@link TooLarge}, or OpenSSL's error if a certificate cannot be read. */
+/** Throws {@link TooLarge}, or OpenSSL's error if a certificate cannot be parsed. */
 export const certificatesIn = (pem: string, most: number): X509Certificate[] => {
   const found: X509Certificate[] = [];
   for (const [block] of pem.matchAll(BLOCK)) {
-    if (found.length === most) throw new TooLarge(`it has more than ${most} certificates, which is the most allowed`);
+    if (found.length === most) throw new TooLarge(`it exceeds the limit of ${most} certificates`);
     const certificate = new X509Certificate(block);
     const problem = keyProblem(certificate.publicKey);
     if (problem !== undefined) {
@@ -54,18 +56,22 @@ export const privateKeyIn = (pem: string): KeyObject => {
 };
 
 /**
- * The certificates and nothing else, each on lines of its own. Go skips a block that shares a line with other text, such as after
- * `cat` of files without a final newline.
+ * Re-encodes the certificates without any surrounding text. Go skips a PEM block that shares a line with other text, as
+ * happens when files without a final newline are concatenated.
  */
 export const normalizeCertificates = (certificates: readonly X509Certificate[]): string =>
   certificates.map((certificate) => certificate.toString()).join('');
 
-/** The key and nothing else. It keeps the format that it has in `original`, because applications may mount it too. */
+/**
+ * Re-encodes the key without any surrounding text, preserving the format of `original` because applications may mount
+ * it too.
+ */
 export const normalizePrivateKey = (key: KeyObject, original: string): string => {
   const { asymmetricKeyType: algorithm, asymmetricKeyDetails: details } = key;
   const isIn = (label: string): boolean => original.includes(`-----BEGIN ${label} PRIVATE KEY-----`);
   const type = algorithm === 'rsa' && isIn('RSA') ? 'pkcs1' : algorithm === 'ec' && isIn('EC') ? 'sec1' : 'pkcs8';
-  // OpenSSL would keep explicit curve parameters, which Go cannot read. A JWK has only the name of the curve, and none for P-224.
+  // OpenSSL would preserve explicit curve parameters, which Go cannot parse. A JWK carries only the curve name, but has
+  // none for P-224.
   const plain =
     algorithm === 'ec' && details?.namedCurve !== 'secp224r1'
       ? createPrivateKey({ key: key.export({ format: 'jwk' }), format: 'jwk' })

@@ -1,4 +1,4 @@
-/** Reads short answers over plain HTTP from programs that a tenant may have made. It never follows a redirect. */
+/** Fetches small plain HTTP responses from processes that a tenant may control. Redirects are never followed. */
 import { Agent, get } from 'node:http';
 
 export type ShortAnswer = { readonly status: number; readonly body: Buffer };
@@ -7,12 +7,12 @@ export class AnswerTooLong extends Error {
   override readonly name = 'AnswerTooLong';
 }
 
-/** A connection of its own for each question: a kept one could be closed by the other side just when it is used again. */
+/** A new connection per request, because the server could close a keep-alive connection just as it is reused. */
 const agent = new Agent({ keepAlive: false });
 
 /**
- * Rejects with {@link AnswerTooLong} as soon as the body has more than `mostBytes`. The signal has to include a deadline: an answer
- * that comes byte by byte would otherwise never end.
+ * Rejects with {@link AnswerTooLong} as soon as the body exceeds the size limit. `signal` must include a deadline, or a
+ * response that trickles in byte by byte would never finish.
  */
 export const shortAnswer = (url: URL, mostBytes: number, signal: AbortSignal): Promise<ShortAnswer> =>
   new Promise((resolve, reject) => {
@@ -21,7 +21,7 @@ export const shortAnswer = (url: URL, mostBytes: number, signal: AbortSignal): P
       let bytes = 0;
       response.on('data', (piece: Buffer) => {
         bytes += piece.length;
-        if (bytes > mostBytes) response.destroy(new AnswerTooLong(`more than ${mostBytes} bytes`));
+        if (bytes > mostBytes) response.destroy(new AnswerTooLong(`response exceeds ${mostBytes} bytes`));
         else pieces.push(piece);
       });
       response.on('error', reject);

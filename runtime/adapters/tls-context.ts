@@ -2,8 +2,8 @@ import type { SecureContextOptions } from 'node:tls';
 import type { EtcdTls } from '../ports/etcd.ts';
 
 /**
- * The TLS options for a connection to etcd. Like etcd and its Go clients, they trust every certificate in the CA bundle. By default
- * OpenSSL would also require a self-signed root, which a bundle with only an intermediate CA lacks.
+ * TLS options for connecting to etcd. Like etcd and its Go clients, they trust every certificate in the CA bundle. By
+ * default OpenSSL also requires a self-signed root, which a bundle with only an intermediate CA lacks.
  */
 export const contextOptions = ({ ca, certificate, key }: EtcdTls): SecureContextOptions => ({
   ca: Buffer.from(ca),

@@ -24,7 +24,7 @@ const leaf = issue({
 const good = { 'tls.crt': leaf.certificate, 'tls.key': leaf.key, 'ca.crt': root.certificate };
 
 describe('reading a TLS Secret', () => {
-  test('returns names, usages, key, chain and expiry of a good one', () => {
+  test('returns the names, usages, key match, chain and expiry of a valid Secret', () => {
     const observed = readTlsSecret(secret(good));
     assert.deepEqual(observed.missing, []);
     assert.equal(observed.unreadable, undefined);
@@ -36,7 +36,7 @@ describe('reading a TLS Secret', () => {
     assert.match(observed.leaf?.issuer ?? '', /root/);
   });
 
-  test('takes the certificates between leaf and authority from tls.crt, and expires with the first of them', () => {
+  test('takes intermediate certificates from tls.crt, and uses the earliest expiry in the chain', () => {
     const middle = issue({ subject: 'middle', issuer: root, authority: true, notAfter: HOUR / 2 });
     const own = issue({ subject: 'leaf', issuer: middle });
     const both = readTlsSecret(
@@ -48,19 +48,19 @@ describe('reading a TLS Secret', () => {
     assert.equal(without.leaf?.trustedBy, undefined);
   });
 
-  test('does not accept another authority with the same name', () => {
+  test('does not accept another CA with the same name', () => {
     const impostor = issue({ subject: 'root', authority: true });
     assert.equal(readTlsSecret(secret({ ...good, 'ca.crt': impostor.certificate })).leaf?.trustedBy, undefined);
   });
 
-  test('finds the right authority among several, as after a change of CA', () => {
+  test('finds the right CA among several, as during a CA rotation', () => {
     const next = issue({ subject: 'next', authority: true });
     const observed = readTlsSecret(secret({ ...good, 'ca.crt': next.certificate + root.certificate }));
     assert.equal(observed.authorities.length, 2);
     assert.equal(observed.leaf?.trustedBy, observed.authorities[1]?.fingerprint);
   });
 
-  test('checks a client certificate with the ca.crt of another Secret, because members do the same', () => {
+  test("verifies a client certificate against another Secret's ca.crt, as members do", () => {
     const clients = issue({ subject: 'clients', authority: true });
     const client = issue({ subject: 'operator', issuer: clients, usages: [CLIENT_AUTH] });
     const own = secret({ 'tls.crt': client.certificate, 'tls.key': client.key });
@@ -71,7 +71,7 @@ describe('reading a TLS Secret', () => {
     assert.equal(observed.leaf?.trustedBy, observed.authorities[0]?.fingerprint);
   });
 
-  test('reports a wrong key and an unreadable entry, without quoting either', () => {
+  test('reports a mismatched key and an unparsable entry without quoting either', () => {
     const other = issue({ subject: 'other' });
     assert.equal(readTlsSecret(secret({ ...good, 'tls.key': other.key })).leaf?.keyMatches, false);
     const broken = other.key.replace('BEGIN', 'BEGUN');
@@ -85,13 +85,13 @@ describe('reading a TLS Secret', () => {
     );
   });
 
-  test('returns no private key, since its result is part of logs and decisions', () => {
+  test('never returns the private key, because the result ends up in logs and decisions', () => {
     const observed = JSON.stringify(readTlsSecret(secret(good)));
     assert.ok(!observed.includes('PRIVATE KEY'));
     assert.ok(!observed.includes(leaf.key.split('\n')[1] ?? '?'));
   });
 
-  test('reads a certificate without a subject, which is what cert-manager issues for names alone', () => {
+  test('reads a certificate without a subject, as cert-manager issues when given only DNS names', () => {
     const nameless = issue({ subject: '', issuer: root, dnsNames: ['demo.ns.svc'] });
     const observed = readTlsSecret(secret({ ...good, 'tls.crt': nameless.certificate, 'tls.key': nameless.key }));
     assert.equal(observed.leaf?.subject, '(no subject)');
@@ -105,7 +105,7 @@ describe('reading a TLS Secret', () => {
   });
 });
 
-/** The Secret that was read, and how many signatures were checked for that. Each check can take long. */
+/** Reads the Secret and counts the signature verifications, each of which can be slow. */
 const measured = (t: TestContext, data: Record<string, string>) => {
   const { mock } = t.mock.method(X509Certificate.prototype, 'verify');
   const observed = readTlsSecret(secret(data));
@@ -114,19 +114,19 @@ const measured = (t: TestContext, data: Record<string, string>) => {
 
 const USUAL = Buffer.from([1, 0, 1]);
 
-describe('a TLS Secret that an enemy makes', () => {
-  test('has no keys that are slow on purpose: OpenSSL needed 92 s for 790 of them', (t) => {
+describe('a malicious TLS Secret', () => {
+  test('is rejected if it has deliberately slow keys', (t) => {
     const slow = issue({ subject: 'slow', authority: true, rsa: { bits: 3_072, exponent: Buffer.alloc(384, 0x7f) } });
     for (const data of [
       { ...good, 'ca.crt': slow.certificate.repeat(200) },
       { ...good, 'tls.crt': slow.certificate },
-      // A missing entry does not make the others harmless: the runtime would connect with this ca.crt.
+      // A missing entry does not make the others harmless, because the controller would still connect with this ca.crt.
       { 'ca.crt': slow.certificate },
     ]) {
       const { observed, checks } = measured(t, data);
       assert.match(
         observed.tooLarge ?? '',
-        /^(ca|tls)\.crt: certificate 1 \(O=slow\) has an RSA key with an exponent of 30\d\d bits; allowed are RSA keys of up to 8192 bits/,
+        /^(ca|tls)\.crt: certificate 1 \(O=slow\) has an RSA key with an exponent of 30\d\d bits; supported keys are RSA \(up to 8192 bits/,
       );
       assert.equal(checks, 0);
     }
@@ -137,12 +137,12 @@ describe('a TLS Secret that an enemy makes', () => {
     );
   });
 
-  test('has a largest number of certificates, and of bytes in each entry', (t) => {
+  test('is rejected if an entry has too many certificates or bytes', (t) => {
     for (const [data, words] of [
-      [{ ...good, 'ca.crt': root.certificate.repeat(201) }, /^ca\.crt: it has more than 200 certificates/],
-      [{ ...good, 'tls.crt': leaf.certificate.repeat(11) }, /^tls\.crt: it has more than 10 certificates/],
-      [{ ...good, 'ca.crt': 'x'.repeat(600_000) }, /^ca\.crt: it has 586 KiB, and at most 512 KiB are allowed/],
-      [{ ...good, 'tls.key': 'x'.repeat(600_000) }, /^tls\.key: it has 586 KiB, and at most 32 KiB are allowed/],
+      [{ ...good, 'ca.crt': root.certificate.repeat(201) }, /^ca\.crt: it exceeds the limit of 200 certificates/],
+      [{ ...good, 'tls.crt': leaf.certificate.repeat(11) }, /^tls\.crt: it exceeds the limit of 10 certificates/],
+      [{ ...good, 'ca.crt': 'x'.repeat(600_000) }, /^ca\.crt: it is 586 KiB, which exceeds the limit of 512 KiB/],
+      [{ ...good, 'tls.key': 'x'.repeat(600_000) }, /^tls\.key: it is 586 KiB, which exceeds the limit of 32 KiB/],
     ] as const) {
       const { observed, checks } = measured(t, data);
       assert.match(observed.tooLarge ?? '', words);
@@ -150,7 +150,7 @@ describe('a TLS Secret that an enemy makes', () => {
     }
   });
 
-  test('costs few checks of signatures, however many authorities have the name of the issuer', (t) => {
+  test("causes few signature verifications, however many CAs have the issuer's name", (t) => {
     const namesakes = Array.from({ length: 200 }, () => issue({ subject: 'root', authority: true }).certificate);
     const between = Array.from({ length: 9 }, () => issue({ subject: 'root', authority: true }).certificate);
     const { observed, checks } = measured(t, {
@@ -164,8 +164,8 @@ describe('a TLS Secret that an enemy makes', () => {
   });
 });
 
-describe('the bundle of a company', () => {
-  test('may have many authorities with large keys, and words between them', () => {
+describe('a corporate CA bundle', () => {
+  test('may contain many CAs with large keys, and text between them', () => {
     const words = `# An authority of the company\n${'        Data: ab:cd\n'.repeat(200)}`;
     const others = Array.from(
       { length: 80 },
@@ -178,7 +178,7 @@ describe('the bundle of a company', () => {
     assert.equal(observed.leaf?.trustedBy, observed.authorities[80]?.fingerprint);
   });
 
-  test('may double in the copy of the runtime, while members trust the former authorities too', () => {
+  test("may be twice as large in the controller's copy while members also trust the previous CAs", () => {
     const copy = { ...secret({ ...good, 'ca.crt': root.certificate.repeat(400) }), type: IN_USE_TYPE };
     assert.equal(readTlsSecret(copy).authorities.length, 400);
   });

@@ -1,4 +1,7 @@
-/** Reads a TLS Secret into what the rules check. The private key is only compared with the certificate, and is not returned. */
+/**
+ * Parses a TLS Secret into the facts that the planner checks. The private key is matched against the certificate but
+ * never returned.
+ */
 import type { KeyObject, X509Certificate } from 'node:crypto';
 import type { Secret } from 'kubernetes-types/core/v1.js';
 import { IN_USE_TYPE } from '../../api/names.ts';
@@ -13,13 +16,13 @@ import { chainProblem, parseProblem } from './x509-rules.ts';
 const KEYS = ['tls.crt', 'tls.key', 'ca.crt'] as const;
 type Key = (typeof KEYS)[number];
 
-/** Longest chain of certificates in `tls.crt`. Real ones are shorter. */
+/** Maximum chain length in `tls.crt`, well above that of real chains. */
 const DEEPEST = 10;
-/** How many authorities of one name are tried for a certificate. Each costs the check of a signature. */
+/** Maximum number of CAs with the same subject to try for one certificate. Each costs a signature verification. */
 const MAX_NAMESAKES = 10;
-/** For all chains of one certificate together. Go has the same limit. */
+/** The total for all chains of one certificate, which is also Go's limit. */
 const MAX_SIGNATURE_CHECKS = 100;
-/** Longest subject that is kept. Messages contain it. */
+/** Subjects are truncated because they appear in messages. */
 const MAX_SUBJECT_LENGTH = 300;
 
 const USAGES: Readonly<Record<string, 'serverAuth' | 'clientAuth'>> = {
@@ -30,7 +33,10 @@ const ANY_USAGE = '2.5.29.37.0';
 
 const fingerprint = ({ fingerprint256 }: X509Certificate): string => fingerprint256.replaceAll(':', '').toLowerCase();
 
-/** A name such as `CN=a, O=b` on one line. OpenSSL puts each part on its own line, and Node returns undefined for an empty name. */
+/**
+ * Formats a name on one line, as in `CN=a, O=b`. OpenSSL puts each part on its own line, and Node.js returns undefined
+ * for an empty name.
+ */
 const oneLine = (name: string | undefined): string =>
   plainText(
     (name ?? '')
@@ -40,15 +46,15 @@ const oneLine = (name: string | undefined): string =>
     MAX_SUBJECT_LENGTH,
   ) || '(no subject)';
 
-/** Times in certificates contain their time zone, GMT, so `Date.parse` reads them correctly. */
+/** Certificate times include their time zone (GMT), so `Date.parse` handles them correctly. */
 const instant = (text: string): number => Date.parse(text);
 
 const dnsNames = ({ subjectAltName }: X509Certificate): string[] =>
   (subjectAltName ?? '').split(', ').flatMap((entry) => (entry.startsWith('DNS:') ? [entry.slice(4)] : []));
 
-/** The usages that every certificate of the chain allows. */
+/** The extended key usages that every certificate in the chain allows. */
 const usagesOf = (chain: readonly X509Certificate[]): ObservedLeaf['usages'] => {
-  // `keyUsage` is Node's name for the extended usages. It is undefined if the certificate has none.
+  // `keyUsage` is the Node.js name for the extended key usages. It is undefined if the certificate has none.
   const lists = chain
     .map(({ keyUsage }) => keyUsage as readonly string[] | undefined)
     .filter((usages) => usages !== undefined)
@@ -64,8 +70,8 @@ const startOf = (chain: Chain): number => Math.max(...chain.map(({ validFrom }) 
 const endOf = (chain: Chain): number => Math.min(...chain.map(({ validTo }) => instant(validTo)));
 
 /**
- * The chains from the leaf to a trusted authority, the leaf first. There are several if a CA was renewed with the same key, or is
- * cross-signed.
+ * Builds the chains from the leaf to a trusted CA, leaf first. There are several if a CA was renewed with the same key
+ * or is cross-signed.
  */
 const chainsOf = (leaf: X509Certificate, between: Chain, authorities: Chain): readonly Chain[] => {
   let checks = 0;
@@ -88,7 +94,9 @@ const chainsOf = (leaf: X509Certificate, between: Chain, authorities: Chain): re
   return extend([leaf], leaf);
 };
 
-/** Go accepts a certificate if any of its chains is valid, so a valid chain comes first, and of those the one that lasts longest. */
+/**
+ * Go accepts a certificate if any of its chains is valid, so prefer a valid chain, and then the one that expires last.
+ */
 const bestChain = (chains: readonly Chain[]): { readonly path: Chain; readonly problem: string | undefined } =>
   chains
     .slice(0, MAX_NAMESAKES)
@@ -107,7 +115,7 @@ const observedAuthority = (certificate: X509Certificate): ObservedCA => ({
 
 type Problem = Pick<ObservedSecret, 'unreadable' | 'tooLarge'>;
 
-/** An entry of the Secret cannot be used. */
+/** A key of the Secret has unusable content. */
 class Unusable extends Error {
   readonly problem: Problem;
   constructor(problem: Problem) {
@@ -118,8 +126,8 @@ class Unusable extends Error {
 
 const problemOf = (key: Key, error: unknown): Problem => {
   if (error instanceof TooLarge) return { unreadable: undefined, tooLarge: `${key}: ${error.message}` };
-  // OpenSSL's message could contain details of the private key, so it is not passed on.
-  if (key === 'tls.key') return { unreadable: 'tls.key: no private key in PEM format without a passphrase' };
+  // OpenSSL's message is dropped because it could contain details of the private key.
+  if (key === 'tls.key') return { unreadable: 'tls.key: not an unencrypted PEM private key' };
   return { unreadable: `${key}: ${plainText(error instanceof Error ? error.message : String(error), 200)}` };
 };
 
@@ -127,7 +135,7 @@ const problemOf = (key: Key, error: unknown): Problem => {
 const parsed = <T>(key: Key, text: string, mostKiB: number, parse: (text: string) => T): T => {
   try {
     const kib = Math.ceil(text.length / 1024);
-    if (kib > mostKiB) throw new TooLarge(`it has ${kib} KiB, and at most ${mostKiB} KiB are allowed`);
+    if (kib > mostKiB) throw new TooLarge(`it is ${kib} KiB, which exceeds the limit of ${mostKiB} KiB`);
     return parse(text);
   } catch (error) {
     throw new Unusable(problemOf(key, error));
@@ -144,7 +152,7 @@ const observedLeaf = (
   const { path, problem } = bestChain(chains);
   const anchor = path.at(-1);
   const chain = path.length === 0 ? [leaf] : path;
-  // The other side parses every certificate that it is sent, also one that the chain does not need.
+  // The peer parses every certificate that it receives, even those that the chain does not need.
   const rejected = [leaf, ...between].map(parseProblem).find((one) => one !== undefined) ?? problem;
   return {
     fingerprint: fingerprint(leaf),
@@ -165,7 +173,7 @@ const readParts = (secret: Secret, from: Secret): ObservedSecret => {
   const [certificateText, keyText, authorityText] = KEYS.map(
     (key) => secretBytes(key === 'ca.crt' ? from : secret, key)?.toString('latin1') ?? '',
   ) as [string, string, string];
-  // The runtime's own copy also has the former authorities while a cluster changes to others.
+  // During a CA rotation, the controller's own copy also contains the previous CAs.
   const times = from.type === IN_USE_TYPE ? MAX_TRUSTED / MAX_CAS : 1;
   const chain = parsed('tls.crt', certificateText, 64, (pem) => certificatesIn(pem, DEEPEST));
   const authorities = parsed('ca.crt', authorityText, 512 * times, (pem) => certificatesIn(pem, MAX_CAS * times));
@@ -174,8 +182,8 @@ const readParts = (secret: Secret, from: Secret): ObservedSecret => {
   const nothing = { type: secret.type ?? 'Opaque', missing, unreadable: undefined, leaf: undefined, authorities: [] };
   if (missing.length > 0 || key === undefined) return nothing;
   const [leaf, ...between] = chain;
-  if (leaf === undefined) return { ...nothing, unreadable: 'tls.crt: no certificate in PEM' };
-  if (authorities.length === 0) return { ...nothing, unreadable: 'ca.crt: no certificate in PEM' };
+  if (leaf === undefined) return { ...nothing, unreadable: 'tls.crt: no PEM certificate found' };
+  if (authorities.length === 0) return { ...nothing, unreadable: 'ca.crt: no PEM certificate found' };
   return {
     ...nothing,
     leaf: observedLeaf(leaf, between, authorities, key),
@@ -193,10 +201,13 @@ const read = (secret: Secret, from: Secret): ObservedSecret => {
   }
 };
 
-/** Results by Secret object, because every pass reads the same Secrets. A cached object never changes, the watch replaces it. */
+/**
+ * Memoized by Secret object, because every reconcile reads the same Secrets. The watch replaces cached objects and
+ * never mutates them.
+ */
 const readings = new WeakMap<Secret, { readonly from: Secret; readonly observed: ObservedSecret }>();
 
-/** `authorities` is the Secret whose `ca.crt` must have signed the certificate, if that is another one. */
+/** The second argument is the Secret whose `ca.crt` must have signed the certificate, if it is a different one. */
 export const readTlsSecret = (secret: Secret, authorities: Secret = secret): ObservedSecret => {
   const present = readings.get(secret);
   if (present?.from === authorities) return present.observed;
@@ -205,7 +216,10 @@ export const readTlsSecret = (secret: Secret, authorities: Secret = secret): Obs
   return observed;
 };
 
-/** `tls.crt` and `tls.key` as members get them, in base64. Only for a Secret in which {@link readTlsSecret} has found a leaf. */
+/**
+ * `tls.crt` and `tls.key` as provided to members, in base64. Requires a Secret in which {@link readTlsSecret} found a
+ * leaf.
+ */
 export const normalizedKeyPair = (secret: Secret): Readonly<Record<'tls.crt' | 'tls.key', string>> => {
   const text = (key: Key): string => secretBytes(secret, key)?.toString('latin1') ?? '';
   return {

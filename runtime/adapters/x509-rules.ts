@@ -1,7 +1,7 @@
 /**
- * The rules of Go's crypto/x509 and crypto/tls that OpenSSL does not apply when it parses a certificate or checks one signature.
- * etcd is written in Go, so it refuses a certificate that breaks one of them. `test/contract/certificate-rules.test.ts` compares
- * them with real etcd.
+ * The rules of Go's crypto/x509 and crypto/tls that OpenSSL does not apply when it parses a certificate or verifies a
+ * single signature. etcd is written in Go, so it rejects a certificate that violates any of them.
+ * `test/contract/certificate-rules.test.ts` checks them against real etcd.
  */
 import type { X509Certificate } from 'node:crypto';
 import { plainText } from '../../api/plain-text.ts';
@@ -16,25 +16,25 @@ const EXTENSIONS = {
   authorityInfo: '1.3.6.1.5.5.7.1.1',
 } as const;
 
-/** Go refuses to parse a certificate in which one of these is critical. */
+/** Go fails to parse a certificate in which any of these is critical. */
 const NEVER_CRITICAL: readonly string[] = [
   EXTENSIONS.subjectKeyId,
   EXTENSIONS.authorityKeyId,
   EXTENSIONS.authorityInfo,
 ];
-/** The extensions that Go understands. It refuses a chain with any other critical extension. */
+/** The extensions that Go handles. It rejects a chain with any other critical extension. */
 const UNDERSTOOD = /^2\.5\.29\.(15|17|19|30|31|32|33|36|37|54)$/;
 /** RSA with SHA-256, SHA-384, SHA-512 or PSS; ECDSA with these hashes; Ed25519. */
 const SIGNATURES = /^(1\.2\.840\.113549\.1\.1\.1[0-3]|1\.2\.840\.10045\.4\.3\.[2-4]|1\.3\.101\.112)$/;
 /** Go tolerates `*` and `&`, which the standard does not allow. */
 const PRINTABLE = /^[A-Za-z0-9 '()+,\-./:=?*&]*$/;
 
-/** Tags of a GeneralName. Go understands only these kinds. */
+/** GeneralName tags of the only name types that Go handles. */
 const NAMES = { email: 0x81, dns: 0x82, uri: 0x86, ip: 0x87 } as const;
 const isUnderstoodName = ({ tag }: Element): boolean => Object.values<number>(NAMES).includes(tag);
 
 const MIN_RSA_BITS = 1_024;
-/** Limits the time for which one Secret can hold the process. */
+/** Bounds how long one Secret can block the event loop. */
 const MAX_NAME_COMPARISONS = 250_000;
 
 type Extension = { readonly id: string; readonly critical: boolean; readonly items: () => Element[] };
@@ -73,7 +73,7 @@ const constraints = (fields: Fields, which: 0xa0 | 0xa1): Element[] =>
 const describe = ({ subject }: X509Certificate): string =>
   `certificate "${plainText((subject ?? '').slice(0, 200).replaceAll('\n', ', '), 100)}"`;
 
-/** Applies `rule`, and names the certificate in the result. */
+/** Applies `rule` and prefixes any problem with the certificate's subject. */
 const check = (certificate: X509Certificate, rule: (fields: Fields) => string | undefined): string | undefined => {
   try {
     const problem = rule(readFields(certificate));
@@ -95,7 +95,9 @@ const isMalformedName = ({ tag, content }: Element): boolean =>
     ? content.length !== 4 && content.length !== 16
     : isUnderstoodName({ tag, content }) && content.some((byte) => byte > 0x7f);
 
-/** Why Go cannot parse the certificate. One such certificate in its CA file stops etcd from starting. */
+/**
+ * Why Go cannot parse the certificate, if it cannot. One such certificate in its CA file prevents etcd from starting.
+ */
 export const parseProblem = (certificate: X509Certificate): string | undefined =>
   check(certificate, (fields) => {
     const { serial, issuer, subject, publicKey, extensions } = fields;
@@ -106,7 +108,7 @@ export const parseProblem = (certificate: X509Certificate): string | undefined =
       if (children(algorithm)[1]?.tag !== TAGS.oid) return 'has explicit curve parameters instead of a named curve';
       if (point?.content[1] !== 4) return 'has a compressed public key';
     }
-    if (new Set(extensions.map(({ id }) => id)).size < extensions.length) return 'has an extension twice';
+    if (new Set(extensions.map(({ id }) => id)).size < extensions.length) return 'has a duplicate extension';
     const marked = extensions.find(({ id, critical }) => critical && NEVER_CRITICAL.includes(id));
     if (marked !== undefined) return `marks the extension ${marked.id} as critical`;
     return extensionItems(fields, EXTENSIONS.altNames).some(isMalformedName)
@@ -124,7 +126,7 @@ const unknownCriticalExtension = (fields: Fields): string | undefined => {
   return unknown === undefined ? undefined : `has the unsupported critical extension ${plainText(unknown.id, 100)}`;
 };
 
-/** Why Go does not sign or verify with the key of this certificate. */
+/** Why Go cannot sign or verify with this certificate's key, if it cannot. */
 const keyProblem = ({ publicKey }: X509Certificate, isLeaf: boolean): string | undefined => {
   const { modulusLength = MIN_RSA_BITS, namedCurve } = publicKey.asymmetricKeyDetails ?? {};
   if (publicKey.asymmetricKeyType === 'rsa-pss') return 'has a key of type RSASSA-PSS';
@@ -144,7 +146,7 @@ const isWithin = (name: Element, { content: constraint }: Element): boolean => {
   return domain === '' || host === domain || host.endsWith(domain.startsWith('.') ? domain : `.${domain}`);
 };
 
-/** Name constraints apply to all names of the leaf, also to those that no client uses. */
+/** Name constraints apply to all of the leaf's names, even those that no client uses. */
 const forbiddenName = (ca: Fields, leaf: Fields): string | undefined => {
   const [permitted, excluded] = [constraints(ca, 0xa0), constraints(ca, 0xa1)];
   const names = extensionItems(leaf, EXTENSIONS.altNames).filter(({ tag }) => tag === NAMES.dns || tag === NAMES.ip);
@@ -162,7 +164,7 @@ const forbiddenName = (ca: Fields, leaf: Fields): string | undefined => {
   return `has name constraints that forbid ${plainText(tag === NAMES.ip ? ip : content.toString('latin1'), 100)}`;
 };
 
-/** Why `ca` may not sign the certificates below it in the chain. `below` begins with the leaf. */
+/** Why `ca` may not sign the certificates below it in the chain, if it may not. `below` starts with the leaf. */
 const signerProblem = (ca: Fields, below: readonly Fields[], isAnchor: boolean): string | undefined => {
   const basic = extensionItems(ca, EXTENSIONS.basicConstraints);
   const isCa = basic.some(({ tag, content }) => tag === TAGS.boolean && content[0] !== 0);
@@ -170,14 +172,14 @@ const signerProblem = (ca: Fields, below: readonly Fields[], isAnchor: boolean):
   if (!isCa && (ca.hasVersion || !isAnchor)) return 'has signed a certificate, but lacks the basic constraint CA:TRUE';
   const pathLength = basic.find(({ tag }) => tag === TAGS.integer)?.content.reduce((sum, byte) => sum * 256 + byte, 0);
   if (below.length - 1 > (pathLength ?? Infinity)) return `allows only ${pathLength} intermediate CAs below it`;
-  // OpenSSL ignores the case and the string type when it compares names.
+  // OpenSSL ignores case and string type when comparing names, but Go compares the bytes.
   if (ca.subject?.content.equals(below.at(-1)?.issuer?.content ?? Buffer.alloc(0)) !== true) {
     return 'has a subject that is encoded differently from the issuer of the certificate that it has signed';
   }
   return below[0] === undefined ? undefined : forbiddenName(ca, below[0]);
 };
 
-/** Why Go refuses a chain whose signatures are correct. The chain begins with the leaf and ends with the trust anchor. */
+/** Why Go rejects a chain with valid signatures, if it does. The chain runs from the leaf to the trust anchor. */
 export const chainProblem = (chain: readonly X509Certificate[]): string | undefined => {
   const below: Fields[] = [];
   for (const certificate of chain) {

@@ -1,6 +1,6 @@
 /**
- * Deletes old snapshots of a schedule. The Job of the newest snapshot does this: it has access to the store, and it knows that
- * the new snapshot is good.
+ * Deletes a schedule's old snapshots. This runs in the Job of the newest snapshot, which has access to the store and
+ * has just stored a good snapshot.
  */
 
 import { present } from '../../api/present.ts';
@@ -23,22 +23,25 @@ export type RetentionOutcome = {
   readonly removed: readonly string[];
   readonly count: number;
   readonly sizeBytes: bigint;
-  /** When the oldest kept snapshot was taken, in RFC 3339. Absent if none is kept. */
+  /** When the oldest retained snapshot was taken, in RFC 3339. Absent if none is retained. */
   readonly oldest?: string;
-  /** Why the deletion stopped early. `removed` then has what was deleted before, since no later run can find that out. */
+  /**
+   * Why deletion stopped early. `removed` still lists what was deleted before, because no later run could determine
+   * that.
+   */
   readonly error?: Error;
 };
 
 const MAX_CONCURRENT = 40;
 /**
- * Most characters of names in a report. Kubernetes cuts a termination message after 4096 bytes, and the runtime cannot read a
- * report that was cut. The manifest and two long keys need the rest.
+ * Maximum total length of the names in a report. Kubernetes truncates a termination message at 4096 bytes, and the
+ * controller cannot parse a truncated report. The manifest and two long keys need the remaining space.
  */
 const MAX_NAMES_LENGTH = 1_200;
 
 type Found = StoredSnapshot & { readonly snapshot: string };
 
-/** Reads every manifest of the cluster. A manifest that cannot be read is skipped, and its snapshot is not deleted. */
+/** Reads all of the cluster's manifests. An unreadable manifest is skipped, and its snapshot is not deleted. */
 const storedOf = async (store: SnapshotStore, folder: string, call: StoreCall): Promise<readonly Found[]> => {
   const sizes = new Map<string, bigint>();
   for await (const { key, sizeBytes } of store.list(folder, call)) sizes.set(key, sizeBytes);
@@ -65,8 +68,8 @@ const storedOf = async (store: SnapshotStore, folder: string, call: StoreCall): 
 };
 
 /**
- * Deletes the database before its manifest. After a crash between the two, the manifest remains, and the next run deletes it. In
- * the other order the database would remain for ever, because the runtime finds snapshots by their manifests.
+ * Deletes each database before its manifest, so that a crash in between leaves a manifest for the next run to delete.
+ * The opposite order would leak the database, because snapshots are discovered by their manifests.
  */
 export const applyRetention = async (
   order: RetentionOrder,
@@ -76,7 +79,7 @@ export const applyRetention = async (
 ): Promise<RetentionOutcome> => {
   const stored = await storedOf(store, artifactFolder(order.prefix, order), call);
   const { keep, remove } = retained(stored, order, order.rules, now);
-  // Deletes the oldest first, and only as many as the report can name. The run after the next snapshot deletes the rest.
+  // Delete the oldest first, and only as many as fit in the report. The next snapshot's run deletes the rest.
   const nameOf = new Map(stored.map(({ key, snapshot }) => [key, snapshot]));
   let length = 0;
   const going = remove

@@ -28,30 +28,30 @@ const compared = (change: Partial<EtcdMemberClient> = {}, of: Partial<Promised> 
     ...change,
   } as EtcdMemberClient);
 
-describe('data that is compared with its manifest', () => {
-  test('is equal if all values of the manifest match', async () => {
+describe('comparing data with its manifest', () => {
+  test("succeeds if all of the manifest's values match", async () => {
     assert.deepEqual(await compared(), { keys: '5', hash: 7, equal: ['revision', 'keys', 'hashKv'] });
   });
 
-  test('differs if a single key is missing', async () => {
+  test('detects a single missing key', async () => {
     const { difference, equal } = await compared({ countKeys: () => Promise.resolve(4n) });
     assert.deepEqual(difference, { what: 'keys', found: '4', promised: '5' });
     assert.deepEqual(equal, ['revision']);
   });
 
-  test('is compared without what a compaction has removed before the snapshot was sent', async () => {
+  test('skips the values that were compacted before the snapshot was streamed', async () => {
     const { difference, equal, remark } = await compared({ countKeys: compacted, hashKv: compacted });
     assert.deepEqual([difference, equal], [undefined, ['revision']]);
     assert.match(remark ?? '', /compacted while the snapshot was taken/);
   });
 
-  test('is compared with what an older manifest has, and a remark names the rest', async () => {
+  test('uses only the values that an older manifest has, and adds a remark about the rest', async () => {
     const { difference, equal, remark } = await compared({}, { keys: undefined, hashKv: undefined });
     assert.deepEqual([difference, equal], [undefined, ['revision']]);
     assert.match(remark ?? '', /the manifest has none/);
   });
 
-  test('is scanned for as long as a large database takes', async () => {
+  test('allows enough time to scan a large database', async () => {
     const deadlines: (number | undefined)[] = [];
     await compared({
       countKeys: (_, call) => {

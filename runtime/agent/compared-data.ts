@@ -1,13 +1,13 @@
 /**
- * Compares the data that etcd has opened with the manifest of its snapshot. Restores and proofs both use this, and each decides
- * what a difference means.
+ * Compares the data served by etcd with the snapshot's manifest. Restores and restore tests share this, and each
+ * handles a mismatch in its own way.
  */
 import { present } from '../../api/present.ts';
 import { minorOf } from '../../api/upgrade-path.ts';
 import type { SnapshotManifest } from '../core/store/manifest.ts';
 import { EtcdError, type EtcdMemberClient, type EtcdMemberStatus } from '../ports/etcd.ts';
 
-/** What the manifest says of the data. */
+/** The expected values from the manifest. */
 export type Promised = {
   readonly revision: bigint;
   readonly keys: string | undefined;
@@ -18,22 +18,25 @@ export type Promised = {
 type Difference = { readonly what: 'revision' | 'keys' | 'hash'; readonly found: string; readonly promised: string };
 
 export type Comparison = {
-  /** The first difference. The comparison ends there. */
+  /** The first mismatch, at which the comparison stops. */
   readonly difference?: Difference;
   /** The number of keys at the manifest's revision; absent if that revision was compacted. */
   readonly keys?: string;
   /** The hash of all keys at the manifest's revision; absent if it was not computed. */
   readonly hash?: number;
-  /** What is equal in the data and in the manifest. */
+  /** The properties that match the manifest. */
   readonly equal: readonly ('revision' | 'keys' | 'hashKv')[];
   /** Why the hash was not compared; absent if it was. */
   readonly remark?: string;
 };
 
-/** etcd reads all keys for this, from a file that is not in memory yet. */
+/** etcd scans all keys for these calls, from a file that is not yet in the page cache. */
 const SCAN = { deadlineMs: 600_000 };
 
-/** Returns undefined if the manifest's revision was compacted before the snapshot was sent. Then it cannot be compared. */
+/**
+ * Returns undefined if the manifest's revision was compacted before the snapshot was streamed, and so cannot be
+ * compared.
+ */
 const unlessCompacted = (error: unknown): undefined => {
   if (error instanceof EtcdError && error.reason === 'Compacted') return undefined;
   throw error;
@@ -45,7 +48,7 @@ export const compareData = async (
   client: EtcdMemberClient,
 ): Promise<Comparison> => {
   const { hashKv } = promised;
-  // A higher revision is right, because the snapshot may contain writes that came while it was taken.
+  // A higher revision is fine, because the snapshot may include writes that arrived while it was being taken.
   if (revision < promised.revision) {
     const difference = { what: 'revision', found: `${revision}`, promised: `${promised.revision}` } as const;
     return { difference, equal: [] };
@@ -62,12 +65,12 @@ export const compareData = async (
       equal,
       remark: 'the hash was not compared: the manifest has none, as is usual for a large database',
     };
-  // Minor versions of etcd hash deleted keys differently. The checksum of the file was compared before.
+  // etcd minor versions hash deleted keys differently. The file's checksum has already been verified.
   if (promised.etcdVersion === undefined || minorOf(promised.etcdVersion) !== minorOf(version)) {
     return { ...found, equal, remark: `the hash was not compared: etcd ${version} computes it differently` };
   }
   const hash = await client.hashKv(promised.revision, SCAN).catch(unlessCompacted);
-  // The member was compacted between its hash and the snapshot. The two hashes cover different parts of the history.
+  // The member was compacted between hashing and the snapshot, so the two hashes cover different parts of the history.
   if (hash === undefined || String(hash.compactRevision) !== hashKv.compactRevision) {
     const remark = 'the hash was not compared: the data was compacted while the snapshot was taken';
     return { ...found, ...(hash === undefined ? {} : { hash: hash.hash }), equal, remark };

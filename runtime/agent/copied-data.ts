@@ -1,8 +1,8 @@
-/** Copies the survivor's data directory, so that the recovery never changes the original. */
+/** Copies the survivor's data directory so that a recovery never modifies the original. */
 import { constants, copyFile, mkdir, open, readdir, rm, stat, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
 
-/** Waits until a file, or the names in a folder, are on disk. After a crash, a part of a copy must not look complete. */
+/** Fsyncs a file or directory, so that a partial copy cannot look complete after a crash. */
 export const sync = async (path: string): Promise<void> => {
   const file = await open(path, 'r');
   try {
@@ -14,7 +14,7 @@ export const sync = async (path: string): Promise<void> => {
 
 type Entry = { readonly path: string; readonly folder: boolean; readonly bytes: number };
 
-/** Lists all files and folders below `from`. A folder comes before its contents. */
+/** Lists all files and directories under `from`, each directory before its contents. */
 const entriesOf = async (from: string, below = ''): Promise<Entry[]> => {
   const found: Entry[] = [{ path: below, folder: true, bytes: 0 }];
   for (const entry of await readdir(join(from, below), { withFileTypes: true })) {
@@ -28,8 +28,8 @@ const entriesOf = async (from: string, below = ''): Promise<Entry[]> => {
 const mebibytes = (bytes: number): string => `${Math.ceil(bytes / 1024 / 1024)} MiB`;
 
 /**
- * Copies etcd's data directory `from` to `<work>/copy`, replacing what an earlier try left there.
- * @throws if `from` has no data of etcd, or if the copy, the snapshot and the restored data do not fit on the volume
+ * Copies the etcd data directory `from` to `<work>/copy`, replacing whatever an earlier attempt left there.
+ * @throws if `from` contains no etcd data, or if the copy, the snapshot and the restored data do not fit on the volume
  */
 export const copyData = async (from: string, work: string): Promise<{ readonly bytes: number }> => {
   await rm(join(work, 'restored'), { recursive: true, force: true });
@@ -37,7 +37,7 @@ export const copyData = async (from: string, work: string): Promise<{ readonly b
   await mkdir(work, { recursive: true, mode: 0o700 });
   const database = await stat(join(from, 'member/snap/db')).catch(() => undefined);
   if (database === undefined) {
-    throw new Error(`${from} has no database of etcd (member/snap/db), so nothing can be recovered from this volume`);
+    throw new Error(`${from} contains no etcd database (member/snap/db), so nothing can be recovered from this volume`);
   }
   const entries = await entriesOf(from);
   const bytes = entries.reduce((sum, entry) => sum + entry.bytes, 0);
@@ -45,7 +45,7 @@ export const copyData = async (from: string, work: string): Promise<{ readonly b
   const needed = bytes + 2 * database.size;
   if (bavail * bsize < needed) {
     throw new Error(
-      `the new volume has ${mebibytes(bavail * bsize)} free, but the copy, the snapshot and the restored data need ${mebibytes(needed)}: raise spec.storage.size, then delete the new volume`,
+      `the new volume has ${mebibytes(bavail * bsize)} free, but the copy, the snapshot and the restored data need ${mebibytes(needed)}: increase spec.storage.size, then delete the new volume`,
     );
   }
   const to = join(work, 'copy');

@@ -1,4 +1,4 @@
-/** `agent decrypt`: lets a person who has the stored object and the keys decrypt it without the operator. */
+/** `agent decrypt`: decrypts a stored snapshot without the operator, given the object and the keys. */
 import { createReadStream } from 'node:fs';
 import { unsealed } from './encryption.ts';
 import { type SavedSnapshot, saveDatabase } from './saved-snapshot.ts';

@@ -1,10 +1,10 @@
-/** Passes a stream of bytes on, and counts and hashes them. */
+/** Forwards a byte stream while computing its size and SHA-256. */
 import { createHash } from 'node:crypto';
 
 export type Digested = {
   readonly bytes: AsyncIterable<Uint8Array>;
-  /** Throws unless {@link bytes} was read to its end. */
-  summary(): { readonly sizeBytes: bigint /** Lower-case hexadecimal. */; readonly sha256: string };
+  /** Throws unless {@link bytes} has been fully consumed. */
+  summary(): { readonly sizeBytes: bigint /** Lowercase hex. */; readonly sha256: string };
 };
 
 export const digested = (chunks: AsyncIterable<Uint8Array>): Digested => {
@@ -22,7 +22,7 @@ export const digested = (chunks: AsyncIterable<Uint8Array>): Digested => {
   return {
     bytes: bytes(),
     summary: () => {
-      if (!ended) throw new Error('the stream was not read to its end');
+      if (!ended) throw new Error('the stream has not been fully consumed');
       return { sizeBytes: size, sha256: hash.copy().digest('hex') };
     },
   };

@@ -36,25 +36,25 @@ const open = (
 const headerEnd = (bytes: Buffer): number => bytes.indexOf('\n', bytes.indexOf('\n') + 1) + 1;
 
 describe('an encrypted database', () => {
-  test('is the same after decryption, for all sizes of databases and chunks', async () => {
+  test('round-trips for all database and chunk sizes', async () => {
     for (const size of [0, 1, 1_000, MIB - 1, MIB, MIB + 1, 2 * MIB, 3 * MIB + 17]) {
       const bytes = randomBytes(size);
       const stored = await seal(bytes, [99_991]);
       assert.ok(bytes.equals(await open(stored)), `${size} bytes`);
       assert.ok(bytes.equals(await open(stored, { keys: ring(key), name }, [1_300_001, 7])), `${size} bytes`);
     }
-    // The header byte by byte.
+    // Delivers the header one byte at a time.
     assert.equal((await open(await seal(Buffer.from('small')), undefined, [1])).toString(), 'small');
   });
 
-  test('is different each time, since each object has a key of its own', async () => {
+  test('differs every time, because each object has its own key', async () => {
     const bytes = Buffer.alloc(100);
     const [one, other] = [await seal(bytes), await seal(bytes)];
     assert.ok(!one.subarray(headerEnd(one)).equals(other.subarray(headerEnd(other))));
     assert.equal(one.indexOf(bytes), -1);
   });
 
-  test('follows the documented format, so that other programs can read it', async () => {
+  test('follows the documented format, so that other tools can read it', async () => {
     const stored = await seal(Buffer.from('the database'));
     const end = headerEnd(stored);
     const [magic, line] = stored.toString('utf8', 0, end).split('\n');
@@ -68,7 +68,7 @@ describe('an encrypted database', () => {
     cipher.final();
   });
 
-  test('is refused if any bit was changed, also in the header', async () => {
+  test('is rejected if any bit was flipped, including in the header', async () => {
     const stored = await seal(randomBytes(300));
     await fc.assert(
       fc.asyncProperty(
@@ -87,7 +87,7 @@ describe('an encrypted database', () => {
     );
   });
 
-  test('is refused if it was cut anywhere, also between two chunks', async () => {
+  test('is rejected if it was truncated anywhere, including between two chunks', async () => {
     const stored = await seal(randomBytes(2 * MIB + 100));
     const end = headerEnd(stored);
     for (const length of [
@@ -104,7 +104,7 @@ describe('an encrypted database', () => {
     await assert.rejects(open(stored.subarray(0, end - 5)), /in the middle of its header/);
   });
 
-  test('with chunks exchanged, repeated, left out or added is refused', async () => {
+  test('is rejected if chunks were reordered, repeated, omitted or appended', async () => {
     const stored = await seal(randomBytes(3 * MIB));
     const end = headerEnd(stored);
     const header = stored.subarray(0, end);
@@ -116,13 +116,13 @@ describe('an encrypted database', () => {
     }
   });
 
-  test('with chunks from another database, or under another name, is refused', async () => {
+  test('is rejected if it has chunks from another database or was renamed', async () => {
     const [one, other] = [await seal(randomBytes(MIB + 5)), await seal(randomBytes(MIB + 5))];
     const mixed = Buffer.concat([one.subarray(0, headerEnd(one)), other.subarray(headerEnd(other))]);
     await assert.rejects(open(mixed), SealBroken);
     await assert.rejects(
       open(one, { keys: ring(key), name: 'hourly-11112222.db' }),
-      /rename it back, or take another snapshot/,
+      /rename it back, or use another snapshot/,
     );
     assert.equal(
       (await open(one, { keys: ring(key) })).length,
@@ -131,7 +131,7 @@ describe('an encrypted database', () => {
     );
   });
 
-  test('is decrypted with the key that it names, and an error names a missing key', async () => {
+  test('is decrypted with the key named in its header, and a missing key is reported by ID', async () => {
     const stored = await seal(Buffer.from('old'));
     const next = newKey();
     assert.equal((await open(stored, { keys: ring(next, key), name })).toString(), 'old');
@@ -151,10 +151,10 @@ describe('an encrypted database', () => {
       await assert.rejects(open(bytes), (error) => error instanceof SealBroken && /too short/.test(error.message));
     }
     const endless = Buffer.concat([Buffer.from('etcd-operator.cozystack.io/sealed/v1\n'), Buffer.alloc(10_000, 'x')]);
-    await assert.rejects(open(endless), /no end/);
+    await assert.rejects(open(endless), /unterminated/);
   });
 
-  test('fails with the error of its source, and closes the source', async () => {
+  test("propagates its source's error and closes the source", async () => {
     let ended = false;
     async function* failing(): AsyncGenerator<Uint8Array> {
       try {
@@ -168,7 +168,7 @@ describe('an encrypted database', () => {
     assert.ok(ended);
     ended = false;
     await assert.rejects(whole(unsealed(failing(), { keys: ring(key) })), NotSealed);
-    assert.ok(ended, 'the transfer ends when its reader stops');
+    assert.ok(ended, 'the source is closed when the consumer stops');
     ended = false;
     async function* foreign(): AsyncGenerator<Uint8Array> {
       try {

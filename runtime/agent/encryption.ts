@@ -1,14 +1,14 @@
 /**
- * Encrypts a database before it is stored: one header, then chunks of AES-256-GCM in the STREAM construction. The tag of a chunk
- * also covers its number and whether it is the last. So a chunk that was changed, removed, added or moved is found, and so is a
- * stream that was cut. Both directions need memory for two chunks.
+ * Encrypts a database before it is stored: a header, followed by AES-256-GCM chunks in the STREAM construction. Each tag also
+ * covers the chunk's index and whether it is the last, which detects modified, removed, inserted or reordered chunks as well as
+ * truncation. Encryption and decryption each need memory for two chunks.
  *
  *     etcd-operator.cozystack.io/sealed/v1\n
  *     {"keyID":"…","name":"…","salt":"…"}\n
- *     chunk 0, chunk 1, … each 1 MiB of database and 16 bytes of tag, the last one shorter or as long
+ *     chunk 0, chunk 1, … each 1 MiB of database and 16 bytes of tag, the last one possibly shorter
  *
- * The key of the chunks is derived by HKDF-SHA-256 from the Secret's key, the salt and the bytes of the header. Each object has a
- * key of its own, so the number of a chunk is safe as its nonce. A header that was changed gives another key.
+ * The chunk key is derived with HKDF-SHA-256 from the Secret's key, the salt and the header bytes. Every object therefore has its
+ * own key, which makes the chunk index safe as a nonce, and modifying the header changes the key.
  */
 import { createCipheriv, createDecipheriv, hkdfSync, randomBytes } from 'node:crypto';
 import { inPieces } from '../adapters/in-pieces.ts';
@@ -22,22 +22,22 @@ const NONCE_BYTES = 12;
 const SALT_BYTES = 32;
 const MAX_HEADER_LENGTH = 4_096;
 
-/** The stored object is damaged or was altered. */
+/** The stored object is corrupt or was modified. */
 export class SealBroken extends Error {
   override readonly name = 'SealBroken';
 }
 
-/** The object is encrypted with a key that the Secret does not have. */
+/** The object is encrypted with a key that is not in the Secret. */
 export class KeyMissing extends Error {
   override readonly name = 'KeyMissing';
 }
 
-/** The object is not encrypted, although its reader has keys for it. */
+/** The object is not encrypted, although keys were provided for it. */
 export class NotSealed extends Error {
   override readonly name = 'NotSealed';
 }
 
-/** Eleven bytes with the number of the chunk, then one byte that is 1 for the last chunk. */
+/** An 11-byte chunk counter, followed by one byte that is 1 for the last chunk. */
 const nonceOf = (chunk: number, last: boolean): Buffer => {
   const nonce = Buffer.alloc(NONCE_BYTES);
   nonce.writeUIntBE(chunk, NONCE_BYTES - 7, 6);
@@ -48,7 +48,7 @@ const nonceOf = (chunk: number, last: boolean): Buffer => {
 const chunkKey = (key: SnapshotKey, salt: Uint8Array, header: Uint8Array): Uint8Array =>
   new Uint8Array(hkdfSync('sha256', key.secret, salt, header, 32));
 
-/** @param name the file name of the object; it can be decrypted only under this name */
+/** @param name the object's file name; decryption succeeds only under this name */
 export async function* sealed(
   database: AsyncIterable<Uint8Array>,
   { key, name }: { readonly key: SnapshotKey; readonly name: string },
@@ -80,34 +80,34 @@ const headerOf = (bytes: Uint8Array): Header => {
   try {
     value = JSON.parse(line);
   } catch {
-    throw new SealBroken('its header cannot be read: it was altered; take another snapshot');
+    throw new SealBroken('its header is unreadable: it was modified; use another snapshot');
   }
   const { keyID, name, salt } = (value ?? {}) as Record<string, unknown>;
   if (typeof keyID !== 'string' || typeof name !== 'string' || typeof salt !== 'string') {
-    throw new SealBroken('its header is incomplete: it was altered; take another snapshot');
+    throw new SealBroken('its header is incomplete: it was modified; use another snapshot');
   }
   return { bytes, keyID, name, salt: Buffer.from(salt, 'base64') };
 };
 
-/** Reads the header. `rest` has the bytes after it that were read with it. */
+/** Reads the header. `rest` contains any bytes that were read past it. */
 const readHeader = async (source: AsyncIterator<Uint8Array>): Promise<{ header: Header; rest: Uint8Array }> => {
   let observed = Buffer.alloc(0);
   for (;;) {
     const magic = Math.min(observed.length, MAGIC.length);
     if (observed.toString('latin1', 0, magic) !== MAGIC.slice(0, magic)) {
       throw new NotSealed(
-        'it is not encrypted, but the source names keys in encryption.keySecretRef: remove encryption from the source if this is the right snapshot; if it was stored encrypted, another object has replaced it',
+        'it is not encrypted, but the source sets encryption.keySecretRef: remove encryption from the source if this is the right snapshot; if it was stored encrypted, it has been replaced by another object',
       );
     }
     const end = observed.indexOf(0x0a, MAGIC.length);
     if (end >= 0) return { header: headerOf(observed.subarray(0, end + 1)), rest: observed.subarray(end + 1) };
     if (observed.length > MAX_HEADER_LENGTH)
-      throw new SealBroken('its header has no end: it was altered; take another snapshot');
+      throw new SealBroken('its header is unterminated: it was modified; use another snapshot');
     const next = await source.next();
     if (next.done === true) {
       throw observed.length < MAGIC.length
-        ? new SealBroken('it is too short to be a database, encrypted or not: name another object')
-        : new SealBroken('it ends in the middle of its header: it was cut; take another snapshot');
+        ? new SealBroken('it is too short to be a database, encrypted or not: specify another object')
+        : new SealBroken('it ends in the middle of its header: it was truncated; use another snapshot');
     }
     observed = Buffer.concat([observed, next.value]);
   }
@@ -115,7 +115,7 @@ const readHeader = async (source: AsyncIterator<Uint8Array>): Promise<{ header: 
 
 type Opening = {
   readonly keys: SnapshotKeys;
-  /** The file name under which the object was found. Absent for a person's copy, which may have any name. */
+  /** The file name under which the object was found. Absent for a user's local copy, which may have any name. */
   readonly name?: string;
 };
 
@@ -128,7 +128,7 @@ const keyFor = (header: Header, { keys, name }: Opening): Uint8Array => {
   }
   if (name !== undefined && name !== header.name) {
     throw new SealBroken(
-      `it was stored as ${header.name}, but its name is ${name} now: rename it back, or take another snapshot`,
+      `it was stored as ${header.name}, but is now named ${name}: rename it back, or use another snapshot`,
     );
   }
   return chunkKey(key, header.salt, header.bytes);
@@ -136,7 +136,7 @@ const keyFor = (header: Header, { keys, name }: Opening): Uint8Array => {
 
 const openChunk = (secret: Uint8Array, number: number, last: boolean, piece: Uint8Array): Uint8Array => {
   const end = piece.length - TAG_BYTES;
-  if (end < 0) throw new SealBroken(`it ends in the middle of chunk ${number}: it was cut; take another snapshot`);
+  if (end < 0) throw new SealBroken(`it ends in the middle of chunk ${number}: it was truncated; use another snapshot`);
   const cipher = createDecipheriv(CIPHER, secret, nonceOf(number, last), { authTagLength: TAG_BYTES });
   cipher.setAuthTag(piece.subarray(end));
   const opened = cipher.update(piece.subarray(0, end));
@@ -144,15 +144,15 @@ const openChunk = (secret: Uint8Array, number: number, last: boolean, piece: Uin
     cipher.final();
   } catch {
     throw new SealBroken(
-      `chunk ${number} is not the one that was stored: the object was altered or cut; take another snapshot`,
+      `chunk ${number} failed authentication: the object was modified or truncated; use another snapshot`,
     );
   }
   return opened;
 };
 
 /**
- * Decrypts a stored database. Throws {@link KeyMissing}, {@link NotSealed} or {@link SealBroken}. The bytes that it
- * returned before an error are authentic, but the database is complete only if the stream ends without one.
+ * Decrypts a stored database. Throws {@link KeyMissing}, {@link NotSealed} or {@link SealBroken}. Bytes yielded before
+ * an error are authentic, but the database is complete only if the stream ends without an error.
  */
 export async function* unsealed(
   stored: AsyncIterable<Uint8Array>,
@@ -172,7 +172,7 @@ export async function* unsealed(
       number += 1;
     }
   } finally {
-    // If the reader stops early, this closes the connection or the file.
+    // Closes the connection or file if the consumer stops early.
     await source.return?.();
   }
 }

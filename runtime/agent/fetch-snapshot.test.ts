@@ -64,8 +64,8 @@ type Change = {
   readonly manifest?: Partial<SnapshotManifest> | 'none';
 };
 
-describe('a snapshot that is fetched to be restored', () => {
-  test('is complete, with the values of its manifest', async () => {
+describe('a snapshot fetched for a restore', () => {
+  test("is downloaded in full and reported with its manifest's values", async () => {
     const bytes = database(40);
     const { result, work } = await fetched(await stored(bytes));
     assert.deepEqual(result, {
@@ -79,12 +79,12 @@ describe('a snapshot that is fetched to be restored', () => {
     assert.ok(bytes.equals(await readFile(join(work, 'snapshot.db'))));
   });
 
-  test('needs no manifest if another tool has stored it, because it contains its own digest', async () => {
+  test('needs no manifest if another tool stored it, because it embeds its own digest', async () => {
     const { result } = await fetched(await stored(database(3), 'none'));
     assert.deepEqual([result?.revision, result?.version], ['0', undefined]);
   });
 
-  test('that differs from its manifest leaves no file that could be restored', async () => {
+  test('leaves no restorable file if it differs from its manifest', async () => {
     const bytes = database(10);
     const flipped = Buffer.from(bytes);
     flipped[700] = (flipped[700] ?? 0) ^ 1;
@@ -93,19 +93,19 @@ describe('a snapshot that is fetched to be restored', () => {
       [
         'one bit',
         await stored(flipped, { sha256: digest(bytes) }),
-        /^Unrestorable: SnapshotDamaged: .*its own digest says/,
+        /^Unrestorable: SnapshotDamaged: .*its embedded digest is/,
       ],
       [
         'another database',
         await stored(swapped, { sha256: digest(bytes) }),
-        /SnapshotDamaged: .*its manifest says .* altered/,
+        /SnapshotDamaged: .*its manifest records .* modified/,
       ],
       [
-        'cut short',
+        'truncated',
         await stored(bytes.subarray(0, 2_000), { sizeBytes: String(bytes.length) }),
-        /SnapshotDamaged: .*altered or cut/,
+        /SnapshotDamaged: .*modified or truncated/,
       ],
-      ['nothing there', 'absent.db', /NotFound: restore pvc:\/\/backups\/absent.db/],
+      ['missing', 'absent.db', /NotFound: restore pvc:\/\/backups\/absent.db/],
     ];
     for (const [what, key, words] of cases) {
       const { error, left } = await fetched(key);
@@ -114,31 +114,35 @@ describe('a snapshot that is fetched to be restored', () => {
     }
   });
 
-  test('is found only by its exact key, and a folder or a manifest gives a message of its own', async () => {
+  test('is found only by its exact key, with specific errors for a directory or a manifest', async () => {
     const key = await stored(database(3));
     const found = async (subPath: string): Promise<string> => (await fetched(subPath)).error ?? 'no error';
     await mkdir(join(folder, 'team-a'));
     for (const wrong of ['team-a', 'team-a/', `${key}/x`, `pvc://backups/${key}`]) {
-      assert.match(await found(wrong), /NotFound: .*its exact key or path, which is in status.artifact.uri/, wrong);
+      assert.match(
+        await found(wrong),
+        /NotFound: .*the exact key or path, which follows the bucket or volume in status.artifact.uri/,
+        wrong,
+      );
     }
-    assert.match(await found(manifestKey(key)), /NotFound: .* is a manifest; name the snapshot itself, \d+\.db/);
+    assert.match(await found(manifestKey(key)), /NotFound: .* is a manifest; specify the snapshot itself, \d+\.db/);
     assert.match(await found('../x.db'), /Refused: .*outside the volume/);
   });
 
-  test('is refused if it is not the one that its EtcdSnapshot recorded, even if manifest and data agree', async () => {
+  test('is rejected if it is not the one that its EtcdSnapshot recorded, even if manifest and data agree', async () => {
     const key = await stored(database(4));
     const { error, left } = await fetched(key, '3.6.16', { sha256: 'b'.repeat(64) });
-    assert.match(error ?? 'no error', /SnapshotDamaged: .*its EtcdSnapshot says bbbb/);
+    assert.match(error ?? 'no error', /SnapshotDamaged: .*its EtcdSnapshot records bbbb/);
     assert.deepEqual(left, []);
   });
 
-  test('with a manifest that cannot be read is refused', async () => {
+  test('is rejected if its manifest is unreadable', async () => {
     const key = await stored(database(4));
     await writeFile(join(folder, manifestKey(key)), '{');
     assert.match((await fetched(key)).error ?? 'no error', /SnapshotDamaged: .*not JSON/);
   });
 
-  test('of a newer minor version is refused for an older etcd, with the version that can read it', async () => {
+  test('is rejected if it is from a newer minor version, with the version that can read it', async () => {
     const key = await stored(database(2), { etcdVersion: '3.6.16' });
     assert.match((await fetched(key, '3.5.35')).error ?? '', /set spec.version to 3.6.16/);
     assert.equal((await fetched(await stored(database(2), { etcdVersion: '3.5.35' }), '3.6.16')).error, undefined);
@@ -172,7 +176,7 @@ describe('a snapshot that is fetched to be restored', () => {
       assert.ok(bytes.equals(await readFile(join(work, 'snapshot.db'))));
     });
 
-    test('is restored without its manifest, too', async () => {
+    test('can be restored without its manifest', async () => {
       const key = newKey();
       const bytes = database(5);
       const { result } = await fetched(await storedEncrypted(bytes, key, { manifest: 'none' }), '3.6.16', {
@@ -181,7 +185,7 @@ describe('a snapshot that is fetched to be restored', () => {
       assert.equal(result?.sha256, digest(bytes));
     });
 
-    test('leaves no file that could be restored if the key is wrong or the object was replaced', async () => {
+    test('leaves no restorable file if the key is wrong or the object was replaced', async () => {
       const key = newKey();
       const flip = (whole: Buffer): Buffer => {
         whole[whole.length - 40] = (whole[whole.length - 40] ?? 0) ^ 1;
@@ -191,9 +195,14 @@ describe('a snapshot that is fetched to be restored', () => {
       const exchanged = `${++numbered}.db`;
       await copyFile(join(folder, other), join(folder, exchanged));
       await copyFile(join(folder, manifestKey(other)), join(folder, manifestKey(exchanged)));
-      // A person who can replace an object can replace its manifest, too. So each of these has a manifest that fits.
+      // Anyone who can replace an object can also replace its manifest, so each of these has a matching manifest.
       const cases: [string, string, SnapshotKeys | undefined, RegExp][] = [
-        ['no key', other, undefined, /SnapshotKeyMissing: .*encrypted with key [0-9a-f]{16}: name the Secret/],
+        [
+          'no key',
+          other,
+          undefined,
+          /SnapshotKeyMissing: .*encrypted with key [0-9a-f]{16}: set encryption.keySecretRef/,
+        ],
         [
           'another key',
           other,
@@ -204,13 +213,13 @@ describe('a snapshot that is fetched to be restored', () => {
           'one bit',
           await storedEncrypted(database(20), key, { alter: flip }),
           ring(key),
-          /the object was altered or cut/,
+          /the object was modified or truncated/,
         ],
         [
-          'cut short',
+          'truncated',
           await storedEncrypted(database(20), key, { alter: (whole) => whole.subarray(0, 600) }),
           ring(key),
-          /the object was altered or cut/,
+          /the object was modified or truncated/,
         ],
         [
           'not encrypted',
@@ -219,12 +228,12 @@ describe('a snapshot that is fetched to be restored', () => {
           /SnapshotNotEncrypted: .*remove encryption from the source/,
         ],
         [
-          'not encrypted any more',
+          'replaced by plaintext',
           await stored(database(20), { encryption: { keyID: key.id } }),
           ring(key),
-          /SnapshotDamaged: .*its manifest says that it is encrypted .* replaced by another object/,
+          /SnapshotDamaged: .*its manifest records encryption .* replaced by another object/,
         ],
-        ['another snapshot with its manifest', exchanged, ring(key), /rename it back, or take another snapshot/],
+        ['another snapshot with its manifest', exchanged, ring(key), /rename it back, or use another snapshot/],
       ];
       for (const [what, name, keys, words] of cases) {
         const { error, left } = await fetched(name, '3.6.16', keys === undefined ? {} : { keys });

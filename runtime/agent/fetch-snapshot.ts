@@ -1,4 +1,4 @@
-/** `agent fetch`: copies a stored snapshot onto the volume of a new member, and checks it before etcd uses it. */
+/** `agent fetch`: downloads a stored snapshot to a new member's volume and verifies it before etcd uses it. */
 import { mkdir, rm, statfs, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { compareMinors } from '../../api/upgrade-path.ts';
@@ -23,11 +23,14 @@ import { DatabaseDamaged } from './verified-database.ts';
 
 export type FetchOrder = {
   readonly source: StoreLocation;
-  /** The version of etcd that will start on the data, `3.6.16`. */
+  /** The etcd version that will run on the data, such as `3.6.16`. */
   readonly version: string;
-  /** The checksum of the stored bytes from the EtcdSnapshot. The manifest has one too, but it could be changed with the bytes. */
+  /**
+   * The checksum recorded in the EtcdSnapshot. The manifest has one too, but it could be modified along with the
+   * object.
+   */
   readonly sha256?: string;
-  /** Whether etcd first opens the data as it is. That needs room for a third copy. */
+  /** Whether etcd first opens the unmodified data, which needs space for a third copy. */
   readonly opened?: boolean;
 };
 
@@ -43,7 +46,7 @@ type Cause =
   | 'AuthRequiredNotConfigured'
   | 'AuthCredentialsRejected';
 
-/** The snapshot must not be restored. The message begins with a reason in one word, which the runtime reads. */
+/** The snapshot must not be restored. The message starts with a one-word reason that the controller parses. */
 export class Unrestorable extends Error {
   override readonly name = 'Unrestorable';
 
@@ -67,7 +70,7 @@ export type Fetched = {
   readonly sha256: string;
   readonly snapshotBytes: number;
   readonly hashKv?: SnapshotManifest['hashKv'];
-  /** The number of keys in the manifest. The number that etcd finds is reported as `keys`. */
+  /** The key count from the manifest. The count that etcd finds is reported as `keys`. */
   readonly promisedKeys?: string;
 };
 
@@ -82,8 +85,8 @@ const manifestOf = async (store: SnapshotStore, key: string): Promise<SnapshotMa
 };
 
 /**
- * Finds out whether the object or the whole bucket is missing. The store's answer to `find` has no body that could tell, so this
- * tries to read the object.
+ * Determines whether the object or the whole bucket is missing by reading the object, because the response to `find`
+ * has no body to distinguish them.
  */
 const absence = async (store: SnapshotStore, key: string): Promise<StoreError> => {
   try {
@@ -95,16 +98,19 @@ const absence = async (store: SnapshotStore, key: string): Promise<StoreError> =
   return new StoreError(
     'NotFound',
     `restore ${store.uri(key)}`,
-    'there is no such object; the source must name its exact key or path, which is in status.artifact.uri of its EtcdSnapshot after the bucket or volume',
+    'no such object; the source must specify the exact key or path, which follows the bucket or volume in status.artifact.uri of the EtcdSnapshot',
   );
 };
 
-/** Throws {@link Unrestorable} or a {@link StoreError}. The file is named `snapshot.db` only after all of it was checked. */
+/**
+ * Throws {@link Unrestorable} or a {@link StoreError}. The file is renamed to `snapshot.db` only once it is fully
+ * verified.
+ */
 export const fetchSnapshot = async (
   order: FetchOrder,
   store: SnapshotStore,
   work: string,
-  /** Absent: the keys that are mounted, if the source names any. */
+  /** Defaults to the mounted keys, if the source references any. */
   mounted?: SnapshotKeys,
 ): Promise<Fetched> => {
   const keys =
@@ -113,10 +119,10 @@ export const fetchSnapshot = async (
       throw error instanceof KeyUnusable ? new Unrestorable('SnapshotKeyUnusable', error.message) : error;
     }));
   const { key = '' } = storeOf(order.source);
-  if (key === '') throw new Unrestorable('NotFound', 'the source names no object; give its exact key or path');
+  if (key === '') throw new Unrestorable('NotFound', 'the source specifies no object; set its exact key or path');
   const database = keyOfManifest(key);
   if (database !== undefined) {
-    throw new Unrestorable('NotFound', `${store.uri(key)} is a manifest; name the snapshot itself, ${database}`);
+    throw new Unrestorable('NotFound', `${store.uri(key)} is a manifest; specify the snapshot itself, ${database}`);
   }
   await mkdir(work, { recursive: true, mode: 0o700 });
   await rm(join(work, 'restored'), { recursive: true, force: true });
@@ -128,10 +134,10 @@ export const fetchSnapshot = async (
     if (String(stored.sizeBytes) !== manifest.sizeBytes) {
       throw new Unrestorable(
         'SnapshotDamaged',
-        `${store.uri(key)} has ${stored.sizeBytes} bytes, but its manifest says ${manifest.sizeBytes}: it was altered or cut; take another snapshot`,
+        `${store.uri(key)} has ${stored.sizeBytes} bytes, but its manifest records ${manifest.sizeBytes}: it was modified or truncated; use another snapshot`,
       );
     }
-    // An older minor version of etcd cannot read the data of a newer one.
+    // An older etcd minor version cannot read the data of a newer one.
     if (compareMinors(manifest.etcdVersion, order.version) > 0) {
       throw new Unrestorable(
         'SnapshotTooNew',
@@ -142,7 +148,7 @@ export const fetchSnapshot = async (
   if (keys === undefined && manifest?.encryption !== undefined) {
     throw new Unrestorable(
       'SnapshotKeyMissing',
-      `${store.uri(key)} is encrypted with key ${manifest.encryption.keyID}: name the Secret with this key in encryption.keySecretRef of the source`,
+      `${store.uri(key)} is encrypted with key ${manifest.encryption.keyID}: set encryption.keySecretRef of the source to the Secret with this key`,
     );
   }
   const { bavail, bsize } = await statfs(work);
@@ -150,7 +156,7 @@ export const fetchSnapshot = async (
   if (bavail * bsize < needed) {
     throw new Unrestorable(
       'VolumeTooSmall',
-      `the new volume has ${bavail * bsize} bytes free, but the snapshot and the restored data need ${needed}: raise spec.storage.size`,
+      `the new volume has ${bavail * bsize} bytes free, but the snapshot and the restored data need ${needed}: increase spec.storage.size`,
     );
   }
 
@@ -164,7 +170,7 @@ export const fetchSnapshot = async (
     if (error instanceof DatabaseDamaged || error instanceof SealBroken) return 'SnapshotDamaged';
     if (error instanceof KeyMissing) return 'SnapshotKeyMissing';
     if (!(error instanceof NotSealed)) return undefined;
-    // The manifest says that the object was stored encrypted. So another object has taken its place.
+    // If the manifest records encryption, a plaintext object must have replaced the original.
     return manifest?.encryption === undefined ? 'SnapshotNotEncrypted' : 'SnapshotDamaged';
   };
   const saved = await saveDatabase(plain, join(work, 'snapshot.db'), () => {
@@ -173,7 +179,7 @@ export const fetchSnapshot = async (
       if (promised === undefined || promised === sha256) continue;
       throw new Unrestorable(
         'SnapshotDamaged',
-        `${store.uri(key)} has SHA-256 ${sha256}, but ${where} says ${promised}: it was altered; take another snapshot`,
+        `${store.uri(key)} has SHA-256 ${sha256}, but ${where} records ${promised}: it was modified; use another snapshot`,
       );
     }
   }).catch((error: unknown) => {
@@ -181,7 +187,7 @@ export const fetchSnapshot = async (
     if (reason === undefined) throw error;
     const words =
       error instanceof NotSealed && reason === 'SnapshotDamaged'
-        ? `it is not encrypted, but its manifest says that it is encrypted with key ${manifest?.encryption?.keyID}: it was replaced by another object; take another snapshot`
+        ? `it is not encrypted, but its manifest records encryption with key ${manifest?.encryption?.keyID}: it was replaced by another object; use another snapshot`
         : (error as Error).message;
     throw new Unrestorable(reason, `${store.uri(key)}: ${words}`);
   });
@@ -199,7 +205,7 @@ export const fetchSnapshot = async (
 export const fetchCommand = async (work: string, result: string): Promise<Fetched> => {
   const order = JSON.parse(process.env[RESTORE_ORDER] ?? 'null') as FetchOrder | null;
   if (order === null)
-    throw new Error(`${RESTORE_ORDER} is not set: only a Pod that fills a volume can run this command`);
+    throw new Error(`${RESTORE_ORDER} is not set: this command runs only in a Pod that seeds a volume`);
   const store = await openStore(order.source);
   try {
     const fetched = await fetchSnapshot(order, store, work);

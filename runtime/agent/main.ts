@@ -1,7 +1,7 @@
 /**
- * The program in the Pods that fill volumes, and that take and check snapshots. The other steps of these Pods run etcd's own
- * programs. Each step can be repeated from its beginning. A step writes its result into the termination message, because the
- * runtime has no access to logs.
+ * The command that runs in the Pods that seed volumes and that take and verify snapshots. The other steps of those Pods
+ * run etcd's own binaries. Every step can safely be rerun from the start, and reports its result in the termination
+ * message because the controller has no access to logs.
  */
 
 import { access, readFile, rename, rm, writeFile } from 'node:fs/promises';
@@ -26,7 +26,7 @@ import { snapshotCommand } from './snapshot-command.ts';
 
 const RESULT = 'saved.json';
 const ASK_AGAIN_MS = 500;
-/** A large log takes minutes to replay. */
+/** A large WAL takes minutes to replay. */
 const ANSWER_WITHIN_MS = 600_000;
 
 const say = (what: object): void => {
@@ -48,29 +48,29 @@ const answerOf = async (client: EtcdMemberClient): Promise<EtcdMemberStatus> => 
     } catch (error) {
       if (performance.now() > end) throw error;
     }
-    if (performance.now() > end) throw new Error('etcd runs on the copy but has no leader');
+    if (performance.now() > end) throw new Error('etcd is running on the copy but has no leader');
     await pause(ASK_AGAIN_MS);
   }
 };
 
 const program = new Command('agent').description(
-  'Fills the volumes of new members, and takes, checks and decrypts snapshots. The runtime creates the Pods that run it.',
+  'Seeds the volumes of new members, and takes, verifies and decrypts snapshots. Runs in Pods that the operator creates.',
 );
 
 program
   .command('copy')
   .description("copy a survivor's data directory, without writing to the survivor's volume")
-  .requiredOption('--from <directory>', "etcd's data directory of the survivor")
-  .requiredOption('--work <directory>', 'folder on the new volume for intermediate files')
+  .requiredOption('--from <directory>', "the survivor's etcd data directory")
+  .requiredOption('--work <directory>', 'scratch directory on the new volume')
   .action(async ({ from, work }: { from: string; work: string }) => {
     say({ copied: from, ...(await copyData(from, work)) });
   });
 
 program
   .command('save')
-  .description('take a snapshot of the etcd that runs on the copy, and verify it')
+  .description('take and verify a snapshot of the etcd running on the copy')
   .requiredOption('--endpoint <url>', 'client URL of that etcd')
-  .requiredOption('--work <directory>', 'folder on the new volume for intermediate files')
+  .requiredOption('--work <directory>', 'scratch directory on the new volume')
   .requiredOption('--cluster-id <hex>', 'ID of the cluster that the data must belong to')
   .action(async ({ endpoint, work, clusterId: wanted }: { endpoint: string; work: string; clusterId: string }) => {
     const { ETCD_USERNAME: username, ETCD_PASSWORD: password } = process.env;
@@ -82,7 +82,7 @@ program
       const { revision, version, clusterId } = await answerOf(client);
       if (clusterId !== wanted) {
         throw new Error(
-          `the data belongs to cluster ${clusterId} and not to the lost cluster ${wanted}, so nothing is recovered from it`,
+          `the data belongs to cluster ${clusterId}, not to the lost cluster ${wanted}, and cannot be used for recovery`,
         );
       }
       const saved = await saveSnapshot(client, join(work, 'snapshot.db'));
@@ -96,28 +96,29 @@ program
 
 program
   .command('fetch')
-  .description('copy the stored snapshot that the environment names onto the new volume, and verify it')
-  .requiredOption('--work <directory>', 'folder on the new volume for intermediate files')
+  .description('download the snapshot specified in the environment to the new volume, and verify it')
+  .requiredOption('--work <directory>', 'scratch directory on the new volume')
   .action(async ({ work }: { work: string }) => {
-    // The data was fetched and used before. Fetching it again would fail if the store does not answer now.
+    // The data has already been fetched and used. Fetching it again would fail needlessly if the store is now
+    // unreachable.
     if (await wasPlaced(work)) say({ fetched: 'before' });
     else say({ fetched: await fetchCommand(work, RESULT) });
   });
 
 program
   .command('place')
-  .description('copy the restored data into the memory of the member, but only once')
-  .requiredOption('--work <directory>', "where the data was restored, on the node's disk")
-  .requiredOption('--to <directory>', "etcd's data directory, in memory")
+  .description("copy the restored data to the member's in-memory volume, at most once")
+  .requiredOption('--work <directory>', "directory on the node's disk where the data was restored")
+  .requiredOption('--to <directory>', 'in-memory etcd data directory')
   .action(async ({ work, to }: { work: string; to: string }) => {
     say({ placed: await placeData(work, to) });
   });
 
 program
   .command('check')
-  .description('compare the data that etcd has opened with the manifest of its snapshot')
+  .description("compare the data served by etcd with the snapshot's manifest")
   .requiredOption('--endpoint <url>', 'client URL of that etcd')
-  .requiredOption('--work <directory>', 'folder on the new volume for intermediate files')
+  .requiredOption('--work <directory>', 'scratch directory on the new volume')
   .action(async ({ endpoint, work }: { endpoint: string; work: string }) => {
     const { ETCD_USERNAME: username, ETCD_PASSWORD: password, ETCD_FORMER_PASSWORDS: former } = process.env;
     const client = createMemberClient({ url: endpoint });
@@ -136,14 +137,14 @@ program
 
 program
   .command('report')
-  .description('move the restored data to its place and report the result')
-  .requiredOption('--work <directory>', 'folder on the new volume for intermediate files')
-  .requiredOption('--to <directory>', "etcd's data directory of the new member")
+  .description('move the restored data into place and report the result')
+  .requiredOption('--work <directory>', 'scratch directory on the new volume')
+  .requiredOption('--to <directory>', "the new member's etcd data directory")
   .option('--message <file>', 'file for the termination message', '/dev/termination-log')
   .action(async ({ work, to, message }: { work: string; to: string; message: string }) => {
     const result = await readFile(join(work, RESULT), 'utf8');
     const restored = join(work, 'restored');
-    // An earlier Pod has done this step before. The member may have started since, so its data must not be replaced.
+    // If an earlier Pod completed this step, the member may have started since, so its data must not be replaced.
     if (await exists(to)) await rm(restored, { recursive: true, force: true });
     else await rename(restored, to);
     await sync(to);
@@ -156,41 +157,41 @@ program
 
 program
   .command('snapshot')
-  .description('take the snapshot that the environment describes, and store it')
-  .option('--volume <directory>', 'where the volume is mounted, if the snapshot is stored on one', STORE_MOUNT)
-  .option('--keys <directory>', 'where the encryption keys are mounted, if the snapshot is encrypted', KEYS_MOUNT)
-  .option('--port <number>', 'HTTP port that serves the progress', Number, AGENT_PORT)
+  .description('take and store the snapshot specified in the environment')
+  .option('--volume <directory>', 'mount path of the volume, if the snapshot is stored on one', STORE_MOUNT)
+  .option('--keys <directory>', 'mount path of the encryption keys, if the snapshot is encrypted', KEYS_MOUNT)
+  .option('--port <number>', 'HTTP port for progress reports', Number, AGENT_PORT)
   .action(async (options: { volume: string; keys: string; port: number }) => {
     process.exitCode = await snapshotCommand(options);
   });
 
 program
   .command('decrypt')
-  .description('decrypt a stored snapshot, so that a person can restore it with etcdutl without the operator')
-  .requiredOption('--keys <directory>', 'a directory with one file for each entry of the Secret with the keys')
+  .description('decrypt a stored snapshot so that you can restore it with etcdutl, without the operator')
+  .requiredOption('--keys <directory>', 'directory with one file per entry of the key Secret')
   .requiredOption('--from <file>', 'the stored object')
-  .requiredOption('--to <file>', 'the decrypted snapshot; the file appears only after all of it was checked')
+  .requiredOption('--to <file>', 'the decrypted snapshot, which is created only after full verification')
   .action(async ({ keys, from, to }: { keys: string; from: string; to: string }) => {
     say({ decrypted: to, ...(await decryptFile({ keys, from, to })) });
   });
 
 program
   .command('send')
-  .description('write the stored snapshot that the environment names to the standard output, decrypted')
+  .description('write the snapshot specified in the environment to standard output, decrypted')
   .action(sendCommand);
 
 program
   .command('proof-fetch')
-  .description('copy the stored snapshot onto the volume of its proof, and compare it with its manifest')
-  .requiredOption('--work <directory>', 'folder for intermediate files')
+  .description('download a snapshot for a restore test, and verify it against its manifest')
+  .requiredOption('--work <directory>', 'scratch directory')
   .action(async ({ work }: { work: string }) => {
     process.exitCode = await reported(() => fetchToProve(work));
   });
 
 program
   .command('proof-compare')
-  .description('compare the restored data, as etcd serves it, with the manifest')
-  .requiredOption('--work <directory>', 'the folder that proof-fetch used')
+  .description('compare the restored data served by etcd with the manifest')
+  .requiredOption('--work <directory>', 'the directory that proof-fetch used')
   .requiredOption('--endpoint <url>', 'client URL of that etcd')
   .action(async ({ work, endpoint }: { work: string; endpoint: string }) => {
     process.exitCode = await reported(() => compareRestored(work, endpoint));
@@ -199,7 +200,7 @@ program
 try {
   await program.parseAsync();
 } catch (error) {
-  // Kubernetes takes the last lines of the log as the termination message.
+  // Kubernetes uses the last log lines as the termination message.
   process.stderr.write(`${error instanceof Error ? error.message : String(error)}\n`);
   process.exit(1);
 }

@@ -12,7 +12,7 @@ const keys = Array.from({ length: 200 }, (_, i) => ({
   version: 1,
 }));
 
-/** Refuses pages with more than `most` keys. */
+/** Measures against an etcd that rejects pages with more than the given number of keys. */
 const measure = (most: number) =>
   measureSpace({
     keySizes: async (after, limit) => {
@@ -22,15 +22,15 @@ const measure = (most: number) =>
     },
   });
 
-describe('the space of a restored snapshot', () => {
-  it('is measured in pages, which get smaller if their values are too large', async () => {
+describe('the space usage of a restored snapshot', () => {
+  it('is measured in pages, which shrink if their values are too large', async () => {
     for (const most of [1_000, 5, 1]) {
       const space = await measure(most);
       assert.deepEqual([space?.sizeBytes, space?.prefixes.length], [200, 1], `${most} keys`);
     }
   });
 
-  it('needs few pages for many small keys, since etcd walks over all later keys for each', async () => {
+  it('needs few pages for many small keys, because etcd iterates over all remaining keys for each page', async () => {
     const asked = async (sizeBytes: number): Promise<number[]> => {
       const limits: number[] = [];
       let left = 20_000;
@@ -45,10 +45,10 @@ describe('the space of a restored snapshot', () => {
       return limits;
     };
     assert.ok((await asked(100)).length < 50);
-    assert.equal(Math.max(...(await asked(20_000))), 64, 'large values are not read many at once');
+    assert.equal(Math.max(...(await asked(20_000))), 64, 'pages do not grow when values are large');
   });
 
-  it('stays unknown if a single value is too large, and the proof goes on', async () => {
+  it('is left unknown if a single value is too large, without failing the restore test', async () => {
     assert.equal(await measure(0), undefined);
   });
 });

@@ -1,17 +1,17 @@
-/** Measures which keys take the space, on the private etcd of a proof. No member of the cluster is asked. */
+/** Measures space usage by key prefix on a restore test's temporary etcd, so the cluster's members see no load. */
 import { createKeyPrefixes, type KeyPrefixes } from '../core/snapshots/key-prefixes.ts';
 import { EtcdError, type EtcdMemberClient } from '../ports/etcd.ts';
 
-/** etcd has all values of a page in memory at once, and a value usually has at most 1.5 MiB. So the first page is small. */
+/** The first page is small because etcd holds all values of a page in memory, and each can be 1.5 MiB by default. */
 const FIRST_KEYS = 64;
-/** For each page, etcd walks over all keys that follow. With small pages, a million keys would take hours. */
+/** etcd iterates over all remaining keys for every page, so a million keys would take hours with small pages. */
 const MAX_KEYS = 512;
-/** After so many bytes, the next page gets no more keys than this one. */
+/** The page size stops growing once a page has this many bytes. */
 const LARGE_PAGE = 1024 * 1024;
-/** A proof must not take much longer for this. */
+/** Limits how much the measurement can prolong a restore test. */
 const WITHIN_MS = 300_000;
 
-/** Returns undefined if it cannot be measured in time. The snapshot is as good without it, so that is no failure of the proof. */
+/** Returns undefined if the measurement does not finish in time, which does not fail the restore test. */
 export const measureSpace = async (
   client: Pick<EtcdMemberClient, 'keySizes'>,
 ): Promise<ReturnType<KeyPrefixes['largest']> | undefined> => {
@@ -29,7 +29,7 @@ export const measureSpace = async (
       if (sizeBytes < LARGE_PAGE) limit = Math.min(2 * limit, MAX_KEYS);
     } catch (error) {
       if (!(error instanceof EtcdError)) throw error;
-      // The values of this page may be too large for one answer.
+      // The values of this page may be too large for one response.
       if (limit === 1) return undefined;
       limit = Math.ceil(limit / 4);
     }

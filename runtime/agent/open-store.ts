@@ -1,4 +1,4 @@
-/** Opens the store that a claim or a snapshot names, with the volumes and variables of an agent's Pod. */
+/** Opens the store that an EtcdCluster or snapshot references, using the mounts and environment of the agent's Pod. */
 import { access } from 'node:fs/promises';
 import { present } from '../../api/present.ts';
 import { createFileStore } from '../adapters/files/file-store.ts';
@@ -10,13 +10,13 @@ import { type SnapshotStore, StoreError } from '../ports/snapshot-store.ts';
 const openBucket = async (location: LocationOf<'s3'>): Promise<SnapshotStore> => {
   const { endpoint, bucket, region, forcePathStyle, checksums, caBundleSecretRef, serverSideEncryption } = location;
   if (caBundleSecretRef !== undefined) {
-    // Node.js reads this file when it starts, but reports no error if it is missing.
+    // Node.js reads this file at startup, but does not fail if it is missing.
     await access(STORE_CA).catch(() => {
       const words = `Secret ${caBundleSecretRef.name} does not exist or has no key ca.crt`;
       throw new StoreError('Unreachable', `trust ${endpoint}`, words);
     });
   }
-  // Imported only here, because the S3 client is most of the code that the agent loads. A store on a volume does not need it.
+  // Imported lazily, because the S3 client is most of the agent's code and a volume store does not need it.
   const { createS3Store } = await import('../adapters/s3/s3-store.ts');
   return createS3Store({
     endpoint,
@@ -29,7 +29,7 @@ const openBucket = async (location: LocationOf<'s3'>): Promise<SnapshotStore> =>
   });
 };
 
-/** @param volume where the volume is mounted, if the store is one */
+/** @param volume the mount path, if the store is a volume */
 export const openStore = async (location: StoreLocation, volume = STORE_MOUNT): Promise<SnapshotStore> => {
   switch (location.kind) {
     case 's3':

@@ -39,16 +39,19 @@ const check = (client: EtcdMemberClient, roots: readonly EtcdMemberClient[] = []
   checkOpened({ ...promised, ...of }, { client, roots, withinMs: 0 });
 
 describe('data that etcd has opened', () => {
-  test('is accepted if it matches its manifest, also with writes that came during the snapshot', async () => {
+  test('is accepted if it matches its manifest, even with writes that arrived during the snapshot', async () => {
     assert.deepEqual(await check(etcd()), { revision: '41', keys: '5', hash: '7 at revision 40' });
   });
 
-  test('with a lower revision or another hash than its manifest is damaged', async () => {
-    await assert.rejects(check(etcd({ revision: 39n })), /SnapshotDamaged: .*revision 39, but the manifest says 40/);
-    await assert.rejects(check(etcd({ hash: 8 })), /SnapshotDamaged: .*hash 8 at revision 40, but the manifest says 7/);
+  test('is reported as damaged if its revision is lower or its hash differs', async () => {
+    await assert.rejects(check(etcd({ revision: 39n })), /SnapshotDamaged: .*revision 39, but the manifest records 40/);
+    await assert.rejects(
+      check(etcd({ hash: 8 })),
+      /SnapshotDamaged: .*hash 8 at revision 40, but the manifest records 7/,
+    );
   });
 
-  test('is accepted without a comparison of hashes that cover another history or come from another minor version', async () => {
+  test('is accepted without comparing hashes that cover a different history or come from another minor version', async () => {
     const unlike = { hash: 8 };
     assert.equal((await check(etcd({ ...unlike, compactRevision: 9n }))).hash, undefined);
     assert.equal((await check(etcd(unlike), [], { version: '3.5.35' })).hash, undefined);
@@ -59,16 +62,16 @@ describe('data that etcd has opened', () => {
     });
   });
 
-  test('is read as root if it asks for a password, and refused if the runtime could not log in after a restore', async () => {
+  test('is read as root if authentication is enabled, and rejected if the controller could not log in after a restore', async () => {
     const locked = etcd({ refuses: 'AuthRequired' });
     const rejected = etcd({ refuses: 'InvalidAuth' });
     assert.equal((await check(locked, [etcd()])).keys, '5');
-    assert.equal((await check(locked, [rejected, etcd()])).keys, '5', 'the agent also tries a former password of root');
+    assert.equal((await check(locked, [rejected, etcd()])).keys, '5', 'the agent also tries a previous root password');
     await assert.rejects(check(locked), /^Unrestorable: AuthRequiredNotConfigured: /);
     await assert.rejects(check(locked, [rejected, rejected]), /^Unrestorable: AuthCredentialsRejected: /);
   });
 
-  test("on which etcd does not start is refused after a time, with etcd's message", async () => {
+  test("is rejected after a timeout if etcd does not start, with etcd's message", async () => {
     await assert.rejects(check(etcd({ refuses: 'Unreachable' })), /^Unrestorable: SnapshotNotOpened: .*Unreachable/);
   });
 });

@@ -1,4 +1,4 @@
-/** `agent check`: compares the data that etcd has opened with the manifest of its snapshot. */
+/** `agent check`: compares the data served by etcd with the snapshot's manifest. */
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
@@ -7,7 +7,10 @@ import { type Comparison, compareData } from './compared-data.ts';
 import { type Fetched, Unrestorable } from './fetch-snapshot.ts';
 
 export type Opened = {
-  /** Decimal. The manifest's may be lower, because the snapshot may contain writes that came while it was taken. */
+  /**
+   * Decimal. It may exceed the manifest's revision, because the snapshot can include writes that arrived while it was
+   * being taken.
+   */
   readonly revision: string;
   readonly keys: string;
   /** etcd's hash of the data; absent if it was not compared with the manifest's. */
@@ -15,13 +18,16 @@ export type Opened = {
 };
 
 const ASK_AGAIN_MS = 500;
-/** etcd has no log to replay here. It reads the database once, which may have some gibibytes. */
+/** There is no WAL to replay, but etcd reads the whole database once, which may be several GiB. */
 const ANSWER_WITHIN_MS = 300_000;
 
 export type CheckWith = {
   /** A client without a password. */
   readonly client: EtcdMemberClient;
-  /** Used if etcd asks for a password: one client for each password of root that the runtime could use after the restore. */
+  /**
+   * Used if etcd requires authentication: one client for each root password that the controller could use after the
+   * restore.
+   */
   readonly roots: readonly EtcdMemberClient[];
   readonly withinMs?: number;
 };
@@ -30,7 +36,7 @@ const asRoot = async ({ roots }: CheckWith): Promise<EtcdMemberClient> => {
   if (roots.length === 0) {
     throw new Unrestorable(
       'AuthRequiredNotConfigured',
-      'etcd asks for a password with this data: set spec.auth of the EtcdCluster, with the password that root had when the snapshot was taken',
+      'this data has authentication enabled: set spec.auth of the EtcdCluster, with the password that root had when the snapshot was taken',
     );
   }
   for (const root of roots) {
@@ -45,11 +51,14 @@ const asRoot = async ({ roots }: CheckWith): Promise<EtcdMemberClient> => {
   }
   throw new Unrestorable(
     'AuthCredentialsRejected',
-    "root had another password when the snapshot was taken, and the runtime could not log in after a restore: it knows only the password in the cluster's Secret and the last ones before it. Put the old password into the Secret, wait until the cluster uses it, then restore",
+    "root had a different password when the snapshot was taken, so the operator could not log in after a restore: it has only the password in the cluster's Secret and the most recent previous ones. Put the old password in the Secret, wait until the cluster uses it, then restore",
   );
 };
 
-/** Waits until etcd answers, and returns a client that it lets in. etcd answers reads as soon as it is its own leader. */
+/**
+ * Waits until etcd responds, and returns a client that it accepts. etcd serves reads as soon as it has elected itself
+ * leader.
+ */
 const clientLetIn = async (by: CheckWith): Promise<EtcdMemberClient> => {
   const end = performance.now() + (by.withinMs ?? ANSWER_WITHIN_MS);
   for (;;) {
@@ -62,7 +71,7 @@ const clientLetIn = async (by: CheckWith): Promise<EtcdMemberClient> => {
       if (performance.now() > end) {
         throw new Unrestorable(
           'SnapshotNotOpened',
-          `etcd does not answer on the data of the snapshot: ${error.message}`,
+          `etcd is not responding after opening the snapshot: ${error.message}`,
         );
       }
     }
@@ -73,11 +82,11 @@ const clientLetIn = async (by: CheckWith): Promise<EtcdMemberClient> => {
 type Difference = NonNullable<Comparison['difference']>;
 
 const words: Record<Difference['what'], (of: Difference, promised: Fetched) => string> = {
-  revision: ({ found, promised }) => `the data has revision ${found}, but the manifest says ${promised}`,
+  revision: ({ found, promised }) => `the data has revision ${found}, but the manifest records ${promised}`,
   keys: ({ found, promised }, { revision }) =>
-    `the data has ${found} keys at revision ${revision}, but the manifest says ${promised}`,
+    `the data has ${found} keys at revision ${revision}, but the manifest records ${promised}`,
   hash: ({ found, promised }, { revision }) =>
-    `the data has hash ${found} at revision ${revision}, but the manifest says ${promised}: take another snapshot, and check the member that this one came from`,
+    `the data has hash ${found} at revision ${revision}, but the manifest records ${promised}: use another snapshot, and check the member that this one came from`,
 };
 
 /** Throws {@link Unrestorable} if the data differs from the manifest. */

@@ -13,8 +13,8 @@ const restored = async (work: string, content: string): Promise<void> => {
   await writeFile(join(work, 'restored/member/snap/db'), content);
 };
 
-describe('restored data of a member in memory', () => {
-  test('is copied into memory once, and a later start of the Pod keeps what etcd has written since', async () => {
+describe('restored data of an in-memory member', () => {
+  test('is copied once, so that a Pod restart keeps what etcd has written since', async () => {
     const work = join(folder, 'disk');
     const to = join(folder, 'memory', 'demo-0-aaaaa');
     await mkdir(join(folder, 'memory'));
@@ -29,14 +29,14 @@ describe('restored data of a member in memory', () => {
     await restored(work, 'as restored');
   });
 
-  test('is not placed a second time after the memory was lost, since the member would come back with old data', async () => {
+  test('is not copied again after the memory was lost, because the member would return with stale data', async () => {
     const work = join(folder, 'disk');
     const to = join(folder, 'memory', 'demo-0-aaaaa');
     await rm(to, { recursive: true });
     await assert.rejects(placeData(work, to), /is lost; the same member must not be restored a second time/);
   });
 
-  test('is copied again if the step was interrupted, since etcd had not started yet', async () => {
+  test('is copied again if the step was interrupted, because etcd had not started yet', async () => {
     const work = join(folder, 'other-disk');
     const to = join(folder, 'memory', 'demo-1-bbbbb');
     await mkdir(join(`${to}.part`, 'member'), { recursive: true });

@@ -1,9 +1,12 @@
-/** Copies restored data into the memory of its member, once. A member with the same identity must never get old data again. */
+/**
+ * Copies restored data to a member's in-memory volume at most once, because a member must never restart with the same
+ * identity and older data.
+ */
 import { access, cp, open, rename, rm } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { sync } from './copied-data.ts';
 
-/** A file that shows that the data was placed. It is on the node's disk, which keeps it through a restart of the node. */
+/** Marker file recording that the data was copied. It is on the node's disk, so it survives a reboot. */
 const PLACED = 'placed';
 
 const exists = (path: string): Promise<boolean> =>
@@ -15,8 +18,9 @@ const exists = (path: string): Promise<boolean> =>
 export const wasPlaced = (work: string): Promise<boolean> => exists(join(work, PLACED));
 
 /**
- * Copies `<work>/restored` to `to`, unless that was done before and the data still exists.
- * @throws if the data was placed before and is gone: a member that has voted would come back with old data
+ * Copies `<work>/restored` to `to`, unless that has already been done and the data still exists.
+ * @throws if the data was copied before and is now missing, because a member that has voted would return with stale
+ * data
  */
 export const placeData = async (work: string, to: string): Promise<'now' | 'before'> => {
   const restored = join(work, 'restored');
@@ -36,7 +40,7 @@ export const placeData = async (work: string, to: string): Promise<'now' | 'befo
     await sync(join(work, PLACED));
     await sync(dirname(join(work, PLACED)));
   }
-  // A retry restores the snapshot again, and `etcdutl` needs an empty directory for that.
+  // A retry restores the snapshot again, for which `etcdutl` needs an empty directory.
   await rm(restored, { recursive: true, force: true });
   return placed ? 'before' : 'now';
 };

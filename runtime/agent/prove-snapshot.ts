@@ -1,6 +1,6 @@
 /**
- * The agent's steps of a proof; `etcdutl` and `etcd` do the others. Each step writes a {@link ProofReport} into its termination
- * message. No step writes to the store.
+ * The agent's steps of a restore test; `etcdutl` and `etcd` run the others. Each step writes a {@link ProofReport} to
+ * its termination message, and none writes to the store.
  */
 import { createHmac, randomBytes } from 'node:crypto';
 import { mkdir, readFile, statfs, writeFile } from 'node:fs/promises';
@@ -24,7 +24,7 @@ import { readManifest } from './take-snapshot.ts';
 const TERMINATION_LOG = '/dev/termination-log';
 const MANIFEST = 'manifest.json';
 
-/** An error that another try would find again. Its name is the reason in the report. */
+/** A permanent error. Its name becomes the reason in the report. */
 class Final extends Error {
   constructor(reason: string, message: string) {
     super(message);
@@ -32,7 +32,7 @@ class Final extends Error {
   }
 }
 
-/** Whether another try would fail in the same way. */
+/** Whether a retry would fail in the same way. */
 const isFinal = (error: unknown): boolean =>
   error instanceof Final ||
   (error instanceof StoreError && ['NotFound', 'AccessDenied', 'BucketMissing', 'ClockSkew'].includes(error.reason));
@@ -40,7 +40,7 @@ const isFinal = (error: unknown): boolean =>
 const reasonOf = (error: unknown): string =>
   error instanceof StoreError ? error.reason : error instanceof Error ? error.name : 'Unknown';
 
-/** Runs one step of a proof, and writes its report or its error into the termination message, where the runtime reads it. */
+/** Runs one step of a restore test, and writes its report or error to the termination message for the controller. */
 export const reported = async (step: () => Promise<ProofReport | undefined>): Promise<number> => {
   const file = process.env.ETCD_OPERATOR_TERMINATION_LOG ?? TERMINATION_LOG;
   const say = async (report: ProofReport): Promise<void> => {
@@ -59,13 +59,13 @@ export const reported = async (step: () => Promise<ProofReport | undefined>): Pr
   }
 };
 
-/** Reads the manifest, and checks that it is the one that was written when the snapshot was taken. */
+/** Reads the manifest and verifies that it is the one written when the snapshot was taken. */
 const manifestOf = async (order: ProofOrder, store: SnapshotStore, key: string): Promise<SnapshotManifest> => {
   const manifest = await readManifest(store, key).catch((error: unknown) => {
     if (error instanceof StoreError && error.reason === 'NotFound') {
       throw new Final(
         'NotFound',
-        `the manifest of ${store.uri(key)} is gone, and a snapshot without a manifest cannot be used`,
+        `the manifest of ${store.uri(key)} is missing, and a snapshot without a manifest cannot be used`,
       );
     }
     if (!(error instanceof ManifestUnreadable)) throw error;
@@ -74,13 +74,13 @@ const manifestOf = async (order: ProofOrder, store: SnapshotStore, key: string):
   if (manifest.snapshotUID !== order.snapshotUID || manifest.sha256 !== order.sha256) {
     throw new Final(
       'SnapshotDamaged',
-      `the manifest of ${store.uri(key)} was altered: it names SHA-256 ${manifest.sha256}, but the stored snapshot had ${order.sha256}`,
+      `the manifest of ${store.uri(key)} was modified: it records SHA-256 ${manifest.sha256}, but the stored snapshot had ${order.sha256}`,
     );
   }
   return manifest;
 };
 
-/** Writes `snapshot.db`, the manifest and a key for signing tokens into `work`. */
+/** Writes `snapshot.db`, the manifest and a token signing key to `work`. */
 export const fetchProof = async (order: ProofOrder, store: SnapshotStore, work: string): Promise<void> => {
   const { key = '' } = storeOf(order.source);
   const manifest = await manifestOf(order, store, key);
@@ -88,7 +88,7 @@ export const fetchProof = async (order: ProofOrder, store: SnapshotStore, work: 
   const { bavail, bsize } = await statfs(work);
   const needed = 2 * Number(manifest.sizeBytes);
   if (bavail * bsize < needed) {
-    throw new Final('NoRoom', `the volume of the proof has ${bavail * bsize} bytes free, but ${needed} are needed`);
+    throw new Final('NoRoom', `the restore test's volume has ${bavail * bsize} bytes free, but ${needed} are needed`);
   }
   try {
     await fetchSnapshot({ source: order.source, version: manifest.etcdVersion, sha256: order.sha256 }, store, work);
@@ -102,7 +102,7 @@ export const fetchProof = async (order: ProofOrder, store: SnapshotStore, work: 
 
 export const fetchToProve = async (work: string): Promise<undefined> => {
   const order = JSON.parse(process.env[PROOF_ORDER] ?? 'null') as ProofOrder | null;
-  if (order === null) throw new Error(`${PROOF_ORDER} is not set: only the Job of a proof can run this command`);
+  if (order === null) throw new Error(`${PROOF_ORDER} is not set: this command runs only in the Job of a restore test`);
   const store = await openStore(order.source);
   try {
     await fetchProof(order, store, work);
@@ -114,9 +114,7 @@ export const fetchToProve = async (work: string): Promise<undefined> => {
 const HOUR_S = 3_600;
 const base64url = (value: object): string => Buffer.from(JSON.stringify(value)).toString('base64url');
 
-/**
- * A token that lets the agent in as root, signed like etcd's own. `revision` is how often etcd's users and roles have changed.
- */
+/** A JWT that authenticates the agent as root, signed like etcd's own. `revision` is the auth store revision. */
 const rootToken = (key: string, revision: number): string => {
   const exp = Math.floor(Date.now() / 1_000) + HOUR_S;
   const claims = { username: 'root', revision, exp };
@@ -125,7 +123,7 @@ const rootToken = (key: string, revision: number): string => {
 };
 
 const ASK_AGAIN_MS = 300;
-/** etcd needs minutes to build the index of a large database. If it ends meanwhile, the runtime sees that. */
+/** etcd takes minutes to index a large database. If it exits in the meantime, the controller detects that. */
 const ANSWER_WITHIN_MS = 900_000;
 
 const served = async (client: EtcdMemberClient): Promise<EtcdMemberStatus> => {
@@ -137,14 +135,14 @@ const served = async (client: EtcdMemberClient): Promise<EtcdMemberStatus> => {
     } catch (error) {
       if (performance.now() > end) throw error;
     }
-    if (performance.now() > end) throw new Error('etcd runs on the restored data but has no leader');
+    if (performance.now() > end) throw new Error('etcd is running on the restored data but has no leader');
     await pause(ASK_AGAIN_MS);
   }
 };
 
 /**
- * Throws if the data differs from the manifest. If the member was compacted while the snapshot was taken, the hashes cannot be
- * compared. The report then has a remark, and the proof still passes.
+ * Throws if the data differs from the manifest. If the member was compacted while the snapshot was being taken, the
+ * hashes are not comparable, and the test passes with a remark in the report.
  */
 const comparedWith = async (manifest: SnapshotManifest, client: EtcdMemberClient): Promise<ProofReport> => {
   const status = await served(client);
@@ -155,8 +153,8 @@ const comparedWith = async (manifest: SnapshotManifest, client: EtcdMemberClient
     throw new Final(
       'Different',
       difference.what === 'revision'
-        ? `the restored data ends at revision ${difference.found}, but the manifest says ${difference.promised}`
-        : `at revision ${revision} the restored data has ${difference.what === 'keys' ? 'this number of keys' : 'the hash'}: ${difference.found}, but the manifest says ${difference.promised}`,
+        ? `the restored data ends at revision ${difference.found}, but the manifest records ${difference.promised}`
+        : `at revision ${revision} the restored data has ${difference.what === 'keys' ? 'key count' : 'hash'} ${difference.found}, but the manifest records ${difference.promised}`,
     );
   }
   return {
@@ -172,7 +170,8 @@ const comparedWith = async (manifest: SnapshotManifest, client: EtcdMemberClient
 export const compareRestored = async (work: string, url: string): Promise<ProofReport> => {
   const manifest = parseManifest(await readFile(join(work, MANIFEST), 'utf8'));
   const key = await readFile(join(work, TOKEN_KEY), 'utf8');
-  // To read data, a token must have the present number of changes. The call that returns this number accepts a token without it.
+  // Reading data requires a token with the current auth revision. The call that returns that revision accepts a token
+  // without it.
   const asking = createMemberClient({ url, token: rootToken(key, Number.MAX_SAFE_INTEGER) });
   try {
     await served(asking);

@@ -1,4 +1,4 @@
-/** Saves a database as a file, which gets its name only after all of it was checked. */
+/** Saves a database to a file that is renamed into place only once it is fully verified. */
 import { open, rename, rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import type { EtcdMemberClient } from '../ports/etcd.ts';
@@ -6,16 +6,16 @@ import { sync } from './copied-data.ts';
 import { verifiedDatabase } from './verified-database.ts';
 
 export type SavedSnapshot = {
-  /** SHA-256 of the file, lower-case hexadecimal. */
+  /** SHA-256 of the file in lowercase hex. */
   readonly sha256: string;
-  /** Size of the file, with the digest at its end. */
+  /** Size of the file, including the trailing digest. */
   readonly snapshotBytes: number;
 };
 
 /**
- * Writes a stream that ends with its digest into `path`. The file gets that name only when it is complete, checked and on disk.
- * @param check is called before the file gets its name. If it throws, the file is deleted.
- * @throws if the stream breaks off, or if its digest is wrong
+ * Writes a stream with a trailing digest to `path`, which appears only once the file is complete, verified and synced.
+ * @param check called before the rename; if it throws, the file is deleted
+ * @throws if the stream is truncated or its digest does not match
  */
 export const saveDatabase = async (
   chunks: AsyncIterable<Uint8Array>,
@@ -42,7 +42,7 @@ export const saveDatabase = async (
   }
 };
 
-/** The bytes of a snapshot's stream. */
+/** Extracts the bytes from a snapshot stream. */
 export async function* blobs(chunks: AsyncIterable<{ readonly blob: Uint8Array }>): AsyncGenerator<Uint8Array> {
   for await (const { blob } of chunks) yield blob;
 }

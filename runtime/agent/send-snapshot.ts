@@ -1,4 +1,4 @@
-/** `agent send`: writes a stored snapshot to the standard output, decrypted. No file of the node ever has the data. */
+/** `agent send`: streams a stored snapshot to standard output, decrypted, without writing it to the node's disk. */
 import { pipeline } from 'node:stream/promises';
 import { SEND_ORDER, type SendOrder } from '../core/snapshots/download-pod.ts';
 import { fileNameOf } from '../core/store/manifest.ts';
@@ -9,7 +9,10 @@ import { unsealed } from './encryption.ts';
 import { openStore } from './open-store.ts';
 import { keysOf } from './snapshot-keys.ts';
 
-/** Sends the last bytes only after the check. So the receiver never has a whole database that is the wrong one. */
+/**
+ * Withholds the last chunk until the checksum is verified, so that the receiver never gets a complete but wrong
+ * database.
+ */
 export async function* checkedSnapshot(
   { location, sha256: promised }: SendOrder,
   store: Pick<SnapshotStore, 'read' | 'uri'>,
@@ -27,7 +30,7 @@ export async function* checkedSnapshot(
   const { sha256 } = object.summary();
   if (sha256 !== promised) {
     throw new Error(
-      `${store.uri(key)} has SHA-256 ${sha256}, but its EtcdSnapshot says ${promised}: it was altered; take another snapshot`,
+      `${store.uri(key)} has SHA-256 ${sha256}, but its EtcdSnapshot records ${promised}: it was modified; use another snapshot`,
     );
   }
   if (last !== undefined) yield last;

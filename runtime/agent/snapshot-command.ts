@@ -25,7 +25,7 @@ import { type Progress, takeSnapshot } from './take-snapshot.ts';
 
 const TERMINATION_LOG = '/dev/termination-log';
 
-/** Reasons with which another try of this Job would fail in the same way. */
+/** Errors for which retrying the Job would not help. */
 const hopeless: ReadonlySet<StoreErrorReason> = new Set(['AccessDenied', 'BucketMissing', 'TakenByOther', 'ClockSkew']);
 
 const report = async (value: AgentReport, file: string): Promise<void> => {
@@ -34,7 +34,7 @@ const report = async (value: AgentReport, file: string): Promise<void> => {
   await writeFile(file, text);
 };
 
-/** Reads a mounted file. If it is missing, the cluster does not use this certificate or CA. */
+/** Reads a mounted file, which is missing if the cluster does not use that certificate or CA. */
 const mounted = async (file: string): Promise<Uint8Array | undefined> =>
   readFile(join(MEMBER_TLS_MOUNT, file)).catch((error: NodeJS.ErrnoException) => {
     if (error.code === 'ENOENT') return undefined;
@@ -51,7 +51,7 @@ const memberEndpoint = async (): Promise<(url: string) => EtcdEndpoint> => {
   });
 };
 
-/** Never throws: the new snapshot is stored already, and it stays good even if old ones cannot be deleted. */
+/** Never throws, because the new snapshot is already stored and remains valid even if old ones cannot be deleted. */
 const retentionOf = async (of: {
   readonly store: SnapshotStore;
   readonly order: RetentionOrder;
@@ -84,7 +84,7 @@ export const snapshotCommand = async ({
 }): Promise<number> => {
   const order = JSON.parse(process.env[ORDER_VARIABLE] ?? 'null') as SnapshotAgentOrder | null;
   if (order === null)
-    throw new Error(`${ORDER_VARIABLE} is not set: only the Job of an EtcdSnapshot can run this command`);
+    throw new Error(`${ORDER_VARIABLE} is not set: this command runs only in the Job of an EtcdSnapshot`);
   let progress: Progress = { bytes: 0n, expected: 0n };
   let streaming: number | undefined;
   const server = createServer((_, response) => {
@@ -98,10 +98,10 @@ export const snapshotCommand = async ({
       }),
     );
   }).listen(port);
-  // The port only shows the progress to people. The snapshot must not fail if the port cannot be opened.
+  // The port only reports progress, so failing to open it must not fail the snapshot.
   server.on('error', () => undefined);
   const ending = new AbortController();
-  process.once('SIGTERM', () => ending.abort(new Error('the Pod is ending')));
+  process.once('SIGTERM', () => ending.abort(new Error('the Pod is terminating')));
   const etcd = createEtcdClients();
   const termination = process.env.ETCD_OPERATOR_TERMINATION_LOG ?? TERMINATION_LOG;
   try {
@@ -149,7 +149,7 @@ export const snapshotCommand = async ({
   } catch (error) {
     const name = error instanceof StoreError ? error.reason : error instanceof Error ? error.name : 'Unknown';
     const words = error instanceof Error ? error.message : String(error);
-    const message = ending.signal.aborted ? 'its Pod was stopped before the snapshot was complete' : words;
+    const message = ending.signal.aborted ? 'its Pod was terminated before the snapshot was complete' : words;
     await report({ done: false, reason: name, message: message.slice(0, 1_500) }, termination);
     return error instanceof StoreError && hopeless.has(error.reason) ? HOPELESS : 1;
   } finally {

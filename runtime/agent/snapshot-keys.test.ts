@@ -11,7 +11,7 @@ after(() => rm(root, { recursive: true, force: true }));
 let numbered = 0;
 const folder = async (entries: Readonly<Record<string, string>>): Promise<string> => {
   const path = join(root, String(++numbered));
-  // As the kubelet mounts a Secret.
+  // Mimics how the kubelet mounts a Secret.
   await mkdir(join(path, '..2026_11_30'), { recursive: true });
   for (const [entry, text] of Object.entries(entries)) await writeFile(join(path, entry), text);
   return path;
@@ -19,7 +19,7 @@ const folder = async (entries: Readonly<Record<string, string>>): Promise<string
 const fresh = (): string => randomBytes(32).toString('base64');
 
 describe('a Secret with encryption keys', () => {
-  test('gives the current key and every older one by its ID, which does not depend on the name of the entry', async () => {
+  test("provides the current key, and older keys by an ID that is independent of the entry's name", async () => {
     const [now, before] = [fresh(), fresh()];
     const keys = await keysIn(await folder({ key: `${now}\n`, 'key-2025': before }));
     const [older] = [(await keysIn(await folder({ key: before }))).current];
@@ -29,7 +29,7 @@ describe('a Secret with encryption keys', () => {
     assert.match(keys.current.id, /^[0-9a-f]{16}$/);
   });
 
-  test('with an entry that is not a key is refused, without quoting the entry', async () => {
+  test('is rejected if an entry is not a valid key, without quoting the entry', async () => {
     const cases: [Readonly<Record<string, string>>, RegExp][] = [
       [{}, /does not exist or is empty/],
       [{ old: fresh() }, /no entry key/],

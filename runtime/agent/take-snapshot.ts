@@ -1,4 +1,6 @@
-/** Takes a snapshot from a member, stores it, and writes its manifest last. After a crash at any point it can run again. */
+/**
+ * Streams a snapshot from a member to the store and writes the manifest last. Safe to rerun after a crash at any point.
+ */
 
 import { present } from '../../api/present.ts';
 import { known, unknownBy } from '../core/cluster/fact.ts';
@@ -24,7 +26,7 @@ import { verifiedDatabase } from './verified-database.ts';
 export type SnapshotOrder = Pick<SnapshotAgentOrder, 'snapshot' | 'cluster' | 'members'> & {
   /** Prefix of the destination. */
   readonly prefix?: string | undefined;
-  /** Name of the schedule that asked for the snapshot. */
+  /** Name of the schedule that created the snapshot. */
   readonly schedule?: string | undefined;
 };
 
@@ -34,7 +36,7 @@ export type SnapshotResult = {
   readonly manifest: SnapshotManifest;
 };
 
-/** No member can give a snapshot now. */
+/** No member can currently provide a snapshot. */
 export class NoSource extends Error {
   override readonly name = 'NoSource';
 }
@@ -42,7 +44,7 @@ export class NoSource extends Error {
 export type Progress = { readonly bytes: bigint; readonly expected: bigint };
 
 const STATUS_DEADLINE_MS = 3_000;
-/** For the hash and the number of keys, for which etcd reads all keys. A snapshot is good without them, too. */
+/** Deadline for the hash and the key count, which scan all keys. A snapshot is valid without them. */
 const SCAN_DEADLINE_MS = 60_000;
 const SILENCE_MS = 60_000;
 
@@ -53,7 +55,7 @@ export const takeSnapshot = async (
     readonly etcd: EtcdClients;
     readonly endpoint: (url: string) => EtcdEndpoint;
     readonly now: () => Date;
-    /** Encrypts the snapshot; absent if it is stored without encryption. */
+    /** The encryption key; absent if the snapshot is stored unencrypted. */
     readonly key?: SnapshotKey | undefined;
     readonly onProgress?: (progress: Progress) => void;
     readonly signal?: AbortSignal;
@@ -93,20 +95,20 @@ export const takeSnapshot = async (
     if (error instanceof EtcdError && error.reason !== 'Cancelled') return undefined;
     throw error;
   };
-  // Both calls read the whole database, so they run while the snapshot is sent. They ask for the revision before the snapshot
-  // began, which the snapshot certainly contains.
+  // Both calls scan the whole database, so run them concurrently with the upload. They use a revision from before the
+  // snapshot started, which it is guaranteed to contain.
   const scan = { ...call, deadlineMs: SCAN_DEADLINE_MS };
   const scanned = Promise.all([
     status.dbSizeInUse > MAX_HASHED_BYTES ? undefined : client.hashKv(status.revision, scan).catch(unlessRefused),
     client.countKeys(status.revision, scan).catch(unlessRefused),
   ]);
-  // If the snapshot fails first, nothing awaits `scanned`. Without this, its failure would end the process.
+  // Prevent an unhandled rejection if the snapshot fails before `scanned` is awaited.
   scanned.catch(() => undefined);
 
   const database = verifiedDatabase(blobs(client.snapshot({ ...call, deadlineMs: SILENCE_MS })), (bytes) =>
     tools.onProgress?.({ bytes, expected: status.dbSize }),
   );
-  // Hashes the bytes as they are stored. So the object can be checked without the key.
+  // Hash the bytes as stored, so that the object can be verified without the key.
   const object =
     encryptionKey === undefined
       ? database
@@ -151,7 +153,7 @@ async function* one(text: string): AsyncGenerator<Uint8Array> {
   yield Buffer.from(text);
 }
 
-/** An earlier try may have stored the snapshot, but ended before it could report that. Then this returns its manifest. */
+/** Returns the manifest if an earlier attempt stored the snapshot but exited before reporting it. */
 const finishedBefore = async (
   store: SnapshotStore,
   key: string,
@@ -161,7 +163,7 @@ const finishedBefore = async (
   const present = await store.find(manifestKey(key), call);
   if (present === undefined || present.owner !== owner) return undefined;
   const manifest = await readManifest(store, key, call).catch((error: unknown) => {
-    // The manifest was altered. It belongs to this snapshot, so the agent stores the database again and writes a new manifest.
+    // The manifest is corrupt but belongs to this snapshot, so store the database again and write a new manifest.
     if (error instanceof ManifestUnreadable) return undefined;
     throw error;
   });

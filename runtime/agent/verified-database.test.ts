@@ -20,8 +20,8 @@ async function* cut(bytes: Uint8Array, lengths: readonly number[]): AsyncGenerat
 const collect = async (bytes: AsyncIterable<Uint8Array>): Promise<Buffer> =>
   Buffer.concat(await Array.fromAsync(bytes));
 
-describe('a database on its way from etcd to a store', () => {
-  test('arrives unchanged for all sizes of chunks, with the digest of the whole', async () => {
+describe('a database streamed from etcd to a store', () => {
+  test('arrives unchanged for all chunk sizes, with the digest of the whole stream', async () => {
     await fc.assert(
       fc.asyncProperty(
         fc.integer({ min: 1, max: 6 }),
@@ -39,7 +39,7 @@ describe('a database on its way from etcd to a store', () => {
     );
   });
 
-  test('with any one bit changed fails before its last chunk is passed on', async () => {
+  test('fails before its last chunk is forwarded if any bit was flipped', async () => {
     await fc.assert(
       fc.asyncProperty(fc.integer({ min: 0, max: 1024 + 31 }), fc.integer({ min: 0, max: 7 }), async (at, bit) => {
         const sent = withDigest(randomBytes(1024));
@@ -48,22 +48,22 @@ describe('a database on its way from etcd to a store', () => {
         await assert.rejects(async () => {
           for await (const bytes of verifiedDatabase(cut(sent, [400, 400])).bytes) passed.push(bytes);
         }, DatabaseDamaged);
-        assert.equal(Buffer.concat(passed).length, 800, 'the last chunk is held back');
+        assert.equal(Buffer.concat(passed).length, 800, 'the last chunk is withheld');
       }),
       { numRuns: 50 },
     );
   });
 
-  test('that ends early fails, at a page boundary too', async () => {
+  test('fails if it is truncated, even at a page boundary', async () => {
     const sent = withDigest(randomBytes(2048));
     for (const length of [0, 20, 32, 512, 1024, 2048, 512 + 32, 2048 + 31]) {
       await assert.rejects(collect(verifiedDatabase(cut(sent.subarray(0, length), [])).bytes), DatabaseDamaged);
     }
   });
 
-  test('has no digest before its end, since an incomplete digest would look valid', async () => {
+  test('has no summary until it is fully read, because a partial digest would look valid', async () => {
     const stream = verifiedDatabase(cut(withDigest(randomBytes(1024)), [100, 100]));
     for await (const _ of stream.bytes) break;
-    assert.throws(() => stream.summary(), /not read to its end/);
+    assert.throws(() => stream.summary(), /has not been fully read/);
   });
 });

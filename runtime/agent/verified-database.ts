@@ -1,11 +1,13 @@
 /**
- * etcd ends the stream of a snapshot with the SHA-256 of what it sent. This passes the stream on and checks that digest. If the
- * database was damaged on its way, the stream fails before its last byte reaches the store, so nothing is stored.
+ * etcd ends a snapshot stream with the SHA-256 of its contents. This forwards the stream and verifies that digest. If
+ * the database was corrupted in transit, the stream fails before its last byte reaches the store, so nothing is stored.
  */
 import { createHash } from 'node:crypto';
 
 const DIGEST_BYTES = 32;
-/** A database file consists of whole pages of at least 512 bytes. So with the digest of 32 bytes it never has full pages. */
+/**
+ * A database file is a multiple of 512 bytes long, so a stream with the digest is always 32 bytes over such a multiple.
+ */
 const PAGE_BYTES = 512;
 
 export class DatabaseDamaged extends Error {
@@ -13,28 +15,28 @@ export class DatabaseDamaged extends Error {
 }
 
 export type DatabaseSummary = {
-  /** Number of bytes that were passed on, with etcd's digest. */
+  /** Number of bytes forwarded, including etcd's digest. */
   readonly sizeBytes: bigint;
-  /** SHA-256 of the same bytes, lower-case hexadecimal. */
+  /** SHA-256 of the same bytes in lowercase hex. */
   readonly sha256: string;
 };
 
 export type VerifiedDatabase = {
   readonly bytes: AsyncIterable<Uint8Array>;
-  /** Throws unless {@link bytes} was read to its end. */
+  /** Throws unless {@link bytes} has been fully consumed. */
   summary(): DatabaseSummary;
 };
 
 /**
- * `bytes` throws {@link DatabaseDamaged} if the stream does not match its digest. It passes the last chunk on only after that
- * check. It needs memory for one chunk and 32 bytes.
+ * `bytes` throws {@link DatabaseDamaged} if the stream does not match its digest, and withholds the last chunk until
+ * that check has passed. It buffers one chunk plus 32 bytes.
  */
 export const verifiedDatabase = (
   chunks: AsyncIterable<Uint8Array>,
   onProgress: (bytes: bigint) => void = () => undefined,
 ): VerifiedDatabase => {
-  // One hash serves for both digests, because hashing costs the most time here. The digest of the database is the state of the
-  // file's hash before the last 32 bytes.
+  // Hashing dominates the cost, so one hash computes both digests: the database's is the state of the file's hash
+  // before the last 32 bytes.
   const hash = createHash('sha256');
   let size = 0n;
   let summary: DatabaseSummary | undefined;
@@ -62,14 +64,14 @@ export const verifiedDatabase = (
     }
     if (lastChunk === undefined || size <= BigInt(DIGEST_BYTES) || size % BigInt(PAGE_BYTES) !== BigInt(DIGEST_BYTES)) {
       throw new DatabaseDamaged(
-        `the snapshot has ${size} bytes, which cannot be a database with its digest: take another snapshot`,
+        `the snapshot has ${size} bytes, which is not a valid size for a database and its digest: take another snapshot`,
       );
     }
     const expected = tail.toString('hex');
     const computed = hash.copy().digest('hex');
     if (computed !== expected) {
       throw new DatabaseDamaged(
-        `the database has SHA-256 ${computed}, but its own digest says ${expected}: it was damaged; take another snapshot, and check the member that it came from if that repeats`,
+        `the database has SHA-256 ${computed}, but its embedded digest is ${expected}: it is corrupt; take another snapshot, and check the source member if this recurs`,
       );
     }
     summary = { sizeBytes: size, sha256: hash.update(tail).digest('hex') };
@@ -79,7 +81,7 @@ export const verifiedDatabase = (
   return {
     bytes: bytes(),
     summary: () => {
-      if (summary === undefined) throw new Error('the database was not read to its end');
+      if (summary === undefined) throw new Error('the database has not been fully read');
       return summary;
     },
   };

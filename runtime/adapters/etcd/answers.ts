@@ -1,47 +1,50 @@
 /**
- * Turns etcd's answers into the values of the port. Numbers and texts may be a stranger's: what etcd cannot have sent throws a
- * RangeError, and the caller gets `BrokenAnswer`.
+ * Converts etcd responses to the port's types. Responses are untrusted input: a value that etcd cannot have sent throws
+ * a RangeError, which reaches the caller as `BrokenAnswer`.
  */
 import type { IMember, IResponseHeader, IStatusResponse } from 'etcd3';
 import { plainText } from '../../../api/plain-text.ts';
 import type { EtcdMember, EtcdMemberStatus, EtcdMembership } from '../../ports/etcd.ts';
 import type { MessageFields } from './message-fields.ts';
 
-/** Numbers of fields that are newer than etcd3's protocol files. */
+/** Numbers of the fields that etcd3's proto files lack. */
 const STATUS_STORAGE_VERSION = 11;
 const STATUS_DB_SIZE_QUOTA = 12;
-/** This field is a message of its own: whether a downgrade is enabled, and to which version. */
+/** A nested message with the downgrade's enabled flag and target version. */
 const STATUS_DOWNGRADE_INFO = 13;
 const DOWNGRADE_ENABLED = 1;
 const DOWNGRADE_TARGET = 2;
 
-/** A cluster has nine members at most, and one more while it replaces one. Members of another operator may be listed too. */
+/**
+ * A cluster has at most nine members, plus one during a replacement. The list may also include another operator's
+ * members.
+ */
 const MAX_MEMBERS = 50;
 const MAX_URLS = 20;
-/** Twice the length of the longest DNS name. */
+/** Twice the maximum length of a DNS name. */
 const MAX_URL_LENGTH = 512;
 const MAX_NAME_LENGTH = 253;
 export const MAX_VERSION_LENGTH = 50;
-/** etcd's messages about alarms have fewer than a hundred characters. */
+/** etcd's alarm messages are shorter than 100 characters. */
 const MAX_ERROR_LENGTH = 300;
 
-/** IDs of members and clusters are unsigned 64-bit numbers, and etcd3 returns them in decimal. */
+/** Member and cluster IDs are unsigned 64-bit integers, which etcd3 returns in decimal. */
 export const hex = (decimal: string): string => BigInt(decimal).toString(16);
 
-/** A size, a revision or an index. The protocol has room for negative ones, but etcd never sends any. */
+/** Parses a size, revision or index. The protocol allows negative values, but etcd never sends them. */
 export const amount = (decimal: string): bigint => {
   const value = BigInt(decimal);
-  if (value < 0n) throw new RangeError(`${decimal} is no amount`);
+  if (value < 0n) throw new RangeError(`unexpected negative value ${decimal}`);
   return value;
 };
 
 const version = (text: string): string => plainText(text, MAX_VERSION_LENGTH);
 
-/** Never shortened: the runtime may write a URL back to etcd as it is. */
+/** URLs are validated rather than truncated, because the controller may write them back to etcd. */
 const checkedURLs = (urls: readonly string[]): readonly string[] => {
-  if (urls.length > MAX_URLS) throw new RangeError(`a member with ${urls.length} URLs`);
+  if (urls.length > MAX_URLS) throw new RangeError(`member has too many URLs (${urls.length})`);
   const odd = urls.find((url) => plainText(url, MAX_URL_LENGTH) !== url);
-  if (odd !== undefined) throw new RangeError(`a member with the URL ${plainText(odd, 100)}`);
+  if (odd !== undefined) throw new RangeError(`member has the invalid URL ${plainText(odd, 100)}`);
   return urls;
 };
 
@@ -55,7 +58,7 @@ const toMember = (member: IMember): EtcdMember => ({
 
 export const toMembership = (answer: { header: IResponseHeader; members: IMember[] }): EtcdMembership => {
   const { header, members } = answer;
-  if (members.length > MAX_MEMBERS) throw new RangeError(`a list of ${members.length} members`);
+  if (members.length > MAX_MEMBERS) throw new RangeError(`too many members (${members.length})`);
   return {
     clusterId: hex(header.cluster_id),
     members: members.map(toMember).toSorted((a, b) => (a.id.padStart(16, '0') < b.id.padStart(16, '0') ? -1 : 1)),

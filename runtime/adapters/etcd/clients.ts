@@ -3,8 +3,8 @@ import type { EtcdClients, EtcdEndpoint, EtcdMemberClient } from '../../ports/et
 import { createMemberClient, type MemberClientOptions } from './member-client.ts';
 
 /**
- * Keeps one client for each endpoint and its credentials. Without a connection a client needs a few hundred bytes, so the clients
- * of 1500 settled members cost very little. `forget` drops the clients of a member that is gone.
+ * Caches one client per endpoint and credentials. A disconnected client takes a few hundred bytes, so caching clients
+ * for 1,500 idle members is cheap. `forget` drops the clients of a removed member.
  */
 export const createEtcdClients = (options: MemberClientOptions = {}): EtcdClients => {
   const shared = new Map<string, EtcdMemberClient>();
@@ -32,10 +32,13 @@ export const createEtcdClients = (options: MemberClientOptions = {}): EtcdClient
   };
 };
 
-/** A digest, because the keys of the map must not contain passwords. Each part follows its length, so that parts cannot mix. */
+/**
+ * The cache key is a digest so that it contains no passwords. Each part is length-prefixed to keep the encoding
+ * unambiguous.
+ */
 const identityOf = ({ url, tls, auth, token }: EtcdEndpoint): string => {
   const hash = createHash('sha256');
-  // `auth.loginAt` is left out, because it does not change who the client is.
+  // `auth.loginAt` is omitted because it does not affect the client's identity.
   const parts = [url, tls?.ca, tls?.certificate, tls?.key, tls?.serverName, auth?.username, auth?.password, token];
   for (const part of parts) {
     const bytes = part === undefined ? undefined : Buffer.from(part);

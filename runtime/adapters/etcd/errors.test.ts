@@ -4,7 +4,7 @@ import type { EtcdErrorReason } from '../../ports/etcd.ts';
 import { meaningOf } from './errors.ts';
 import { GrpcError } from './wire.ts';
 
-/** Codes and messages that etcd 3.5 and 3.6, grpc-js 1.14 and Node 24 really send. */
+/** Actual codes and messages from etcd 3.5 and 3.6, grpc-js 1.14 and Node.js 24. */
 const cases: readonly (readonly [code: number, details: string, EtcdErrorReason, mayHaveHappened: boolean])[] = [
   [14, 'etcdserver: unhealthy cluster', 'UnhealthyCluster', false],
   [9, 'etcdserver: can only promote a learner member which is in sync with leader', 'LearnerNotReady', false],
@@ -58,16 +58,16 @@ const cases: readonly (readonly [code: number, details: string, EtcdErrorReason,
   [2, 'something new', 'Unknown', true],
 ];
 
-describe('the meaning of a gRPC failure', () => {
+describe('gRPC error classification', () => {
   for (const [code, details, reason, mayHaveHappened] of cases) {
-    test(`${code} "${details.slice(0, 90)}" is ${reason}, and the change ${mayHaveHappened ? 'may be' : 'is not'} made`, () => {
+    test(`${code} "${details.slice(0, 90)}" is ${reason}, and a write ${mayHaveHappened ? 'may have been' : 'was not'} applied`, () => {
       assert.deepEqual(meaningOf({ code, details }, true), { reason, mayHaveHappened });
       assert.deepEqual(meaningOf({ code, details }, false), { reason, mayHaveHappened: false });
     });
   }
 });
 
-test('the message of a failure has no label of grpc-js without a text', () => {
+test("strips grpc-js's empty resolution note from the message", () => {
   const said = 'No connection established. Last error: Error: connect ECONNREFUSED 10.0.0.7:2379';
   assert.equal(new GrpcError({ code: 14, details: `${said}. Resolution note: ` }).message, said);
   const noted = `${said}. Resolution note: no address`;

@@ -1,6 +1,6 @@
 /**
- * Finds out what a gRPC failure from etcd means. The code is not enough: etcd sends FailedPrecondition for eight different
- * refusals.
+ * Classifies gRPC errors from etcd. The status code alone is not enough: etcd uses FailedPrecondition for eight
+ * different errors.
  */
 
 import type { EtcdErrorReason } from '../../ports/etcd.ts';
@@ -13,8 +13,8 @@ const DEADLINE_EXCEEDED = 4;
 const UNAVAILABLE = 14;
 
 /**
- * Sentences of etcd's errors, the more specific first. They are searched within the text, because etcd 3.5 sends some errors as
- * an inner package words them ("auth: user name is empty", code Unknown).
+ * etcd's error messages, most specific first. They are matched as substrings because etcd 3.5 passes some errors
+ * through from internal packages ("auth: user name is empty", code Unknown).
  */
 const sentences: readonly (readonly [part: string, reason: EtcdErrorReason, mayHaveHappened: boolean])[] = [
   ['which is in sync with leader', 'LearnerNotReady', false],
@@ -29,7 +29,7 @@ const sentences: readonly (readonly [part: string, reason: EtcdErrorReason, mayH
   ['rpc not supported for learner', 'NotServedByLearner', false],
   ['bad leader transferee', 'BadLeaderTarget', false],
   ['not leader', 'NotLeader', false],
-  // With one of the next three errors etcd stops waiting for the commit of a request. The request may still be committed.
+  // The next three mean that etcd stopped waiting for the request to commit, which it may still do.
   ['leader changed', 'LeaderChanged', true],
   ['request timed out', 'ServerTimeout', true],
   ['server stopped', 'Unavailable', true],
@@ -37,7 +37,7 @@ const sentences: readonly (readonly [part: string, reason: EtcdErrorReason, mayH
   ['database space exceeded', 'NoSpace', false],
   ['corrupt cluster', 'Corrupt', false],
   ['too many requests', 'RateLimited', false],
-  // The next two are gRPC's own, for an answer above the largest size that this process accepts.
+  // The next two come from gRPC itself, when a response exceeds this process's size limit.
   ['Received message larger than max', 'BrokenAnswer', true],
   ['Received message that decompresses', 'BrokenAnswer', true],
   ['has been compacted', 'Compacted', false],
@@ -47,7 +47,8 @@ const sentences: readonly (readonly [part: string, reason: EtcdErrorReason, mayH
   ['root user does not have root role', 'RootMissing', false],
   ['user name already exists', 'UserExists', false],
   ['role name already exists', 'RoleExists', false],
-  // The name in the client certificate is not a user of etcd. For a wrong name with a password etcd sends "authentication failed".
+  // The client certificate's common name is not an etcd user. With a password, an unknown user gets "authentication
+  // failed".
   ['user name not found', 'PermissionDenied', false],
   ['auth: user not found', 'PermissionDenied', false],
   ['user name is empty', 'AuthRequired', false],
@@ -60,7 +61,7 @@ const sentences: readonly (readonly [part: string, reason: EtcdErrorReason, mayH
   ['not capable', 'Unsupported', false],
 ];
 
-/** Used if none of the sentences fits. */
+/** Fallback for errors whose message is not listed above. */
 const codes: ReadonlyMap<number, Meaning> = new Map([
   [3, { reason: 'InvalidRequest', mayHaveHappened: false }],
   [7, { reason: 'PermissionDenied', mayHaveHappened: false }],
@@ -72,19 +73,22 @@ const codes: ReadonlyMap<number, Meaning> = new Map([
   [16, { reason: 'InvalidAuth', mayHaveHappened: false }],
 ]);
 
-/** Words of Node's TLS errors and of TLS alerts. gRPC puts them into the text of an Unavailable. */
+/** Matches Node.js TLS errors and TLS alerts, which gRPC embeds in the details of an Unavailable error. */
 const tls =
   /certificate|self.signed|altnames|\balert\b|\bSSL\b|wrong version number|unknown ca|UNABLE_TO_|ERR_TLS|ERR_SSL/i;
 
-/** The cause of a TLS error, without OpenSSL's source lines, gRPC's preamble, and advice that is meant for users of Node.js. */
+/**
+ * Extracts the cause of a TLS error, dropping OpenSSL source locations, gRPC's preamble and advice meant for Node.js
+ * users.
+ */
 export const tlsCause = (details: string): string =>
   /SSL routines:[^:]*:([^:]+)/.exec(details)?.[1] ??
   details.replace(/^.*Last error: (Error[^:]*: )?/, '').replace(/; if the root CA is installed locally.*/, '');
 
-/** Errors from before the request was sent, because there was no connection. */
+/** Matches connection errors that occur before the request is sent. */
 const neverSent = /No connection established|Name resolution failed|before call started|Failed to connect/i;
 
-/** `writes` is true if the request can change something. */
+/** `writes` is true for a mutating request. */
 export const meaningOf = (failure: GrpcFailure, writes: boolean): Meaning => {
   const found = meaning(failure);
   return writes ? found : { ...found, mayHaveHappened: false };
@@ -92,7 +96,7 @@ export const meaningOf = (failure: GrpcFailure, writes: boolean): Meaning => {
 
 const meaning = ({ code, details }: GrpcFailure): Meaning => {
   if (code === DEADLINE_EXCEEDED) return { reason: 'Timeout', mayHaveHappened: true };
-  // The server cancelled the call. Calls that the runtime cancels are handled before.
+  // The server cancelled the call. Cancellation by the controller is handled earlier.
   if (code === CANCELLED) return { reason: 'Unavailable', mayHaveHappened: true };
 
   const sentence = sentences.find(([part]) => details.includes(part));
@@ -101,7 +105,7 @@ const meaning = ({ code, details }: GrpcFailure): Meaning => {
   if (code === UNAVAILABLE) {
     const sent = !neverSent.test(details);
     if (tls.test(details)) return { reason: 'TlsRefused', mayHaveHappened: sent };
-    // All of etcd's own errors have this prefix. The others come from the connection.
+    // etcd's own errors all have this prefix, so anything else is a transport error.
     return { reason: details.includes('etcdserver:') ? 'Unavailable' : 'Unreachable', mayHaveHappened: sent };
   }
   return codes.get(code) ?? { reason: 'Unknown', mayHaveHappened: true };

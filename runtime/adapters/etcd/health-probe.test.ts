@@ -21,7 +21,7 @@ const serving = async (listener: RequestListener, host = '127.0.0.1') => {
   };
 };
 
-/** For an answer that comes at once, unless the machine is busy. */
+/** A generous deadline for responses that are immediate unless the machine is busy. */
 const PATIENT = { deadlineMs: 20_000 };
 
 const refuses = async (call: Promise<unknown>, reason: EtcdErrorReason): Promise<void> => {
@@ -46,8 +46,8 @@ etcd_server_quota_backend_bytes 8.589934592e+09
 etcd_server_quota_backend_bytes_other 7
 `;
 
-describe('the metrics of a member', () => {
-  test('are found by their whole names, also with large numbers, and a label counts only if its value is 1', () => {
+describe('member metrics', () => {
+  test('are matched by full name, support large numbers, and use only the info series with value 1', () => {
     assert.deepEqual(readEtcdMetrics(exposition), {
       hasLeader: true,
       isLeader: false,
@@ -59,13 +59,13 @@ describe('the metrics of a member', () => {
     });
   });
 
-  test('are unknown if they are missing, and neither zero nor false', () => {
+  test('are undefined when missing, rather than zero or false', () => {
     for (const value of Object.values(readEtcdMetrics('# nothing\n'))) assert.equal(value, undefined);
     assert.equal(readEtcdMetrics('etcd_debugging_mvcc_current_revision NaN\n').currentRevision, undefined);
   });
 });
 
-/** Text that counts how much of it is looked at. */
+/** A string that counts how many characters are scanned. */
 const counted = (text: string) => {
   let looked = 0;
   const count =
@@ -86,28 +86,28 @@ const counted = (text: string) => {
   };
 };
 
-describe('metrics that an enemy makes', () => {
+describe('malicious metrics', () => {
   for (const [what, piece] of [
-    ['labels that do not end', 'etcd_server_version{server_version="a" '],
-    ['lines that do not end', 'etcd_cluster_version{} '],
+    ['unterminated labels', 'etcd_server_version{server_version="a" '],
+    ['unterminated lines', 'etcd_cluster_version{} '],
     ['empty lines', '\n\n\n\n\n\n\n\n'],
   ] as const) {
-    test(`are read in a time that depends only on their length: ${what}`, () => {
+    test(`are parsed in linear time: ${what}`, () => {
       const whole = piece.repeat((1024 * 1024) / piece.length);
       const { text, looked } = counted(whole);
       assert.equal(readEtcdMetrics(text).version, undefined);
-      // A newline is looked for once, the beginning of the line is compared, and the line is copied. Fewer characters mean that
-      // the text was read in a way that is not counted.
+      // The parser searches for a newline once, compares the line's prefix and copies the line. A lower count would
+      // mean that the text was read in a way that is not instrumented.
       assert.ok(looked() >= whole.length && looked() < 10 * whole.length, `${looked()} characters`);
     });
   }
 
   for (const [what, piece] of [
-    ['lines that almost count', 'etcd_server_version{server_version="a"} 0\n'],
+    ['info series with value 0', 'etcd_server_version{server_version="a"} 0\n'],
     ['braces', 'etcd_server_version{{{{{{{{{{{{{{{{{{{{{{{{\n'],
-    ['names alone', 'etcd_\n'],
+    ['bare names', 'etcd_\n'],
   ] as const) {
-    test(`are refused if there are too many, before most of the text is read: ${what}`, async () => {
+    test(`are rejected early if there are too many: ${what}`, async () => {
       const whole = piece.repeat((1024 * 1024) / piece.length);
       const { text, looked } = counted(whole);
       assert.throws(() => readEtcdMetrics(text), /more than 5000 metrics/);
@@ -141,7 +141,7 @@ describe('the health probe', () => {
     assert.deepEqual(await probe.livez(server.url, PATIENT), { ok: true });
   });
 
-  test('reports a silent member as Timeout, also in the middle of an answer, and stops if its caller aborts', async () => {
+  test('reports an unresponsive member as Timeout, even mid-response, and stops when the caller aborts', async () => {
     await using silent = await serving(() => undefined);
     await refuses(probe.livez(silent.url, { deadlineMs: 50 }), 'Timeout');
     await using stuck = await serving((_, response) => {
@@ -162,7 +162,7 @@ describe('the health probe', () => {
     await refuses(probe.livez(broken.url, PATIENT), 'Unreachable');
   });
 
-  test('follows no redirect, which could lead anywhere', async () => {
+  test('does not follow redirects', async () => {
     let asked = 0;
     await using secret = await serving((_, response) => {
       asked += 1;
@@ -176,7 +176,7 @@ describe('the health probe', () => {
     assert.equal(asked, 0);
   });
 
-  test('refuses an endless answer, and a page that is not from etcd', async () => {
+  test('rejects an endless response, and one that is not from etcd', async () => {
     await using endless = await serving((_, response) => {
       const more = () => {
         while (response.write(Buffer.alloc(256 * 1024, 'x')));

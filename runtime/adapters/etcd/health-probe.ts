@@ -4,9 +4,9 @@ import { AnswerTooLong, type ShortAnswer, shortAnswer } from '../short-answer.ts
 import { readEtcdMetrics } from './metrics-text.ts';
 
 const READ_MS = 2_000;
-/** The /metrics of an idle member have 170 kB. A much longer answer is not from etcd, and must not fill the memory. */
+/** An idle member's /metrics response is 170 kB. A much larger one is not from etcd and must not exhaust memory. */
 const MAX_METRICS_BYTES = 1024 * 1024;
-/** A line for each check of etcd. */
+/** The response has one line per health check. */
 const MAX_HEALTH_BYTES = 16 * 1024;
 const MAX_REMARK_LENGTH = 512;
 
@@ -24,8 +24,8 @@ const ask = async (
   try {
     return await shortAnswer(new URL(`/${operation}`, url), mostBytes, signal);
   } catch (cause) {
-    if (call?.signal?.aborted === true) throw fault('Cancelled', 'the caller gave up', cause);
-    if (deadline.aborted) throw fault('Timeout', `no answer in ${deadlineMs} ms`, cause);
+    if (call?.signal?.aborted === true) throw fault('Cancelled', 'cancelled by the caller', cause);
+    if (deadline.aborted) throw fault('Timeout', `no response within ${deadlineMs} ms`, cause);
     const detail = cause instanceof Error ? cause.message : String(cause);
     throw fault(cause instanceof AnswerTooLong ? 'BrokenAnswer' : 'Unreachable', detail, cause);
   }
@@ -35,12 +35,12 @@ const probe = async (operation: 'livez' | 'readyz', url: string, call: EtcdCall 
   const { status, body } = await ask(operation, url, MAX_HEALTH_BYTES, call);
   if (status === 200) return { ok: true };
   const text = body.toString('utf8');
-  // etcd lists each check on a line: [+] passed, [-] failed.
+  // etcd lists one check per line, prefixed with [+] if it passed or [-] if it failed.
   const failed = text.split('\n').filter((line) => line.startsWith('[-]'));
   return { ok: false, why: plainText(`${status} ${failed.length > 0 ? failed.join('; ') : text}`, MAX_REMARK_LENGTH) };
 };
 
-/** Reads the plain HTTP port of members. It opens a new connection for each question. */
+/** Probes a member's plain HTTP port, using a new connection for each request. */
 export const createEtcdHealthProbe = (): EtcdHealthProbe => ({
   livez: (url, call) => probe('livez', url, call),
   readyz: (url, call) => probe('readyz', url, call),

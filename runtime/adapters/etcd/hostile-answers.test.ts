@@ -6,7 +6,7 @@ import { createMemberClient } from './member-client.ts';
 import { faultOf, field, frame, header, many, Stub } from './stub-member.fixture.ts';
 
 const MIB = 1024 * 1024;
-/** For an answer that comes at once, unless the machine is busy. */
+/** A generous deadline for responses that are immediate unless the machine is busy. */
 const PATIENT = { deadlineMs: 20_000 };
 
 const asked = async <T>(body: Uint8Array, ask: (client: EtcdMemberClient) => Promise<T>): Promise<T> => {
@@ -22,10 +22,10 @@ const asked = async <T>(body: Uint8Array, ask: (client: EtcdMemberClient) => Pro
 
 const members = (client: EtcdMemberClient) => client.memberList({ linearizable: false }, PATIENT);
 
-describe('an answer that an enemy makes', () => {
+describe('a malicious response', () => {
   const nobody = field(2, '');
 
-  test('is refused by its size, before it becomes objects', async () => {
+  test('is rejected for its size before it is decoded', async () => {
     for (const [what, body, ask] of [
       ['members', many(MIB, nobody), members],
       ['an error', field(8, Buffer.alloc(MIB)), (client) => client.status(PATIENT)],
@@ -33,11 +33,11 @@ describe('an answer that an enemy makes', () => {
     ] as [string, Buffer, (client: EtcdMemberClient) => Promise<unknown>][]) {
       const fault = await faultOf(asked(Buffer.concat([header, body]), ask));
       assert.equal(fault.reason, 'BrokenAnswer', what);
-      assert.match(fault.message, /has \d+ bytes, and at most 262144 are read/, what);
+      assert.match(fault.message, /has \d+ bytes, which exceeds the limit of 262144/, what);
     }
   });
 
-  test('is refused by the number of its fields, before it becomes objects', async () => {
+  test('is rejected for its field count before it is decoded', async () => {
     const body = Buffer.concat([header, many(125_000, nobody)]);
     const before = process.resourceUsage().maxRSS;
     for (let i = 0; i < 5; i += 1) {
@@ -45,11 +45,11 @@ describe('an answer that an enemy makes', () => {
       assert.equal(fault.reason, 'BrokenAnswer');
       assert.match(fault.message, /more than 1000 fields/);
     }
-    // Measured: 5 MiB. Decoded, these answers take 200 MiB.
+    // Memory grows by about 5 MiB, whereas decoding these responses would take 200 MiB.
     assert.ok((process.resourceUsage().maxRSS - before) / 1024 < 100);
   });
 
-  test('is refused if it is small only while it is compressed', async () => {
+  test('is rejected if it exceeds the limit after decompression', async () => {
     await using stub = await Stub.listen();
     stub.answer = (_, stream) => {
       const body = frame(gzipSync(Buffer.alloc(64 * MIB)));
@@ -64,7 +64,7 @@ describe('an answer that an enemy makes', () => {
     client.close();
   });
 
-  test('ends at the deadline if it comes byte by byte', async () => {
+  test('times out if it trickles in byte by byte', async () => {
     await using stub = await Stub.listen();
     stub.answer = (_, stream) => {
       stream.respond({ ':status': 200, 'content-type': 'application/grpc' });
@@ -77,23 +77,23 @@ describe('an answer that an enemy makes', () => {
     client.close();
   });
 
-  test('has no number that etcd cannot have sent', async () => {
-    // Field 3 is the size of the database: minus one.
+  test('is rejected if it has a number that etcd cannot have sent', async () => {
+    // Field 3 is the database size, set to -1.
     const minusOne = Buffer.from([0x18, ...Array.from({ length: 9 }, () => 0xff), 0x01]);
     const fault = await faultOf(asked(Buffer.concat([header, minusOne]), (client) => client.status(PATIENT)));
-    assert.match(fault.message, /BrokenAnswer.*-1 is no amount/);
+    assert.match(fault.message, /BrokenAnswer.*unexpected negative value -1/);
   });
 
-  test('has no URL that the runtime could not write back as it is', async () => {
+  test('is rejected if it has a URL that could not be written back unchanged', async () => {
     for (const url of ['x'.repeat(1_000), 'http://a:2380\u001b[2J']) {
       const list = Buffer.concat([header, field(2, field(3, url))]);
-      assert.match((await faultOf(asked(list, members))).message, /BrokenAnswer.*a member with the URL/);
+      assert.match((await faultOf(asked(list, members))).message, /BrokenAnswer.*member has the invalid URL/);
     }
     const urls = Buffer.concat([header, field(2, many(1_000, field(3, 'a')))]);
-    assert.match((await faultOf(asked(urls, members))).message, /BrokenAnswer.*a member with 1000 URLs/);
+    assert.match((await faultOf(asked(urls, members))).message, /BrokenAnswer.*member has too many URLs \(1000\)/);
   });
 
-  test('brings only short texts on one line into statuses and logs', async () => {
+  test('contributes only short single-line text to statuses and logs', async () => {
     const long = `\u001b[2J\n${'x'.repeat(10_000)}`;
     const status = await asked(Buffer.concat([header, field(2, long), field(8, long)]), (client) =>
       client.status(PATIENT),
@@ -112,8 +112,8 @@ describe('an answer that an enemy makes', () => {
   });
 });
 
-describe('an honest answer', () => {
-  test('may list nine members with the longest names, and a few of another operator', async () => {
+describe('a legitimate response', () => {
+  test("may list nine members with maximum-length names, plus another operator's members", async () => {
     const host = `${'a'.repeat(63)}.${'b'.repeat(63)}.${'c'.repeat(63)}.svc.cluster.local`;
     const one = (id: number) =>
       field(
@@ -131,14 +131,14 @@ describe('an honest answer', () => {
     assert.deepEqual(list.members[0]?.clientURLs, [`https://${host}:2379`, `https://${host}:12379`]);
   });
 
-  test('may have an alarm of each member that ever was', async () => {
+  test('may have an alarm for every member that ever existed', async () => {
     const alarm = field(2, [8, 1, 16, 1] as unknown as Uint8Array);
     const alarms = await asked(Buffer.concat([header, many(500, alarm)]), (client) => client.alarms(PATIENT));
     assert.equal(alarms.length, 500);
   });
 
-  test('may have a value as large as etcd stores', async () => {
-    // A value within a key within the answer.
+  test('may contain the largest value that etcd stores', async () => {
+    // The value is nested in a KeyValue, which is nested in the response.
     const body = Buffer.concat([header, field(2, field(5, Buffer.alloc(1.5 * MIB, 7)))]);
     assert.equal((await asked(body, (client) => client.get('a', PATIENT)))?.value.length, 1.5 * MIB);
   });

@@ -1,6 +1,6 @@
 /**
- * Gets the token that a client sends with its calls, and another one when etcd refuses it. A learner gives out no tokens, so its
- * clients log in at a voter.
+ * Obtains a client's auth token, and refreshes it when etcd rejects it. Learners do not issue tokens, so their clients
+ * authenticate against a voter.
  */
 
 import type { EtcdAuth, EtcdEndpoint } from '../../ports/etcd.ts';
@@ -8,10 +8,10 @@ import { meaningOf } from './errors.ts';
 import { GrpcError, Wire } from './wire.ts';
 
 const AUTHENTICATE_MS = 5_000;
-/** A signed token has some hundred characters. It is sent in a header with each call. */
+/** A JWT is a few hundred characters long. The token must be valid in a header, because it is sent with every call. */
 const USABLE_TOKEN = /^[\x21-\x7e]{1,8192}$/;
 
-/** A token that may still be on its way. Undefined means that the client calls without one. */
+/** A possibly pending token. Resolves to undefined if calls need no token. */
 export type Token = Promise<string | undefined>;
 
 export class Login {
@@ -23,12 +23,12 @@ export class Login {
     this.#endpoint = endpoint;
   }
 
-  /** Whether the last login gave a JWT, which has three parts. */
+  /** Whether the last token was a JWT, recognized by its three parts. */
   get isSigned(): boolean {
     return this.#isSigned;
   }
 
-  /** Several calls wait for the same login. */
+  /** Concurrent calls share one login. */
   token(wire: Wire): Token {
     const { auth, token } = this.#endpoint;
     if (auth === undefined) return Promise.resolve(token);
@@ -37,12 +37,12 @@ export class Login {
   }
 
   /**
-   * Forgets the token if etcd refused the call because of it, so that the next call of `token` logs in again. Returns whether that
-   * was the cause. Then the request can be sent again.
+   * Drops the cached token if `failure` is an invalid-token error, so that the next `token` call authenticates again.
+   * Returns true in that case, which means that the request can be retried.
    */
   forgetIfRefused(used: Token, failure: unknown): boolean {
     if (this.#endpoint.auth === undefined || !refusesToken(failure)) return false;
-    // If another call has got a new token already, that one stays.
+    // Keep the token if a concurrent call has already refreshed it.
     if (this.#token === used) this.#token = undefined;
     return true;
   }
@@ -54,17 +54,17 @@ export class Login {
       return token;
     } catch (failure) {
       this.#token = undefined;
-      // A client may have a password before authentication is turned on, and after it was turned off.
+      // A client may have a password before authentication is enabled or after it has been disabled.
       if (failure instanceof GrpcError && failure.details.includes('authentication is not enabled')) return undefined;
       throw failure;
     }
   }
 }
 
-/** etcd checks the token first, so a call that fails like this has changed nothing. */
+/** etcd validates the token first, so a call that fails this way had no effect. */
 const refusesToken = (failure: unknown): boolean =>
   failure instanceof GrpcError &&
-  // AuthRequired: a person turned authentication on after this client had found it off.
+  // AuthRequired: the user enabled authentication after this client had found it disabled.
   ['InvalidAuth', 'AuthRequired'].includes(meaningOf(failure, true).reason) &&
   !failure.details.includes('authentication failed');
 
@@ -74,12 +74,12 @@ const logInAtMemberOrVoter = async (wire: Wire, auth: EtcdAuth): Promise<string>
   } catch (failure) {
     const learner = failure instanceof GrpcError && meaningOf(failure, true).reason === 'NotServedByLearner';
     if (!learner) throw failure;
-    // A learner accepts the tokens of the voters, which it learns from raft's log.
+    // A learner accepts tokens issued by voters, which are replicated through the Raft log.
     return logInAtVoter(auth, failure);
   }
 };
 
-/** The first voter that answers decides, because the others would refuse the same password. */
+/** The first voter to respond decides, because the others would reject the same password. */
 const logInAtVoter = async (auth: EtcdAuth, refused: GrpcError): Promise<string> => {
   let failure: unknown = refused;
   for (const place of auth.loginAt?.() ?? []) {
@@ -97,7 +97,7 @@ const logInAtVoter = async (auth: EtcdAuth, refused: GrpcError): Promise<string>
   throw failure;
 };
 
-/** Has its own deadline, because calls with different deadlines wait for it. */
+/** Has its own deadline because it is shared by calls with different deadlines. */
 const logIn = async (wire: Wire, { username, password }: EtcdAuth): Promise<string> => {
   const { answer } = await wire.unary<{ token: string }>(
     'Auth',
@@ -105,8 +105,8 @@ const logIn = async (wire: Wire, { username, password }: EtcdAuth): Promise<stri
     { name: username, password },
     { token: undefined, deadline: new Date(Date.now() + AUTHENTICATE_MS), begun: () => undefined },
   );
-  // gRPC would refuse the token with a message that quotes it.
+  // gRPC would reject an invalid token with an error that quotes it.
   if (!USABLE_TOKEN.test(answer.token))
-    throw new GrpcError({ code: 13, details: 'etcd answered the login without a usable token' });
+    throw new GrpcError({ code: 13, details: 'etcd returned no usable auth token' });
   return answer.token;
 };

@@ -14,8 +14,8 @@ import { createEtcdClients } from './clients.ts';
 import { createMemberClient } from './member-client.ts';
 import { faultOf, frame, header, type Reply, Stub, tokenAnswer } from './stub-member.fixture.ts';
 
-describe('an identity', () => {
-  test('keeps all its 64 bits, unsigned, and no leading zero', async () => {
+describe('a member or cluster ID', () => {
+  test('is an unsigned 64-bit value without leading zeros', async () => {
     await using stub = await Stub.listen();
     // Header: cluster 2^64-1. One member: ID 2^63+1; another: ID 16.
     const highest = [0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0x01];
@@ -48,11 +48,11 @@ describe('a membership change', () => {
       'UnhealthyCluster',
     ],
     ['the server times out', () => ({ grpcStatus: 14, message: 'etcdserver: request timed out' }), 'ServerTimeout'],
-    ['the server fails inside', () => ({ grpcStatus: 13, message: 'oops' }), 'BrokenAnswer'],
+    ['the server has an internal error', () => ({ grpcStatus: 13, message: 'oops' }), 'BrokenAnswer'],
     ['the server aborts', () => ({ grpcStatus: 10, message: 'aborted' }), 'Unknown'],
     ['the server is busy', () => ({ grpcStatus: 8, message: 'etcdserver: too many requests' }), 'RateLimited'],
-    ['the answer cannot be read', () => ({ grpcStatus: 0, body: Buffer.from([0x0a, 0x7f, 0x01]) }), 'BrokenAnswer'],
-    ['the answer is empty', () => ({ grpcStatus: 0 }), 'BrokenAnswer'],
+    ['the response is malformed', () => ({ grpcStatus: 0, body: Buffer.from([0x0a, 0x7f, 0x01]) }), 'BrokenAnswer'],
+    ['the response is empty', () => ({ grpcStatus: 0 }), 'BrokenAnswer'],
     [
       'the connection breaks after the request was sent',
       (stream) => {
@@ -69,7 +69,7 @@ describe('a membership change', () => {
       },
       'Unreachable',
     ],
-    ['nobody answers', () => undefined, 'Timeout'],
+    ['there is no response', () => undefined, 'Timeout'],
   ];
   for (const [what, reply, reason] of badDays) {
     test(`is sent exactly once when ${what}`, async () => {
@@ -80,14 +80,14 @@ describe('a membership change', () => {
       assert.equal(fault.reason, reason, fault.message);
       assert.equal(fault.operation, 'memberAddLearner');
       assert.equal(fault.url, stub.url);
-      // Long enough for a retry with etcd3's or gRPC's own back-off to show.
+      // Long enough to reveal a retry after etcd3's or gRPC's own backoff.
       await delay(150);
       assert.deepEqual(stub.paths(), ['/etcdserverpb.Cluster/MemberAdd']);
       client.close();
     });
   }
 
-  test('may have happened if its connection breaks, but not if there was no connection', async () => {
+  test('may have been applied if the connection breaks, but not if it was never established', async () => {
     await using stub = await Stub.listen();
     stub.answer = (_, stream) => {
       stream.session?.destroy();
@@ -109,7 +109,7 @@ describe('a connection to a member', () => {
     return createMemberClient({ url: stub.url }, { idleMs });
   };
 
-  test('is opened by the first call, and used for all kinds of calls', async () => {
+  test('is opened by the first call and shared by all services', async () => {
     await using stub = await Stub.listen();
     const client = ask(stub);
     await delay(30);
@@ -123,7 +123,7 @@ describe('a connection to a member', () => {
     await stub.allDisconnected();
   });
 
-  test('is closed if no call uses it for a while, and opened again by the next call', async () => {
+  test('is closed when idle and reopened by the next call', async () => {
     await using stub = await Stub.listen();
     const client = ask(stub, 20);
     await client.alarms();
@@ -133,7 +133,7 @@ describe('a connection to a member', () => {
     client.close();
   });
 
-  test('is closed after each call if the idle time is 0', async () => {
+  test('is closed after each call if the idle timeout is 0', async () => {
     await using stub = await Stub.listen();
     const client = ask(stub, 0);
     for (let i = 0; i < 3; i += 1) {
@@ -144,7 +144,7 @@ describe('a connection to a member', () => {
     client.close();
   });
 
-  test('is opened again at once after it was refused, without the growing pauses of gRPC', async () => {
+  test("is retried immediately after being refused, without gRPC's backoff", async () => {
     const [port] = await freePorts(1);
     const client = createMemberClient({ url: `http://127.0.0.1:${port}` });
     for (let i = 0; i < 5; i += 1) assert.equal((await faultOf(client.alarms())).reason, 'Unreachable');
@@ -154,14 +154,14 @@ describe('a connection to a member', () => {
     client.close();
   });
 
-  test('to an IPv6 address works', async () => {
+  test('supports IPv6 addresses', async () => {
     await using stub = await Stub.listen('::1');
     const client = ask(stub);
     await client.alarms();
     client.close();
   });
 
-  test('never goes through a proxy of the environment', async () => {
+  test('ignores proxy environment variables', async () => {
     await using stub = await Stub.listen();
     const client = ask(stub);
     process.env.grpc_proxy = 'http://127.0.0.1:9';
@@ -173,7 +173,7 @@ describe('a connection to a member', () => {
     }
   });
 
-  test('leaves no listener on an AbortSignal that is used for many calls', async () => {
+  test('leaks no listeners on an AbortSignal that is reused for many calls', async () => {
     await using stub = await Stub.listen();
     const client = ask(stub);
     const { signal } = new AbortController();
@@ -184,7 +184,7 @@ describe('a connection to a member', () => {
 });
 
 describe('a token', () => {
-  test('is requested once for many calls, and again after etcd has refused it', async () => {
+  test('is requested once for many calls, and again after etcd rejects it', async () => {
     await using stub = await Stub.listen();
     let valid = 'first';
     stub.answer = ({ path, token }) => {
@@ -206,7 +206,7 @@ describe('a token', () => {
     client.close();
   });
 
-  test('that etcd refuses although it is new fails the call, and the message has no password', async () => {
+  test('fails the call if etcd rejects it when fresh, without leaking the password in the error', async () => {
     await using stub = await Stub.listen();
     stub.answer = ({ path }) =>
       path.endsWith('/Authenticate')
@@ -220,7 +220,7 @@ describe('a token', () => {
     client.close();
   });
 
-  test('that does not arrive delays no call beyond its deadline', async () => {
+  test('that never arrives does not delay a call beyond its deadline', async () => {
     await using stub = await Stub.listen();
     stub.answer = () => undefined;
     const client = createMemberClient({ url: stub.url, auth: { username: 'root', password: 'secret-word' } });
@@ -252,7 +252,7 @@ describe('a snapshot', () => {
     return count;
   };
 
-  test('that ends before its last byte fails, although gRPC reports a success', async () => {
+  test('fails if it is truncated, even though gRPC reports success', async () => {
     await using stub = await Stub.listen();
     const client = streaming(stub, (stream) => stream.end(piece(100, Buffer.alloc(10))));
     const fault = await faultOf(drain(client.snapshot()));
@@ -261,14 +261,14 @@ describe('a snapshot', () => {
     client.close();
   });
 
-  test('that is empty fails', async () => {
+  test('fails if it is empty', async () => {
     await using stub = await Stub.listen();
     const client = streaming(stub, (stream) => stream.end());
     assert.equal((await faultOf(drain(client.snapshot()))).reason, 'BrokenAnswer');
     client.close();
   });
 
-  test('fails with Timeout if no byte comes for too long', async () => {
+  test('fails with Timeout if the stream stalls', async () => {
     await using stub = await Stub.listen();
     const client = streaming(stub, (stream) => stream.write(piece(100, Buffer.alloc(10))));
     assert.equal((await faultOf(drain(client.snapshot({ deadlineMs: 100 })))).reason, 'Timeout');
@@ -290,7 +290,7 @@ describe('a snapshot', () => {
     client.close();
   });
 
-  test('may take longer than its deadline after etcd has refused the first token', async () => {
+  test('may take longer than its deadline after etcd has rejected the first token', async () => {
     await using stub = await Stub.listen();
     let logins = 0;
     stub.answer = ({ path, token }, stream) => {
@@ -308,7 +308,7 @@ describe('a snapshot', () => {
     client.close();
   });
 
-  test('is sent only as fast as it is read, so memory does not grow', async () => {
+  test('applies backpressure, so that memory does not grow', async () => {
     await using stub = await Stub.listen();
     const size = 64 * 1024;
     const pieces = 512;
@@ -332,14 +332,14 @@ describe('a snapshot', () => {
       assert.equal(blob.length, size);
       if (observed === 1) {
         await delay(200);
-        assert.ok(sent < 64, `${sent} of ${pieces} pieces were sent to a reader that took one`);
+        assert.ok(sent < 64, `${sent} of ${pieces} chunks were sent although the reader consumed only one`);
       }
     }
     assert.equal(observed, pieces);
     client.close();
   });
 
-  test('ends at the server when the reader stops or aborts', async () => {
+  test('is cancelled on the server when the reader stops or aborts', async () => {
     await using stub = await Stub.listen();
     const ended = Promise.withResolvers<void>();
     let streams = 0;
@@ -431,7 +431,7 @@ describe('TLS', () => {
     },
   });
 
-  test('checks the name in the certificate of a member, although it connects to an address', async () => {
+  test("verifies the name in a member's certificate when connecting by IP address", async () => {
     await using stub = await Stub.listen('127.0.0.1', await serverOptions());
     stub.answer = () => ({ grpcStatus: 0, body: header });
     const client = createMemberClient(await endpoint(stub.url, 'ours', 'client', 'blue-0-a.blue.shop.svc'));
@@ -440,14 +440,14 @@ describe('TLS', () => {
   });
 
   const refused: readonly (readonly [string, string, string | undefined, string | undefined])[] = [
-    ['a server of a foreign authority', 'foreign', 'client', 'blue-0-a.blue.shop.svc'],
-    ['a server under another name', 'ours', 'client', 'red-0-a.red.shop.svc'],
-    ['a server by an address that its certificate lacks', 'ours', 'client', undefined],
+    ['a server certificate from an untrusted CA', 'foreign', 'client', 'blue-0-a.blue.shop.svc'],
+    ['a server certificate for another name', 'ours', 'client', 'red-0-a.red.shop.svc'],
+    ['a server certificate that lacks the IP address', 'ours', 'client', undefined],
     ['a client without a certificate', 'ours', undefined, 'blue-0-a.blue.shop.svc'],
-    ['a client of a foreign authority', 'ours', 'stranger', 'blue-0-a.blue.shop.svc'],
+    ['a client certificate from an untrusted CA', 'ours', 'stranger', 'blue-0-a.blue.shop.svc'],
   ];
   for (const [what, ca, identity, serverName] of refused) {
-    test(`is refused with ${what}`, async () => {
+    test(`fails with ${what}`, async () => {
       await using stub = await Stub.listen('127.0.0.1', await serverOptions());
       stub.answer = () => ({ grpcStatus: 0, body: header });
       const client = createMemberClient(await endpoint(stub.url, ca, identity, serverName));
@@ -458,7 +458,7 @@ describe('TLS', () => {
     });
   }
 
-  test('is used even for a URL that begins with http by mistake, so that no password is sent without encryption', async () => {
+  test('is used even if the URL starts with http by mistake, so that no password is sent in plaintext', async () => {
     await using stub = await Stub.listen();
     const wrong = await endpoint(stub.url, 'ours', undefined, 'blue-0-a.blue.shop.svc');
     const client = createMemberClient({ ...wrong, auth: { username: 'root', password: 'secret-word' } });
@@ -469,7 +469,7 @@ describe('TLS', () => {
 });
 
 describe('shared clients', () => {
-  test('are the same for the same member and credentials, and different otherwise', () => {
+  test('are reused only for the same member and credentials', () => {
     const clients = createEtcdClients();
     const url = 'http://10.0.0.1:2379';
     const auth = { username: 'root', password: 'a' };
@@ -491,7 +491,7 @@ describe('shared clients', () => {
     clients.close();
   });
 
-  test('are closed when their member is gone, and clients of other members stay open', async () => {
+  test("are closed when their member is removed, while other members' clients stay open", async () => {
     await using gone = await Stub.listen();
     await using stays = await Stub.listen();
     for (const stub of [gone, stays]) stub.answer = () => ({ grpcStatus: 0, body: header });

@@ -1,6 +1,6 @@
 /**
- * Implements the etcd port: which request each call sends, and what its answer means. `request.ts` sends the requests, over the
- * connection that `shared-wire.ts` keeps and with the token that `login.ts` gets.
+ * Implements the etcd port by mapping each method to a request and decoding the response. `request.ts` sends the
+ * requests, using the connection from `shared-wire.ts` and the token from `login.ts`.
  */
 
 import type {
@@ -35,17 +35,17 @@ const SCAN_MS = 30_000;
 const DEFRAGMENT_MS = 60_000;
 const SNAPSHOT_SILENCE_MS = 30_000;
 
-/** Numbers and not names of the enumerations: etcd3 would send 0, without an error, for a name that it spells differently. */
+/** Numeric enum values, because etcd3 silently sends 0 for a name that it spells differently. */
 const ALARM_ACTION = { get: 0, deactivate: 2 };
 const ALARM = { NOSPACE: 1, CORRUPT: 2 };
 const DOWNGRADE = { validate: 0, enable: 1, cancel: 2 };
 
-/** Numbers of fields that are newer than etcd3's protocol files. */
+/** Numbers of the fields that etcd3's proto files lack. */
 const HASH_KV_HASH_REVISION = 4;
 const AUTH_STATUS_REVISION = 3;
 
 export type MemberClientOptions = {
-  /** How long an unused connection stays open; 0 closes it after each call. Default two minutes. */
+  /** Idle timeout of the connection; 0 closes it after each call. Defaults to two minutes. */
   readonly idleMs?: number | undefined;
 };
 
@@ -60,7 +60,7 @@ const change = (name: string, call: EtcdCall | undefined, deadlineMs = CHANGE_MS
   writes: true,
 });
 
-/** gRPC calls a stream a success even if it ends before its last byte. */
+/** Detects a truncated stream, which gRPC reports as a success. */
 async function* toChunks(pieces: AsyncIterable<ISnapshotResponse>): AsyncGenerator<EtcdSnapshotChunk, void, undefined> {
   let left: bigint | undefined;
   for await (const piece of pieces) {
@@ -72,10 +72,10 @@ async function* toChunks(pieces: AsyncIterable<ISnapshotResponse>): AsyncGenerat
   throw new GrpcError({ code: 13, details: what });
 }
 
-/** In a range of keys, one zero byte is the lowest key at the beginning, and the end of all keys at the end. */
+/** In a range request, a single zero byte means "from the first key" as `key` and "to the last key" as `range_end`. */
 const ZERO = Buffer.alloc(1);
 
-/** A client of one member. It connects with the first call, and disconnects after `idleMs` without a call. */
+/** Creates a client for one member. It connects lazily and disconnects after `idleMs` without a call. */
 export const createMemberClient = (endpoint: EtcdEndpoint, options: MemberClientOptions = {}): EtcdMemberClient => {
   const { url } = endpoint;
   const closing = new AbortController();
@@ -95,7 +95,7 @@ export const createMemberClient = (endpoint: EtcdEndpoint, options: MemberClient
       reason: 'InvalidRequest',
       operation: operation.name,
       url,
-      detail: `"${id}" is no member ID; give lower-case hexadecimal as etcdctl prints it`,
+      detail: `invalid member ID "${id}"; use lowercase hexadecimal, as printed by etcdctl`,
       mayHaveHappened: false,
     });
   };
@@ -150,10 +150,10 @@ export const createMemberClient = (endpoint: EtcdEndpoint, options: MemberClient
           (answer: { enabled?: boolean }) => answer.enabled === true,
         );
         if (!enabled) return 'off';
-        // etcd 3.7 answers AuthStatus to every client, but only a client with the root role may read the root user.
+        // etcd 3.7 allows any client to call AuthStatus, but reading the root user requires the root role.
         return await ask(operation, ['Auth', 'UserGet'], { name: 'root' }, () => 'onForRoot' as const);
       } catch (failure) {
-        // etcd refuses these requests only if authentication is on and the client is not root.
+        // etcd rejects these requests only if authentication is enabled and the client is not root.
         if (failure instanceof EtcdError && ['AuthRequired', 'PermissionDenied'].includes(failure.reason)) {
           return 'onForOthers';
         }
@@ -230,7 +230,7 @@ export const createMemberClient = (endpoint: EtcdEndpoint, options: MemberClient
       ask(
         read('keySizes', call, SCAN_MS),
         ['KV', 'Range'],
-        // The next key in order is the last one with a zero byte behind it.
+        // Appending a zero byte gives the smallest key greater than `after`.
         { key: Buffer.concat([after, ZERO]), range_end: ZERO, limit, serializable: true },
         ({ kvs }: IRangeResponse) =>
           kvs.map(({ key, value, version }) => ({

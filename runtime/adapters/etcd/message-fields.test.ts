@@ -19,7 +19,7 @@ const textField = (field: number, text: string): number[] => {
 };
 
 describe('the fields of a protobuf message', () => {
-  test('are found between any other fields', () => {
+  test('are found among arbitrary other fields', () => {
     fc.assert(
       fc.property(
         fc.bigInt({ min: 0n, max: 2n ** 64n - 1n }),
@@ -51,7 +51,7 @@ describe('the fields of a protobuf message', () => {
     assert.equal(messageFields(new Uint8Array()).number(3), undefined);
   });
 
-  test('are never read beyond the end: cut or random bytes give an error or fewer fields, and never an endless loop', () => {
+  test('are never read past the end: truncated or random input throws or yields fewer fields, and always terminates', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 64 }), (bytes) => {
         try {

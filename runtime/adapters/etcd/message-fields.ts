@@ -1,6 +1,6 @@
 /**
- * Reads fields of a protobuf message by their numbers. etcd3 drops fields that its protocol files do not have. So the fields that
- * etcd 3.6 added (storageVersion, dbSizeQuota, downgradeInfo, hash_revision) are read here from the bytes of the answer.
+ * Reads protobuf fields by number. etcd3 drops fields that its proto files lack, so those added in etcd 3.6
+ * (storageVersion, dbSizeQuota, downgradeInfo, hash_revision) are decoded here from the raw response.
  */
 
 const VARINT = 0;
@@ -9,22 +9,22 @@ const BYTES = 2;
 const FIXED32 = 5;
 
 export type MessageFields = {
-  /** Undefined if the message lacks the field. proto3 never sends a zero, so undefined may also mean 0. */
+  /** Undefined if the field is absent, which in proto3 can also mean 0. */
   number(field: number): bigint | undefined;
   text(field: number): string | undefined;
-  /** A message within the message. */
+  /** A nested message. */
   message(field: number): MessageFields | undefined;
 };
 
 /**
- * More fields than an honest answer has, with hundreds of alarms. An empty member takes two bytes of an answer, but an object of
- * several hundred bytes once it is decoded.
+ * More fields than a genuine response has, even with hundreds of alarms. The limit bounds memory: an empty member takes
+ * two bytes on the wire but several hundred once decoded.
  */
 const MAX_FIELDS = 1_000;
 
 /**
- * Reads numbers as unsigned 64 bits. Of a repeated field it keeps the last value. Throws a RangeError if the bytes are no message,
- * or have more than {@link MAX_FIELDS}.
+ * Integers are read as unsigned 64-bit values, and the last value of a repeated field wins. Throws a RangeError if the
+ * message is malformed or has more than {@link MAX_FIELDS} fields.
  */
 export const messageFields = (message: Uint8Array): MessageFields => {
   const numbers = new Map<number, bigint>();
@@ -41,7 +41,7 @@ export const messageFields = (message: Uint8Array): MessageFields => {
       value |= BigInt(byte & 0x7f) << shift;
       if ((byte & 0x80) === 0) return BigInt.asUintN(64, value);
     }
-    throw new RangeError('a number in the message does not end');
+    throw new RangeError('unterminated varint');
   };
   const take = (bytes: bigint): Uint8Array => {
     const end = at + Number(bytes);
@@ -61,7 +61,7 @@ export const messageFields = (message: Uint8Array): MessageFields => {
     else if (kind === BYTES) strings.set(field, take(varint()));
     else if (kind === FIXED64) take(8n);
     else if (kind === FIXED32) take(4n);
-    else throw new RangeError(`field ${field} is of unknown kind ${kind}`);
+    else throw new RangeError(`field ${field} has unknown wire type ${kind}`);
   }
 
   return {

@@ -1,13 +1,15 @@
 /**
- * Reads the few metrics of a member that the runtime needs, in Prometheus' text format. Members run an image that a tenant has
- * chosen, so the text may be made to be slow. It is read once, line by line, and each line is looked at once.
+ * Parses the few member metrics that the controller needs from the Prometheus text format. Tenants choose the image
+ * that members run, so the input may be crafted to be slow to parse; it is therefore scanned in a single linear pass.
  */
 import type { EtcdMetrics } from '../../ports/etcd.ts';
 
-/** No line that is read here has a tenth of this. A longer one is skipped. */
+/** Over ten times the length of any line of interest. Longer lines are skipped. */
 const MAX_LINE_LENGTH = 1_000;
 
-/** A member has 450 metrics of etcd, and a few for each other member. To read a MiB of short lines took 50 ms. */
+/**
+ * A member exposes 450 etcd metrics, plus a few per peer. Without a limit, 1 MiB of short lines takes 50 ms to parse.
+ */
 const MAX_METRICS = 5_000;
 
 const VALUES = [
@@ -17,7 +19,7 @@ const VALUES = [
   'etcd_debugging_mvcc_current_revision',
   'etcd_server_quota_backend_bytes',
 ] as const;
-/** Metrics that have their value in a label, under the name of that label. */
+/** Info-style metrics, mapped to the label that carries their value. */
 const LABELS = { etcd_server_version: 'server_version', etcd_cluster_version: 'cluster_version' } as const;
 
 type Name = (typeof VALUES)[number] | keyof typeof LABELS;
@@ -25,7 +27,7 @@ const NAMES: ReadonlySet<string> = new Set([...VALUES, ...Object.keys(LABELS)]);
 
 type Sample = { readonly name: Name; readonly labels: string; readonly value: string };
 
-/** Undefined for a comment, and for a metric that is not needed. */
+/** Returns undefined for comments and for metrics that are not needed. */
 const sampleOf = (line: string): Sample | undefined => {
   const space = line.indexOf(' ');
   const brace = line.indexOf('{');
@@ -51,7 +53,7 @@ const labelIn = (labels: string, name: string): string | undefined => {
 
 const PREFIX = 'etcd_';
 
-/** Where the next line with a metric of etcd begins. Most lines are about Go and gRPC, or empty if an enemy sends them. */
+/** Offset of the next line with an etcd metric. Most lines are Go and gRPC metrics or, in malicious input, empty. */
 const nextLine = (text: string, from: number): number => {
   const newline = text.indexOf(`\n${PREFIX}`, from);
   return newline < 0 ? text.length : newline + 1;
@@ -62,20 +64,20 @@ const samplesIn = (text: string): ReadonlyMap<Name, string> => {
   let count = 0;
   for (let at = text.startsWith(PREFIX) ? 0 : nextLine(text, 0); at < text.length; at = nextLine(text, at)) {
     count += 1;
-    if (count > MAX_METRICS) throw new RangeError(`the answer has more than ${MAX_METRICS} metrics`);
+    if (count > MAX_METRICS) throw new RangeError(`the response has more than ${MAX_METRICS} metrics`);
     const newline = text.indexOf('\n', at);
     const end = newline < 0 ? text.length : newline;
     const sample = end - at > MAX_LINE_LENGTH ? undefined : sampleOf(text.slice(at, end));
     if (sample === undefined || found.has(sample.name)) continue;
     const label = sample.name in LABELS ? LABELS[sample.name as keyof typeof LABELS] : undefined;
-    // After a change of version, the metric also has a line with the old label and the value 0. Only the line with 1 counts.
+    // After a version change, the old label remains as a series with value 0. Only the series with value 1 is current.
     const value = label === undefined ? sample.value : sample.value === '1' ? labelIn(sample.labels, label) : undefined;
     if (value !== undefined) found.set(sample.name, value);
   }
   return found;
 };
 
-/** Prometheus writes large gauges as `8.589934592e+09`; a double carries them exactly up to 2^53. */
+/** Prometheus formats large gauges as `8.589934592e+09`, which a double represents exactly up to 2^53. */
 const wholeNumber = (sample: string | undefined): bigint | undefined => {
   if (sample === undefined) return undefined;
   if (/^\d{1,19}$/.test(sample)) return BigInt(sample);
@@ -83,7 +85,7 @@ const wholeNumber = (sample: string | undefined): bigint | undefined => {
   return Number.isSafeInteger(value) && value >= 0 ? BigInt(value) : undefined;
 };
 
-/** Throws a RangeError if the text has more metrics than etcd. */
+/** Throws a RangeError if the text has implausibly many metrics. */
 export const readEtcdMetrics = (text: string): EtcdMetrics => {
   const samples = samplesIn(text);
   const flag = (name: Name): boolean | undefined => {

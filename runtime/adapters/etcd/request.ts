@@ -1,6 +1,6 @@
 /**
- * Sends one request to a member and reads its answer, which may be a stream. A request ends at its deadline, when its caller gives
- * up, and when the client is closed. Each failure becomes an EtcdFault.
+ * Sends one unary or streaming request to a member. A request is aborted at its deadline, when the caller cancels it,
+ * or when the client is closed. Every failure is thrown as an EtcdError.
  */
 
 import { EtcdError } from '../../ports/etcd.ts';
@@ -10,7 +10,7 @@ import type { MessageFields } from './message-fields.ts';
 import type { SharedWire } from './shared-wire.ts';
 import { GrpcError, grpcError, type Sent, type ServiceName, type Wire } from './wire.ts';
 
-/** What all requests of a client share. */
+/** State shared by all requests of one client. */
 export type Session = {
   readonly url: string;
   readonly sharedWire: SharedWire;
@@ -21,9 +21,9 @@ export type Session = {
 
 export type Operation = {
   readonly name: string;
-  /** Whether the request can change something. */
+  /** Whether the request is mutating. */
   readonly writes: boolean;
-  /** For a stream, the longest time between two pieces. */
+  /** For a stream, the maximum time between two messages. */
   readonly deadlineMs: number;
   /** The caller's signal. */
   readonly signal: AbortSignal | undefined;
@@ -31,7 +31,7 @@ export type Operation = {
 
 export type Method = readonly [service: ServiceName, method: string];
 
-/** Sends the request once, or once more with a new token where the old one was refused, and reads the answer. */
+/** Sends the request and decodes the response. Retries once with a new token if the old one is rejected. */
 export const sendRequest = async <Answer, T>(
   session: Session,
   operation: Operation,
@@ -56,7 +56,7 @@ export const sendRequest = async <Answer, T>(
     try {
       return read(answer, fields);
     } catch (cause) {
-      throw new GrpcError({ code: 13, details: `unreadable answer: ${String(cause)}` });
+      throw new GrpcError({ code: 13, details: `malformed response: ${String(cause)}` });
     }
   } catch (failure) {
     throw call.failed(failure);
@@ -65,7 +65,7 @@ export const sendRequest = async <Answer, T>(
   }
 };
 
-/** Like `sendRequest`, for an answer in pieces. The request ends when the reader leaves. */
+/** The streaming variant of `sendRequest`. The request is cancelled when the consumer stops iterating. */
 export async function* requestStream<Piece, T>(
   session: Session,
   operation: Operation,
@@ -101,19 +101,21 @@ export async function* requestStream<Piece, T>(
       yield* read(pieces(login.token(call.wire)));
     }
   } catch (failure) {
-    throw call.failed(silent ? new GrpcError({ code: 4, details: `silent for ${deadlineMs} ms` }) : grpcError(failure));
+    throw call.failed(
+      silent ? new GrpcError({ code: 4, details: `no data received for ${deadlineMs} ms` }) : grpcError(failure),
+    );
   } finally {
     call.cancel();
     call.end();
   }
 }
 
-/** Passes the pieces on, and calls `onSilence` if the next one takes longer than `ms`. */
+/** Forwards the stream's messages, with an idle timeout of `ms` between them. */
 async function* watched<Piece>(pieces: AsyncIterable<Piece>, ms: number, onSilence: () => void) {
   let timer = setTimeout(onSilence, ms);
   try {
     for await (const piece of pieces) {
-      // The timer is off while the reader works, because a slow upload must not count as silence of etcd.
+      // Stop the timer while the consumer is working, so that a slow upload is not mistaken for a stalled etcd.
       clearTimeout(timer);
       yield piece;
       timer = setTimeout(onSilence, ms);
@@ -123,13 +125,13 @@ async function* watched<Piece>(pieces: AsyncIterable<Piece>, ms: number, onSilen
   }
 }
 
-/** One call from its start to its end. Between the two it has borrowed the wire. */
+/** The lifetime of one call, during which it holds a reference to the shared connection. */
 class Call {
   readonly deadline: Date;
   readonly wire: Wire;
   readonly #session: Session;
   readonly #operation: Operation;
-  /** The caller's signal, which also fires when the client is closed. */
+  /** The caller's signal combined with the client's close signal. */
   readonly #signal: AbortSignal;
   #sent: Sent | undefined;
   #broken = false;
@@ -140,7 +142,7 @@ class Call {
     const refuse = (reason: 'Closed' | 'Cancelled', detail: string) =>
       new EtcdError({ reason, operation: name, url, detail, mayHaveHappened: false });
     if (closed.aborted) throw refuse('Closed', 'the client was closed before this call');
-    if (signal?.aborted === true) throw refuse('Cancelled', 'the caller gave up before the request was sent');
+    if (signal?.aborted === true) throw refuse('Cancelled', 'cancelled by the caller before the request was sent');
     this.#session = session;
     this.#operation = operation;
     this.deadline = new Date(Date.now() + deadlineMs);
@@ -149,7 +151,7 @@ class Call {
     this.#signal.addEventListener('abort', this.cancel, { once: true });
   }
 
-  /** Ends the request that was sent last. */
+  /** Cancels the most recent request. */
   readonly cancel = (): void => this.#sent?.cancel();
 
   begun(sent: Sent): void {
@@ -157,11 +159,11 @@ class Call {
     if (this.#signal.aborted) sent.cancel();
   }
 
-  /** Rejects if there is no token at the deadline, or when the call is cancelled. */
+  /** Waits for the token. Rejects at the deadline or on cancellation. */
   async wait(token: Token): Token {
     const giveUp = Promise.withResolvers<never>();
     const timer = setTimeout(
-      () => giveUp.reject(new GrpcError({ code: 4, details: 'no token before the deadline' })),
+      () => giveUp.reject(new GrpcError({ code: 4, details: 'timed out waiting for an auth token' })),
       this.deadline.getTime() - Date.now(),
     );
     const onAbort = () => giveUp.reject(new GrpcError({ code: 1, details: 'cancelled' }));
@@ -186,7 +188,7 @@ class Call {
   }
 }
 
-/** What the failure of a request that was begun means to the caller. */
+/** Converts the failure of a started request to an EtcdError. */
 const faultOf = ({ url, closed }: Session, operation: Operation, cause: unknown, deadline: Date): EtcdError => {
   if (cause instanceof EtcdError) return cause;
   const { name, writes, signal } = operation;
@@ -194,10 +196,10 @@ const faultOf = ({ url, closed }: Session, operation: Operation, cause: unknown,
     new EtcdError({ reason, operation: name, url, detail, mayHaveHappened: writes && mayHaveHappened, cause });
 
   if (closed.aborted) return make('Closed', 'the client was closed', true);
-  if (signal?.aborted === true) return make('Cancelled', 'the caller gave up', true);
+  if (signal?.aborted === true) return make('Cancelled', 'cancelled by the caller', true);
   if (cause instanceof GrpcError) {
-    // etcd also watches the deadline. If it notices first, it reports "cancelled".
-    if (cause.code === 1 && Date.now() >= deadline.getTime() - 100) return make('Timeout', 'the deadline passed', true);
+    // etcd enforces the deadline too, and reports "cancelled" if its timer fires first.
+    if (cause.code === 1 && Date.now() >= deadline.getTime() - 100) return make('Timeout', 'deadline exceeded', true);
     const { reason, mayHaveHappened } = meaningOf(cause, writes);
     return make(reason, reason === 'TlsRefused' ? tlsCause(cause.details) : cause.details, mayHaveHappened);
   }

@@ -1,5 +1,5 @@
 /**
- * The wire that all calls of a client share. The first call opens it. It is closed when it breaks, or when no call has used it for a
+ * The connection shared by all calls of a client. It is opened lazily and closed when it breaks or has been idle for a
  * while.
  */
 
@@ -13,13 +13,13 @@ export class SharedWire {
   #borrowers = 0;
   #idle: NodeJS.Timeout | undefined;
 
-  /** `idleMs` is how long it stays open without a call; 0 closes it after each call. */
+  /** `idleMs` is the idle timeout; 0 closes the connection after each call. */
   constructor(endpoint: EtcdEndpoint, idleMs: number) {
     this.#endpoint = endpoint;
     this.#idleMs = idleMs;
   }
 
-  /** Each borrowed wire must be given back once. */
+  /** The caller must release the connection exactly once. */
   borrow(): Wire {
     clearTimeout(this.#idle);
     this.#borrowers += 1;
@@ -30,7 +30,7 @@ export class SharedWire {
   giveBack(borrowed: Wire, broken: boolean): void {
     this.#borrowers -= 1;
     if (broken && borrowed === this.#wire) {
-      // Without this gRPC would wait before it connects again, longer each time. Until then each call would get the old failure.
+      // Otherwise gRPC would reconnect with exponential backoff and fail every call with the old error in the meantime.
       this.hangUp();
     } else if (this.#borrowers === 0 && this.#wire !== undefined) {
       if (this.#idleMs === 0) this.hangUp();
@@ -38,7 +38,7 @@ export class SharedWire {
     }
   }
 
-  /** Ends all calls on the wire. The next call opens a new one. */
+  /** Closes the connection, aborting any calls in flight. The next call opens a new one. */
   hangUp(): void {
     clearTimeout(this.#idle);
     this.#wire?.close();

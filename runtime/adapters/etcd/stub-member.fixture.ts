@@ -1,15 +1,15 @@
-/** A server with a minimum of gRPC, for tests in which a member answers wrongly on purpose. */
+/** A minimal gRPC server for tests that need a misbehaving member. */
 import assert from 'node:assert/strict';
 import { EventEmitter, once } from 'node:events';
 import http2 from 'node:http2';
 import type { AddressInfo, Server, Socket } from 'node:net';
 import { EtcdError } from '../../ports/etcd.ts';
 
-/** One gRPC request that the stub has received. */
+/** A gRPC request received by the stub. */
 export type Request = { readonly path: string; readonly token: string | undefined };
 export type Reply = { readonly grpcStatus: number; readonly message?: string; readonly body?: Uint8Array };
 
-/** Counts the requests, and sends the answer that the test sets. */
+/** Records requests and replies as configured by the test. */
 export class Stub extends EventEmitter implements AsyncDisposable {
   readonly requests: Request[] = [];
   readonly sockets = new Set<Socket>();
@@ -80,11 +80,11 @@ export const frame = (body: Uint8Array): Buffer => {
 const varint = (value: bigint): number[] =>
   value < 128n ? [Number(value)] : [Number(value & 127n) | 128, ...varint(value >> 7n)];
 
-/** A field of a message with a number. */
+/** Encodes a varint field. */
 export const numberField = (number: number, value: bigint): Buffer =>
   Buffer.from([...varint(BigInt(number * 8)), ...varint(value)]);
 
-/** A field of a message: a text, or a message within it. */
+/** Encodes a length-delimited field: a string or a nested message. */
 export const field = (number: number, content: string | Uint8Array): Buffer => {
   const bytes = Buffer.from(content);
   return Buffer.concat([Buffer.from([...varint(BigInt(number * 8 + 2)), ...varint(BigInt(bytes.length))]), bytes]);
@@ -99,7 +99,7 @@ export const tokenAnswer = (token: string): Buffer =>
 
 export const faultOf = async (call: Promise<unknown>): Promise<EtcdError> => {
   const failure = await call.then(
-    () => assert.fail('the call went well'),
+    () => assert.fail('expected the call to fail'),
     (cause: unknown) => cause,
   );
   assert.ok(failure instanceof EtcdError, String(failure));

@@ -1,10 +1,10 @@
 /**
- * One HTTP/2 connection to one member, and how a request is sent over it. Only this file runs code of the npm package etcd3, of its
- * protocol files and of gRPC.
+ * The gRPC transport to one member. This is the only file that uses the etcd3 package, its proto files and gRPC at run
+ * time.
  *
- * It uses the protocol definitions and the connection pool of etcd3, but not its calls. Those lose the gRPC code of a failure,
- * cannot be cancelled, and retry membership changes without asking. They also lose the token of a Snapshot call, and call HashKV
- * by a name that does not exist.
+ * It uses etcd3's protocol definitions and connection pool but not its RPC methods, which discard the gRPC status code,
+ * cannot be cancelled and silently retry membership changes. They also omit the token from Snapshot calls and use a
+ * wrong method name for HashKV.
  */
 
 import { createSecureContext } from 'node:tls';
@@ -26,33 +26,35 @@ import { type MessageFields, messageFields } from './message-fields.ts';
 export type ServiceName = 'KV' | 'Cluster' | 'Maintenance' | 'Auth';
 
 const channelOptions = {
-  // A dead node does not even reset a connection. Without pings, a call on an open connection would wait until its deadline.
+  // A dead node sends no TCP reset, so without keepalive pings a call on an open connection would hang until its
+  // deadline.
   'grpc.keepalive_time_ms': 10_000,
   'grpc.keepalive_timeout_ms': 5_000,
-  // Without this gRPC would repeat a call by itself. Only the caller may decide that.
+  // Only the caller may decide to retry.
   'grpc.enable_retries': 0,
-  // Avoids DNS queries for a "service config", and an HTTP proxy between the runtime and a Pod.
+  // Avoid DNS lookups for a service config, and never reach Pods through an HTTP proxy.
   'grpc.service_config_disable_resolution': 1,
   'grpc.enable_http_proxy': 0,
-  // Each client has connections of its own. Closing the client closes them, and it never waits after a failed dial of another one.
+  // Give each client its own connections, so that closing it closes them and it never inherits another client's
+  // backoff.
   'grpc.use_local_subchannel_pool': 1,
   'grpc.enable_channelz': 0,
-  // How much of a snapshot etcd may send before this process has read it. With HTTP/2's default of 64 KiB, etcd would wait after
+  // How much snapshot data etcd may send ahead of the reader. With the HTTP/2 default of 64 KiB, etcd would stall after
   // every second chunk.
   'grpc-node.flow_control_window': 2 * 1024 * 1024,
-  // Counts after decompression. A piece of a snapshot has 32 KiB, and etcd by default stores no value above 1.5 MiB.
+  // Applies after decompression. Snapshot chunks are 32 KiB, and etcd limits values to 1.5 MiB by default.
   'grpc.max_receive_message_length': 4 * 1024 * 1024,
 };
 
 /**
- * The largest answer to a question about members, users or alarms. Fifty members with the longest possible names need a fifth of
- * this. Only answers about keys and pieces of snapshots may be larger.
+ * Size limit for responses about members, users and alarms. Fifty members with maximum-length names need a fifth of it.
+ * Only KV responses and snapshot chunks may be larger.
  */
 const MAX_BYTES = 256 * 1024;
 
 const onceOnly = { global: passThrough(), host: () => passThrough() };
 
-/** A policy of the package cockatiel that does nothing. etcd3 requires one but does not export any. */
+/** A no-op cockatiel policy. etcd3 requires a policy but exports none. */
 function passThrough() {
   const nothing = () => ({ dispose: () => undefined });
   return {
@@ -64,7 +66,7 @@ function passThrough() {
 }
 const neverAborted = new AbortController().signal;
 
-/** Uses TLS if it is configured, even for an `http:` URL. A typing error must not send a password without encryption. */
+/** Uses TLS whenever it is configured, even for an `http:` URL, so that a typo cannot send a password in plaintext. */
 const channelCredentials = (url: string, tls: EtcdTls | undefined): ChannelCredentials => {
   if (tls === undefined) return url.startsWith('https:') ? credentials.createSsl() : credentials.createInsecure();
   return credentials.createFromSecureContext(createSecureContext(contextOptions(tls)));
@@ -82,7 +84,7 @@ export class Wire extends Etcd3 {
         ...(tls?.serverName === undefined
           ? {}
           : { 'grpc.ssl_target_name_override': tls.serverName, 'grpc.default_authority': tls.serverName }),
-        // etcd3 makes one client for each service. Without this, each would open its own connection.
+        // etcd3 creates a client per service, and each would otherwise open its own connection.
         channelFactoryOverride: (address: string, _: unknown, options: object) => {
           channel ??= new Channel(address, channelCredentials(url, tls), options);
           return channel;
@@ -91,7 +93,7 @@ export class Wire extends Etcd3 {
     });
   }
 
-  /** Sends one request, once. Rejects with gRPC's own error. */
+  /** Sends a request without retries. Rejects with the original gRPC status. */
   unary<Answer>(
     service: ServiceName,
     method: string,
@@ -108,9 +110,9 @@ export class Wire extends Etcd3 {
             requestSerialize,
             (bytes: Buffer) => {
               if (service !== 'KV' && bytes.length > MAX_BYTES) {
-                throw new RangeError(`the answer has ${bytes.length} bytes, and at most ${MAX_BYTES} are read`);
+                throw new RangeError(`the response has ${bytes.length} bytes, which exceeds the limit of ${MAX_BYTES}`);
               }
-              // Before the answer is decoded, because this refuses one that would become too many objects.
+              // Runs before decoding, because it rejects a response that would expand into too many objects.
               const fields = messageFields(bytes);
               return { answer: responseDeserialize(bytes) as Answer, fields };
             },
@@ -119,7 +121,7 @@ export class Wire extends Etcd3 {
             { deadline: options.deadline },
             (failure, answer) => {
               if (failure !== null) reject(new GrpcError(failure));
-              else if (answer === undefined) reject(new GrpcError({ code: 13, details: 'no answer' }));
+              else if (answer === undefined) reject(new GrpcError({ code: 13, details: 'empty response' }));
               else resolve(answer);
             },
           );
@@ -128,7 +130,7 @@ export class Wire extends Etcd3 {
     );
   }
 
-  /** Sends a request whose answer comes in pieces. */
+  /** Sends a server-streaming request. */
   stream<Piece>(service: ServiceName, method: string, request: object, token: string | undefined) {
     return this.pool.withConnection(service, ({ client }) => {
       const { path, requestSerialize, responseDeserialize } = definition(client, method);
@@ -144,18 +146,18 @@ export class Wire extends Etcd3 {
   }
 }
 
-/** A request that was sent. */
+/** A request in flight. */
 export type Sent = { cancel(): void };
 
-/** etcd's own sentences are much shorter. The text may be a stranger's, and is part of logs. */
+/** The details are untrusted and end up in logs. etcd's own messages are much shorter. */
 const MAX_DETAILS_LENGTH = 1_000;
 
-/** A gRPC failure that etcd3 leaves as it is. etcd3 would replace a plain Error by another one without the code. */
+/** A gRPC error that etcd3 passes through. It would replace a plain Error with one that lacks the status code. */
 export class GrpcError extends Error {
   readonly code: number;
   readonly details: string;
   constructor({ code, details }: GrpcFailure) {
-    // grpc-js ends its text with this label, also if nothing follows it.
+    // grpc-js appends this label even when the note is empty.
     const words = plainText(details.replace(/\.? Resolution note: *$/, ''), MAX_DETAILS_LENGTH);
     super(words);
     this.code = code;
@@ -163,7 +165,7 @@ export class GrpcError extends Error {
   }
 }
 
-/** Wraps an error of a stream. Errors of other calls are wrapped in `unary`. */
+/** Wraps a stream error. Unary errors are wrapped in `unary`. */
 export const grpcError = (failure: unknown): unknown =>
   failure instanceof Error && !(failure instanceof GrpcError) && 'code' in failure && 'details' in failure
     ? new GrpcError(failure as unknown as GrpcFailure)
@@ -171,7 +173,7 @@ export const grpcError = (failure: unknown): unknown =>
 
 const definition = (client: object, method: string): ServiceDefinition[string] => {
   const found = (client.constructor as unknown as { service: ServiceDefinition }).service[method];
-  if (found === undefined) throw new TypeError(`etcd3's protocol files have no method ${method}`);
+  if (found === undefined) throw new TypeError(`etcd3's proto files have no method ${method}`);
   return found;
 };
 

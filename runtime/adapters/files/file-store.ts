@@ -1,6 +1,6 @@
 /**
- * Stores snapshots as files on a mounted volume. A file gets its real name only when it is on disk. So after a crash, no part of a
- * file looks complete.
+ * Stores snapshots as files on a mounted volume. A file is renamed to its final name only after fsync, so a crash
+ * cannot leave a partial file that looks complete.
  */
 import type { Stats } from 'node:fs';
 import type { FileHandle } from 'node:fs/promises';
@@ -16,9 +16,9 @@ import {
 import { inPieces } from '../in-pieces.ts';
 
 const READ_BYTES = 1024 * 1024;
-/** Size of a write. etcd sends pieces of 32 KiB, and Node.js passes each write to another thread, which costs time. */
+/** Writes are batched because etcd sends 32 KiB chunks and each write costs a round trip to the Node.js thread pool. */
 const WRITE_BYTES = 1024 * 1024;
-/** Suffix of a second file with the UID of the snapshot's object. It gets its name before the snapshot's own file does. */
+/** Suffix of the companion file with the EtcdSnapshot's UID. It is renamed into place before the snapshot file. */
 const OWNER = '.owner';
 const PART = '.part';
 
@@ -50,16 +50,16 @@ const inTime = async <T>(doing: string, work: () => Promise<T>): Promise<T> => {
 };
 
 const writeAll = async (file: FileHandle, bytes: Uint8Array): Promise<void> => {
-  // A full volume may write only a part and report no error. The next write then fails with the reason.
+  // A full volume can cause a short write without an error. The next write then fails with the cause.
   for (let from = 0; from < bytes.length; ) from += (await file.write(bytes, from)).bytesWritten;
 };
 
-/** @param root where the volume is mounted; @param name the volume's name in URIs */
+/** `root` is the volume's mount path, and `name` is its name in URIs. */
 export const createFileStore = ({ root, name }: { readonly root: string; readonly name: string }): SnapshotStore => {
   const place = (key: string): string => {
     const path = join(root, key);
     if (relative(root, path).startsWith('..'))
-      throw new StoreError('Refused', `use ${key}`, 'the path leads outside the volume');
+      throw new StoreError('Refused', `use ${key}`, 'the path is outside the volume');
     return path;
   };
 
@@ -74,18 +74,23 @@ export const createFileStore = ({ root, name }: { readonly root: string; readonl
 
   const infoOf = (path: string): Promise<Stats | undefined> =>
     stat(path).catch((error: NodeJS.ErrnoException) => {
-      // ENOTDIR: a part of the path is a file and no folder.
+      // ENOTDIR: a path component is a file.
       if (error.code === 'ENOENT' || error.code === 'ENOTDIR') return undefined;
       throw error;
     });
 
-  /** Returns undefined for a folder, which is no object in a bucket either. Opening a folder works, and only reading it fails. */
+  /**
+   * Returns undefined for a directory, which would not be an object in a bucket either. Opening one succeeds; only
+   * reading fails.
+   */
   const fileAt = async (path: string): Promise<Stats | undefined> => {
     const info = await infoOf(path);
     return info?.isDirectory() === true ? undefined : info;
   };
 
-  /** Creates missing folders one by one. With `recursive` Node reports a read-only volume as a missing folder. */
+  /**
+   * Creates missing directories one at a time, because with `recursive` Node.js reports a read-only volume as ENOENT.
+   */
   const makeFolder = async (path: string): Promise<void> => {
     if (relative(root, path) === '') return;
     await makeFolder(dirname(path));
@@ -94,7 +99,7 @@ export const createFileStore = ({ root, name }: { readonly root: string; readonl
     });
   };
 
-  /** A rename survives a crash only after its folder was written to disk. */
+  /** A rename is durable only once its directory has been synced. */
   const syncFolder = async (path: string): Promise<void> => {
     const folder = await open(path, 'r');
     await folder.sync().finally(() => folder.close());
@@ -111,10 +116,10 @@ export const createFileStore = ({ root, name }: { readonly root: string; readonl
       file = await open(path, 'w', 0o640);
       for await (const { bytes } of inPieces(body, WRITE_BYTES, 2)) {
         signal?.throwIfAborted();
-        // The next bytes are read while these are written. Waiting for the last write keeps the order.
+        // Read the next chunk while this one is being written. Awaiting the previous write preserves the order.
         await writing;
         writing = writeAll(file, bytes);
-        // `writing` is awaited above or below. Until then, a failure without a handler would end the process.
+        // Prevent an unhandled rejection until `writing` is awaited above or below.
         writing.catch(() => undefined);
       }
       await writing;
@@ -133,7 +138,7 @@ export const createFileStore = ({ root, name }: { readonly root: string; readonl
     const doing = `read ${key}`;
     const path = place(key);
     if ((await inTime(doing, () => fileAt(path))) === undefined) {
-      throw new StoreError('NotFound', doing, 'there is no such file');
+      throw new StoreError('NotFound', doing, 'no such file');
     }
     const file = await inTime(doing, () => open(path, 'r'));
     try {
@@ -150,7 +155,7 @@ export const createFileStore = ({ root, name }: { readonly root: string; readonl
   }
 
   const find: SnapshotStore['find'] = (key) =>
-    inTime(`look for ${key}`, async () => {
+    inTime(`look up ${key}`, async () => {
       const path = place(key);
       const info = await fileAt(path);
       if (info === undefined) return undefined;
@@ -199,7 +204,7 @@ export const createFileStore = ({ root, name }: { readonly root: string; readonl
         if (entry.endsWith(OWNER) || entry.endsWith(PART)) continue;
         const key = join(folder, entry);
         if (!key.startsWith(prefix)) continue;
-        const info = await inTime(`look at ${key}`, () => stat(place(key)));
+        const info = await inTime(`stat ${key}`, () => stat(place(key)));
         if (info.isFile()) {
           yield { key, sizeBytes: BigInt(info.size), modified: info.mtimeMs } satisfies StoredObject;
         }

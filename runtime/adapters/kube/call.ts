@@ -1,4 +1,4 @@
-/** Describes one call to the API server: its path, its name in messages, and which fault an answer to it becomes. */
+/** Describes an API server call: its path, its name in messages, and how its responses map to errors. */
 import type { Status } from 'kubernetes-types/meta/v1.js';
 import {
   KubeError,
@@ -21,7 +21,7 @@ export type Call = {
   query?: Record<string, string | number | boolean | undefined>;
   contentType?: string;
   body?: unknown;
-  /** In bytes. A larger answer fails. */
+  /** Maximum response size in bytes. */
   largestAnswer?: number;
 };
 
@@ -36,11 +36,11 @@ export const pathOf = ({ resource, namespace, name, subresource, query }: Call):
   return `${root}${within}/${resource.plural}${object}${part}${asked}`;
 };
 
-/** Plural, with the subresource where there is one: `pods`, `etcdquorums/status`. */
+/** The plural resource name and any subresource: `pods`, `etcdquorums/status`. */
 export const kindOf = ({ resource, subresource }: Call): string =>
   subresource === undefined ? resource.plural : `${resource.plural}/${subresource}`;
 
-/** The beginning of every message, such as `apply etcdmembers/status default/a-0`. */
+/** The prefix of every error message, such as `apply etcdmembers/status default/a-0`. */
 const nameOf = (call: Call): string => {
   const where = [call.namespace, call.name].filter((part) => part !== undefined).join('/');
   return where === '' ? `${call.verb} ${kindOf(call)}` : `${call.verb} ${kindOf(call)} ${where}`;
@@ -52,7 +52,7 @@ export const faultOf = (call: Call, reason: KubeErrorReason, words: string, deta
 export const cancelled = (call: Call): KubeError =>
   new KubeError('Cancelled', `${nameOf(call)}: Cancelled by the caller`);
 
-/** For errors of Node.js and of the credentials. A KubeFault stays itself. */
+/** Wraps Node.js and credential errors. A KubeError is returned unchanged. */
 export const faultFrom = (call: Call, error: unknown): KubeError => KubeError.from(error, nameOf(call));
 
 const reasonByStatus: Record<number, KubeErrorReason> = {
@@ -78,16 +78,17 @@ const reasonOf = (status: number, { reason, details }: Status): KubeErrorReason 
   if (status === 409 && isCause('FieldManagerConflict')) return 'FieldConflict';
   if (status === 403 && isCause('NamespaceTerminating')) return 'NamespaceTerminating';
   if (status === 404 && (details?.name ?? '') === '') return 'NotServed';
-  // If another object has the name now, the server calls the UID immutable. If there is none, it reports a conflict.
+  // If the object was recreated, the server reports that the UID is immutable. If it was only deleted, it reports a
+  // conflict.
   if (status === 422 && details?.causes?.some(({ field }) => field === 'metadata.uid')) return 'Conflict';
   return reasonByStatus[status] ?? (status >= 500 ? 'Unavailable' : 'Unknown');
 };
 
-/** `body` is the parsed answer, or undefined if it was not JSON. */
+/** `body` is the parsed response, or undefined if it was not JSON. */
 export const faultOfStatus = (call: Call, status: number, body: unknown, retryAfterMs?: number): KubeError => {
   const said = (typeof body === 'object' && body !== null ? body : {}) as Status;
   const reason = reasonOf(status, said);
-  // The server's message quotes the value that it refuses. In a Secret that may be a password.
+  // The server's message quotes the rejected value, which for a Secret may be a password.
   const words = call.resource.plural === 'secrets' ? '' : (said.message ?? '').replaceAll(/\s+/g, ' ').slice(0, 500);
   const wish = said.details?.retryAfterSeconds;
   return new KubeError(reason, `${nameOf(call)}: ${reason} (${status})${words === '' ? '' : `: ${words}`}`, {
@@ -100,16 +101,16 @@ export const parse = (call: Call, text: string, status: number): unknown => {
   try {
     return JSON.parse(text);
   } catch {
-    // The parser's own message quotes the text, which may be a Secret.
-    throw faultOf(call, 'Malformed', `${text.length} characters that are not JSON`, { status });
+    // The parser's error quotes the input, which may be a Secret.
+    throw faultOf(call, 'Malformed', `invalid JSON (${text.length} characters)`, { status });
   }
 };
 
-/** Checks that an answer is an object with an identity. */
+/** Validates that a response is an object with a name, UID and resourceVersion. */
 export const stored = <T extends KubeObject>(call: Call, value: unknown): Stored<T> => {
   const meta = (value as KubeObject | null)?.metadata;
   if (typeof meta?.name === 'string' && typeof meta.uid === 'string' && typeof meta.resourceVersion === 'string') {
     return value as Stored<T>;
   }
-  throw faultOf(call, 'Malformed', 'an object without name, uid or resourceVersion');
+  throw faultOf(call, 'Malformed', 'object lacks name, uid or resourceVersion');
 };

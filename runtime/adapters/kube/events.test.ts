@@ -33,7 +33,7 @@ describe('the event recorder', () => {
     return { fake, clock, events, dropped, list: () => fake.state.list(resources.events) };
   };
 
-  test('writes what kubectl describe shows', async () => {
+  test('writes the fields that kubectl describe shows', async () => {
     const { events, list } = await begin();
     events.record(about, note);
     await events.flush();
@@ -54,7 +54,7 @@ describe('the event recorder', () => {
     assert.equal(event.firstTimestamp, '2030-01-01T00:00:00Z');
   });
 
-  test('counts repeats in one Event, with at most one write a minute', async () => {
+  test('aggregates duplicates into one Event, with at most one write per minute', async () => {
     const { fake, clock, events, list } = await begin();
     for (let n = 0; n < 10; n++) {
       events.record(about, note);
@@ -71,7 +71,7 @@ describe('the event recorder', () => {
     assert.equal(list()[0]?.lastTimestamp, '2030-01-01T00:01:50Z');
   });
 
-  test('keeps different notes apart, and starts anew when the server has forgotten the old one', async () => {
+  test('keeps different messages apart, and creates a new Event once the old one has expired', async () => {
     const { clock, events, list } = await begin();
     events.record(about, note);
     events.record(about, { ...note, message: 'five voters' });
@@ -81,7 +81,7 @@ describe('the event recorder', () => {
     assert.equal(list().length, 3);
   });
 
-  test('limits the Events of one object, and still writes those of others', async () => {
+  test('rate-limits Events per object', async () => {
     const { clock, events, dropped, list } = await begin();
     for (let n = 0; n < 40; n++) events.record(about, { ...note, message: `number ${n}` });
     events.record({ ...about, metadata: { ...about.metadata, name: 'other', uid: 'u2' } }, note);
@@ -104,7 +104,7 @@ describe('the event recorder', () => {
     assert.ok(list().some(({ message }) => message === 'revisions 7 to 9 are lost'));
   });
 
-  test('never throws after an error of the server, and writes the next Event', async () => {
+  test('does not throw on an API error, and writes the next Event', async () => {
     const { fake, events, dropped, list } = await begin();
     fake.inject.fault({ plural: 'events', status: 403, reason: 'Forbidden' });
     events.record(about, note);
@@ -112,7 +112,7 @@ describe('the event recorder', () => {
     assert.deepEqual(dropped, ['Forbidden']);
     events.record(about, note);
     await events.flush();
-    assert.equal(list().length, 1, 'the repeat creates an Event, since there is none to count up');
+    assert.equal(list().length, 1, 'the duplicate creates an Event because there is none to increment');
   });
 
   test('drops Events if its queue is full', async () => {
@@ -125,7 +125,7 @@ describe('the event recorder', () => {
     assert.equal(dropped.length, 50);
   });
 
-  test('cuts a message that the server would refuse', async () => {
+  test('truncates a message that the server would reject', async () => {
     const { events, list } = await begin();
     events.record(about, { ...note, message: 'x'.repeat(5000) });
     await events.flush();

@@ -1,6 +1,6 @@
 /**
- * Writes Kubernetes Events, one at a time and in the background. A repeated Event only gets a higher count, and each object has a
- * limit. An Event that cannot be written is dropped, because no other work may wait for it.
+ * Records Kubernetes Events serially in the background. Duplicates increment the count of the existing Event, and
+ * Events are rate-limited per object. An Event that cannot be written is dropped so that it never blocks other work.
  */
 
 import { randomBytes } from 'node:crypto';
@@ -22,26 +22,26 @@ export type EventRecorderOptions = {
   kube: Kube;
   /** Shown as the source of the Events. */
   component: string;
-  /** The process that writes them: the name of its Pod. */
+  /** The name of the reporting Pod. */
   instance: string;
-  /** Called for each Event that was not written: because of the limit, a full queue, or the API server's answer. */
+  /** Called for each Event that is dropped because of the rate limit, a full queue or an API error. */
   onDropped?: ((why: 'limited' | 'full' | KubeError) => void) | undefined;
   clock?: Clock | undefined;
 };
 
 export type EventRecorder = KubeEvents & {
-  /** Writes the counts that still wait. Resolves when everything recorded so far was written or dropped. */
+  /** Writes pending counts. Resolves once everything recorded so far has been written or dropped. */
   flush(): Promise<void>;
 };
 
-/** Shortest time between two writes of the count of one Event. More writes would only load the API server. */
+/** Minimum interval between count updates of one Event, to limit the load on the API server. */
 const REPEAT_MS = 60_000;
-/** Different Events that one object may have at once, as in client-go. After that it gets one more every half minute. */
+/** Token bucket per object: a burst of 25 distinct Events, as in client-go, then one every 30 seconds. */
 const BURST = 25;
 const REFILL_MS = 30_000;
 const MAX_QUEUE = 200;
 const MAX_MEMORY = 2000;
-/** The API server deletes Events after an hour. If a repeat comes after this shorter time, it becomes a new Event. */
+/** The API server deletes Events after an hour, so a duplicate after this slightly shorter time creates a new Event. */
 const FORGET_MS = 3_000_000;
 const MAX_MESSAGE_LENGTH = 1024;
 
@@ -56,7 +56,7 @@ type Remembered = {
   cancelLater: (() => void) | undefined;
 };
 
-/** Removes the oldest entry of a full map, which would otherwise keep an entry for every object that ever existed. */
+/** Evicts the oldest entry of a full map, which would otherwise grow with every object that ever existed. */
 const bound = <V>(map: Map<string, V>): void => {
   if (map.size <= MAX_MEMORY) return;
   for (const oldest of map.keys()) {
@@ -80,7 +80,7 @@ export const createEventRecorder = (options: EventRecorderOptions): EventRecorde
     const now = clock.elapsed();
     const budget = budgets.get(uid) ?? { tokens: BURST, at: now };
     const tokens = Math.min(BURST, budget.tokens + (now - budget.at) / REFILL_MS);
-    // Moves the entry to the end of the map, because `bound` removes the first one.
+    // Move the entry to the end of the map, because eviction removes the first one.
     budgets.delete(uid);
     budgets.set(uid, { tokens: tokens >= 1 ? tokens - 1 : tokens, at: now });
     bound(budgets);
@@ -139,12 +139,12 @@ export const createEventRecorder = (options: EventRecorderOptions): EventRecorde
       repeat(known);
       return;
     }
-    // An essential Event is always written, but it counts for the limit of the others.
+    // An essential Event bypasses the rate limit but still consumes a token.
     if (!affords(uid) && note.essential !== true) {
       dropped('limited');
       return;
     }
-    // Events of cluster-scoped objects live in the default namespace.
+    // Events for cluster-scoped objects belong in the default namespace.
     const namespace = meta?.namespace ?? 'default';
     const now = stamp();
     const entry: Remembered = {
@@ -184,9 +184,9 @@ export const createEventRecorder = (options: EventRecorderOptions): EventRecorde
       try {
         await kube.create(resources.events, event, { deadlineMs: 5000 });
       } catch (error) {
-        // The Event does not exist, so its count cannot be raised. The next one like it must be created.
+        // There is no Event whose count could be incremented, so the next duplicate must create it.
         remembered.delete(key);
-        // The API server accepts no Events in a namespace that is being deleted. That is no failure.
+        // The API server rejects Events in a terminating namespace, which is expected.
         if (!isKubeError(error, 'NamespaceTerminating')) throw error;
       }
     });

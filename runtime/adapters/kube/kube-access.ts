@@ -1,4 +1,4 @@
-/** Finds the address of the API server, and the credentials for it. */
+/** Discovers the API server's address and credentials. */
 import { createHash } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { Agent as HttpAgent } from 'node:http';
@@ -13,58 +13,58 @@ import { createSharedConnections, type SharedConnections } from './shared-connec
 export type KubeCredentials = {
   /** Headers for authorization and impersonation. */
   readonly headers: Readonly<Record<string, string>>;
-  /** This stays the same object until the certificates change. */
+  /** The same instance until the certificates change. */
   readonly agent: HttpAgent;
-  /** Connections for many small watches. Absent without TLS, and with a proxy. */
+  /** HTTP/2 connections shared by many small watches. Undefined without TLS or with a proxy. */
   readonly shared?: SharedConnections | undefined;
 };
 
 export type KubeAccess = {
   readonly server: URL;
-  /** The namespace of this process's Pod, or the one in the kubeconfig's context. */
+  /** The namespace of this process's Pod, or of the kubeconfig context. */
   readonly namespace: string | undefined;
   credentials(): Promise<KubeCredentials>;
-  /** Must be called when the server has refused the credentials. They are read again before the next call. */
+  /** Call after the server has rejected the credentials, so that they are reloaded before the next request. */
   expire(): void;
   /** Closes idle connections. A connection in use closes after its request. */
   close(): void;
 };
 
-/** The settings for TLS and authentication, as they were read last. */
+/** The most recently loaded TLS and authentication settings. */
 type Identity = {
   headers: Record<string, string>;
   tls: Pick<AgentOptions, 'ca' | 'cert' | 'key' | 'pfx' | 'passphrase' | 'rejectUnauthorized' | 'servername'>;
-  /** Set only if the kubeconfig names a proxy. This agent connects through it. */
+  /** An agent that connects through the kubeconfig's proxy, if there is one. */
   agent?: HttpAgent | undefined;
 };
 
 /**
- * How long credentials are used before they are read again, as in client-go. The kubelet renews a Pod's token after 80 % of an
- * hour, so a token that is a minute old is still valid.
+ * How long credentials are cached, as in client-go. The kubelet rotates a Pod's token at 80% of its one-hour lifetime,
+ * so a token that was read a minute ago is still valid.
  */
 const IDENTITY_TTL_MS = 60_000;
 const IDENTITY_DEADLINE_MS = 10_000;
 
 /**
- * kube-apiserver closes idle HTTP/1 connections after 90 s, so the runtime closes them earlier. A request on a connection that
- * the server is closing fails with ECONNRESET. It is then unknown whether a write has happened.
+ * kube-apiserver closes idle HTTP/1 connections after 90 s, so close them first. A request on a connection that the
+ * server is closing fails with ECONNRESET, leaving the outcome of a write unknown.
  */
 const IDLE_SOCKET_MS = 60_000;
 
 const KEEP_ALIVE: AgentOptions = {
   keepAlive: true,
-  // TCP keep-alive. Common load balancers forget a silent connection after 60 s.
+  // TCP keepalive, because common load balancers drop idle connections after 60 s.
   keepAliveMsecs: 30_000,
   timeout: IDLE_SOCKET_MS,
-  // Uses the connection that was used last. So the extra connections of a busy moment stay idle and are closed.
+  // Prefer the most recently used connection, so that extra ones opened during a burst become idle and are closed.
   scheduling: 'lifo',
 };
 
-/** As client-go does, trust every certificate of the CA bundle, also an intermediate CA without its root. */
+/** Like client-go, trust every certificate in the CA bundle, including an intermediate CA without its root. */
 const TRUST = { allowPartialTrustChain: true } as const;
 
 const closeIdle = (agent: HttpAgent | undefined): void => {
-  // agent.destroy() would also cut watches that still run.
+  // agent.destroy() would also terminate running watches.
   for (const sockets of Object.values(agent?.freeSockets ?? {})) for (const socket of sockets ?? []) socket.destroy();
 };
 
@@ -76,7 +76,7 @@ const fingerprint = (tls: Identity['tls']): string => {
   return hash.update(`${tls.rejectUnauthorized}:${tls.servername}`).digest('hex');
 };
 
-/** Reads the credentials again from time to time. It makes a new agent only if a CA or a client certificate has changed. */
+/** Reloads the credentials periodically, and creates a new agent only if a CA or client certificate has changed. */
 const renewing = (
   server: URL,
   namespace: string | undefined,
@@ -106,11 +106,11 @@ const renewing = (
     return { headers: identity.headers, agent, shared };
   };
 
-  /** Adds a deadline, because a login plugin or an identity provider may never answer. */
+  /** Adds a deadline, because a credential plugin or identity provider may hang. */
   const bounded = (work: Promise<KubeCredentials>): Promise<KubeCredentials> =>
     new Promise((resolve, reject) => {
       const cancel = clock.after(IDENTITY_DEADLINE_MS, () =>
-        reject(new KubeError('Timeout', `credentials: Timeout: not read in ${IDENTITY_DEADLINE_MS} ms`)),
+        reject(new KubeError('Timeout', `credentials: Timeout: not loaded within ${IDENTITY_DEADLINE_MS} ms`)),
       );
       work.then(resolve, reject).finally(cancel);
     });
@@ -136,15 +136,15 @@ const renewing = (
   };
 };
 
-/** Access without TLS and credentials, for `kubectl proxy` and for fakes. */
+/** Access without TLS or credentials, for `kubectl proxy` and fakes. */
 export const plainAccess = (server: string, clock: Clock = systemClock): KubeAccess =>
   renewing(new URL(server), undefined, async () => ({ headers: {}, tls: {} }), clock);
 
 const SERVICE_ACCOUNT = '/var/run/secrets/kubernetes.io/serviceaccount';
 
 /**
- * Access with a Pod's own service account. The library client-node can do this too, but in production the runtime then needs
- * nothing else of it, so it is never loaded.
+ * In-cluster access with the Pod's service account. client-node supports this too, but the controller needs nothing
+ * else from it in production and so avoids loading it.
  */
 export const podAccess = async (
   env: NodeJS.ProcessEnv = process.env,
@@ -165,12 +165,15 @@ export const podAccess = async (
   return renewing(server, namespace, read, clock);
 };
 
-/** Access with a kubeconfig, in all forms that kubectl supports: certificates, tokens, exec plugins, OIDC, proxies. */
+/**
+ * Access through a kubeconfig, with everything that kubectl supports: certificates, tokens, exec plugins, OIDC and
+ * proxies.
+ */
 export const kubeconfigAccess = async (
   options: { file?: string | undefined; context?: string | undefined } = {},
   clock: Clock = systemClock,
 ): Promise<KubeAccess> => {
-  // Imports only the part for kubeconfigs. The package's index would load the models of all APIs.
+  // Import only the kubeconfig module, because the package index loads the models of every API.
   const { KubeConfig } = await import('@kubernetes/client-node/dist/config.js');
   const config = new KubeConfig();
   if (options.file === undefined) config.loadFromDefault();
@@ -180,7 +183,7 @@ export const kubeconfigAccess = async (
   if (cluster === null) {
     const where = options.file ?? process.env.KUBECONFIG ?? '~/.kube/config';
     throw new Error(
-      `kubeconfig ${where}: context "${config.getCurrentContext()}" names no cluster; choose one with kubectl config use-context`,
+      `kubeconfig ${where}: context "${config.getCurrentContext()}" has no cluster; select another with kubectl config use-context`,
     );
   }
   const read = async (): Promise<Identity> => {
@@ -195,9 +198,9 @@ export const kubeconfigAccess = async (
     for (const key of ['ca', 'cert', 'key', 'pfx', 'passphrase', 'rejectUnauthorized', 'servername'] as const) {
       if (found[key] !== undefined) Object.assign(tls, { [key]: found[key] });
     }
-    // The agent of client-node keeps no connection open. So it is used only for a proxy, which it can connect through.
+    // client-node's agent has no keep-alive, so use it only when its proxy support is needed.
     const agent = cluster.proxyUrl !== undefined && found.agent instanceof HttpAgent ? found.agent : undefined;
-    // client-node passes only the TLS options that it knows to its agent.
+    // client-node forwards only a fixed set of TLS options to its agent.
     if (agent !== undefined && 'options' in agent)
       Object.assign(agent, { options: { ...(agent.options as AgentOptions), ...TRUST } });
     return { headers, tls, agent };

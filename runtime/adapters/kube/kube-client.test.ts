@@ -27,7 +27,7 @@ const faultOf = async (call: Promise<unknown>): Promise<KubeError> => {
   return assert.fail('the call succeeded');
 };
 
-/** A server that sends the answers that a test gives it. */
+/** A server whose responses are scripted by the test. */
 const serve = async (answer: (request: IncomingMessage, response: ServerResponse) => void) => {
   const server = createServer(answer);
   const sockets = new Set<Socket>();
@@ -46,7 +46,7 @@ const serve = async (answer: (request: IncomingMessage, response: ServerResponse
   };
 };
 
-describe('the client', () => {
+describe('the Kubernetes client', () => {
   const open: (() => Promise<void> | void)[] = [];
   afterEach(async () => {
     for (const close of open.splice(0).reverse()) await close();
@@ -84,7 +84,7 @@ describe('the client', () => {
     [504, 'Timeout', 'Timeout', 'backoff'],
     [418, '', 'Unknown', 'backoff'],
   ] as const satisfies readonly (readonly [number, string, KubeErrorReason, string])[]) {
-    test(`turns ${status} ${reason} into ${expected}, with one line that names what failed`, async () => {
+    test(`maps ${status} ${reason} to ${expected}, with a one-line message that names the call`, async () => {
       const fake = await fakeServer();
       fake.inject.fault({ verb: 'create', status, reason, message: 'two\nlines' });
       const fault = await faultOf(fake.kube.create(configmaps, { metadata: { name: 'a', namespace: 'default' } }));
@@ -95,13 +95,13 @@ describe('the client', () => {
     });
   }
 
-  test('returns how long the server asks to wait', async () => {
+  test("returns the server's Retry-After delay", async () => {
     const fake = await fakeServer();
     fake.inject.fault({ status: 429, retryAfterSeconds: 7 });
     assert.equal((await faultOf(fake.kube.get(at))).retryAfterMs, 7000);
   });
 
-  test('gives up at the deadline, also when the answer has begun', async () => {
+  test('times out at the deadline, even mid-response', async () => {
     const fake = await fakeServer();
     fake.inject.fault({ how: 'hang' });
     assert.equal((await faultOf(fake.kube.get(at, { deadlineMs: 20 }))).reason, 'Timeout');
@@ -114,7 +114,7 @@ describe('the client', () => {
     assert.equal((await faultOf(kube.get(at, { deadlineMs: 50 }))).reason, 'Timeout');
   });
 
-  test('stops at once when the caller aborts', async () => {
+  test('stops immediately when the caller aborts', async () => {
     const fake = await fakeServer();
     fake.inject.fault({ how: 'hang' });
     const stop = new AbortController();
@@ -123,7 +123,7 @@ describe('the client', () => {
     assert.equal((await call).reason, 'Cancelled');
   });
 
-  test('repeats a read that met a closing connection, and leaves a write to its caller', async () => {
+  test('retries a read after a connection reset, but not a write', async () => {
     const fake = await fakeServer();
     const reads = fake.inject.fault({ verb: 'get', how: 'reset' });
     assert.equal(await fake.kube.get(at), undefined);
@@ -132,10 +132,10 @@ describe('the client', () => {
     const made = fake.kube.create(configmaps, { metadata: { name: 'a', namespace: 'default' } });
     assert.equal((await faultOf(made)).reason, 'Unavailable');
     assert.equal(fake.writes().length, 1);
-    assert.notEqual(fake.state.get(configmaps, at), undefined, 'a lost answer is not a lost write');
+    assert.notEqual(fake.state.get(configmaps, at), undefined, 'the write was applied although its response was lost');
   });
 
-  test('starts a paged list again when its version is gone between two pages', async () => {
+  test('restarts a paginated list when the continue token expires', async () => {
     const fake = await fakeServer();
     for (const name of ['a', 'b', 'c']) fake.state.put(configmaps, { metadata: { name, namespace: 'default' } });
     let lists = 0;
@@ -151,10 +151,10 @@ describe('the client', () => {
       items.map((item) => item.metadata.name),
       ['a', 'b', 'c'],
     );
-    assert.equal(lists, 4, 'page, refused page, page, page');
+    assert.equal(lists, 4, 'page, rejected page, page, page');
   });
 
-  test('never quotes an answer that it could not parse, because it may be a Secret', async () => {
+  test('never quotes an unparsable response, which may be a Secret', async () => {
     const server = await serve((_, response) => response.end('{"data":{"password":"aHVudGVyMg=="},'));
     open.push(server.close);
     const kube = createKube({ access: plainAccess(server.url) });
@@ -163,21 +163,21 @@ describe('the client', () => {
     assert.doesNotMatch(JSON.stringify([fault.message, String(fault.cause)]), /aHVudGVyMg|password/);
   });
 
-  test('refuses an answer without name, uid or resourceVersion', async () => {
+  test('rejects a response without name, uid or resourceVersion', async () => {
     const server = await serve((_, response) => response.end('{"metadata":{"name":"a"}}'));
     open.push(server.close);
     const fault = await faultOf(createKube({ access: plainAccess(server.url) }).get(at));
     assert.equal(fault.reason, 'Malformed');
   });
 
-  test('refuses a call without a namespace, which the server would misunderstand', async () => {
+  test('rejects a call without a namespace, which the server would misinterpret', async () => {
     const fake = await fakeServer();
     const fault = await faultOf(fake.kube.get({ resource: pods, name: 'a' }));
     assert.equal(fault.reason, 'BadRequest');
     assert.equal(fake.requests.length, 0);
   });
 
-  test('uses one connection for calls that follow each other', async () => {
+  test('reuses one connection for sequential calls', async () => {
     const server = await serve((request, response) => {
       request.resume();
       response.writeHead(404).end('{"details":{"name":"a"}}');
@@ -188,7 +188,7 @@ describe('the client', () => {
     assert.equal(server.connections(), 1);
   });
 
-  test('reports each request once, with its part of the object and its status', async () => {
+  test('reports each request once, with its subresource and status', async () => {
     const fake = await fakeServer();
     const observed: KubeRequestSeen[] = [];
     const kube = createKube({ access: plainAccess(fake.url), onRequest: (request) => observed.push(request) });
@@ -229,7 +229,7 @@ describe('the client', () => {
       return server.url;
     };
 
-    test('joins lines from chunks of any size, also if a chunk ends within a character', async () => {
+    test('reassembles lines from chunks of any size, even when a chunk splits a character', async () => {
       const bytes = Buffer.from(event('grün') + event('b') + event('c'));
       const cut = bytes.indexOf(0xc3) + 1;
       const parts = [bytes.subarray(0, cut), bytes.subarray(cut, cut + 80), bytes.subarray(cut + 80)];
@@ -249,7 +249,7 @@ describe('the client', () => {
       assert.deepEqual(names, ['grün', 'b', 'c']);
     });
 
-    test('fails with Timeout on a silent stream, since a dead connection is not reported', async (t) => {
+    test('fails with Timeout on an idle stream, because a dead connection raises no error', async (t) => {
       t.mock.timers.enable({ apis: ['setTimeout'] });
       const url = await streaming((response) => response.write(event('a')));
       const events = watch(url, { idleTimeoutMs: 500 });
@@ -259,33 +259,33 @@ describe('the client', () => {
       assert.equal((await fault).reason, 'Timeout');
     });
 
-    test('continues for as long as bytes come', async (t) => {
+    test('stays open as long as data arrives', async (t) => {
       const refresh = t.mock.fn();
       t.mock.method(globalThis, 'setTimeout', () => ({ refresh }));
       const events = watch(await streaming((response) => response.write(event('a'))));
       assert.equal((await events.next()).done, false);
-      assert.equal(refresh.mock.callCount(), 1, 'each byte restarts the timer for silence');
+      assert.equal(refresh.mock.callCount(), 1, 'each chunk resets the idle timer');
       await events.return?.();
     });
 
     for (const [what, line] of [
       ['is not JSON', '{"type":'],
       ['has an unknown type', '{"type":"NEWS","object":{}}'],
-      ['lacks an identity', '{"type":"ADDED","object":{"metadata":{"name":"a"}}}'],
+      ['lacks a UID and resource version', '{"type":"ADDED","object":{"metadata":{"name":"a"}}}'],
       ['is a bookmark without a version', '{"type":"BOOKMARK","object":{}}'],
     ] as const) {
-      test(`fails with Malformed on a line that ${what}, since an event was lost`, async () => {
+      test(`fails with Malformed on a line that ${what}, because an event was lost`, async () => {
         const url = await streaming((response) => response.write(`${line}\n`));
         assert.equal((await faultOf(watch(url).next())).reason, 'Malformed');
       });
     }
 
-    test('fails with Malformed when the stream ends within a line', async () => {
+    test('fails with Malformed when the stream ends mid-line', async () => {
       const url = await streaming((response) => response.end('{"type":"ADDED"'));
       assert.equal((await faultOf(watch(url).next())).reason, 'Malformed');
     });
 
-    test('fails with Gone on an ERROR event of 410', async () => {
+    test('fails with Gone on an ERROR event with code 410', async () => {
       const url = await streaming((response) =>
         response.write('{"type":"ERROR","object":{"kind":"Status","code":410,"reason":"Expired"}}\n'),
       );
@@ -297,7 +297,7 @@ describe('the client', () => {
       assert.equal((await faultOf(watch(url).next())).reason, 'Unavailable');
     });
 
-    test('leaves no listener on a signal that outlives it', async () => {
+    test('leaks no listeners on a long-lived signal', async () => {
       const url = await streaming((response) => response.end());
       const stop = new AbortController();
       for (let n = 0; n < 5; n++) assert.equal((await watch(url, stop).next()).done, true);
@@ -316,7 +316,7 @@ describe('the client', () => {
     };
     const env = { KUBERNETES_SERVICE_HOST: 'fd00::1', KUBERNETES_SERVICE_PORT: '6443' };
 
-    test('of a Pod come from its files, and a renewed token is used within a minute on the same connections', async () => {
+    test("are read from the Pod's files, and a rotated token is used within a minute on the same connections", async () => {
       const folder = await account('first');
       const clock = fakeClock();
       const access = await podAccess(env, folder, clock);
@@ -332,7 +332,7 @@ describe('the client', () => {
       assert.equal(second.agent, first.agent);
     });
 
-    test('with a new CA get a new agent, since the old one trusts the wrong server', async () => {
+    test('get a new agent when the CA changes, because the old one trusts the wrong CA', async () => {
       const folder = await account('token');
       const access = await podAccess(env, folder, fakeClock());
       const first = await access.credentials();
@@ -341,7 +341,7 @@ describe('the client', () => {
       assert.notEqual((await access.credentials()).agent, first.agent);
     });
 
-    test('that cannot be read fail the call and are tried again by the next', async () => {
+    test('fail the call if they are unreadable, and are reloaded by the next one', async () => {
       const folder = await account('token');
       const access = await podAccess(env, folder, fakeClock());
       await rm(path.join(folder, 'token'));
@@ -351,7 +351,7 @@ describe('the client', () => {
       assert.equal((await access.credentials()).headers.authorization, 'Bearer back');
     });
 
-    test('that never come let the call end at its deadline', async () => {
+    test('time out if loading hangs', async () => {
       const folder = await account('token');
       const clock = fakeClock();
       const access = await podAccess(env, folder, clock);
@@ -362,11 +362,11 @@ describe('the client', () => {
       await clock.armed(1);
       await clock.advance(10_000);
       assert.equal((await call).reason, 'Timeout');
-      // Lets the read that still waits for a writer end.
+      // Unblocks the read that is still waiting for a writer.
       await writeFile(token, 'late');
     });
 
-    test('refused with 401 are read again at once, and the call repeated once', async () => {
+    test('are reloaded after a 401, and the call is retried once', async () => {
       const fake = await fakeServer();
       const inner = plainAccess(fake.url);
       let expired = 0;
@@ -382,7 +382,7 @@ describe('the client', () => {
       assert.equal(expired, 2);
     });
 
-    test('from a kubeconfig are those that its current context names', async () => {
+    test("are taken from the kubeconfig's current context", async () => {
       const folder = await account('unused');
       const file = path.join(folder, 'config');
       await writeFile(
@@ -410,17 +410,17 @@ users:
       assert.equal((await access.credentials()).agent, agent);
       const other = await kubeconfigAccess({ file, context: 'one' });
       assert.equal((await other.credentials()).headers.authorization, 'Bearer t1');
-      await assert.rejects(kubeconfigAccess({ file, context: 'three' }), /context "three" names no cluster/);
+      await assert.rejects(kubeconfigAccess({ file, context: 'three' }), /context "three" has no cluster/);
     });
 
-    test('come from KUBECONFIG before the Pod, so that a developer in a Pod can point elsewhere', async () => {
+    test("prefer KUBECONFIG to the Pod's service account, so that a developer in a Pod can target another cluster", async () => {
       const folder = await account('unused');
       const file = path.join(folder, 'config');
       await writeFile(file, 'current-context: a\ncontexts: []\nclusters: []\nusers: []\n');
       const before = process.env.KUBECONFIG;
       process.env.KUBECONFIG = file;
       try {
-        await assert.rejects(kubeAccess({ ...env, KUBECONFIG: file }), /names no cluster/);
+        await assert.rejects(kubeAccess({ ...env, KUBECONFIG: file }), /has no cluster/);
       } finally {
         if (before === undefined) delete process.env.KUBECONFIG;
         else process.env.KUBECONFIG = before;

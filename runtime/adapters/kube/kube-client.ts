@@ -1,4 +1,4 @@
-/** Implements the Kubernetes port with HTTP/1.1 and JSON: the table of all calls. */
+/** Implements the Kubernetes port with JSON over HTTP/1.1. */
 import {
   apiVersionOf,
   type CallOptions,
@@ -38,9 +38,10 @@ export const createKube = (config: KubeClientConfig): Kube => {
   const sendForObject = async <T extends KubeObject>(call: Call, options: CallOptions = {}): Promise<Stored<T>> => {
     const object = stored<T>(call, await send(config, call, options));
     const meant = call.method === 'PATCH' ? (call.body as KubeObject).metadata?.uid : undefined;
-    // Status endpoints of custom kinds ignore the UID, so this write went to a namesake. It cannot be undone, only reported.
+    // The status subresource of a custom resource ignores the UID, so this write hit a recreated object with the same
+    // name. It cannot be undone, only reported.
     if (meant !== undefined && meant !== object.metadata.uid) {
-      throw faultOf(call, 'Conflict', `meant uid ${meant}, written to ${object.metadata.uid}`);
+      throw faultOf(call, 'Conflict', `expected uid ${meant}, but wrote to ${object.metadata.uid}`);
     }
     return object;
   };

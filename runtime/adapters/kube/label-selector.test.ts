@@ -31,6 +31,6 @@ for (const [selector, expected] of [
   });
 }
 
-test('refuses a selector it cannot read, since a guess would hide objects', () => {
+test('rejects an invalid selector, because guessing would hide objects', () => {
   assert.throws(() => labelSelector('app in x'), /label selector: "app in x"/);
 });

@@ -1,6 +1,6 @@
 /**
- * Evaluates label selectors, written as for the API server. A watch needs this for objects that come from another call, which the
- * server did not select.
+ * Evaluates label selectors in the API server's string syntax. A watch cache needs this for objects returned by other
+ * calls, which the server has not filtered.
  */
 
 type Requirement = (labels: Readonly<Record<string, string>>) => boolean;
@@ -30,11 +30,11 @@ const requirement = (term: string): Requirement => {
     return not === '!' ? (labels) => labels[name] === undefined : (labels) => labels[name] !== undefined;
   }
   throw new Error(
-    `label selector: "${term}" is none of key, !key, key=value, key!=value, key in (a,b), key notin (a,b)`,
+    `label selector: invalid term "${term}"; expected key, !key, key=value, key!=value, key in (a,b) or key notin (a,b)`,
   );
 };
 
-/** Parses a selector, and returns a function that checks labels. Without a selector, everything matches. */
+/** Compiles a selector into a predicate on labels. An empty selector matches everything. */
 export const labelSelector = (selector: string | undefined): ((labels?: Record<string, string>) => boolean) => {
   const terms = (selector ?? '')
     // Commas inside parentheses belong to the set.

@@ -49,19 +49,19 @@ describe('the leader lease', () => {
     return { lease, incidents, told };
   };
 
-  /** Moves the clock to the next timer, and waits until the requests that follow from it were answered. */
+  /** Advances the clock to the next timer and waits for the resulting requests to complete. */
   const tick = async (clock: FakeClock, timers: number): Promise<void> => {
     await clock.armed(timers);
     await clock.advance(clock.nextIn() ?? 0);
     await clock.armed(timers);
   };
-  /** A candidate waits for its next try; a leader for the end of its lease as well. */
+  /** Pending timers: a candidate has its retry timer, and a leader also has its renew deadline. */
   const CANDIDATE = 1;
   const LEADER = 2;
 
   const holder = (fake: FakeKube): string | undefined => fake.state.get(leases, at)?.spec?.holderIdentity;
 
-  test('goes to the first of two candidates, and to the second only if the first was silent for the whole duration', async () => {
+  test('is acquired by the first of two candidates, and by the second only after a full duration without renewal', async () => {
     const fake = await server();
     const [clockA, clockB] = [fakeClock(), fakeClock()];
     const a = contend(fake, clockA, 'a');
@@ -71,14 +71,14 @@ describe('the leader lease', () => {
     assert.equal(a.lease.leads(), true);
     assert.equal(b.lease.leads(), false);
     assert.deepEqual(b.incidents, [{ what: 'waiting', holder: 'a' }]);
-    // The process of a is frozen. Its clock stops, and that of b continues.
+    // Process a is frozen: its clock stops while that of b keeps running.
     while (clockB.elapsed() < 14_000) await tick(clockB, CANDIDATE);
     assert.equal(b.lease.leads(), false, 'the lease of a has not expired after 14 s');
     await tick(clockB, CANDIDATE);
     await b.lease.acquired;
     assert.equal(holder(fake), 'b');
     assert.equal(fake.state.get(leases, at)?.spec?.leaseTransitions, 1);
-    // The process of a continues, and its clock shows no lost time. It learns from the lease that b leads.
+    // Process a resumes with no elapsed time on its clock, and discovers from the lease that b is leader.
     await clockA.advance(2000);
     await a.told('lost');
     assert.equal(a.lease.signal.aborted, true);
@@ -98,7 +98,7 @@ describe('the leader lease', () => {
     assert.equal(b.lease.leads(), false);
   });
 
-  test('is lost ten seconds after the last successful renewal, before another process may take it', async () => {
+  test('is lost ten seconds after the last successful renewal, before another process can acquire it', async () => {
     const fake = await server();
     const clock = fakeClock();
     const a = contend(fake, clock, 'a');
@@ -113,7 +113,7 @@ describe('the leader lease', () => {
     assert.deepEqual(a.incidents.at(-1), { what: 'lost', why: 'not renewed for 10000 ms' });
   });
 
-  test('counts as lost in a process whose timers come late', async () => {
+  test('is considered lost in a process whose timers fire late', async () => {
     const fake = await server();
     const clock = fakeClock();
     let jump = 0;
@@ -126,7 +126,7 @@ describe('the leader lease', () => {
     assert.equal(lease.leads(), false);
   });
 
-  test('goes to the next candidate soon after its release', async () => {
+  test('is acquired by the next candidate soon after it is released', async () => {
     const fake = await server();
     const clock = fakeClock();
     const a = contend(fake, clock, 'a');
@@ -142,7 +142,7 @@ describe('the leader lease', () => {
     assert.equal(holder(fake), 'b');
   });
 
-  test('stays released if a renewal was running at that time', async () => {
+  test('stays released even if a renewal was in flight', async () => {
     const fake = await server();
     const clock = fakeClock();
     const begun = Promise.withResolvers<void>();
@@ -155,7 +155,7 @@ describe('the leader lease', () => {
         const first = patches === 1;
         const answer = await fake.kube.mergePatch(...call);
         if (!first) return answer;
-        // The server has renewed the lease, but the candidate does not know that yet.
+        // The server has renewed the lease, but the response has not reached the candidate yet.
         begun.resolve();
         await goOn.promise;
         return answer;
@@ -171,7 +171,7 @@ describe('the leader lease', () => {
     assert.equal(holder(fake), '');
   });
 
-  test('can be taken at once by a process with the same identity, since the earlier process is dead', async () => {
+  test('is acquired immediately by a process with the same identity, because its predecessor has exited', async () => {
     const fake = await server();
     const renewTime = '2030-01-01T00:00:00.000000Z';
     fake.state.put(leases, {
@@ -196,7 +196,7 @@ describe('the leader lease', () => {
     assert.equal(holder(fake), 'thief');
   });
 
-  test('is created again by its leader if a person deletes it', async () => {
+  test('is recreated by the leader if a user deletes it', async () => {
     const fake = await server();
     const clock = fakeClock();
     const a = contend(fake, clock, 'a');
@@ -209,7 +209,7 @@ describe('the leader lease', () => {
     assert.equal(a.lease.signal.aborted, false);
   });
 
-  test('goes to only one of two candidates that find it free at the same moment', async () => {
+  test('is acquired by only one of several candidates that find it free at the same time', async () => {
     const fake = await server();
     const clock = fakeClock();
     const candidates = ['a', 'b', 'c'].map((identity) => contend(fake, clock, identity));
@@ -218,19 +218,19 @@ describe('the leader lease', () => {
     assert.equal(candidates.filter(({ lease }) => lease.leads()).length, 1);
   });
 
-  test('survives a renewal whose answer was lost, because the leader reads what it has written', async () => {
+  test('survives a lost renewal response, because the leader reads back what it wrote', async () => {
     const fake = await server();
     const clock = fakeClock();
     const a = contend(fake, clock, 'a');
     await a.lease.acquired;
-    // The server writes the lease, but its answer is lost. The leader then reads the new version and uses it.
+    // The server updates the lease but the response is lost. The leader then reads the new version and uses it.
     fake.inject.fault({ plural: 'leases', verb: 'patch', how: 'lose' });
     await tick(clock, LEADER);
     await tick(clock, LEADER);
     assert.deepEqual(
       a.incidents.map(({ what }) => what),
       ['acquired', 'failed', 'failed'],
-      'the lost answer, then the conflict with what it had written',
+      'the lost response, then the conflict with its own write',
     );
     while (clock.elapsed() < 20_000) await tick(clock, LEADER);
     assert.equal(a.lease.leads(), true);

@@ -1,8 +1,9 @@
 /**
- * Elects a leader with a Lease object. At most one process acts, as long as the clocks of all run at about the same speed.
+ * Leader election with a Lease. There is at most one leader, provided that all clocks run at roughly the same rate.
  *
- * The leader stops `renewDeadlineMs` after its last renewal. Another process takes over `durationMs` after it last saw a renewal.
- * The time between the two is left for calls that are still running. The times of two machines are never compared.
+ * The leader steps down `renewDeadlineMs` after its last renewal, and a candidate takes over `durationMs` after it last
+ * observed a renewal. The difference lets in-flight calls finish. Timestamps from different machines are never
+ * compared.
  */
 import type { Lease } from 'kubernetes-types/coordination/v1.js';
 import { type Clock, pause } from '../../ports/clock.ts';
@@ -21,8 +22,8 @@ export type LeaderLeaseOptions = {
   namespace: string;
   name: string;
   /**
-   * Must be unique among processes that run at the same time, as a Pod's name is. If the Pod's container starts again, the old
-   * process has certainly ended. So the new process can take the old lease at once.
+   * Must be unique among concurrent processes, like a Pod name. When a container restarts, the old process has
+   * certainly exited, so the new one can take over its lease immediately.
    */
   identity: string;
   durationMs?: number;
@@ -34,21 +35,23 @@ export type LeaderLeaseOptions = {
 };
 
 /**
- * One candidate for the lease. It can lead only once. A process that has lost the lease must end, because work that it has begun
- * may still be running.
+ * A candidate for the lease, which can become leader only once. A process that loses the lease must exit, because work
+ * that it started may still be running.
  */
 export type LeaderLease = {
-  /** Resolves when this process leads; rejects with `Cancelled` if it was released before. */
+  /** Resolves when this process becomes leader, or rejects with `Cancelled` if it is released first. */
   readonly acquired: Promise<void>;
-  /** Aborted when the lease is lost or released, before another process can get it. */
+  /** Aborted when the lease is lost or released, before another process can acquire it. */
   readonly signal: AbortSignal;
-  /** Compares times, because timers come late if the process was stopped for a minute. */
+  /** Checks the clock rather than relying on timers, which fire late if the process was suspended. */
   leads(): boolean;
-  /** Releases the lease, so that the next leader need not wait until it expires. Call it only after all work has ended. */
+  /**
+   * Releases the lease so that the next leader need not wait for it to expire. Call only after all work has stopped.
+   */
   release(): Promise<void>;
 };
 
-/** A time with six decimals, because the API server refuses any other number of them. */
+/** Formats a MicroTime, for which the API server requires exactly six fractional digits. */
 const microTime = (ms: number): string => new Date(ms).toISOString().replace('Z', '000Z');
 
 export const contendForLease = (options: LeaderLeaseOptions): LeaderLease => {
@@ -66,11 +69,11 @@ export const contendForLease = (options: LeaderLeaseOptions): LeaderLease => {
   const acquired = Promise.withResolvers<void>();
   acquired.promise.catch(() => {});
 
-  /** The lease as it was seen last, and the time of the last change in it. */
+  /** The last observed lease, and the local time at which it last changed. */
   let observed: Stored<Lease> | undefined;
   let seenAt = 0;
   let observedRenewal: string | undefined;
-  /** When the last successful renewal was sent. The time of the answer would be too late. */
+  /** When the last successful renewal was sent. Using the time of the response would overestimate the lease. */
   let renewedAt: number | undefined;
   let cancelDeadline = (): void => {};
   let waitingFor: string | undefined;
@@ -117,13 +120,13 @@ export const contendForLease = (options: LeaderLeaseOptions): LeaderLease => {
     };
   };
 
-  /** One try to get or keep the lease. */
+  /** One attempt to acquire or renew the lease. */
   const attempt = async (): Promise<void> => {
     const sentAt = clock.elapsed();
-    // Leaves time for a second try before the deadline.
+    // Leave time for a second attempt before the deadline.
     const call = { deadlineMs: Math.max(1000, renewDeadlineMs / 2) };
     const leading = renewedAt !== undefined;
-    // The leader knows the version that it wrote last. Every other process reads the lease first.
+    // The leader reuses the version that it last wrote, while a candidate reads the lease first.
     if (!leading || observed === undefined) {
       const found = await kube.get(ref, call);
       if (found === undefined) {
@@ -139,7 +142,7 @@ export const contendForLease = (options: LeaderLeaseOptions): LeaderLease => {
     const holder = current.spec?.holderIdentity ?? '';
     const fresh = clock.elapsed() - seenAt < (current.spec?.leaseDurationSeconds ?? 0) * 1000;
     if (holder !== identity && holder !== '') {
-      if (leading) return lose(`${holder} holds the lease now`);
+      if (leading) return lose(`${holder} now holds the lease`);
       if (fresh) {
         if (holder !== waitingFor) report({ what: 'waiting', holder });
         waitingFor = holder;
@@ -158,7 +161,7 @@ export const contendForLease = (options: LeaderLeaseOptions): LeaderLease => {
       } catch (error) {
         const fault = KubeError.from(error, `lease ${namespace}/${name}`);
         report({ what: 'failed', fault });
-        // Another process has written or deleted the lease, and may be the leader already. So this one reads it again at once.
+        // Another process has updated or deleted the lease and may already be leader, so read it again immediately.
         if (isKubeError(fault, 'Conflict', 'NotFound', 'Invalid', 'AlreadyExists') && observed !== undefined) {
           observed = undefined;
           continue;
@@ -179,7 +182,7 @@ export const contendForLease = (options: LeaderLeaseOptions): LeaderLease => {
       renewedAt = undefined;
       lead.abort(new KubeError('Cancelled', `lease ${namespace}/${name}: Cancelled: released`));
       stopping.abort();
-      // Waits for a renewal that is still running. Otherwise it could reach the API server after the release and undo it.
+      // Wait for any in-flight renewal, which could otherwise reach the API server after the release and undo it.
       await running;
       if (observed?.spec?.holderIdentity !== identity) return;
       const { resourceVersion, uid } = observed.metadata;
@@ -188,7 +191,7 @@ export const contendForLease = (options: LeaderLeaseOptions): LeaderLease => {
         await kube.mergePatch(ref, { metadata: { resourceVersion, uid }, spec }, { deadlineMs: 2000 });
         report({ what: 'released' });
       } catch (error) {
-        // The lease then expires by itself.
+        // The lease will expire instead.
         report({ what: 'failed', fault: KubeError.from(error, `lease ${namespace}/${name}`) });
       }
     },

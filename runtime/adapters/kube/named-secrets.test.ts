@@ -31,7 +31,7 @@ const opened = () => {
   return { clock, store, secrets, told, asked, kube: watched };
 };
 
-test('only the Secrets that a cluster names are read, each by its name', async () => {
+test('reads only the Secrets that a cluster references, each by name', async () => {
   const { store, secrets, asked } = opened();
   store.put(resources.secrets, secret('mine', 'a'));
   store.put(resources.secrets, secret('somebody-else', 'b'));
@@ -42,7 +42,7 @@ test('only the Secrets that a cluster names are read, each by its name', async (
   await secrets.stop();
 });
 
-test('only the clusters that name a Secret are notified when it is created, changed and deleted', async () => {
+test('notifies only the clusters that reference a Secret when it is created, changed or deleted', async () => {
   const { store, secrets, told } = opened();
   await secrets.follow('ns/demo', 'ns', ['late']);
   await secrets.follow('ns/other', 'ns', ['different']);
@@ -61,7 +61,7 @@ test('only the clusters that name a Secret are notified when it is created, chan
   await secrets.stop();
 });
 
-test('the watch of a Secret ends when no cluster names it, and not before', async () => {
+test('watches a Secret until no cluster references it', async () => {
   const { store, secrets, told } = opened();
   await secrets.follow('ns/a', 'ns', ['shared']);
   await secrets.follow('ns/b', 'ns', ['shared']);
@@ -80,7 +80,7 @@ test('the watch of a Secret ends when no cluster names it, and not before', asyn
   await secrets.stop();
 });
 
-test('a Secret that may not be read is unread with the reason, which is not the same as absent', async () => {
+test('reports a forbidden Secret as unread with the reason, rather than as absent', async () => {
   const clock = fakeClock(0);
   const store = fakeKubeStore({ now: clock.now });
   const { kube } = kubeInProcess(store);
@@ -89,7 +89,7 @@ test('a Secret that may not be read is unread with the reason, which is not the 
     random: () => 0.5,
     kube: {
       ...kube,
-      list: () => Promise.reject(new KubeError('Forbidden', 'list secrets ns: Forbidden (403): no right')),
+      list: () => Promise.reject(new KubeError('Forbidden', 'list secrets ns: Forbidden (403): no permission')),
     },
   });
   const reading = secrets.follow('ns/demo', 'ns', ['mine']);
@@ -97,6 +97,6 @@ test('a Secret that may not be read is unread with the reason, which is not the 
   await clock.advance(1_500);
   const view = (await reading).get('mine');
   assert.equal(view?.is, 'unread');
-  assert.match(view?.is === 'unread' ? view.why : '', /no right/);
+  assert.match(view?.is === 'unread' ? view.why : '', /no permission/);
   await secrets.stop();
 });

@@ -6,7 +6,10 @@ import { systemClock } from '../system-clock.ts';
 import { startWatchCache, type WatchCache } from './watch-cache.ts';
 import type { WatchIncident } from './watch-loop.ts';
 
-/** How long a pass waits for the first reading. Without this, the first pass of each cluster would treat its Secrets as unread. */
+/**
+ * How long a reconcile waits for the initial sync. Otherwise every cluster's first reconcile would see its Secrets as
+ * unread.
+ */
 const FIRST_READING_MS = 1_500;
 
 export type NamedSecretsOptions = {
@@ -19,13 +22,13 @@ export type NamedSecretsOptions = {
 type Followed = {
   readonly cache: WatchCache<Secret>;
   readonly clusters: Set<string>;
-  /** The last failure, if no answer came after it. */
+  /** The last error, cleared by the next successful response. */
   trouble: string | undefined;
 };
 
 /**
- * Watches each Secret that a cluster names, by its name. A watch of all Secrets would need the right to read every Secret, and
- * would bring all passwords of the Kubernetes cluster into this process.
+ * Watches each Secret that a cluster references, by name. Watching all Secrets would require permission to read every
+ * Secret and would load every password in the Kubernetes cluster into this process.
  */
 export const createNamedSecrets = (options: NamedSecretsOptions): NamedSecrets => {
   const clock = options.clock ?? systemClock;
@@ -52,7 +55,7 @@ export const createNamedSecrets = (options: NamedSecretsOptions): NamedSecrets =
         const before = own.trouble;
         if (incident.what === 'failed') own.trouble = incident.fault.message;
         if (incident.what === 'listed' || incident.what === 'connected') own.trouble = undefined;
-        // The first reading failed or is late, and a pass may have continued without it. So this starts another pass.
+        // The initial sync failed or is late, and a reconcile may have proceeded without it, so enqueue another.
         if (!cache.hasSynced() && own.trouble !== before) notify(clusters);
         options.onIncident?.(incident);
       },
@@ -76,7 +79,7 @@ export const createNamedSecrets = (options: NamedSecretsOptions): NamedSecrets =
   };
 
   const view = ({ cache, trouble }: Followed, namespace: string, name: string): SecretView => {
-    if (!cache.hasSynced()) return { is: 'unread', why: trouble ?? 'the API server has not answered yet' };
+    if (!cache.hasSynced()) return { is: 'unread', why: trouble ?? 'the API server has not responded yet' };
     const secret = cache.get(namespace, name);
     return secret === undefined ? { is: 'absent' } : { is: 'there', secret };
   };
@@ -111,7 +114,7 @@ export const createNamedSecrets = (options: NamedSecretsOptions): NamedSecrets =
     get: (namespace, name) => {
       const own = followed.get(`${namespace}/${name}`);
       return own === undefined
-        ? { is: 'unread', why: 'the runtime does not watch this Secret' }
+        ? { is: 'unread', why: 'the operator does not watch this Secret' }
         : view(own, namespace, name);
     },
     keep: (secret) => followed.get(`${secret.metadata.namespace}/${secret.metadata.name}`)?.cache.observe(secret),

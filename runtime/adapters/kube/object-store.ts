@@ -1,13 +1,16 @@
 /**
- * Holds the newest known state of each object of one kind. An event, a list or the answer to a write may arrive late: none of them
- * replaces a newer state, or brings back a deleted object.
+ * Stores the latest known state of each object of one kind. Watch events, lists and write responses can arrive out of
+ * order, but a stale one never overwrites a newer state or resurrects a deleted object.
  */
 import type { Clock } from '../../ports/clock.ts';
 import type { KubeObject, Stored } from '../../ports/kube.ts';
 
 export type ObjectKey = { readonly namespace: string; readonly name: string };
 
-/** A new object has no `before`. An object that was deleted, or that the selector does not match any more, has no `after`. */
+/**
+ * `before` is undefined for a new object. `after` is undefined for one that was deleted or no longer matches the
+ * selector.
+ */
 export type ChangeListener<T extends KubeObject> = (
   key: ObjectKey,
   before: Stored<T> | undefined,
@@ -19,28 +22,29 @@ export type ObjectStore<T extends KubeObject> = {
   list(): Stored<T>[];
   byIndex(key: string): Stored<T>[];
   onChange(listener: ChangeListener<T>): () => void;
-  /** Returns false if the store has a newer state, or if the object was deleted after this one. */
+  /** Returns false if the store has a newer version, or if the object was deleted after this version. */
   put(object: Stored<T>): boolean;
-  /** Notes that the object did not exist at this version. Returns false if the store did not have it, or has a newer state. */
+  /** Records that the object did not exist at `version`. Returns false if it was not stored or a newer version is. */
   drop(object: Stored<T>, version: bigint): boolean;
-  /** Makes the store equal to a full list. Returns the version of each changed object, by UID. */
+  /** Replaces the contents with a full list. Returns the version of each changed object, keyed by UID. */
   absorb(items: readonly Stored<T>[], listVersion: bigint): Map<string, bigint>;
 };
 
 type Entry<T extends KubeObject> = { object: Stored<T>; version: bigint; index: string | undefined };
 
-/** How long a deletion is remembered. No call takes longer, so no older state of the object can arrive after that. */
+/** Tombstone lifetime. No call takes longer, so a stale version of the object cannot arrive afterwards. */
 const TOMBSTONE_MS = 600_000;
 
 /**
- * Resource versions are compared as numbers. Kubernetes 1.35 guarantees that for every kind (KEP-5504, "Comparable Resource
- * Version"). Older servers behave in the same way. Without the order, a late answer to a write could replace a newer event.
+ * Resource versions are compared numerically. Kubernetes 1.35 guarantees this for every kind (KEP-5504, "Comparable
+ * Resource Version"), and older servers behave the same way. Without an ordering, a late write response could overwrite
+ * a newer event.
  */
 export const versionOf = (object: Stored<KubeObject>): bigint => BigInt(object.metadata.resourceVersion);
 
 const idOf = (object: Stored<KubeObject>): string => `${object.metadata.namespace ?? ''}/${object.metadata.name}`;
 
-/** Remembers deletions by UID, each with the version at which the object did not exist any more. */
+/** Records deletions by UID, each with a version at which the object no longer existed. */
 const createTombstones = (clock: Clock) => {
   const tombstones = new Map<string, { version: bigint; at: number }>();
   return {
@@ -48,7 +52,9 @@ const createTombstones = (clock: Clock) => {
       const buried = tombstones.get(uid);
       if (buried === undefined || buried.version < version) tombstones.set(uid, { version, at: clock.elapsed() });
     },
-    /** True if the object was deleted after this version. A late event or answer must not bring it back. */
+    /**
+     * Whether the object was deleted after this version, in which case a late event or response must not resurrect it.
+     */
     isBuried: (uid: string, version: bigint): boolean => {
       const buried = tombstones.get(uid);
       return buried !== undefined && version <= buried.version;
@@ -60,7 +66,7 @@ const createTombstones = (clock: Clock) => {
   };
 };
 
-/** Finds entries by the key that `index` returned for their object. */
+/** A secondary index on the key that `index` returns for each object. */
 const createIndex = <T extends KubeObject>() => {
   const indexed = new Map<string, Map<string, Entry<T>>>();
   return {
@@ -104,7 +110,7 @@ export const createObjectStore = <T extends KubeObject>(
   const drop = (object: Stored<T>, version: bigint): boolean => {
     const id = idOf(object);
     const entry = entries.get(id);
-    // The object was written after this deletion, or after the list that lacks it. A later event will report its state.
+    // The object was written after this deletion, or after the list that omits it. A later event will report its state.
     if (entry?.object.metadata.uid === object.metadata.uid && version < entry.version) return false;
     tombstones.bury(object.metadata.uid, version);
     if (entry === undefined || entry.object.metadata.uid !== object.metadata.uid) return false;
@@ -121,7 +127,7 @@ export const createObjectStore = <T extends KubeObject>(
     const id = idOf(object);
     const entry = entries.get(id);
     if (entry !== undefined && version <= entry.version) return false;
-    // Another UID under the same name: the old object was deleted, although no event has reported that yet.
+    // A different UID under the same name means that the old object was deleted, although no event has reported it yet.
     if (entry !== undefined && entry.object.metadata.uid !== uid) drop(entry.object, version);
     const before = entries.get(id);
     if (before !== undefined) index.remove(id, before);

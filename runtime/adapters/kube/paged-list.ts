@@ -1,4 +1,4 @@
-/** Reads a list from the API server in pages. */
+/** Paginated list requests. */
 import {
   apiVersionOf,
   isKubeError,
@@ -13,7 +13,7 @@ import { type KubeClientConfig, send } from './request.ts';
 type Page<T extends KubeObject> = {
   items: Stored<T>[];
   resourceVersion: string;
-  /** The token of the next page; undefined after the last. */
+  /** The continue token, or undefined on the last page. */
   next: string | undefined;
 };
 
@@ -35,7 +35,7 @@ const readPage = async <T extends KubeObject>(
       fieldSelector: options.fieldSelector,
       limit: options.limit ?? PAGE,
       continue: token,
-      // The token of a later page has the version already.
+      // A continue token already encodes the resource version.
       resourceVersion: token === undefined ? options.resourceVersion : undefined,
     },
   };
@@ -44,7 +44,7 @@ const readPage = async <T extends KubeObject>(
     items?: unknown[] | null;
   };
   if (metadata?.resourceVersion === undefined || !(Array.isArray(items) || items === null)) {
-    throw faultOf(call, 'Malformed', 'a list without items or resourceVersion');
+    throw faultOf(call, 'Malformed', 'list lacks items or resourceVersion');
   }
   const type = { apiVersion: apiVersionOf(of), kind: of.kind };
   return {
@@ -70,7 +70,7 @@ export const list = async <T extends KubeObject>(
       if (next === undefined) return { items: pages.flat(), resourceVersion: page.resourceVersion };
     } catch (error) {
       if (next === undefined || restarted || !isKubeError(error, 'Gone')) throw error;
-      // The server compacted the version of these pages before the last one was read.
+      // The continue token expired because its resource version was compacted, so start over.
       restarted = true;
       pages = [];
       next = undefined;

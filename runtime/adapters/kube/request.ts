@@ -1,4 +1,4 @@
-/** Sends one request to the API server and reads its whole answer. Every failure becomes a KubeFault. */
+/** Sends one request to the API server and reads the full response. Every failure is thrown as a KubeError. */
 import { type ClientRequest, request as httpRequest, type IncomingMessage } from 'node:http';
 import { request as httpsRequest } from 'node:https';
 import { type CallOptions, type KubeError, resources } from '../../ports/kube.ts';
@@ -18,30 +18,30 @@ import type { Asked } from './shared-connections.ts';
 
 export type KubeRequestSeen = {
   verb: KubeVerb;
-  /** Plural, with the subresource where there is one: `pods`, `etcdquorums/status`. */
+  /** The plural resource name and any subresource: `pods`, `etcdquorums/status`. */
   resource: string;
-  /** HTTP status; 0 if there was no answer. */
+  /** The HTTP status, or 0 if there was no response. */
   status: number;
-  /** Time until the body was read, or until the server answered a watch. */
+  /** Time until the body was read or, for a watch, until the response headers arrived. */
   ms: number;
 };
 
 export type KubeClientConfig = {
   access: KubeAccess;
-  /** For `User-Agent`, which audit logs show. */
+  /** The `User-Agent` header, which appears in audit logs. */
   userAgent?: string;
   onRequest?: (observed: KubeRequestSeen) => void;
-  /** Called with the server's `Warning` headers, about deprecated versions or unknown fields that it dropped. */
+  /** Called with the server's `Warning` headers, such as those about deprecated versions or dropped unknown fields. */
   onWarning?: (warning: string) => void;
 };
 
 type Answer = { status: number; text: string; retryAfterMs: number | undefined };
 
 const DEADLINE_MS = 10_000;
-/** No object and no page is nearly so large. A body without an end must fail instead of using up the memory. */
+/** Far above the size of any object or page. An endless body must fail rather than exhaust memory. */
 const MAX_BODY = 256 * 1024 * 1024;
 
-/** Some management planes serve the API under a path of their own. */
+/** Some management planes serve the API under a path prefix. */
 const fullPath = ({ access: { server } }: KubeClientConfig, call: Call): string =>
   server.pathname.replace(/\/$/, '') + pathOf(call);
 
@@ -51,7 +51,7 @@ const headersFor = ({ userAgent = 'etcd-operator' }: KubeClientConfig, { headers
   'user-agent': userAgent,
 });
 
-/** Sends a request without a body, over a connection that others use, too. Undefined if the server has none to share. */
+/** Sends a GET over a shared HTTP/2 connection. Returns undefined if shared connections are unavailable. */
 export const openShared = async (
   config: KubeClientConfig,
   call: Call,
@@ -88,13 +88,16 @@ export const passWarnings = (
   if (warning !== undefined) onWarning?.(warning);
 };
 
-/** The fault for an answer that refuses the call. Proxies and load balancers answer in HTML, so the text may not be JSON. */
+/**
+ * Converts an error response to a KubeError. The body may not be JSON, because proxies and load balancers respond in
+ * HTML.
+ */
 export const refusalOf = (call: Call, { status, text, retryAfterMs }: Answer): KubeError => {
   let body: unknown;
   try {
     body = JSON.parse(text);
   } catch {
-    // The answer is not JSON. Its HTTP status is enough to choose the fault.
+    // Not JSON, but the HTTP status is enough to classify the error.
   }
   return faultOfStatus(call, status, body, retryAfterMs);
 };
@@ -104,7 +107,7 @@ export const retryAfterOf = (answer: Pick<IncomingMessage, 'headers'>): number |
   return Number.isFinite(seconds) && seconds >= 0 ? seconds * 1000 : undefined;
 };
 
-/** One exchange: whole body in, whole body out. */
+/** One round trip with buffered request and response bodies. */
 const exchange = (
   config: KubeClientConfig,
   call: Call,
@@ -118,7 +121,8 @@ const exchange = (
     const request = open(config, call, credentials, payload);
     let status = 0;
 
-    // Node also reports a reset for a request that we destroy, before or after our own reason. Only our reason counts, once.
+    // Node.js also reports a reset for a request that we destroy, before or after our own error. Report only ours,
+    // once.
     let why: KubeError | undefined;
     let finished = false;
     const finish = (settle: () => void): void => {
@@ -135,7 +139,7 @@ const exchange = (
       request.destroy(fault);
     };
     const abort = (): void => end(cancelled(call));
-    const deadline = setTimeout(() => end(faultOf(call, 'Timeout', `no answer in ${deadlineMs} ms`)), deadlineMs);
+    const deadline = setTimeout(() => end(faultOf(call, 'Timeout', `no response within ${deadlineMs} ms`)), deadlineMs);
     signal?.addEventListener('abort', abort, { once: true });
 
     request.on('error', fail);
@@ -144,7 +148,7 @@ const exchange = (
       let size = 0;
       answer.on('data', (chunk: Buffer) => {
         size += chunk.length;
-        if (size > largest) end(faultOf(call, 'Malformed', `more than ${largest} bytes`));
+        if (size > largest) end(faultOf(call, 'Malformed', `response exceeds ${largest} bytes`));
         else chunks.push(chunk);
       });
       answer.on('error', fail);
@@ -156,14 +160,14 @@ const exchange = (
       });
     });
     request.end(payload);
-    // The signal may have been aborted while the credentials were read. It reports that only once.
+    // The signal may have been aborted while the credentials were loading, and the event does not fire again.
     if (signal?.aborted) abort();
   });
 
-/** Returns a successful answer. It sends a call again only if that cannot repeat a write. */
+/** Returns a successful response. Retries only where that cannot repeat a write. */
 const answered = async (config: KubeClientConfig, call: Call, options: CallOptions): Promise<Answer> => {
   if (call.resource.namespaced && call.name !== undefined && call.namespace === undefined) {
-    throw faultOf(call, 'BadRequest', `${call.resource.plural} need a namespace`);
+    throw faultOf(call, 'BadRequest', `${call.resource.plural} require a namespace`);
   }
   let refused = false;
   let reset = false;
@@ -173,13 +177,13 @@ const answered = async (config: KubeClientConfig, call: Call, options: CallOptio
       const answer = await exchange(config, call, await config.access.credentials(), options);
       if (answer.status >= 200 && answer.status < 300) return answer;
       if (answer.status !== 401 || refused) throw refusalOf(call, answer);
-      // A refused request was not carried out, so any verb may be sent again after the token has been read anew.
+      // An unauthorized request was not executed, so any verb can be retried after reloading the token.
       refused = true;
       config.access.expire();
     } catch (error) {
       const code = error instanceof Error && 'code' in error ? error.code : undefined;
-      // The server closed a kept connection while we wrote. Reads may be repeated. For a write, only the caller knows how to find
-      // out whether it happened.
+      // The server closed a keep-alive connection during the request. Reads can be retried, but only the caller can
+      // determine whether a write took effect.
       if (code !== 'ECONNRESET' || call.method !== 'GET' || reset) throw faultFrom(call, error);
       reset = true;
     }
@@ -191,10 +195,10 @@ export const send = async (config: KubeClientConfig, call: Call, options: CallOp
   return parse(call, text, status);
 };
 
-/** No port of a member says nearly so much. A Pod may be in the hands of a stranger. */
+/** Far above what any member endpoint returns. The Pod's response is untrusted. */
 const MAX_POD_BYTES = 4 * 1024 * 1024;
 
-/** What a Pod answers to a GET. The API server passes the request on, for which the user needs the right to get `pods/proxy`. */
+/** Sends a GET to a Pod through the API server proxy, which requires `get` permission on `pods/proxy`. */
 export const askPod = async (
   config: KubeClientConfig,
   pod: { readonly namespace: string; readonly name: string; readonly port: number; readonly path: string },

@@ -17,7 +17,7 @@ const ca = authority('kubernetes');
 const names = { cluster: 'kubernetes', namespace: 'default' };
 const { certificate: cert, key } = serverIdentity(ca, names, { dnsNames: ['localhost'] });
 
-/** A client that has a Pod's account, connected to this server. */
+/** A client with in-cluster credentials, connected to `server`. */
 const clientOf = async (t: TestContext, server: Server): Promise<Kube> => {
   server.listen(0, 'localhost');
   await once(server, 'listening');
@@ -36,7 +36,10 @@ const clientOf = async (t: TestContext, server: Server): Promise<Kube> => {
 const bookmark = (version: string): string =>
   `${JSON.stringify({ type: 'BOOKMARK', object: { metadata: { resourceVersion: version } } })}\n`;
 
-/** Like the API server, it accepts HTTP/1.1 as well. It answers each watch with the name that the watch asks for. */
+/**
+ * Accepts HTTP/2 and HTTP/1.1, like the API server. Responds to each watch with a bookmark derived from the requested
+ * name.
+ */
 const serveBoth = (t: TestContext, maxConcurrentStreams: number) => {
   const sessions = new Set<ServerHttp2Session>();
   const server: Http2SecureServer = createSecureServer({
@@ -90,7 +93,7 @@ const until = async (holds: () => boolean): Promise<void> => {
   while (!holds()) await new Promise((resolve) => setTimeout(resolve, 5));
 };
 
-test('many watches share as few connections as the server allows, and end with their signals', async (t) => {
+test('watches share as few connections as the server allows, and stop when their signals abort', async (t) => {
   const { server, sessions, asked, open } = serveBoth(t, 10);
   const kube = await clientOf(t, server);
   const stop = new AbortController();
@@ -108,7 +111,7 @@ test('many watches share as few connections as the server allows, and end with t
   await until(() => open() === 0 && sessions.size === 0);
 });
 
-test('a broken connection ends its watches with a fault, and the next watch gets another connection', async (t) => {
+test('a broken connection fails its watches, and the next watch gets a new connection', async (t) => {
   const { server } = serveBoth(t, 10);
   const sockets: Socket[] = [];
   server.on('connection', (socket) => sockets.push(socket));
@@ -131,7 +134,7 @@ test('a server without HTTP/2 gets a connection for each watch', async (t) => {
   assert.deepEqual(observed.value, { type: 'BOOKMARK', resourceVersion: '7' });
 });
 
-test('a server that closes each connection is a fault that says so', async (t) => {
+test('a server that closes every connection causes an Unavailable error', async (t) => {
   const server = createSecureServer({ cert, key });
   server.on('session', (session) => session.destroy());
   const kube = await clientOf(t, server);

@@ -1,6 +1,7 @@
 /**
- * Sends requests over a few HTTP/2 connections. Over HTTP/1.1 each watch needs a connection of its own. That cost 118 KiB and a TLS
- * handshake for each watched Secret, and a cluster with TLS and passwords names ten of them. Here a watch costs 18 KiB.
+ * Multiplexes requests over a few HTTP/2 connections. Over HTTP/1.1 every watch needs its own connection, which costs
+ * 118 KiB and a TLS handshake per watched Secret, and a cluster with TLS and authentication references ten Secrets. A
+ * multiplexed watch costs 18 KiB.
  */
 import { once } from 'node:events';
 import {
@@ -14,23 +15,23 @@ import { isIP } from 'node:net';
 import { type ConnectionOptions, connect as connectTls } from 'node:tls';
 import { KubeError } from '../../ports/kube.ts';
 
-/** kube-apiserver accepts a hundred requests at the same time on a connection. Node.js would keep more of them back without an error. */
+/** kube-apiserver allows 100 concurrent streams per connection, and Node.js would silently queue any more. */
 const MAX_REQUESTS = 100;
 const CONNECT_MS = 10_000;
-/** A dead node or proxy does not even reset a connection. Without pings, a hundred watches would wait on it for minutes. */
+/** A dead node or proxy sends no TCP reset, so without pings a hundred watches would hang for minutes. */
 const PING_MS = 20_000;
 
-/** The answer to a request. Its body is read like that of Node's IncomingMessage. */
+/** A response whose body is read like that of a Node.js IncomingMessage. */
 export type Answer = AsyncIterable<Buffer> & {
   readonly statusCode?: number | undefined;
   readonly headers: IncomingHttpHeaders;
 };
 
-/** A request that was sent. */
+/** A request in flight. */
 export type Asked = { readonly answer: Promise<Answer>; destroy(fault?: KubeError): void };
 
 export type SharedConnections = {
-  /** Returns undefined if the server does not speak HTTP/2. Then the caller needs a connection of its own. */
+  /** Returns undefined if the server does not support HTTP/2, in which case the caller needs a dedicated connection. */
   get(path: string, headers: Readonly<Record<string, string>>): Promise<Asked | undefined>;
 };
 
@@ -42,7 +43,7 @@ const keepAlive = (session: ClientHttp2Session): void => {
   let answered = true;
   const timer = setInterval(() => {
     if (!answered) {
-      session.destroy(unavailable(`no answer to a ping in ${PING_MS} ms`));
+      session.destroy(unavailable(`no ping response within ${PING_MS} ms`));
       return;
     }
     answered = false;
@@ -53,7 +54,7 @@ const keepAlive = (session: ClientHttp2Session): void => {
   session.once('close', () => clearInterval(timer));
 };
 
-/** Returns undefined if the server chooses HTTP/1.1. */
+/** Returns undefined if the server negotiates HTTP/1.1. */
 const dial = async (server: URL, tls: ConnectionOptions): Promise<Connection | undefined> => {
   const host = server.hostname.replace(/^\[|\]$/g, '');
   const socket = connectTls({
@@ -63,7 +64,7 @@ const dial = async (server: URL, tls: ConnectionOptions): Promise<Connection | u
     servername: tls.servername ?? (isIP(host) === 0 ? host : ''),
     ALPNProtocols: ['h2', 'http/1.1'],
   });
-  const timer = setTimeout(() => socket.destroy(unavailable(`not open after ${CONNECT_MS} ms`)), CONNECT_MS);
+  const timer = setTimeout(() => socket.destroy(unavailable(`not established within ${CONNECT_MS} ms`)), CONNECT_MS);
   try {
     await once(socket, 'secureConnect');
     if (socket.alpnProtocol !== 'h2') {
@@ -72,10 +73,10 @@ const dial = async (server: URL, tls: ConnectionOptions): Promise<Connection | u
     }
     const session = connect(server.origin, { createConnection: () => socket });
     const closed = once(session, 'close').then(() => {
-      throw unavailable('the server closed it at once');
+      throw unavailable('closed immediately by the server');
     });
     await Promise.race([once(session, 'remoteSettings'), closed]);
-    // Each request gets the error, too. Without a listener here it would end the process.
+    // Each request receives the error too, but without a listener here it would crash the process.
     session.on('error', () => {});
     keepAlive(session);
     const { maxConcurrentStreams = MAX_REQUESTS } = session.remoteSettings;
@@ -88,7 +89,7 @@ const dial = async (server: URL, tls: ConnectionOptions): Promise<Connection | u
 const answerTo = (stream: ClientHttp2Stream): Promise<Answer> =>
   new Promise((resolve, reject) => {
     stream.on('error', reject);
-    stream.on('close', () => reject(unavailable('it was closed before the answer')));
+    stream.on('close', () => reject(unavailable('closed before the response arrived')));
     stream.on('response', (headers: IncomingHttpHeaders & IncomingHttpStatusHeader) =>
       resolve(Object.assign(stream, { statusCode: headers[':status'], headers })),
     );
@@ -131,8 +132,8 @@ export const createSharedConnections = (server: URL, tls: ConnectionOptions): Sh
           dialling = undefined;
         });
         const fresh = await dialling;
-        // Without this, a server that closes each new connection would be dialled without a pause.
-        if (fresh?.session.closed === true) throw unavailable('the server closed it at once');
+        // Avoid a hot loop against a server that closes every new connection.
+        if (fresh?.session.closed === true) throw unavailable('closed immediately by the server');
       }
       return undefined;
     },

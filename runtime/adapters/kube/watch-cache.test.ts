@@ -14,7 +14,7 @@ type Watched = {
   cache: WatchCache<ConfigMap>;
   clock: FakeClock;
   incidents: WatchIncident[];
-  /** `+name` new, `~name` changed, `-name` gone; with the value of data.v. */
+  /** `+name` created, `~name` changed, `-name` deleted, each followed by the value of data.v. */
   changes: string[];
   told(what: WatchIncident['what'], count?: number): Promise<void>;
   /** Resolves when `holds` returns true for the contents of the cache. */
@@ -87,7 +87,7 @@ describe('the watch cache', () => {
   const lists = (fake: FakeKube) => fake.requests.filter(({ verb }) => verb === 'list');
   const watches = (fake: FakeKube) => fake.requests.filter(({ verb }) => verb === 'watch');
 
-  test('lists from the server cache first, then follows with bookmarks and a random end', async () => {
+  test("lists from the server's cache first, then watches with bookmarks and a random timeout", async () => {
     const { fake, put, start } = await begin();
     put('a', '1');
     const { cache, changes, until } = await start();
@@ -107,7 +107,7 @@ describe('the watch cache', () => {
     );
   });
 
-  test('contains only objects that match its labels', async () => {
+  test('contains only objects that match its label selector', async () => {
     const { put, start } = await begin({ labelSelector: 'cluster' });
     put('mine', '1', { cluster: 'x' });
     put('other', '1');
@@ -119,7 +119,7 @@ describe('the watch cache', () => {
     assert.equal(cache.list().length, 1);
   });
 
-  test('finds objects by the key of their cluster, also after the key has changed', async () => {
+  test('indexes objects by cluster, and updates the index when the key changes', async () => {
     const { put, start } = await begin({ index: (object) => object.metadata.labels?.cluster });
     put('a', '1', { cluster: 'x' });
     put('b', '1', { cluster: 'x' });
@@ -132,7 +132,7 @@ describe('the watch cache', () => {
     assert.deepEqual([names('x'), names('y'), names('z')], [['b'], ['a'], []]);
   });
 
-  test('reports a new object under an old name as one deletion and one creation', async () => {
+  test('reports a recreated object as a deletion followed by a creation', async () => {
     const { fake, put, start } = await begin();
     put('a', '1');
     const { changes, until } = await start();
@@ -146,7 +146,7 @@ describe('the watch cache', () => {
     assert.deepEqual(changes, ['+a1', '-a1', '+a2']);
   });
 
-  test('removes what the runtime does not read', async () => {
+  test('strips the fields that the controller does not read', async () => {
     const { fake, put, start } = await begin({ trim: (object) => void delete object.data });
     put('a', '1');
     const managed = [{ manager: 'x' }];
@@ -160,7 +160,7 @@ describe('the watch cache', () => {
     assert.equal(cache.get('default', 'b')?.metadata.managedFields, undefined);
   });
 
-  test('continues when a listener throws', async () => {
+  test('keeps running when a listener throws', async () => {
     const { put, start } = await begin();
     const { cache, incidents, changes, until } = await start();
     cache.onChange(() => {
@@ -173,7 +173,7 @@ describe('the watch cache', () => {
     assert.equal(cache.list().length, 2);
   });
 
-  describe('of our own writes', () => {
+  describe("with the controller's own writes", () => {
     test('shows them before the watch does', async () => {
       const { fake, start } = await begin();
       const { cache, changes } = await start();
@@ -186,11 +186,11 @@ describe('the watch cache', () => {
       assert.deepEqual(
         changes.filter((change) => change.startsWith('+a')),
         ['+a1'],
-        'the event that follows is no news',
+        'the subsequent watch event is not reported again',
       );
     });
 
-    test('never replaces a newer state by an older one, from a watch, a list or a write', async () => {
+    test('never overwrites a newer state with an older one from a watch, a list or a write', async () => {
       const { fake, put, start } = await begin();
       const old = put('a', '1');
       const { cache, changes, until } = await start();
@@ -206,11 +206,11 @@ describe('the watch cache', () => {
       put('z', '');
       await until(() => changes.at(-1) === '+z');
       assert.deepEqual(changes, ['+a1', '~a2', '~a4', '+z']);
-      // As text, 99 would be larger than 100.
+      // Compared as strings, 99 would be greater than 100.
       assert.ok(BigInt(newest.metadata.resourceVersion) > BigInt(newer.metadata.resourceVersion));
     });
 
-    test('never brings back a deleted object', async () => {
+    test('never resurrects a deleted object', async () => {
       const { fake, put, start } = await begin();
       put('a', '1');
       const { cache, changes, until } = await start();
@@ -246,7 +246,7 @@ describe('the watch cache', () => {
   });
 
   describe('when the stream fails', () => {
-    test('continues after a normal end from the last version, without a list and at most once a second', async () => {
+    test('resumes from the last version after a normal close, without relisting and at most once per second', async () => {
       const { fake, put, start } = await begin();
       put('a', '1');
       const { clock, changes, told, until } = await start();
@@ -257,7 +257,7 @@ describe('the watch cache', () => {
         fake.inject.endWatches();
         await told('ended', n);
         await clock.advance(999);
-        assert.equal(watches(fake).length, n, 'the next watch begins only after a second');
+        assert.equal(watches(fake).length, n, 'the next watch starts only after a second');
         await clock.advance(1);
         await told('connected', n + 1);
       }
@@ -265,7 +265,7 @@ describe('the watch cache', () => {
       assert.equal(watches(fake).at(-1)?.query.get('resourceVersion'), String(version));
     });
 
-    test('connects at most once a second to a server that ends every watch at once', async () => {
+    test('connects at most once per second to a server that closes every watch immediately', async () => {
       const clock = fakeClock();
       let connects = 0;
       const kube = {
@@ -279,10 +279,10 @@ describe('the watch cache', () => {
       open.push(() => cache.stop());
       await cache.synced;
       await clock.advance(60_000);
-      assert.ok(connects >= 55 && connects <= 61, `${connects} connects in a minute`);
+      assert.ok(connects >= 55 && connects <= 61, `${connects} connections in a minute`);
     });
 
-    test('continues after a reset from the last version, after about a second', async () => {
+    test('resumes from the last version about a second after a reset', async () => {
       const { fake, put, start } = await begin();
       const { clock, incidents, changes, told, until } = await start();
       put('a', '1');
@@ -296,7 +296,7 @@ describe('the watch cache', () => {
       assert.equal(lists(fake).length, 1);
     });
 
-    test('replaces a stream that has become silent, because no error reports that', async () => {
+    test('replaces a stalled stream, which raises no error by itself', async () => {
       const { fake, put, start } = await begin({ timings: { idleMs: 50 } });
       const { clock, incidents, changes, told, until } = await start();
       fake.inject.freezeWatches();
@@ -308,8 +308,8 @@ describe('the watch cache', () => {
       assert.equal(lists(fake).length, 1);
     });
 
-    for (const how of ['in the stream', 'as the answer'] as const) {
-      test(`lists again after 410 ${how}, but not from the cache that was too old`, async () => {
+    for (const how of ['in the stream', 'as the response'] as const) {
+      test(`relists after a 410 ${how}, bypassing the server's stale cache`, async () => {
         const { fake, put, start } = await begin();
         put('a', '1');
         put('b', '1');
@@ -332,13 +332,13 @@ describe('the watch cache', () => {
       });
     }
 
-    test('makes pauses if the server answers every watch with 410', async () => {
+    test('backs off if the server responds to every watch with 410', async () => {
       const { fake, start } = await begin();
       const { clock, told } = await start();
       fake.inject.fault({ verb: 'watch', status: 410, reason: 'Expired', times: 1000 });
       fake.inject.endWatches();
       await told('ended');
-      // One timer of the full list and one of the watch loop. No call is running while both wait.
+      // One timer for the relist and one for the watch loop. No call is in flight while both are armed.
       while (clock.elapsed() < 120_000) {
         await clock.advance(clock.nextIn() ?? 0);
         await clock.armed(2);
@@ -347,7 +347,7 @@ describe('the watch cache', () => {
       assert.ok(watches(fake).length <= 14, `${watches(fake).length} watches in two minutes`);
     });
 
-    test('counts a line that it cannot read, and lists again, since an event was lost', async () => {
+    test('reports an unparsable line and relists, because an event was lost', async () => {
       const { fake, put, start } = await begin();
       const { clock, changes, incidents, until } = await start();
       fake.inject.hold();
@@ -361,7 +361,7 @@ describe('the watch cache', () => {
       await fake.watched('configmaps');
     });
 
-    test('waits as long as an overloaded server asks', async () => {
+    test('honours the Retry-After of an overloaded server', async () => {
       const { fake, start } = await begin();
       const { clock, told } = await start();
       fake.inject.fault({ verb: 'watch', status: 429, retryAfterSeconds: 30 });
@@ -375,7 +375,7 @@ describe('the watch cache', () => {
       await told('connected', 2);
     });
 
-    test('waits longer after each failed connection, but at most a minute', async () => {
+    test('backs off after each failed connection, up to a minute', async () => {
       const { fake, start } = await begin();
       const { clock, told } = await start();
       const fault = fake.inject.fault({ verb: 'watch', status: 503, times: 1000 });
@@ -386,13 +386,13 @@ describe('the watch cache', () => {
         await clock.advance(clock.nextIn() ?? 0);
         await clock.armed(2);
       }
-      assert.ok(fault.met() >= 9 && fault.met() <= 14, `${fault.met()} tries in five minutes`);
+      assert.ok(fault.met() >= 9 && fault.met() <= 14, `${fault.met()} attempts in five minutes`);
       fault.remove();
       await clock.advance(60_000);
       await fake.watched('configmaps');
     });
 
-    test('waits for a kind that does not exist yet, because its CRD may still be installed', async () => {
+    test('waits for a kind that does not exist yet, because its CRD may be installed later', async () => {
       const fake = await startFakeKube();
       open.push(() => fake.close());
       fake.inject.fault({ verb: 'list', status: 404, times: 3 });
@@ -408,8 +408,8 @@ describe('the watch cache', () => {
     });
   });
 
-  describe('in doubt', () => {
-    test('finds changes that the watch did not report with a full list, reports them, and starts the watch again', async () => {
+  describe('self-checks', () => {
+    test('detects missed changes by relisting, reports them and restarts the watch', async () => {
       const { fake, put, start } = await begin({ timings: { relistMs: 600_000 } });
       put('stays', '1');
       put('goes', '1');
@@ -432,7 +432,7 @@ describe('the watch cache', () => {
       await told('connected', 2);
     });
 
-    test('does not report a change as missed if the watch is only slower than the full list', async () => {
+    test('does not report a change as missed if the watch merely lags behind the relist', async () => {
       const { fake, put, start } = await begin();
       put('goes', '1');
       const { clock, incidents, changes, told, until } = await start();
@@ -453,7 +453,7 @@ describe('the watch cache', () => {
       assert.equal(watches(fake).length, 1);
     });
 
-    test('keeps an object of our own write that is newer than the full list', async () => {
+    test('keeps an object from our own write that is newer than the relist', async () => {
       const clock = fakeClock();
       const listed = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
       let calls = 0;
@@ -481,7 +481,7 @@ describe('the watch cache', () => {
       assert.notEqual(cache.get('default', 'mine'), undefined);
     });
 
-    test('knows how long the server has been silent, and when its own loop last did anything', async () => {
+    test('tracks the time since the last data from the server and since its own loop was last active', async () => {
       const { fake, start } = await begin();
       const { cache, clock, told } = await start();
       await told('connected');
@@ -496,11 +496,11 @@ describe('the watch cache', () => {
         await clock.advance(clock.nextIn() ?? 0);
         await clock.armed(2);
       }
-      assert.ok(cache.silentMs() > 300_000, 'the server has been silent for minutes');
+      assert.ok(cache.silentMs() > 300_000, 'the server has sent nothing for minutes');
       assert.ok(cache.stuckMs() <= 60_000, 'the watch loop is not stuck');
     });
 
-    test('stops at once in every state', async () => {
+    test('stops immediately in every state', async () => {
       const { fake, start } = await begin();
       const { cache } = await start();
       await cache.stop();

@@ -1,6 +1,6 @@
 /**
- * Keeps a local copy of all objects of one kind, with a watch. Watches fail in many ways: a stream ends, falls silent, or leaves
- * out changes. None of that may stop the runtime, or make it act on an older state than it has already seen.
+ * An informer-style cache of all objects of one kind. A watch can end, stall or skip changes, and none of that may stop
+ * the controller or make it act on a state older than one it has already seen.
  */
 import type { Clock } from '../../ports/clock.ts';
 import type { KubeObject, Resource, Stored } from '../../ports/kube.ts';
@@ -12,7 +12,7 @@ import { follow, relist, slim, type Watch, type Watched, type WatchIncident, typ
 const TIMINGS: WatchTimings = { gapMs: 1000, idleMs: 150_000, lifeSeconds: [240, 480], relistMs: 600_000 };
 
 export type WatchCacheOptions<T extends KubeObject> = Watched<T> & {
-  /** Returns the key of the cluster that an object belongs to, for `byIndex`; undefined if there is none. */
+  /** Returns the `byIndex` key of the cluster that an object belongs to, or undefined if there is none. */
   index?: ((object: Stored<T>) => string | undefined) | undefined;
   onIncident?: ((incident: WatchIncident) => void) | undefined;
   clock?: Clock | undefined;
@@ -20,10 +20,10 @@ export type WatchCacheOptions<T extends KubeObject> = Watched<T> & {
   timings?: Partial<WatchTimings> | undefined;
 };
 
-/** All readers get the same objects, so an object from the cache must never be changed. */
+/** Cached objects are shared by all readers and must never be mutated. */
 export type WatchCache<T extends KubeObject> = {
   readonly resource: Resource<T>;
-  /** Resolves after the first full list. Rejects with `Cancelled` if the cache is stopped before. */
+  /** Resolves after the initial list, or rejects with `Cancelled` if the cache is stopped first. */
   readonly synced: Promise<void>;
   hasSynced(): boolean;
   get(namespace: string, name: string): Stored<T> | undefined;
@@ -32,15 +32,15 @@ export type WatchCache<T extends KubeObject> = {
   /** Calls the listener after each change. Returns a function that removes the listener. */
   onChange(listener: ChangeListener<T>): () => void;
   /**
-   * Stores the answer to a write of the runtime, so that the next pass sees it. An older version of an object never replaces a
-   * newer one.
+   * Stores the response to one of the controller's own writes, so that the next reconcile sees it. An older version
+   * never overwrites a newer one.
    */
   observe(object: Stored<T>): void;
   /** Milliseconds since the last byte from the server. */
   silentMs(): number;
   /**
-   * Milliseconds since the watch loop last did anything. After some minutes the loop is stuck, and the process must start again.
-   * While the API server cannot be reached, the loop still tries to connect, so this stays low.
+   * Milliseconds since the watch loop was last active. Several minutes mean that it is stuck and the process must
+   * restart. The value stays low while the API server is unreachable, because the loop keeps retrying.
    */
   stuckMs(): number;
   stop(): Promise<void>;
@@ -51,7 +51,7 @@ export const startWatchCache = <T extends KubeObject>(options: WatchCacheOptions
   const matches = labelSelector(options.labelSelector);
   const stopping = new AbortController();
   const first = Promise.withResolvers<void>();
-  // If nothing awaits `synced`, stopping the cache would otherwise end the process with an unhandled rejection.
+  // Prevent an unhandled rejection if the cache is stopped while nothing awaits `synced`.
   first.promise.catch(() => {});
   const report = (incident: WatchIncident): void => options.onIncident?.(incident);
   const store = createObjectStore(clock, options.index, (error) =>
@@ -86,7 +86,7 @@ export const startWatchCache = <T extends KubeObject>(options: WatchCacheOptions
     onChange: store.onChange,
     observe: (object) => {
       if (namespace !== undefined && object.metadata.namespace !== namespace) return;
-      // Trims a copy, because the caller still uses its object.
+      // Trim a copy, because the caller still uses the object.
       const own = slim(
         options,
         options.trim === undefined ? { ...object, metadata: { ...object.metadata } } : structuredClone(object),

@@ -1,5 +1,5 @@
 /**
- * Keeps a store equal to the API server: one loop follows a watch, and another lists all objects from time to time to check that
+ * Keeps a store in sync with the API server. One loop lists and watches, and another relists periodically to verify the
  * watch.
  */
 import { type Clock, pause } from '../../ports/clock.ts';
@@ -15,47 +15,52 @@ import {
 import { backOffMs } from './back-off.ts';
 import { type ObjectStore, versionOf } from './object-store.ts';
 
-/** Which objects are watched, and where. */
+/** Selects the objects to watch. */
 export type Watched<T extends KubeObject> = {
   kube: Kube;
   resource: Resource<T>;
-  /** Absent: the whole cluster. */
+  /** Defaults to all namespaces. */
   namespace?: string | undefined;
   labelSelector?: string | undefined;
   fieldSelector?: string | undefined;
   /** See {@link WatchOptions}. */
   sharesConnection?: boolean | undefined;
-  /** Deletes from an object what the runtime does not read, because the cache keeps every object of every cluster in memory. */
+  /** Strips the fields that the controller does not read, because every object of every cluster is held in memory. */
   trim?: ((object: Stored<T>) => void) | undefined;
 };
 
-/** What happened to the watch, for metrics and the log. */
+/** Watch lifecycle events, for metrics and logs. */
 export type WatchIncident =
-  /** A full list was read, `count` objects. */
+  /** A full list returned `count` objects. */
   | { what: 'listed'; resource: string; count: number }
-  /** The server answered the watch. */
+  /** The server accepted the watch. */
   | { what: 'connected'; resource: string }
-  /** The server ended the stream after the requested time. */
+  /** The server closed the stream after the requested timeout. */
   | { what: 'ended'; resource: string }
-  /** The stream or a list failed; `fault.reason` says how (Gone, Timeout = silence, Malformed, Unavailable…). */
+  /**
+   * The stream or a list failed. The error's reason gives the cause, such as Gone, Timeout (idle), Malformed or
+   * Unavailable.
+   */
   | { what: 'failed'; resource: string; fault: KubeError }
-  /** The regular new list had changes that the watch did not report. That is a bug in the API server or on the way to it. */
+  /**
+   * A periodic relist found changes that the watch did not report, which indicates a bug in the API server or a proxy.
+   */
   | { what: 'missed'; resource: string; count: number }
-  /** A listener threw an error. The cache continues. */
+  /** A listener threw an error. The cache keeps running. */
   | { what: 'listener-failed'; resource: string; error: unknown };
 
 export type WatchTimings = {
-  /** Shortest time between two connections. */
+  /** Minimum interval between connections. */
   gapMs: number;
-  /** A stream without a byte for this long counts as dead. The server sends a bookmark about once a minute. */
+  /** A stream that is idle for this long is considered dead. The server sends a bookmark about once a minute. */
   idleMs: number;
-  /** Shortest and longest duration of a stream. It is chosen at random, so that many watches do not end together. */
+  /** Range of a stream's timeout, which is randomized so that watches do not all expire together. */
   lifeSeconds: readonly [number, number];
-  /** Time between two full lists that check the watch. */
+  /** Interval between the relists that verify the watch. */
   relistMs: number;
 };
 
-/** What the two loops of one cache share. */
+/** State shared by the two loops of one cache. */
 export type Watch<T extends KubeObject> = {
   readonly options: Watched<T>;
   readonly clock: Clock;
@@ -64,18 +69,18 @@ export type Watch<T extends KubeObject> = {
   readonly store: ObjectStore<T>;
   readonly stopping: AbortSignal;
   readonly report: (incident: WatchIncident) => void;
-  /** Settled after the first full list. */
+  /** Settles after the initial list. */
   readonly first: PromiseWithResolvers<void>;
   synced: boolean;
   lastByte: number;
   lastAct: number;
-  /** The version from which the watch continues. Undefined if a full list must come first. */
+  /** The resource version to resume from, or undefined if a full list is needed first. */
   from: string | undefined;
   /** Failures since the last event. */
   failures: number;
-  /** Ends the stream that is running. */
+  /** Aborts the current stream. */
   connection: AbortController | undefined;
-  /** Changes that a full list has found before the watch. The watch must report them before it passes the version `until`. */
+  /** Changes that a relist found ahead of the watch, which must report them before it passes version `until`. */
   unconfirmed: { readonly until: bigint; readonly changes: Map<string, bigint> } | undefined;
 };
 
@@ -85,7 +90,7 @@ const heard = <T extends KubeObject>(watch: Watch<T>): void => {
 };
 
 export const slim = <T extends KubeObject>({ trim }: Watched<T>, object: Stored<T>): Stored<T> => {
-  // This is a third of a Pod, and the runtime does not read it.
+  // managedFields are a third of a Pod's size, and the controller does not read them.
   delete object.metadata.managedFields;
   trim?.(object);
   return object;
@@ -102,7 +107,7 @@ const listAll = async <T extends KubeObject>(
     labelSelector: options.labelSelector,
     fieldSelector: options.fieldSelector,
     resourceVersion,
-    // The deadline for each page: a busy server may need long for a page of Pods.
+    // Per page, because a busy server can be slow to return a page of Pods.
     deadlineMs: 30_000,
     signal: watch.stopping,
   });
@@ -111,18 +116,18 @@ const listAll = async <T extends KubeObject>(
   return { ...listed, items: listed.items.map((item) => slim(options, item)) };
 };
 
-/** Checks, when the watch has passed the version `reached`, that it has reported all changes up to there. */
+/** Verifies that the watch has reported all changes up to version `reached`. */
 const audit = <T extends KubeObject>(watch: Watch<T>, reached: bigint): void => {
   if (watch.unconfirmed === undefined || reached < watch.unconfirmed.until) return;
   const count = watch.unconfirmed.changes.size;
   watch.unconfirmed = undefined;
   if (count === 0) return;
   watch.report({ what: 'missed', resource: watch.options.resource.plural, count });
-  // A stream that has left out a change may do so again, so the cache lists everything and connects again.
+  // A stream that has skipped a change may do so again, so relist and reconnect.
   watch.connection?.abort();
 };
 
-/** Handles one event; returns the version from which the watch may resume. */
+/** Handles one event and returns the version from which the watch can resume. */
 const take = <T extends KubeObject>(watch: Watch<T>, event: WatchEvent<T>): string => {
   if (event.type === 'BOOKMARK') {
     audit(watch, BigInt(event.resourceVersion));
@@ -131,11 +136,12 @@ const take = <T extends KubeObject>(watch: Watch<T>, event: WatchEvent<T>): stri
   const { object } = event;
   const { uid, resourceVersion } = object.metadata;
   const version = versionOf(object);
-  // The watch has certainly passed the version before this one. It passes this one when its event was handled.
+  // The watch has passed the preceding version, but passes this one only once its event has been handled.
   audit(watch, version - 1n);
   const changes = watch.unconfirmed?.changes;
   if (event.type === 'DELETED') {
-    // The list noted the deletion with its own version, which is later than the real one. So the versions are not compared.
+    // The relist recorded the deletion at the list's version, which is later than the real one, so versions are not
+    // compared.
     changes?.delete(uid);
     watch.store.drop(object, version);
   } else {
@@ -147,7 +153,7 @@ const take = <T extends KubeObject>(watch: Watch<T>, event: WatchEvent<T>): stri
   return resourceVersion;
 };
 
-/** Follows one stream to its end. */
+/** Consumes one watch stream until it ends. */
 const stream = async <T extends KubeObject>(watch: Watch<T>, from: string): Promise<void> => {
   const { options, timings, report, stopping } = watch;
   const [least, most] = timings.lifeSeconds;
@@ -183,21 +189,21 @@ const stream = async <T extends KubeObject>(watch: Watch<T>, from: string): Prom
   }
 };
 
-/** Notes that a stream or a list failed. Returns how many milliseconds to wait before the next try. */
+/** Records a failed stream or list, and returns the retry delay in milliseconds. */
 const afterFailure = <T extends KubeObject>(watch: Watch<T>, error: unknown): number => {
   const { plural } = watch.options.resource;
   const fault = KubeError.from(error, `watch ${plural}`);
   watch.report({ what: 'failed', resource: plural, fault });
-  // These need a full list. Gone: the server has deleted the old versions. Malformed: a line was lost. Cancelled: `audit` has
-  // ended the stream after a missed change.
+  // These require a relist: the version was compacted (Gone), a line was lost (Malformed), or `audit` aborted the
+  // stream after a missed change (Cancelled).
   if (['Gone', 'Malformed', 'Cancelled'].includes(fault.reason)) watch.from = undefined;
   watch.failures += 1;
-  // These failures are normal, so after a single one the watch connects again at once. After several in a row it waits.
+  // These failures are routine, so reconnect immediately after the first and back off only when they repeat.
   const atOnce = watch.failures === 1 && ['Gone', 'Malformed', 'Timeout', 'Cancelled'].includes(fault.reason);
   return atOnce ? 0 : Math.max(fault.retryAfterMs ?? 0, backOffMs(watch.failures, watch.random));
 };
 
-/** Lists all objects and then follows their changes, until the cache is stopped. */
+/** Lists all objects and then watches for changes until the cache is stopped. */
 export const follow = async <T extends KubeObject>(watch: Watch<T>): Promise<void> => {
   const { clock, timings, stopping, first } = watch;
   const { plural } = watch.options.resource;
@@ -205,8 +211,9 @@ export const follow = async <T extends KubeObject>(watch: Watch<T>): Promise<voi
   while (!stopping.aborted) {
     try {
       if (watch.from === undefined) {
-        // The first list may come from the API server's cache. That spares Kubernetes' own etcd if many clients restart at once.
-        // After the answer 410 the list must be the newest, because the cache may be as old as the version that was refused.
+        // The initial list may be served from the API server's watch cache, which spares its etcd when many clients
+        // restart at once. After a 410 the list must be consistent, because that cache may be as stale as the rejected
+        // version.
         const { items, resourceVersion } = await listAll(watch, watch.synced ? undefined : '0');
         watch.unconfirmed = undefined;
         watch.store.absorb(items, BigInt(resourceVersion));
@@ -230,7 +237,7 @@ export const follow = async <T extends KubeObject>(watch: Watch<T>): Promise<voi
   }
 };
 
-/** Lists all objects from time to time, to find changes that the watch has left out. Such a stream looks healthy. */
+/** Relists periodically to detect changes that a seemingly healthy watch has skipped. */
 export const relist = async <T extends KubeObject>(watch: Watch<T>): Promise<void> => {
   const { clock, timings, stopping, report } = watch;
   for (;;) {
@@ -239,9 +246,10 @@ export const relist = async <T extends KubeObject>(watch: Watch<T>): Promise<voi
     if (!watch.synced) continue;
     try {
       const { items, resourceVersion } = await listAll(watch);
-      // No event may come between these two lines: the watch would seem to have missed the change that it reports.
+      // No event may be handled between these two statements, or the watch would appear to have missed that change.
       const changes = watch.store.absorb(items, BigInt(resourceVersion));
-      // Without a running stream, the watch could not have reported the changes yet. The next one begins where the last ended.
+      // Without a running stream the watch could not have reported the changes yet. The next stream resumes where the
+      // last one ended.
       watch.unconfirmed =
         changes.size > 0 && watch.connection !== undefined ? { until: BigInt(resourceVersion), changes } : undefined;
     } catch (error) {

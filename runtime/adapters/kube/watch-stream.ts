@@ -1,4 +1,4 @@
-/** Opens a watch and turns its stream into events. A stream can end, break or fall silent at any byte. */
+/** Opens a watch and decodes its stream into events. The stream can end, break or stall at any byte. */
 import type { Status } from 'kubernetes-types/meta/v1.js';
 import type { KubeError, KubeObject, Resource, WatchEvent, WatchOptions } from '../../ports/kube.ts';
 import { type Call, cancelled, faultFrom, faultOf, faultOfStatus, parse, stored } from './call.ts';
@@ -6,7 +6,7 @@ import type { KubeCredentials } from './kube-access.ts';
 import { type KubeClientConfig, open, openShared, passWarnings, refusalOf, retryAfterOf } from './request.ts';
 import type { Answer, Asked } from './shared-connections.ts';
 
-/** The server answers a watch at once. After the answer, the longer `idleTimeoutMs` applies. */
+/** The server sends a watch's response headers immediately. After that, the longer `idleTimeoutMs` applies. */
 const ANSWER_MS = 30_000;
 const MAX_REFUSAL = 65_536;
 
@@ -43,7 +43,7 @@ const eventOf = <T extends KubeObject>(call: Call, line: string): WatchEvent<T> 
   throw faultOf(call, 'Malformed', 'not a watch event');
 };
 
-/** Cuts the stream as bytes: a chunk may end inside a character, and most chunks hold whole lines. */
+/** Splits on bytes rather than text, because a chunk may end inside a character. Most chunks contain whole lines. */
 async function* linesOf(call: Call, chunks: AsyncIterable<Buffer>, onChunk: () => void): AsyncGenerator<string> {
   let rest: Buffer[] = [];
   for await (const chunk of chunks) {
@@ -91,7 +91,7 @@ export async function* watch<T extends KubeObject>(
     config.onRequest?.({ verb: 'watch', resource: of.plural, status, ms: performance.now() - started });
   let asked: Asked | undefined;
   let timer: NodeJS.Timeout | undefined;
-  // Node.js reports a stream that we destroy as "aborted", so our own reason is kept beside it.
+  // Node.js reports a stream that we destroy as "aborted", so keep the real cause separately.
   let why: KubeError | undefined;
   const end = (fault: KubeError): void => {
     why ??= fault;
@@ -103,14 +103,14 @@ export async function* watch<T extends KubeObject>(
     const credentials = await config.access.credentials();
     const shared = options.sharesConnection === true ? await openShared(config, call, credentials) : undefined;
     asked = shared ?? askAlone(config, call, credentials);
-    const late = (): void => end(faultOf(call, 'Timeout', `no answer in ${ANSWER_MS} ms`));
+    const late = (): void => end(faultOf(call, 'Timeout', `no response within ${ANSWER_MS} ms`));
     timer = setTimeout(late, Math.min(ANSWER_MS, idleTimeoutMs));
     if (signal.aborted) abort();
     const answer = await asked.answer;
     status = answer.statusCode ?? 0;
     observed();
     clearTimeout(timer);
-    timer = setTimeout(() => end(faultOf(call, 'Timeout', `silent for ${idleTimeoutMs} ms`)), idleTimeoutMs);
+    timer = setTimeout(() => end(faultOf(call, 'Timeout', `no data received for ${idleTimeoutMs} ms`)), idleTimeoutMs);
     if (status !== 200) {
       const refusal = await refusedWith(call, status, answer);
       if (status === 401) config.access.expire();

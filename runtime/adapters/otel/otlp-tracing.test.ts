@@ -8,13 +8,13 @@ const spanId = '00f067aa0ba902b7';
 
 describe('tracing', () => {
   const endpoint = { OTEL_EXPORTER_OTLP_ENDPOINT: 'http://collector:4318' };
-  it('is on if an endpoint is set, for all signals or for traces', () => {
+  it('is enabled by an endpoint for all signals or for traces', () => {
     assert.equal(tracingWanted({}), false);
     assert.equal(tracingWanted({ OTEL_EXPORTER_OTLP_ENDPOINT: ' ' }), false);
     assert.equal(tracingWanted(endpoint), true);
     assert.equal(tracingWanted({ OTEL_EXPORTER_OTLP_TRACES_ENDPOINT: 'http://collector:4318/v1/traces' }), true);
   });
-  it('is off if one of the two variables of OpenTelemetry turns it off', () => {
+  it('is disabled by either of the two OpenTelemetry switches', () => {
     assert.equal(tracingWanted({ ...endpoint, OTEL_SDK_DISABLED: 'true' }), false);
     assert.equal(tracingWanted({ ...endpoint, OTEL_TRACES_EXPORTER: 'none' }), false);
     assert.equal(tracingWanted({ ...endpoint, OTEL_TRACES_EXPORTER: 'otlp' }), true);
@@ -81,7 +81,7 @@ describe('traces over OTLP', () => {
     assert.equal(receiver.requests[0]?.headers['content-type'], 'application/x-protobuf');
   });
 
-  it('can begin before this process was started', async () => {
+  it('can start before this process did', async () => {
     const tracing = await start();
     const startMs = Date.now() - 3_600_000;
     tracing.open(root(startMs)).end(startMs + 5, {});
@@ -89,7 +89,7 @@ describe('traces over OTLP', () => {
     assert.equal(receiver.spans[0]?.startNs, BigInt(startMs) * 1_000_000n);
   });
 
-  it('can be continued by another process, which only knows the IDs', async () => {
+  it('can be continued by another process that has only the IDs', async () => {
     const first = await start();
     first.open(root(at)).add({ name: 'BeginOperation', kind: 'internal', startMs: at, endMs: at, attributes: {} }, []);
     await first.close();
@@ -100,10 +100,10 @@ describe('traces over OTLP', () => {
     await second.close();
     assert.equal(picture(receiver.spans), 'AddMember\n  BeginOperation\n  Promote');
     assert.equal(new Set(receiver.spans.map((span) => span.traceId)).size, 1);
-    assert.equal(receiver.spans.length, 3, 'the root came once');
+    assert.equal(receiver.spans.length, 3, 'the root span was exported once');
   });
 
-  it('join the trace of a parent, and are not sent if the parent is not sampled', async () => {
+  it("join a parent's trace, and are not exported if the parent is not sampled", async () => {
     const parent = { traceId: '1'.repeat(32), spanId: '2'.repeat(16) };
     const tracing = await start();
     tracing.open({ ...root(at), parent: { ...parent, sampled: true } }).end(at + 1, {});
@@ -114,7 +114,7 @@ describe('traces over OTLP', () => {
     assert.deepEqual([span?.traceId, span?.spanId, span?.parentSpanId], [parent.traceId, spanId, parent.spanId]);
   });
 
-  it('use resource, sampler and headers from the standard variables', async () => {
+  it('take the resource, sampler and headers from the standard variables', async () => {
     const named = await start({
       OTEL_SERVICE_NAME: 'my-runtime',
       OTEL_RESOURCE_ATTRIBUTES: 'deployment.environment.name=prod',
@@ -134,7 +134,7 @@ describe('traces over OTLP', () => {
     assert.equal(receiver.spans.length, 1);
   });
 
-  it('give one line without the headers if the receiver refuses them, and delay no work', async () => {
+  it('log one line without headers if the receiver rejects them, and block no work', async () => {
     receiver.answer(401);
     const tracing = await start({ OTEL_EXPORTER_OTLP_HEADERS: 'authorization=Bearer%20sesame' });
     tracing.open(root(at)).end(at + 1, {});
@@ -144,7 +144,7 @@ describe('traces over OTLP', () => {
     assert.doesNotMatch(troubles.join(), /sesame/);
   });
 
-  it('are sent over HTTP although the environment asks for gRPC, with a message that names the right port', async () => {
+  it('are exported over HTTP even if gRPC is configured, with a message that names the right port', async () => {
     const tracing = await start({ OTEL_EXPORTER_OTLP_PROTOCOL: 'grpc' });
     await tracing.close();
     assert.match(troubles.join(), /http\/protobuf, not as grpc/);

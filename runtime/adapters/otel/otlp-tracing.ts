@@ -1,6 +1,6 @@
 /**
- * Sends traces over OTLP/HTTP with OpenTelemetry's SDK. Its standard environment variables set the endpoint, headers,
- * certificates, resource, sampler, batching and limits.
+ * Exports traces over OTLP/HTTP with the OpenTelemetry SDK, whose standard environment variables configure the
+ * endpoint, headers, certificates, resource, sampler, batching and limits.
  */
 import { readFileSync } from 'node:fs';
 import type { AgentOptions } from 'node:https';
@@ -23,16 +23,19 @@ import { BatchSpanProcessor, NodeTracerProvider, RandomIdGenerator } from '@open
 import type { FinishedSpan, TraceContext, Tracing } from '../../ports/tracing.ts';
 
 export type OtlpSettings = {
-  /** Resource attributes. Those from the environment replace them. */
+  /** Resource attributes, which the environment can override. */
   readonly resource: Readonly<Record<string, string>>;
   readonly version: string;
-  /** Called with one line if traces cannot be sent. The same line is not repeated. */
+  /** Called with a one-line message when traces cannot be exported. Consecutive duplicates are suppressed. */
   readonly onTrouble: (message: string) => void;
 };
 
 const CLOSE_MS = 3_000;
 
-/** Seconds and nanoseconds. The SDK would take a number from before the start of this process for an offset to that start. */
+/**
+ * Converts to seconds and nanoseconds. The SDK would interpret a plain number that predates the process as an offset
+ * from its start.
+ */
 const time = (ms: number): HrTime => [Math.floor(ms / 1_000), Math.round((ms % 1_000) * 1e6)];
 
 const spanContext = ({ traceId, spanId, sampled }: TraceContext): SpanContext => ({
@@ -49,8 +52,8 @@ const failed = (span: Span, error: string | undefined): void => {
 };
 
 /**
- * The SDK has no setting to trust an intermediate CA without its root, and with agent options it no longer reads the variables for
- * certificates itself.
+ * The SDK has no setting for trusting an intermediate CA without its root, and once it is given agent options it
+ * ignores the certificate environment variables.
  */
 const agentOptions = (trouble: (message: string) => void): AgentOptions => {
   const file = (name: string): Buffer | undefined => {
@@ -74,7 +77,7 @@ const agentOptions = (trouble: (message: string) => void): AgentOptions => {
 export const otlpTracing = ({ resource, version, onTrouble }: OtlpSettings): Tracing => {
   let lastTrouble = '';
   const trouble = (message: string): void => {
-    // The exporter's errors contain the whole response, and sometimes headers with secrets. The first line is enough.
+    // Keep only the first line: exporter errors include the full response and sometimes headers with secrets.
     const words = message.split('\n')[0]?.slice(0, 300) ?? '';
     if (words === lastTrouble) return;
     lastTrouble = words;
@@ -97,7 +100,7 @@ export const otlpTracing = ({ resource, version, onTrouble }: OtlpSettings): Tra
   );
 
   const random = new RandomIdGenerator();
-  /** The IDs for the span that is started next. */
+  /** The IDs to assign to the next span. */
   let wanted: { readonly traceId: string; readonly spanId: string } | undefined;
   const provider = new NodeTracerProvider({
     resource: defaultResource()

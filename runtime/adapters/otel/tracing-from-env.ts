@@ -1,6 +1,6 @@
 /**
- * Turns tracing on if OpenTelemetry's environment variables ask for it. Only then it loads the SDK, which costs a tenth of a second
- * and some megabytes. Most runtimes never send a span.
+ * Enables tracing if the OpenTelemetry environment variables configure it. The SDK is loaded only then, because it
+ * costs 100 ms and several megabytes, and most installations never export a span.
  */
 import type { Tracing } from '../../ports/tracing.ts';
 import type { OtlpSettings } from './otlp-tracing.ts';
@@ -18,13 +18,13 @@ export const tracingWanted = (env: Environment): boolean =>
   set(env, ['OTEL_SDK_DISABLED'])?.toLowerCase() !== 'true' &&
   set(env, ['OTEL_TRACES_EXPORTER'])?.toLowerCase() !== 'none';
 
-/** Returns undefined if the environment does not ask for traces. */
+/** Returns undefined if tracing is not configured. */
 export const tracingFromEnv = async (env: Environment, settings: OtlpSettings): Promise<Tracing | undefined> => {
   if (!tracingWanted(env)) return undefined;
   const protocol = set(env, PROTOCOLS) ?? 'http/protobuf';
   if (protocol !== 'http/protobuf') {
     settings.onTrouble(
-      `the runtime sends traces only as http/protobuf, not as ${protocol}: set the receiver's HTTP endpoint (port 4318)`,
+      `the operator exports traces only as http/protobuf, not as ${protocol}: use the receiver's HTTP endpoint (port 4318)`,
     );
   }
   const { otlpTracing } = await import('./otlp-tracing.ts');

@@ -1,4 +1,4 @@
-/** The connection to one bucket, and the way in which every request to it fails. */
+/** The clients for one bucket, and the error handling shared by all its requests. */
 import type { CreateMultipartUploadCommandInput, S3Client } from '@aws-sdk/client-s3';
 import type { StoreCall } from '../../ports/snapshot-store.ts';
 import { faultOf } from './errors.ts';
@@ -6,10 +6,13 @@ import { faultOf } from './errors.ts';
 export type Bucket = {
   readonly name: string;
   readonly client: S3Client;
-  /** For the end of an upload. Some servers join all parts before they answer, so this client waits longer. */
+  /**
+   * A client with a longer timeout for CompleteMultipartUpload, because some servers assemble all parts before
+   * responding.
+   */
   readonly patient: S3Client;
   readonly maxAttempts: number;
-  /** How the server encrypts new objects. */
+  /** Server-side encryption settings for new objects. */
   readonly encryption: Pick<CreateMultipartUploadCommandInput, 'ServerSideEncryption' | 'SSEKMSKeyId'>;
   readonly checksum: Pick<CreateMultipartUploadCommandInput, 'ChecksumAlgorithm'>;
 };
@@ -20,7 +23,7 @@ export const faultAt = ({ name }: Bucket, error: unknown, doing: string): unknow
 export const httpOptions = (call: StoreCall | undefined): { abortSignal?: AbortSignal } =>
   call?.signal === undefined ? {} : { abortSignal: call.signal };
 
-/** Runs one request. `doing` names it in the message of its fault. */
+/** Runs one request. The second argument describes it in error messages. */
 export const ask = async <T>(
   bucket: Bucket,
   doing: string,

@@ -1,4 +1,4 @@
-/** Reads an object from a bucket, over as many connections as that takes. */
+/** Downloads an object from a bucket, resuming after connection failures. */
 import type { Readable } from 'node:stream';
 import { setTimeout as pause } from 'node:timers/promises';
 import { GetObjectCommand } from '@aws-sdk/client-s3';
@@ -6,7 +6,7 @@ import { present } from '../../../api/present.ts';
 import { type StoreCall, StoreError } from '../../ports/snapshot-store.ts';
 import { ask, type Bucket, faultAt } from './bucket.ts';
 
-/** Pause before an interrupted transfer continues. It doubles after each try that brought no bytes. */
+/** Delay before resuming an interrupted transfer. It doubles after each attempt that makes no progress. */
 const READ_AGAIN_MS = 250;
 const MAX_PAUSE_MS = 10_000;
 
@@ -16,7 +16,7 @@ async function* bodyOf(
   doing: string,
   signal: AbortSignal | undefined,
 ): AsyncGenerator<Uint8Array, void, undefined> {
-  if (body === undefined) throw new StoreError('Refused', doing, 'the answer has no body');
+  if (body === undefined) throw new StoreError('Refused', doing, 'the response has no body');
   const stop = (): void => void body.destroy(signal?.reason as Error | undefined);
   signal?.addEventListener('abort', stop, { once: true });
   try {
@@ -29,7 +29,7 @@ async function* bodyOf(
   }
 }
 
-/** Reads an object. An interrupted transfer continues where it stopped, unless the object has changed since. */
+/** Reads an object. An interrupted transfer resumes where it stopped, unless the object has changed. */
 export async function* readObject(
   bucket: Bucket,
   key: string,
@@ -55,9 +55,9 @@ export async function* readObject(
         yield bytes;
       }
       if (whole.size === undefined || received === whole.size) return;
-      throw new StoreError('Unavailable', doing, `only ${received} of ${whole.size} bytes arrived`);
+      throw new StoreError('Unavailable', doing, `received only ${received} of ${whole.size} bytes`);
     } catch (error) {
-      // Before the first byte, the SDK has already retried the request.
+      // Failures before the first byte have already been retried by the SDK.
       const cut = error instanceof StoreError && ['Unavailable', 'Unreachable'].includes(error.reason);
       if (!cut || received === 0n || whole?.tag === undefined) throw error;
       vain = received > before ? 0 : vain + 1;

@@ -1,4 +1,4 @@
-/** Stores snapshots as objects in a bucket, over the S3 protocol and with regard to the differences between S3 servers. */
+/** Stores snapshots in an S3 bucket, allowing for the differences between S3 implementations. */
 
 import { Agent } from 'node:https';
 import {
@@ -19,33 +19,33 @@ export type S3Destination = {
   readonly bucket: string;
   readonly region?: string | undefined;
   readonly forcePathStyle?: boolean | undefined;
-  /** The process trusts a CA bundle of the user, which may have an intermediate CA without its root. */
+  /** Whether the process trusts a user-provided CA bundle, which may contain an intermediate CA without its root. */
   readonly hasCustomCA?: boolean | undefined;
-  /** If absent, the SDK looks for credentials itself (workload identity, environment). */
+  /** Defaults to the SDK's credential chain (workload identity, environment). */
   readonly credentials?:
     | { readonly accessKeyId: string; readonly secretAccessKey: string; readonly sessionToken?: string | undefined }
     | undefined;
-  /** Default `WhenRequired`. Since early 2025 the SDK otherwise adds checksums that many S3-compatible servers refuse. */
+  /** Defaults to `WhenRequired`, because the SDK otherwise adds checksums that many S3-compatible servers reject. */
   readonly checksums?: 'WhenRequired' | 'WhenSupported' | undefined;
   readonly encryption?: { readonly mode: 'AES256' | 'aws:kms'; readonly kmsKeyID?: string | undefined } | undefined;
 };
 
 const OWNER = 'etcd-snapshot-uid';
-/** With the SDK's growing pauses the tries last about ten seconds. A server needs less to restart. */
+/** With the SDK's backoff these attempts span about ten seconds, enough for a server to restart. */
 const ATTEMPTS = 8;
-/** A connection fails if neither side has sent a byte for this long. */
+/** Socket idle timeout. */
 const SILENCE_MS = 30_000;
-/** Some servers join all parts of a large object before they answer. After an earlier timeout, that work would be lost. */
+/** Some servers assemble all parts of a large object before responding, and a shorter timeout would waste that work. */
 const COMPLETE_SILENCE_MS = 600_000;
 const COMPLETE_ATTEMPTS = 3;
-/** Reasons that a refused HEAD request can have. Its answer has no body with details. */
+/** Reasons for which a HEAD request can fail without details, because its response has no body. */
 const WORDLESS: readonly StoreErrorReason[] = ['AccessDenied', 'Refused'];
 
 const requestHandler = (to: S3Destination, socketTimeout: number): NonNullable<S3ClientConfig['requestHandler']> => ({
-  // By default the SDK waits for ever. Its option `requestTimeout` would only log a warning.
+  // The SDK has no timeout by default, and its `requestTimeout` option only logs a warning.
   connectionTimeout: 5_000,
   socketTimeout,
-  // An agent, and not only its options: the SDK would drop those for each body of 2 MiB or more.
+  // Pass an agent rather than options, which the SDK would drop for bodies of 2 MiB or more.
   ...(to.hasCustomCA === true ? { httpsAgent: new Agent({ keepAlive: true, allowPartialTrustChain: true }) } : {}),
 });
 
@@ -102,7 +102,7 @@ export const createS3Store = (
     try {
       const head = await ask(
         bucket,
-        `look for ${key}`,
+        `look up ${key}`,
         (http) => client.send(new HeadObjectCommand({ Bucket, Key: key }), http),
         call,
       );
@@ -118,7 +118,9 @@ export const createS3Store = (
     }
   };
 
-  /** A HEAD request gets a bare status 400 for a wrong region and for an expired token. A GET request also gets the reason. */
+  /**
+   * HEAD returns a bare 400 for a wrong region or an expired token, so repeat the request as a GET to get the reason.
+   */
   const withReason = async (error: unknown, key: string, call: StoreCall | undefined): Promise<unknown> => {
     if (!(error instanceof StoreError) || !WORDLESS.includes(error.reason)) return error;
     try {

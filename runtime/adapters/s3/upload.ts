@@ -1,4 +1,4 @@
-/** Stores a database in a bucket, in parts if it is large, and leaves no parts behind if that fails. */
+/** Uploads a database to a bucket, as a multipart upload if it is large, and removes the parts on failure. */
 import {
   AbortMultipartUploadCommand,
   type CompletedPart,
@@ -15,23 +15,23 @@ import { ask, type Bucket, faultAt, httpOptions } from './bucket.ts';
 
 const MIB = 1024 * 1024;
 const MIN_PART = 8 * MIB;
-/** S3 accepts ten thousand parts. The rest is for a database that grows while it is sent. */
+/** S3 allows 10,000 parts. The margin is for a database that grows during the upload. */
 const MAX_PARTS = 9_000n;
-/** Parts that are sent at the same time, while the next one is filled. So the memory needed is one part more than this. */
+/** Parts uploaded concurrently. One more is filled meanwhile, so memory use is one part more than this. */
 const AT_A_TIME = 2;
-/** Shorter than a Pod's grace period, so that it can still clean up. */
+/** Shorter than a Pod's termination grace period, so that cleanup can finish. */
 const CLEAN_UP_MS = 10_000;
 
-/** Size of the parts for a database of this size. */
+/** The part size for a database of the expected size. */
 export const partBytes = (expected: bigint | undefined): number => {
   const needed = Number((expected ?? 0n) / MAX_PARTS) + 1;
   return needed <= MIN_PART ? MIN_PART : Math.ceil(needed / MIB) * MIB;
 };
 
 /**
- * Deletes the parts that a killed try has left for this key. They use space, and a list of objects does not show them. If such a
- * try still runs, it fails, so a snapshot never has two uploads. Without the permission for this, storing still works. Then
- * only the bucket's own rules delete such parts.
+ * Aborts the incomplete multipart uploads that a killed attempt left for this key, which use space but are invisible in
+ * object listings. An attempt that is still running then fails, so a snapshot never has two uploads. Without permission
+ * to do this the upload still works, but only bucket lifecycle rules remove such parts.
  */
 const endUploads = async (bucket: Bucket, key: string, call: StoreCall | undefined): Promise<void> => {
   const { name, client } = bucket;
@@ -42,17 +42,17 @@ const endUploads = async (bucket: Bucket, key: string, call: StoreCall | undefin
       if (Key === key) await client.send(new AbortMultipartUploadCommand({ Bucket: name, Key, UploadId }), http);
     }
   } catch (error) {
-    if (!(error instanceof S3ServiceException)) throw faultAt(bucket, error, `end old uploads of ${key}`);
+    if (!(error instanceof S3ServiceException)) throw faultAt(bucket, error, `abort incomplete uploads of ${key}`);
   }
 };
 
-/** One object on its way into the bucket. */
+/** The state of one upload. */
 type Upload = {
   readonly bucket: Bucket;
   readonly object: { readonly Bucket: string; readonly Key: string };
   readonly Metadata: Record<string, string>;
   readonly call: StoreCall | undefined;
-  /** Undefined until the first part is sent. An object of one part needs no upload in parts. */
+  /** Undefined until the first part is sent. An object that fits in one part needs no multipart upload. */
   id: string | undefined;
   readonly parts: Promise<CompletedPart>[];
 };
@@ -82,10 +82,10 @@ const sendAll = async (upload: Upload, body: AsyncIterable<Uint8Array>, partSize
       return;
     }
     upload.id ??= await begin(upload);
-    // The next part reuses the memory of this older one. So the store must have confirmed the older one first.
+    // The next part reuses this older part's buffer, so the store must have acknowledged it first.
     await parts.at(-AT_A_TIME);
     const part = sendPart(upload, bytes, parts.length + 1);
-    // `part` is awaited above or below. Until then, a failure without a handler would end the process.
+    // Prevent an unhandled rejection until `part` is awaited above or below.
     part.catch(() => undefined);
     parts.push(part);
   }
@@ -98,13 +98,13 @@ const sendAll = async (upload: Upload, body: AsyncIterable<Uint8Array>, partSize
 };
 
 const cleanUp = async ({ bucket, object, id, parts }: Upload): Promise<void> => {
-  // Waits for all parts, because a part that arrives after the end of its upload would stay in the bucket.
+  // Wait for all parts, because one that arrives after the abort would remain in the bucket.
   await Promise.allSettled(parts);
   if (id !== undefined) {
     const abort = new AbortMultipartUploadCommand({ ...object, UploadId: id });
     await bucket.client.send(abort, { abortSignal: AbortSignal.timeout(CLEAN_UP_MS) }).catch(() => undefined);
   }
-  // Searches again: if the call that began the upload was interrupted, its ID is not known here.
+  // List uploads again, because the upload ID is unknown if CreateMultipartUpload was interrupted.
   await endUploads(bucket, object.Key, { signal: AbortSignal.timeout(CLEAN_UP_MS) }).catch(() => undefined);
 };
 
