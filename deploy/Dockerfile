@@ -1,4 +1,4 @@
-# Builds the images with Docker. "npm run build" makes the same images without it.
+# Builds the images with Docker. "npm run build" builds the same images without Docker.
 #
 #   docker build -f deploy/Dockerfile --target runtime  -t ghcr.io/etcd-operator/etcd-operator-runtime:v0.1.0 .
 #   docker build -f deploy/Dockerfile --target function -t function-etcd-image:v0.1.0 .
@@ -15,7 +15,7 @@ FROM gcr.io/distroless/nodejs24-debian12:nonroot AS base
 ENV NODE_ENV=production
 WORKDIR /opt/etcd-operator
 USER 65532:65532
-# Sizes the heap by the container's memory limit, as in scripts/release/bundle.ts.
+# Sizes the heap from the container's memory limit, as in scripts/release/bundle.ts.
 ENTRYPOINT ["/nodejs/bin/node", "--max-old-space-size-percentage=65", "/opt/etcd-operator/lib/main.mjs"]
 
 FROM base AS runtime

@@ -1,6 +1,6 @@
-# Installs the whole operator on a cluster that has Crossplane 2:
+# Installs the whole operator on a Kubernetes cluster with Crossplane 2:
 #   kubectl apply --server-side -k deploy
-# The operator carries out claims once the XRD is Established and the Function is Healthy.
+# The operator starts reconciling EtcdClusters once the XRD is Established and the Function is Healthy.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 labels:

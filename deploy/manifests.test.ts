@@ -26,7 +26,7 @@ type Kustomization = { readonly namespace?: string; readonly resources: readonly
 const read = async (path: string): Promise<unknown[]> =>
   parseAllDocuments(await readFile(path, 'utf8')).map((document) => document.toJS() as unknown);
 
-/** All manifests that a kustomization applies, as `kubectl kustomize` finds them, without its transformations. */
+/** All manifests that a kustomization includes, resolved like `kubectl kustomize` but without its transformations. */
 const applied = async (folder: string): Promise<Manifest[]> => {
   const found: Manifest[] = [];
   const kustomization = await Promise.any(
@@ -48,13 +48,13 @@ const one = (kind: string, name: string): Manifest => {
   return found[0] as Manifest;
 };
 
-test('the manifests name the images of this release, since a user applies them as they are', () => {
+test("the manifests reference this release's images, because users apply them unmodified", () => {
   const [container] = one('Deployment', runtimeName).spec.template.spec.containers;
   assert.equal(container?.image, `${runtimeImage}:${release}`);
   assert.equal(one('Function', 'function-etcd').spec.package, `${functionPackage}:${release}`);
 });
 
-test('one kustomization holds everything that a claim needs, so that one command installs it', () => {
+test('one kustomization installs everything that an EtcdCluster needs', () => {
   for (const [kind, name] of [
     ['Namespace', systemNamespace],
     ['CustomResourceDefinition', 'etcddefragpolicies.etcd-operator.cozystack.io'],
@@ -85,7 +85,7 @@ test('one kustomization holds everything that a claim needs, so that one command
   }
 });
 
-test('the runtime passes the restricted Pod security standard that its namespace enforces', () => {
+test('the controller meets the restricted Pod Security Standard that its namespace enforces', () => {
   assert.equal(one('Namespace', systemNamespace).metadata.labels?.['pod-security.kubernetes.io/enforce'], 'restricted');
   const { securityContext, containers } = one('Deployment', runtimeName).spec.template.spec;
   assert.equal(securityContext.runAsNonRoot, true);

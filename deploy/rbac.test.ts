@@ -10,8 +10,8 @@ import { root } from '../scripts/release/bundle.ts';
 const WATCHED = ['get', 'list', 'watch'];
 
 /**
- * Compares the runtime's requests to the API server with its rights. An apply needs the verb patch, and create if the object may
- * be absent. The end-to-end tests check in addition that the real API server has refused no request.
+ * The permissions that the controller's API requests need. An apply needs patch, plus create if the object may not
+ * exist. The end-to-end tests additionally check that a real API server denies no request.
  */
 const needed: Readonly<Record<string, readonly string[]>> = {
   etcdmembers: [...WATCHED, 'patch'],
@@ -70,12 +70,12 @@ const granted = (rules: readonly PolicyRule[]): Record<string, string[]> => {
 const sorted = (table: Readonly<Record<string, readonly string[]>>): Record<string, string[]> =>
   Object.fromEntries(Object.entries(table).map(([resource, verbs]) => [resource, [...verbs].sort()]));
 
-test('the runtime has exactly the rights that it uses, since its account can write in every namespace', () => {
+test('the controller has exactly the permissions that it uses, because it can write in every namespace', () => {
   assert.deepEqual(granted(rulesOf('ClusterRole')), sorted(needed));
   assert.deepEqual(granted(rulesOf('Role')), sorted(neededInOwnNamespace));
 });
 
-test('each right names the API group of its resource, since it has no effect with another group', () => {
+test("each rule names its resource's API group, without which it has no effect", () => {
   for (const { apiGroups, resources: names } of [...rulesOf('ClusterRole'), ...rulesOf('Role')]) {
     for (const name of names ?? []) {
       const [plural = ''] = name.split('/');
@@ -85,7 +85,7 @@ test('each right names the API group of its resource, since it has no effect wit
   }
 });
 
-test('the runtime has rights for every resource that its sources name, so a new resource cannot be forgotten', async () => {
+test('the controller has permissions for every resource that its source code references', async () => {
   const named = new Set<string>();
   for await (const file of glob('runtime/{*,adapters/**/*,controllers/**/*}.ts', { cwd: root })) {
     await collect(join(root, file), named);
@@ -102,7 +102,7 @@ async function collect(file: string, named: Set<string>): Promise<void> {
   }
 }
 
-test('no account may delete Secrets, run commands in Pods, or do everything', () => {
+test('no role can delete Secrets, exec into Pods or use wildcards', () => {
   for (const { resources: names = [], verbs, apiGroups = [] } of documents.flatMap(({ rules }) => rules ?? [])) {
     assert.ok(!names.includes('pods/exec'), String(names));
     if (names.includes('secrets')) {

@@ -5,7 +5,7 @@ import { test } from 'node:test';
 import { parse, parseAllDocuments } from 'yaml';
 import { root } from '../scripts/release/bundle.ts';
 
-test('the patch in docs/guides/tracing.md fits the Deployment', async () => {
+test('the patch in docs/guides/tracing.md applies to the Deployment', async () => {
   const text = await readFile(join(root, 'docs/guides/tracing.md'), 'utf8');
   const [, yaml = ''] = /```yaml\n(patches:[\s\S]*?)```/.exec(text) ?? [];
   const [patch] = (parse(yaml) as { patches: { target: { kind: string; name: string }; patch: string }[] }).patches;
@@ -21,6 +21,6 @@ test('the patch in docs/guides/tracing.md fits the Deployment', async () => {
   const steps = path.split('/').slice(1);
   assert.equal(steps.pop(), '-');
   const list = steps.reduce<unknown>((part, step) => (part as Record<string, unknown>)[step], target);
-  assert.ok(Array.isArray(list), `${path} names a list of the Deployment`);
+  assert.ok(Array.isArray(list), `${path} points to a list in the Deployment`);
   assert.equal(value.name, 'OTEL_EXPORTER_OTLP_ENDPOINT');
 });

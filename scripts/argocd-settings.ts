@@ -1,6 +1,6 @@
 /**
- * Makes the settings for Argo CD from the health checks in deploy/argocd/resource_customizations. These folders have the form of
- * Argo CD's own repository, so the checks can move there.
+ * Generates the Argo CD settings from the health checks in deploy/argocd/resource_customizations. That directory
+ * follows the layout of Argo CD's own repository, so the checks can be contributed upstream.
  */
 import { glob, readFile } from 'node:fs/promises';
 import { join, sep } from 'node:path';
@@ -8,7 +8,7 @@ import { stringify } from 'yaml';
 
 const CHECKS = 'deploy/argocd/resource_customizations';
 
-/** The part of the ConfigMap `argocd-cm` that belongs to this operator. */
+/** This operator's part of the `argocd-cm` ConfigMap. */
 export const argocdSettings = async (root: string): Promise<string> => {
   const data: Record<string, string> = {};
   const paths = await Array.fromAsync(glob('*/*/health.lua', { cwd: join(root, CHECKS) }));
@@ -16,11 +16,11 @@ export const argocdSettings = async (root: string): Promise<string> => {
     const [group, kind] = path.split(sep);
     data[`resource.customizations.health.${group}_${kind}`] = await readFile(join(root, CHECKS, path), 'utf8');
   }
-  // Without a namespace, the file is also a patch for Kustomize, whatever the namespace of Argo CD is.
+  // Omitting the namespace makes the file usable as a Kustomize patch wherever Argo CD is installed.
   const settings = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'argocd-cm' }, data };
   return (
     `# Generated from ${CHECKS} by npm run generate. Change those files, not this one.\n` +
-    '# This is a patch for the ConfigMap of Argo CD. docs/guides/gitops.md shows how to apply it.\n' +
+    "# A patch for Argo CD's ConfigMap. See docs/guides/gitops.md for how to apply it.\n" +
     stringify(settings, { lineWidth: 0, blockQuote: 'literal' })
   );
 };

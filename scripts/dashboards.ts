@@ -1,13 +1,13 @@
-/** Makes the dashboards for Grafana: one for all clusters, one for the members of a cluster. */
+/** Generates the Grafana dashboards: one for all clusters and one for the members of a single cluster. */
 
 type Unit = 'short' | 's' | 'bytes' | 'percentunit' | 'ops' | 'Bps';
 
 type Panel = {
   readonly title: string;
-  /** What a person sees here, and when it is bad. */
+  /** What the panel shows, and which values indicate a problem. */
   readonly about: string;
   readonly unit: Unit;
-  /** Queries by their legend. `{{pod}}` is the label `pod`. */
+  /** Queries keyed by legend format, in which `{{pod}}` expands to the `pod` label. */
   readonly queries: Readonly<Record<string, string>>;
 };
 
@@ -15,11 +15,11 @@ type Dashboard = {
   readonly uid: string;
   readonly title: string;
   readonly panels: readonly Panel[];
-  /** Labels by which a person chooses what the dashboard shows. The values come from the metric. */
+  /** Dashboard variables, each a label whose values are taken from a metric. */
   readonly choices: readonly { readonly label: string; readonly from: string }[];
 };
 
-/** Zero only while the operator runs. Without it the number is not known, and the line has a gap. */
+/** Falls back to zero only while the operator is running. Otherwise the count is unknown and the graph has a gap. */
 const clustersWith = (condition: string): string =>
   `max by (reason) (etcd_operator_cluster_conditions{type="${condition}",status="True"})` +
   ' or on () label_replace(0 * max(etcd_operator_leads == 1), "reason", "none", "", "")';
@@ -35,68 +35,68 @@ const fleet: Dashboard = {
   panels: [
     {
       title: 'Clusters by phase',
-      about: 'QuorumLost means that a cluster serves no clients.',
+      about: 'A cluster in phase QuorumLost cannot serve clients.',
       unit: 'short',
       queries: { '{{phase}}': 'max by (phase) (etcd_operator_clusters)' },
     },
     {
-      title: 'Clusters in trouble',
-      about: 'kubectl etcd status -A names these clusters.',
+      title: 'Unhealthy clusters',
+      about: 'Run kubectl etcd status -A to list them.',
       unit: 'short',
       queries: {
         'degraded: {{reason}}': clustersWith('Degraded'),
-        'waits for a person: {{reason}}': clustersWith('Stalled'),
+        'needs manual action: {{reason}}': clustersWith('Stalled'),
       },
     },
     {
       title: 'Members',
-      about: 'Fewer members serve than are asked for while a change is under way, or while a member has failed.',
+      about: 'Fewer members are serving than desired during a change or after a member failure.',
       unit: 'short',
       queries: { '{{are}}': 'max by (are) (etcd_operator_members)' },
     },
     {
-      title: 'Fullest databases',
-      about: 'At 100 % of its quota, etcd refuses all writes.',
+      title: 'Highest database quota usage',
+      about: 'etcd rejects writes at 100% of its quota.',
       unit: 'percentunit',
       queries: worstClusters('etcd_mvcc_db_total_size_in_bytes{etcd_cluster!=""} / etcd_server_quota_backend_bytes'),
     },
     {
-      title: 'Slowest disks (99 %)',
-      about: 'Ten milliseconds for a write are good, a tenth of a second is bad.',
+      title: 'Slowest disks (p99)',
+      about: 'WAL fsync latency. 10 ms is good; 100 ms is too slow.',
       unit: 's',
       queries: worstClusters(
         'histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket{etcd_cluster!=""}[5m]))',
       ),
     },
     {
-      title: 'Schedules of backups by state',
-      about: 'A schedule that has never had a good snapshot shows only here.',
+      title: 'Backup schedules by state',
+      about: 'A schedule that has never produced a successful snapshot appears only here.',
       unit: 'short',
       queries: {
         '{{reason}}': 'count by (reason) (max by (namespace, schedule, reason) (etcd_operator_backup_healthy))',
       },
     },
     {
-      title: 'Changes that ended, per hour',
+      title: 'Finished operations per hour',
       about: 'Members that were added, removed, replaced or restarted.',
       unit: 'short',
       queries: { '{{kind}}, {{outcome}}': 'sum by (kind, outcome) (increase(etcd_operator_changes_total[1h]))' },
     },
     {
-      title: 'Oldest unfinished change',
-      about: 'More than half an hour needs a person.',
+      title: 'Oldest operation in progress',
+      about: 'Investigate an operation that takes more than 30 minutes.',
       unit: 's',
       queries: { age: 'max(etcd_operator_oldest_change_seconds)' },
     },
     {
-      title: 'Changes of leaders, per hour',
-      about: 'Many changes come from slow disks or a bad network.',
+      title: 'Leader changes per hour',
+      about: 'Frequent leader changes indicate slow disks or an unreliable network.',
       unit: 'short',
       queries: worstClusters('increase(etcd_server_leader_changes_seen_total{etcd_cluster!=""}[1h])'),
     },
     {
-      title: 'Age of the last good snapshot',
-      about: 'It grows until the next snapshot of the schedule.',
+      title: 'Age of the last successful snapshot',
+      about: "Resets with the schedule's next successful snapshot.",
       unit: 's',
       queries: {
         '{{namespace}}/{{schedule}}':
@@ -104,8 +104,8 @@ const fleet: Dashboard = {
       },
     },
     {
-      title: 'Certificates: time until they expire',
-      about: 'cert-manager renews a certificate after two thirds of its time.',
+      title: 'Time until certificate expiry',
+      about: 'cert-manager renews a certificate after two thirds of its lifetime.',
       unit: 's',
       queries: {
         '{{namespace}}/{{secret}}':
@@ -113,26 +113,26 @@ const fleet: Dashboard = {
       },
     },
     {
-      title: 'Volumes of deleted clusters',
-      about: 'They stay for some days, so that a cluster can come back.',
+      title: 'Retained volumes',
+      about: 'Volumes of deleted clusters, which are kept for some days so that the clusters can be recovered.',
       unit: 'bytes',
       queries: { size: 'max(etcd_operator_retained_volume_bytes)' },
     },
     {
-      title: 'Work of the operator',
-      about: 'Longest wait of a cluster until the operator has time for it.',
+      title: 'Work queue wait',
+      about: 'The longest time that a cluster has currently been waiting for a worker.',
       unit: 's',
       queries: { 'behind {{behind}}': 'max by (behind) (etcd_operator_queue_oldest_seconds)' },
     },
     {
-      title: 'Passes of the operator',
-      about: 'A pass looks at one cluster and takes at most one step. Failed ones are repeated.',
+      title: 'Reconcile rate',
+      about: 'A reconcile handles one cluster and executes at most one step. Failed reconciles are retried.',
       unit: 'ops',
       queries: { '{{outcome}}': 'sum by (outcome) (rate(etcd_operator_passes_total[5m]))' },
     },
     {
-      title: 'Memory of the operator',
-      about: 'The runtime and the function.',
+      title: 'Operator memory',
+      about: 'Resident memory of the controller and the composition function.',
       unit: 'bytes',
       queries: { '{{pod}}': 'process_resident_memory_bytes{job=~".*(etcd-operator|function-etcd).*"}' },
     },
@@ -151,21 +151,21 @@ const cluster: Dashboard = {
   panels: [
     {
       title: 'Leader',
-      about: '1 is the leader. Without one, the cluster serves no writes.',
+      about: 'The member with value 1 is the leader. Without a leader, the cluster accepts no writes.',
       unit: 'short',
       queries: { '{{pod}}': `etcd_server_is_leader{${OF_CLUSTER}}` },
     },
     {
-      title: 'Database against its quota',
-      about: 'At 100 % etcd refuses all writes.',
+      title: 'Database quota usage',
+      about: 'etcd rejects writes at 100%.',
       unit: 'percentunit',
       queries: {
         '{{pod}}': `etcd_mvcc_db_total_size_in_bytes{${OF_CLUSTER}} / etcd_server_quota_backend_bytes{${OF_CLUSTER}}`,
       },
     },
     {
-      title: 'Database: size and part in use',
-      about: 'A defragmentation gives the difference back.',
+      title: 'Database size, total and in use',
+      about: 'Defragmentation reclaims the difference.',
       unit: 'bytes',
       queries: {
         '{{pod}}, file': `etcd_mvcc_db_total_size_in_bytes{${OF_CLUSTER}}`,
@@ -173,24 +173,24 @@ const cluster: Dashboard = {
       },
     },
     {
-      title: 'Disk: time for a write to the log (99 %)',
-      about: 'Ten milliseconds are good, a tenth of a second is bad.',
+      title: 'WAL fsync latency (p99)',
+      about: '10 ms is good; 100 ms is too slow.',
       unit: 's',
       queries: {
         '{{pod}}': `histogram_quantile(0.99, sum by (pod, le) (rate(etcd_disk_wal_fsync_duration_seconds_bucket{${OF_CLUSTER}}[5m])))`,
       },
     },
     {
-      title: 'Disk: time for a commit to the database (99 %)',
-      about: 'More than a quarter of a second delays clients.',
+      title: 'Backend commit latency (p99)',
+      about: 'More than 250 ms delays clients.',
       unit: 's',
       queries: {
         '{{pod}}': `histogram_quantile(0.99, sum by (pod, le) (rate(etcd_disk_backend_commit_duration_seconds_bucket{${OF_CLUSTER}}[5m])))`,
       },
     },
     {
-      title: 'Network: time to another member and back (99 %)',
-      about: 'It should stay far below the heartbeat of a tenth of a second.',
+      title: 'Peer round-trip time (p99)',
+      about: 'Should stay well below the heartbeat interval of 100 ms.',
       unit: 's',
       queries: {
         '{{pod}}': `histogram_quantile(0.99, sum by (pod, le) (rate(etcd_network_peer_round_trip_time_seconds_bucket{${OF_CLUSTER}}[5m])))`,
@@ -198,24 +198,24 @@ const cluster: Dashboard = {
     },
     {
       title: 'Writes',
-      about: 'Entries that the cluster has agreed on. Those that failed are a sign of a lost leader.',
+      about: 'Raft proposals. Failed proposals usually indicate a lost leader.',
       unit: 'ops',
       queries: {
-        agreed: `max(rate(etcd_server_proposals_committed_total{${OF_CLUSTER}}[5m]))`,
+        committed: `max(rate(etcd_server_proposals_committed_total{${OF_CLUSTER}}[5m]))`,
         failed: `sum(rate(etcd_server_proposals_failed_total{${OF_CLUSTER}}[5m]))`,
       },
     },
     {
-      title: 'Entries that a member has not applied yet',
-      about: 'A member that stays behind has a slow disk or too little processor time.',
+      title: 'Committed entries not yet applied',
+      about: 'A member that keeps lagging has a slow disk or too little CPU.',
       unit: 'short',
       queries: {
         '{{pod}}': `etcd_server_proposals_committed_total{${OF_CLUSTER}} - etcd_server_proposals_applied_total{${OF_CLUSTER}}`,
       },
     },
     {
-      title: 'Requests of clients',
-      about: 'By the method that they call.',
+      title: 'Client requests',
+      about: 'By gRPC method.',
       unit: 'ops',
       queries: {
         '{{grpc_method}}': `sum by (grpc_method) (rate(grpc_server_handled_total{${OF_CLUSTER}}[5m])) > 0`,
@@ -223,19 +223,19 @@ const cluster: Dashboard = {
     },
     {
       title: 'Traffic to clients',
-      about: 'Many watchers of large values make it grow.',
+      about: 'Grows with the number of watchers and the size of the watched values.',
       unit: 'Bps',
       queries: { '{{pod}}': `rate(etcd_network_client_grpc_sent_bytes_total{${OF_CLUSTER}}[5m])` },
     },
     {
       title: 'Keys',
-      about: 'The number of keys without their old versions.',
+      about: 'The number of keys, not counting old revisions.',
       unit: 'short',
       queries: { keys: `max(etcd_debugging_mvcc_keys_total{${OF_CLUSTER}})` },
     },
     {
       title: 'Memory',
-      about: 'It grows with the database, the number of watchers and large requests.',
+      about: 'Grows with the database size, the number of watchers and large requests.',
       unit: 'bytes',
       queries: { '{{pod}}': `process_resident_memory_bytes{${OF_CLUSTER}}` },
     },
@@ -285,7 +285,7 @@ const dashboardJson = ({ uid, title, panels, choices }: Dashboard) => ({
   panels: panels.map(panelJson),
 });
 
-/** The files for Grafana, by their paths in the repository. */
+/** The dashboard files, keyed by repository path. */
 export const dashboards = (): Map<string, string> =>
   new Map(
     [fleet, cluster].map((dashboard) => [

@@ -10,7 +10,7 @@ const { dependencies, devDependencies } = JSON.parse(await readFile(join(root, '
 >;
 const all = { ...dependencies, ...devDependencies };
 
-test('each dependency is pinned to one version, so that two installations run the same code', () => {
+test('every dependency is pinned to an exact version, so that all installations run the same code', () => {
   const loose = Object.entries(all).filter(([, version]) => !/^\d+\.\d+\.\d+(-[\w.]+)?$/.test(version));
   assert.deepEqual(loose, []);
 });

@@ -1,13 +1,13 @@
 /** Decodes manifests the way kubectl does, so that a check sees the values that the API server will get. */
 import { parseAllDocuments, Schema } from 'yaml';
 
-/** UTF-8, or UTF-16 with a byte order mark, which `>` writes in Windows PowerShell. */
+/** Decodes UTF-8, or UTF-16 with a byte order mark as written by `>` in Windows PowerShell. */
 export const decodeText = (bytes: Uint8Array): string => {
   const mark = Buffer.from(bytes.subarray(0, 2)).toString('hex');
   return new TextDecoder({ fffe: 'utf-16le', feff: 'utf-16be' }[mark] ?? 'utf-8').decode(bytes);
 };
 
-/** The documents of a YAML stream, or of a series of JSON objects. Throws if the text is neither. */
+/** Parses a YAML stream or concatenated JSON objects. Throws if the text is neither. */
 export const parseDocuments = (text: string): unknown[] =>
   parseJsonStream(text) ??
   parseAllDocuments(text, { customTags: (tags) => [...YAML_1_1_TAGS, ...tags], uniqueKeys: false }).map((document) => {
@@ -16,7 +16,7 @@ export const parseDocuments = (text: string): unknown[] =>
     return resolveMerges(document.toJS({ mapAsMap: true }));
   });
 
-/** kubectl has the booleans (`yes`, `off`) and integers (`010`, `1_000`) of YAML 1.1, but not its dates or base 60. */
+/** kubectl supports YAML 1.1 booleans (`yes`, `off`) and integers (`010`, `1_000`), but not its dates or base 60. */
 const YAML_1_1_TAGS = new Schema({ schema: 'yaml-1.1' }).tags.filter(
   ({ tag, format }) => /:(bool|int)$/.test(tag) && format !== 'TIME',
 );
@@ -36,7 +36,9 @@ const resolveMerges = (value: unknown): unknown => {
   );
 };
 
-/** JSON objects in a row, as `jq` prints them. Undefined for any other text, which may still be YAML. */
+/**
+ * Parses concatenated JSON objects, as printed by `jq`. Returns undefined for any other text, which may still be YAML.
+ */
 const parseJsonStream = (text: string): unknown[] | undefined => {
   if (!text.trimStart().startsWith('{')) return undefined;
   const documents: unknown[] = [];

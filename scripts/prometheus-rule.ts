@@ -1,4 +1,4 @@
-/** Makes the object for the Prometheus operator from the alert rules, which Prometheus itself reads as they are. */
+/** Wraps the plain Prometheus alert rules in a PrometheusRule for the Prometheus Operator. */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { parse, stringify } from 'yaml';

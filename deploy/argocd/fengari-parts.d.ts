@@ -1,4 +1,6 @@
-/** Types for the parts of fengari that the tests use. The package has none. Its functions are those of Lua's C API. */
+/**
+ * Types for the parts of fengari that the tests use, because the package ships none. The functions mirror Lua's C API.
+ */
 declare module 'fengari' {
   type State = { readonly __lua: unique symbol };
   type Text = Uint8Array & { readonly __text: unique symbol };

@@ -1,4 +1,4 @@
-/** Runs the health checks for Argo CD as Argo CD does. */
+/** Runs the Lua health checks the way Argo CD does. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -8,7 +8,7 @@ import { GROUP } from '../../api/names.ts';
 
 export type Health = { readonly status: string; readonly message: string };
 
-/** An object as Argo CD gets it from the API server. */
+/** A live object, as Argo CD receives it from the API server. */
 export type Live = {
   readonly apiVersion?: string;
   readonly kind: string;
@@ -16,7 +16,7 @@ export type Live = {
   readonly status?: object;
 };
 
-/** The folder with one folder for each kind that has a health check. */
+/** Contains a subdirectory for each kind that has a health check. */
 export const checked = join(import.meta.dirname, 'resource_customizations', GROUP);
 
 /** The script of each kind, sorted by kind. */
@@ -58,8 +58,8 @@ const field = (state: State, name: string): string | undefined => {
 };
 
 /**
- * The health that Argo CD shows for an object. Argo CD gives such a script no library for strings or numbers, so it gets none
- * here either. Argo CD has Lua 5.1 and fengari has 5.3; a test checks that the scripts use only what is the same in both.
+ * The health that Argo CD would show for an object. Like Argo CD, this provides no string or math library to the
+ * script. Argo CD runs Lua 5.1 and fengari 5.3, so a test checks that the scripts use only syntax common to both.
  */
 export const healthOf = (object: Live): Health => {
   const script = healthChecks.get(object.kind);
@@ -71,8 +71,8 @@ export const healthOf = (object: Live): Health => {
   const isRun =
     lauxlib.luaL_loadstring(state, text(script)) === lua.LUA_OK &&
     lua.lua_pcall(state, 0, lua.LUA_MULTRET, 0) === lua.LUA_OK;
-  if (!isRun) throw new Error(`the health check of ${object.kind} fails: ${lua.lua_tojsstring(state, -1)}`);
+  if (!isRun) throw new Error(`the health check for ${object.kind} failed: ${lua.lua_tojsstring(state, -1)}`);
   const status = lua.lua_istable(state, -1) ? field(state, 'status') : undefined;
-  if (status === undefined) throw new Error(`the health check of ${object.kind} returns no status`);
+  if (status === undefined) throw new Error(`the health check for ${object.kind} returned no status`);
   return { status, message: field(state, 'message') ?? '' };
 };

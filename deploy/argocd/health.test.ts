@@ -1,4 +1,4 @@
-/** Runs the health checks for Argo CD on objects as the API server returns them. */
+/** Runs the Argo CD health checks on sample objects. */
 import assert from 'node:assert/strict';
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -11,7 +11,7 @@ import { checked, type Health, healthChecks, healthOf, type Live, readYaml } fro
 
 type Golden = { readonly inputPath: string; readonly healthStatus: Health };
 
-describe('the health checks for Argo CD', () => {
+describe('the Argo CD health checks', () => {
   test('exist for each kind that reports conditions', async () => {
     const reporting = kindsOf(await definitions(root)).filter(
       ({ composite, schema }) => composite || schema.properties?.status?.properties?.conditions !== undefined,
@@ -20,16 +20,20 @@ describe('the health checks for Argo CD', () => {
   });
 
   for (const kind of healthChecks.keys()) {
-    test(`of ${kind} have the results that health_test.yaml lists`, async () => {
+    test(`for ${kind} return the results listed in health_test.yaml`, async () => {
       const { tests } = await readYaml<{ tests: Golden[] }>(checked, kind, 'health_test.yaml');
       const files = (await readdir(join(checked, kind, 'testdata'))).map((name) => `testdata/${name}`);
-      assert.deepEqual(tests.map(({ inputPath }) => inputPath).sort(), files.sort(), 'each file has its result');
+      assert.deepEqual(
+        tests.map(({ inputPath }) => inputPath).sort(),
+        files.sort(),
+        'every sample has an expected result',
+      );
       for (const { inputPath, healthStatus } of tests) {
         assert.deepEqual(healthOf(await readYaml<Live>(checked, kind, inputPath)), healthStatus, inputPath);
       }
     });
 
-    test(`of ${kind} have a result whatever conditions are reported`, () => {
+    test(`for ${kind} return a status for any combination of conditions`, () => {
       const types = ['Accepted', 'Active', 'Available', 'BackupHealthy', 'CertificatesReady', 'CertificatesValid'];
       const condition = fc.record(
         {
@@ -55,7 +59,7 @@ describe('the health checks for Argo CD', () => {
     });
   }
 
-  test('name only reasons that exist, and use no syntax that came after Lua 5.1', () => {
+  test('reference only existing reasons, and use no syntax newer than Lua 5.1', () => {
     const scripts = [...healthChecks.values()].join('\n').replaceAll(/--.*$/gm, '');
     const named = [...scripts.matchAll(/reason == "(\w+)"|^ {2}(\w+) = "\w+",$|(\w+) = true/gm)].map(
       ([, compared, mapped, listed]) => compared ?? mapped ?? listed ?? '',

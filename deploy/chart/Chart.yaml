@@ -1,8 +1,8 @@
 apiVersion: v2
 name: etcd-operator
-description: Runs etcd clusters on Kubernetes, with Crossplane
+description: Runs etcd clusters on Kubernetes with Crossplane
 type: application
 version: 0.1.0
 appVersion: v0.1.0
-# Older API servers do not know all fields of the admission policies.
+# Older API servers do not support all fields of the admission policies.
 kubeVersion: '>=1.30.0-0'

@@ -1,59 +1,62 @@
-# An empty value leaves what the manifests of this release have.
+# Empty values keep the defaults from this release's manifests.
 
-# Registry and path of the operator's images, such as registry.example.com/etcd. When empty, ghcr.io/etcd-operator.
+# Registry and path of the operator's images, such as registry.example.com/etcd. Defaults to ghcr.io/etcd-operator.
 registry: ""
-# Names of Secrets with a login for this registry. They must exist both in the operator's namespace and in Crossplane's.
+# Pull secrets for that registry. They must exist in both the operator's namespace and Crossplane's.
 imagePullSecrets: []
 
-# The namespaces whose claims the runtime carries out, such as [shop, team-*]. When empty, all. In others it makes and repairs no Pods.
+# Namespaces whose clusters the controller manages, such as [shop, team-*]. Defaults to all. It creates and repairs no
+# Pods in other namespaces.
 namespaces: []
 
-# The runtime, which acts on the members.
+# The controller, which manages the etcd members.
 runtime:
-  # A whole image, for example by digest. When empty, the one of this release from the registry above.
+  # Full image reference, for example with a digest. Defaults to this release's image in the registry above.
   image: ""
-  # Two when empty. One acts, and the others take over when it ends.
+  # Defaults to 2. One replica is the leader and the others are on standby.
   replicas: null
   resources: {}
-  # For the Pods: nodeSelector, tolerations, affinity, priorityClassName.
+  # Pod scheduling: nodeSelector, tolerations, affinity, priorityClassName.
   pod: {}
-  # More arguments, such as --workers=32.
+  # Extra arguments, such as --workers=32.
   args: []
-  # More environment variables, such as OTEL_TRACES_SAMPLER.
+  # Extra environment variables, such as OTEL_TRACES_SAMPLER.
   env: []
 
-# The composition function, which makes members from claims. Crossplane runs it.
+# The composition function, which Crossplane runs to compose the members of each EtcdCluster.
 function:
-  # A whole package, for example by digest. When empty, the one of this release from the registry above.
+  # Full package reference, for example with a digest. Defaults to this release's package in the registry above.
   package: ""
-  # Two when empty.
+  # Defaults to 2.
   replicas: null
   resources: {}
   pod: {}
 
-# Crossplane's own ServiceAccount. Admission policies let only this account and the runtime write members.
+# Crossplane's ServiceAccount. Admission policies allow only this account and the controller to write EtcdMember specs.
 crossplane:
   namespace: crossplane-system
   serviceAccount: crossplane
 
-# The image repository of etcd, without a tag. When empty, quay.io/coreos/etcd.
+# The etcd image repository, without a tag. Defaults to quay.io/coreos/etcd.
 etcdRepository: ""
 
-# The DNS domain of the Kubernetes cluster, for the names in certificates. When empty, cluster.local.
+# The Kubernetes cluster's DNS domain, used for names in certificates. Defaults to cluster.local.
 clusterDomain: ""
 
-# The policy "baseline" judges claims that could harm other users. Audit warns, Enforce refuses, and None installs no policy.
+# Mode of the "baseline" EtcdPolicy, which flags specs that could harm other tenants. Audit warns, Enforce rejects, and
+# None installs no policy.
 baseline: Audit
 
-# Lets Pods without credentials for a bucket use the cloud identity of their node. Every tenant can then read what the nodes can read.
+# Allows Pods without bucket credentials to use their node's cloud identity. Every tenant can then read whatever the
+# nodes can.
 nodeIdentity: false
 
-# Monitors and alert rules for the Prometheus operator, which must be installed before.
+# Monitors and alert rules for the Prometheus Operator, which must already be installed.
 monitoring:
   enabled: false
   # Labels by which your Prometheus selects monitors and rules, such as release: prometheus.
   labels: {}
 
 tracing:
-  # An OTLP receiver for traces by HTTP, such as http://otel-collector.observability:4318. When empty, there are no traces.
+  # OTLP/HTTP endpoint for traces, such as http://otel-collector.observability:4318. Tracing is disabled if empty.
   endpoint: ""

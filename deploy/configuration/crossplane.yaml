@@ -1,4 +1,5 @@
-# The metadata of the Configuration package. configuration.ts adds the dependency on the function, since only a build knows its digest.
+# Metadata of the Configuration package. The release build adds the dependency on the function, because its digest is
+# known only then.
 apiVersion: meta.pkg.crossplane.io/v1
 kind: Configuration
 metadata:
@@ -6,10 +7,10 @@ metadata:
   annotations:
     meta.crossplane.io/maintainer: The etcd-operator authors
     meta.crossplane.io/license: Apache-2.0
-    meta.crossplane.io/description: The kind EtcdCluster, with its Compositions and their function.
+    meta.crossplane.io/description: The EtcdCluster API, with its Compositions and composition function.
     meta.crossplane.io/readme: |
-      Install this package by `install-configuration.yaml` of the same release. That file also has what no package can
-      hold: the runtime that makes and repairs the members, its CRDs, roles and admission policies.
+      Install this package with `install-configuration.yaml` from the same release. That file also includes what a package
+      cannot: the controller that creates and repairs the members, and its CRDs, roles and admission policies.
 spec:
   crossplane:
     version: '>=v2.4.0-0'

@@ -1,5 +1,5 @@
-# The Configuration owns the XRD, and Crossplane deletes all EtcdClusters with the XRD. Without this policy, one pruned object would end
-# every etcd cluster.
+# The Configuration owns the XRD, and Crossplane deletes all EtcdClusters along with the XRD. Without this policy,
+# pruning one object would delete every etcd cluster.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:

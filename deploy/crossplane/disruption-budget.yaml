@@ -1,4 +1,4 @@
-# This is in Crossplane's own namespace, since Crossplane runs its functions there.
+# In Crossplane's namespace, because that is where it runs functions.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:

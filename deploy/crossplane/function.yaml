@@ -1,4 +1,4 @@
-# To use another registry or release, change spec.package. Keep the name, since the Composition refers to it.
+# To use another registry or release, change spec.package. Keep the name, because the Composition references it.
 apiVersion: pkg.crossplane.io/v1
 kind: Function
 metadata:

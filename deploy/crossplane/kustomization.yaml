@@ -1,5 +1,5 @@
-# What Crossplane needs for EtcdCluster: rights for our kinds, the function, and the settings of its Pods. The parent folder adds
-# the XRDs, the Compositions and the runtime.
+# What Crossplane needs for EtcdClusters: permissions for the composed kinds, the function and its Pod settings. The
+# parent directory adds the XRDs, the Compositions and the controller.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:

@@ -1,5 +1,6 @@
-# Allows Crossplane to make these kinds. Without these rights a claim has no conditions for two minutes, and then the message
-# "Informer to sync". Only an event has the word "forbidden". Rights for their status are not needed: Crossplane never writes it.
+# Allows Crossplane to compose these kinds. Without these permissions an EtcdCluster has no conditions for two minutes
+# and then reports "Informer to sync", and only an Event says "forbidden". Crossplane never writes their status, so it
+# needs no access to that subresource.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -11,14 +12,14 @@ rules:
   - apiGroups: [etcd-operator.cozystack.io]
     resources: [etcdmembers, etcdquorums, etcdsnapshotschedules, etcddefragpolicies]
     verbs: [get, list, watch, create, update, patch, delete]
-  # The step Policy reads the policies, and the labels of the claim's namespace.
+  # The policy step reads EtcdPolicies and the labels of the EtcdCluster's namespace.
   - apiGroups: [etcd-operator.cozystack.io]
     resources: [etcdpolicies]
     verbs: [get, list, watch]
   - apiGroups: [""]
     resources: [namespaces]
     verbs: [get, list, watch]
-  # For claims with spec.networkPolicy.
+  # For EtcdClusters with spec.networkPolicy.
   - apiGroups: [networking.k8s.io]
     resources: [networkpolicies]
     verbs: [get, list, watch, create, update, patch, delete]

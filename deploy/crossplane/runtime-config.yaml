@@ -1,8 +1,8 @@
-# Settings of the function's Pods. After a change here, Kubernetes starts new Pods before it stops the old ones.
+# Settings for the function's Pods. A change here rolls out new Pods before the old ones are stopped.
 #
-# A new package makes a new revision. Crossplane deletes the Deployment of the old revision before the new Pods serve. Claims
-# then have Unknown conditions for about ten seconds, and nothing else changes. During this time the old Pods still answer on
-# open connections, although they have left the Service. Otherwise a call would hang for two minutes.
+# A new package creates a new revision, and Crossplane deletes the old revision's Deployment before the new Pods are
+# ready. The only effect is that EtcdClusters have Unknown conditions for about ten seconds. Meanwhile the old Pods keep
+# responding on open connections after leaving the Service, because a call would otherwise hang for two minutes.
 apiVersion: pkg.crossplane.io/v1beta1
 kind: DeploymentRuntimeConfig
 metadata:
@@ -12,7 +12,7 @@ metadata:
 spec:
   deploymentTemplate:
     spec:
-      # While no Pod of the function runs, no claim is carried out. Running etcd clusters are not affected.
+      # Without a running function Pod, spec changes are not applied. Running etcd clusters are unaffected.
       replicas: 2
       strategy:
         type: RollingUpdate
@@ -23,7 +23,7 @@ spec:
       template:
         metadata:
           labels:
-            # Crossplane's own label has the name of the Function, which is another one beside the Configuration package.
+            # Crossplane's own label contains the Function's name, which differs when the Configuration package is used.
             app.kubernetes.io/component: function-etcd
         spec:
           automountServiceAccountToken: false
@@ -42,17 +42,18 @@ spec:
                 matchLabels:
                   app.kubernetes.io/component: function-etcd
           containers:
-            # Crossplane looks for a container with this name, and adds image, certificates and the other ports.
+            # Crossplane finds the container by this name and adds the image, certificates and remaining ports.
             - name: package-runtime
               args: [--linger-seconds=20]
               env:
-                # Each call leaves only garbage. With a small limit for young objects, V8 frees it often, and memory does not grow.
+                # Calls allocate only short-lived objects, so a small young generation makes V8 collect often and keeps
+                # memory flat.
                 - {name: NODE_OPTIONS, value: --max-semi-space-size=2}
                 - {name: MALLOC_ARENA_MAX, value: "1"}
               ports:
                 - name: health
                   containerPort: 8081
-              # By HTTP, since the kubelet has no client certificate.
+              # HTTP rather than gRPC probes, because the kubelet has no client certificate.
               startupProbe:
                 httpGet: {path: /readyz, port: health}
                 periodSeconds: 1
@@ -71,7 +72,7 @@ spec:
                 requests:
                   cpu: 20m
                   memory: 96Mi
-                # Measured: 131 MB with 20 calls at once for the longest allowed spec. Requests may be almost twice as large.
+                # 20 concurrent calls with the largest allowed spec use 131 MB. Requests can be almost twice that size.
                 limits:
                   memory: 256Mi
               securityContext:

@@ -1,5 +1,5 @@
-# For the Prometheus operator: the metrics of the runtime, of the function, and of all etcd members.
-# If your Prometheus selects monitors by labels, add these labels here.
+# Prometheus Operator monitors for the controller, the function and all etcd members. If your Prometheus selects
+# monitors by label, add those labels here.
 apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor
 metadata:
@@ -11,7 +11,7 @@ spec:
       app.kubernetes.io/name: etcd-operator-runtime
   endpoints:
     - port: metrics
-      # Otherwise alerts about backups and certificates would name the namespace of the operator, not that of the cluster.
+      # Otherwise backup and certificate alerts would carry the operator's namespace instead of the cluster's.
       honorLabels: true
 ---
 apiVersion: monitoring.coreos.com/v1
@@ -41,6 +41,6 @@ spec:
   podMetricsEndpoints:
     - port: metrics
       relabelings:
-        # The dashboards choose members by this label.
+        # The dashboards select members by this label.
         - sourceLabels: [__meta_kubernetes_pod_label_etcd_operator_cozystack_io_cluster]
           targetLabel: etcd_cluster

@@ -1,5 +1,5 @@
-# For a Prometheus without the Prometheus operator: add these jobs to scrape_configs.
-# Prometheus needs the right to list and watch Pods.
+# For Prometheus without the Prometheus Operator, add these jobs to scrape_configs. Prometheus needs permission to list
+# and watch Pods.
 scrape_configs:
   - job_name: etcd-operator
     kubernetes_sd_configs:

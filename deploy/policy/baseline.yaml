@@ -1,7 +1,8 @@
-# What a user who is not trusted should not be able to ask for. In mode Audit it refuses nothing: users see warnings, and the status of
-# their EtcdClusters lists what is wrong. Set mode to Enforce once your users' claims keep to it, or have limits of their own.
+# Restricts what untrusted users can request. In Audit mode it rejects nothing: users see warnings, and the status of
+# their EtcdClusters lists the violations. Set mode to Enforce once your users' EtcdClusters comply or have limits of
+# their own.
 #
-# A namespace with the label etcd-operator.cozystack.io/trusted is left out.
+# Namespaces with the label etcd-operator.cozystack.io/trusted are exempt.
 apiVersion: etcd-operator.cozystack.io/v1alpha2
 kind: EtcdPolicy
 metadata:
@@ -13,18 +14,18 @@ spec:
       matchExpressions:
         - {key: etcd-operator.cozystack.io/trusted, operator: DoesNotExist}
   limits:
-    # The image runs beside the certificates and passwords of the namespace.
+    # The image runs with access to the namespace's certificates and passwords.
     imageRepositories: [quay.io/coreos/etcd]
-    # Certificates of a ClusterIssuer can be valid for the clusters of others.
+    # Certificates from a ClusterIssuer could be valid for other tenants' clusters.
     issuers: [Issuer/*]
     certificateNames: ['*.{namespace}.svc', '*.{namespace}.svc.cluster.local']
-    # Members with a high priority push out the Pods of others.
+    # High-priority members would preempt other tenants' Pods.
     priorityClasses: []
     tolerations: []
     nodeLabels: [kubernetes.io/arch, kubernetes.io/os, topology.kubernetes.io/zone]
     affinityNamespaces: ['{namespace}']
     # Other controllers act on labels and annotations.
     metadata: [app.kubernetes.io/*]
-    # With the identity of a node, a snapshot could read the buckets of others.
+    # With the node's identity, a snapshot Pod could read other tenants' buckets.
     storeIdentities: [Secret]
     serviceAccounts: []

@@ -1,9 +1,10 @@
-# Users write EtcdClusters. Crossplane makes the EtcdMembers and EtcdQuorums from them, and the runtime makes Pods from those. So a
-# user who could write an EtcdMember could run any Pod. This policy allows only the operator to write the spec of these objects. Users
-# may still delete an EtcdMember, and write its labels and annotations.
+# Users write EtcdClusters, from which Crossplane composes EtcdMembers and EtcdQuorums, from which the controller
+# creates Pods. A user who could write an EtcdMember could therefore run any Pod, so this policy allows only the
+# operator to write the spec of these objects. Users can still delete an EtcdMember and edit its labels and annotations.
 #
-# If Crossplane runs in another namespace or with another ServiceAccount, change its name in `by-a-user` below. If a backup tool
-# restores EtcdMembers, add its account there. Write whole names: any user can create an account whose name only ends in the same way.
+# If Crossplane runs in another namespace or under another ServiceAccount, change its name in `by-a-user` below. If a
+# backup tool restores EtcdMembers, add its account there. Match full names, because any user can create an account with
+# the same suffix.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -32,24 +33,25 @@ spec:
     - expression: >-
         request.resource.resource == 'etcdclusters' ||
         (oldObject != null && dyn(object).?spec.orValue({}) == dyn(oldObject).?spec.orValue({}))
-      message: only Crossplane writes this spec; change the EtcdCluster, from which Crossplane makes this object
-    # Policies are steps of the newest revision. With another Composition, or an older revision, a claim would get around them.
+      message: only Crossplane writes this spec; change the EtcdCluster, from which this object is composed
+    # Policies are enforced by steps of the latest revision, so another Composition or an older revision would bypass
+    # them.
     - expression: >-
         request.resource.resource != 'etcdclusters' || variables.composition == variables.compositionBefore ||
         (variables.composition.?compositionUpdatePolicy.orValue('Automatic') == 'Automatic' &&
         !has(variables.composition.compositionRevisionSelector) && !has(variables.composition.compositionSelector) &&
         variables.composition.?compositionRef.?name.orValue('etcd-operator') == 'etcd-operator')
       message: >-
-        spec.crossplane may not choose another Composition or an older revision, since the limits of the platform team are part of the
-        newest revision; remove spec.crossplane
-    # A takeover removes the members of an etcd cluster. Users may do that only where they could delete its Pods as well.
+        spec.crossplane may not select another Composition or an older revision, because policies are enforced by the
+        latest revision; remove spec.crossplane
+    # A takeover removes the members of an existing etcd cluster, so it requires permission to delete their Pods.
     - expression: >-
         request.resource.resource != 'etcdclusters' || !has(object.spec.takeover) ||
         (oldObject != null && has(oldObject.spec.takeover) && object.spec.takeover == oldObject.spec.takeover) ||
         authorizer.group('').resource('pods').namespace(request.namespace).check('delete').allowed()
       message: >-
-        spec.takeover lets the members of another etcd cluster leave, so you need the right to delete Pods in this namespace; ask a person
-        who has it to apply this EtcdCluster
+        spec.takeover removes the members of an existing etcd cluster, so you need permission to delete Pods in this
+        namespace; ask someone who has it to apply this EtcdCluster
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

@@ -1,5 +1,5 @@
-# What users may ask for, checked by the API server when they write it. baseline.yaml is applied after this, since the API server
-# needs a moment to know the kind EtcdPolicy.
+# Admission policies that validate what users write. baseline.yaml is applied separately afterwards, because the API
+# server needs a moment before it serves EtcdPolicy.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:

@@ -1,7 +1,7 @@
-# In an EtcdCluster, the runtime may set and remove only its own finalizer, which keeps the members of a deleted EtcdCluster until a last
-# snapshot is stored. RBAC cannot limit a patch to a field.
+# On an EtcdCluster, the controller may only add and remove its own finalizer, which keeps the members of a deleted
+# cluster running until a final snapshot is stored. RBAC cannot restrict a patch to one field.
 #
-# The policy finds the runtime by the name of its account, in any namespace.
+# The policy identifies the controller by its ServiceAccount name, in any namespace.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -30,7 +30,7 @@ spec:
         dyn(object.metadata).?labels.orValue({}) == dyn(oldObject.metadata).?labels.orValue({}) &&
         dyn(object.metadata).?annotations.orValue({}) == dyn(oldObject.metadata).?annotations.orValue({}) &&
         dyn(object.metadata).?ownerReferences.orValue([]) == dyn(oldObject.metadata).?ownerReferences.orValue([])
-      message: the runtime may write only its finalizer etcd-operator.cozystack.io/last-snapshot into an EtcdCluster
+      message: the controller may write only its finalizer etcd-operator.cozystack.io/last-snapshot on an EtcdCluster
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

@@ -1,6 +1,7 @@
-# An EtcdCluster may have members that another operator made. Kubernetes would delete their volumes together with the EtcdCluster, so
-# this policy refuses the deletion, also by Argo CD, or when the XRD is deleted. It allows it when the whole namespace is deleted. Such an
-# EtcdCluster has a condition with the reason ForeignMembers, or is taking these members over.
+# An EtcdCluster may have members that another operator created, in which case it has a condition with the reason
+# ForeignMembers or is taking them over. Kubernetes would delete their volumes along with the EtcdCluster, so this
+# policy denies the deletion, including by Argo CD or through deletion of the XRD. Deleting the whole namespace is still
+# allowed.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -27,8 +28,9 @@ spec:
         (has(oldObject.metadata.annotations) &&
         'etcd-operator.cozystack.io/delete-foreign-members' in oldObject.metadata.annotations)
       message: >-
-        members that this operator did not make have the data of this EtcdCluster, and would be deleted with it. To keep them, delete it
-        with --cascade=orphan. To delete them as well, annotate it with etcd-operator.cozystack.io/delete-foreign-members= first
+        the data of this EtcdCluster is on members that this operator did not create, and they would be deleted with it.
+        To keep them, delete it with --cascade=orphan. To delete them as well, annotate it with
+        etcd-operator.cozystack.io/delete-foreign-members= first
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
@@ -38,8 +40,8 @@ spec:
   policyName: etcd-operator-foreign-members
   validationActions: [Deny]
 ---
-# During a takeover, old and new members vote in one cluster. If the new ones were deleted with the EtcdCluster, the old ones could lose
-# their quorum.
+# During a takeover, old and new members vote in the same cluster. Deleting the new ones with the EtcdCluster could cost
+# the old ones their quorum.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -74,9 +76,9 @@ spec:
   policyName: etcd-operator-takeover
   validationActions: [Deny]
 ---
-# An EtcdCluster, and a namespace, with the annotation etcd-operator.cozystack.io/protect cannot be deleted, by Argo CD or Flux neither.
-# Kubernetes deletes the Pods and volumes of a namespace before its EtcdClusters, so a namespace needs an annotation of its own. Once it is
-# being deleted, it is useless to keep an EtcdCluster in it.
+# An EtcdCluster or namespace with the annotation etcd-operator.cozystack.io/protect cannot be deleted, not even by Argo
+# CD or Flux. A namespace needs its own annotation because Kubernetes deletes its Pods and volumes before its
+# EtcdClusters, so there is no point in protecting an EtcdCluster in a terminating namespace.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -112,8 +114,8 @@ spec:
   policyName: etcd-operator-protection
   validationActions: [Deny]
 ---
-# Warns a person who deletes an EtcdCluster whose data cannot come back. `kubectl delete --dry-run=server` shows the warning without
-# deleting.
+# Warns when an EtcdCluster is deleted whose data will be unrecoverable. `kubectl delete --dry-run=server` shows the
+# warning without deleting anything.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -129,8 +131,8 @@ spec:
   variables:
     - name: storage
       expression: 'dyn(oldObject).?spec.?storage.orValue({})'
-    # The runtime takes a last snapshot first. In the foreground, Kubernetes leaves no time for that, and a paused cluster has no member
-    # that could be read.
+    # Whether the controller takes a final snapshot first. Foreground deletion leaves no time for one, and a paused
+    # cluster has no member to read from.
     - name: isSaved
       expression: >-
         has(oldObject.metadata.finalizers) && 'etcd-operator.cozystack.io/last-snapshot' in oldObject.metadata.finalizers &&
@@ -138,11 +140,11 @@ spec:
         dyn(oldObject).?spec.?replicas.orValue(3) != 0
   validations:
     - expression: variables.isSaved || variables.storage.?medium.orValue('') != 'Memory'
-      message: its data is in memory and is lost now. Only a snapshot can bring it back
+      message: its data is in memory and is lost with it. It can be recovered only from a snapshot
     - expression: >-
         variables.isSaved || variables.storage.?medium.orValue('') == 'Memory' || variables.storage.?retention.orValue('') == 'Retain' ||
         (has(variables.storage.retainFor) ? !variables.storage.retainFor.matches('^0+[mhd]$') : !has(variables.storage.retention))
-      message: its volumes are deleted with it, as spec.storage asks. Only a snapshot can bring the data back
+      message: its volumes are deleted with it, as configured in spec.storage. The data can be recovered only from a snapshot
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

@@ -3,7 +3,7 @@ kind: Deployment
 metadata:
   name: etcd-operator-runtime
 spec:
-  # One replica acts. The other has filled caches and takes over within 15 s, the duration of the lease.
+  # One replica is the leader. The standby has warm caches and takes over within the lease duration of 15 s.
   replicas: 2
   strategy:
     type: RollingUpdate
@@ -40,7 +40,7 @@ spec:
           image: ghcr.io/etcd-operator/etcd-operator-runtime:v0.1.0
           imagePullPolicy: IfNotPresent
           env:
-            # The lease shows this name of the replica that acts.
+            # The replica's identity in the leader election Lease.
             - name: POD_NAME
               valueFrom:
                 fieldRef:
@@ -50,7 +50,7 @@ spec:
               containerPort: 8080
             - name: health
               containerPort: 8081
-          # Checks every second until the first answer. Only then do the slower probes begin.
+          # Probes every second until the first success, after which the slower probes start.
           startupProbe:
             httpGet: {path: /readyz, port: health}
             periodSeconds: 1

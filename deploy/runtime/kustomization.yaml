@@ -1,4 +1,4 @@
-# The runtime, which acts on EtcdMembers and EtcdQuorums.
+# The controller, which reconciles EtcdMembers and EtcdQuorums.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 namespace: etcd-operator-system

@@ -4,8 +4,8 @@ metadata:
   name: etcd-operator-runtime
 automountServiceAccountToken: false
 ---
-# The runtime has only the rights that it needs: deploy/rbac.test.ts and the end-to-end tests check that. It may not create
-# EtcdMembers or EtcdQuorums. Otherwise its apply could make one again that was deleted at that moment.
+# The controller has only the permissions that it needs, as deploy/rbac.test.ts and the end-to-end tests verify. It
+# cannot create EtcdMembers or EtcdQuorums, so that an apply cannot recreate one that has just been deleted.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -20,54 +20,56 @@ rules:
   - apiGroups: [etcd-operator.cozystack.io]
     resources: [etcddefragpolicies, etcdrestores, etcdsnapshotschedules]
     verbs: [get, list, watch]
-  # The runtime makes EtcdSnapshots for schedules, and deletes them when their retention deletes the stored data.
+  # The controller creates EtcdSnapshots for schedules, and deletes them when retention removes the stored data.
   - apiGroups: [etcd-operator.cozystack.io]
     resources: [etcdsnapshots]
     verbs: [get, list, watch, create, delete]
-  # The runtime makes EtcdDefrags for policies, and deletes them some time after their end.
+  # The controller creates EtcdDefrags for policies, and deletes them some time after they finish.
   - apiGroups: [etcd-operator.cozystack.io]
     resources: [etcddefrags]
     verbs: [get, list, watch, create, delete]
   - apiGroups: [etcd-operator.cozystack.io]
     resources: [etcddefragpolicies/status, etcddefrags/status, etcdrestores/status, etcdsnapshots/status, etcdsnapshotschedules/status]
     verbs: [patch]
-  # Jobs take and prove snapshots. Their Pods have no rights. The runtime deletes the Job of a proof once it has recorded the result.
+  # Jobs take snapshots and run restore tests, and their Pods have no permissions. The controller deletes a restore
+  # test's Job after recording the result.
   - apiGroups: [batch]
     resources: [jobs]
     verbs: [get, list, watch, create, delete]
-  # To check whether the claim exists, whether a member was made for it, and whether it is being deleted. The runtime writes only the
-  # finalizer that waits for a last snapshot: claim-policy.yaml refuses all other changes.
+  # To check whether the EtcdCluster exists, owns a member, or is being deleted. The controller writes only the
+  # finalizer for the final snapshot; claim-policy.yaml denies all other changes.
   - apiGroups: [etcd-operator.cozystack.io]
     resources: [etcdclusters]
     verbs: [get, watch, patch]
-  # To make a Certificate an owner of its Secret, so that cert-manager does not issue the Secret of a deleted cluster again.
+  # To make a Certificate an owner of its Secret, so that cert-manager does not reissue the Secret of a deleted cluster.
   - apiGroups: [cert-manager.io]
     resources: [certificates]
     verbs: [get]
-  # To count the EtcdClusters that each EtcdPolicy concerns.
+  # To count the EtcdClusters that each EtcdPolicy matches.
   - apiGroups: [etcd-operator.cozystack.io]
     resources: [etcdclusters, etcdpolicies]
     verbs: [list]
   - apiGroups: [etcd-operator.cozystack.io]
     resources: [etcdpolicies/status]
     verbs: [patch]
-  # To make no objects in a namespace that is being deleted.
+  # To avoid creating objects in a terminating namespace.
   - apiGroups: [""]
     resources: [namespaces]
     verbs: [get]
   - apiGroups: [""]
     resources: [pods, persistentvolumeclaims]
     verbs: [get, list, watch, create, patch, delete]
-  # To find the members of a cluster that is taken over behind the Service that the claim names.
+  # To discover the old members behind the Service named in spec.takeover.
   - apiGroups: [discovery.k8s.io]
     resources: [endpointslices]
     verbs: [list]
-  # To take no cluster over while the operator that made it still runs. The names are those of the Go operators' Leases.
+  # To hold off a takeover while the cluster's previous operator is still running. These are the Leases of
+  # cozystack/etcd-operator and its predecessor.
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
     resourceNames: [aa20b3a9.etcd-operator.cozystack.io, 1b04a718.etcd.aenix.io]
     verbs: [list]
-  # To find out whether a member's node, or the node of its volume, can still return.
+  # To determine whether a member's node, or the node of its volume, can still come back.
   - apiGroups: [""]
     resources: [nodes]
     verbs: [get, list, watch]
@@ -77,18 +79,18 @@ rules:
   - apiGroups: [policy]
     resources: [poddisruptionbudgets]
     verbs: [get, list, watch, create, patch, delete]
-  # The certificates and passwords that clusters name. The runtime lists and watches each of them by its name (fieldSelector
-  # metadata.name), never all Secrets. Users choose the names, so resourceNames cannot limit this rule. To grant less, remove it and
-  # bind a Role with the same rule in each namespace that has clusters. The runtime reads no other Secrets.
+  # The certificates and passwords that clusters reference. The controller lists and watches each by name (fieldSelector
+  # metadata.name) and reads no other Secrets. Users choose the names, so resourceNames cannot restrict this rule. To
+  # grant less, remove it and bind a Role with the same rule in each namespace that has clusters.
   - apiGroups: [""]
     resources: [secrets]
     verbs: [list, watch]
-  # The runtime's copies of these Secrets, which have a type of their own. secret-policy.yaml refuses writes of all other Secrets,
-  # with one exception: the runtime may set the owner of those that cert-manager made, so that they are deleted with their cluster.
+  # The controller's copies of those Secrets, which have their own type. secret-policy.yaml denies writes to all other
+  # Secrets, except for setting the owners of those issued by cert-manager so that they are deleted with their cluster.
   - apiGroups: [""]
     resources: [secrets]
     verbs: [create, patch]
-  # The runtime lists the events of a volume that is pending, since only these have the cause.
+  # The controller lists the Events of a pending volume, because only they show the cause.
   - apiGroups: [""]
     resources: [events]
     verbs: [create, list, patch]
@@ -132,7 +134,8 @@ subjects:
     name: etcd-operator-runtime
     namespace: etcd-operator-system
 ---
-# A person who may view a namespace may view its clusters. Crossplane gives this right only in its own role crossplane-view.
+# Users who can view a namespace can view its clusters. Crossplane grants this only through its own crossplane-view
+# role.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -144,7 +147,7 @@ rules:
     resources: [etcdclusters, etcddefragpolicies, etcddefrags, etcdmembers, etcdquorums, etcdrestores, etcdsnapshots, etcdsnapshotschedules]
     verbs: [get, list, watch]
 ---
-# A person who may edit a namespace can delete a member to have it replaced, and annotate it to have it tried again.
+# Users who can edit a namespace can delete a member to replace it, or annotate it to trigger a retry.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -160,8 +163,8 @@ rules:
     resources: [etcddefragpolicies, etcddefrags, etcdrestores, etcdsnapshots, etcdsnapshotschedules]
     verbs: [create, patch, update, delete]
 ---
-# Everything that a user of etcd needs in a namespace, for users who may not edit the rest of it. Bind it there with a RoleBinding.
-# It gives no right to Secrets and Pods.
+# Everything needed to use etcd in a namespace, for users who cannot edit the rest of it. Bind it with a RoleBinding. It
+# grants no access to Secrets or Pods.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -173,7 +176,7 @@ rules:
   - apiGroups: [etcd-operator.cozystack.io]
     resources: [etcdclusters/scale]
     verbs: [get, patch, update]
-  # The policy etcd-operator-guard refuses changes of the spec.
+  # The etcd-operator-guard policy denies changes to the spec.
   - apiGroups: [etcd-operator.cozystack.io]
     resources: [etcdmembers]
     verbs: [get, list, watch, patch, delete]

@@ -1,10 +1,11 @@
-# Allows the runtime to write only Secrets of its own type. RBAC cannot do that, since the names of the Secrets come from claims.
-# The type of a Secret never changes, so the runtime cannot turn another Secret into one of its own.
+# Allows the controller to write only Secrets of its own type, which RBAC cannot express because the Secret names are
+# derived from EtcdClusters. A Secret's type is immutable, so the controller cannot turn another Secret into one of its
+# own.
 #
-# There is one exception. Secrets that cert-manager made for a cluster have a label from their Certificate. In these the runtime
-# may change the owners, and nothing else, so that they are deleted with their EtcdCluster.
+# The one exception is Secrets that cert-manager issued for a cluster, identified by a label from their Certificate. The
+# controller may change only their owners, so that they are deleted with their EtcdCluster.
 #
-# The policy finds the runtime by the name of its account, in any namespace.
+# The policy identifies the controller by its ServiceAccount name, in any namespace.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -42,12 +43,12 @@ spec:
         has(object.metadata.labels) && 'etcd-operator.cozystack.io/cluster' in object.metadata.labels &&
         object.metadata.name.startsWith(object.metadata.labels['etcd-operator.cozystack.io/cluster'] + '-') &&
         object.metadata.name.endsWith('-in-use')
-      message: the runtime writes Secrets only if their name is <cluster>-<purpose>-in-use, their type etcd-operator.cozystack.io/in-use, and they have the label of their cluster
+      message: the controller may write only Secrets that are named <cluster>-<purpose>-in-use, are of type etcd-operator.cozystack.io/in-use and have the label of their cluster
     - expression: >-
         oldObject == null || variables.onlyOwners ||
         (oldObject.type == 'etcd-operator.cozystack.io/in-use' &&
         has(oldObject.metadata.labels) && 'etcd-operator.cozystack.io/cluster' in oldObject.metadata.labels)
-      message: a Secret with this name exists, and the runtime did not make it
+      message: a Secret with this name already exists and was not created by the controller
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

@@ -1,4 +1,4 @@
-{{- /* The text of a manifest, with the names of this cluster. Takes the chart's context and the path of the file. */}}
+{{- /* A manifest's text with the configured names substituted. Takes the root context and the file's path. */}}
 {{- define "etcd-operator.manifest" }}
 {{- $root := first . }}
 {{- $crossplane := $root.Values.crossplane }}
@@ -11,7 +11,7 @@
   | replace "svc.cluster.local" (printf "svc.%s" ($root.Values.clusterDomain | default "cluster.local")) }}
 {{- end }}
 
-{{- /* Changes a Deployment, or Crossplane's template for one, to what the values for its Pods ask for. */}}
+{{- /* Applies the Pod values to a Deployment or to Crossplane's Deployment template. */}}
 {{- define "etcd-operator.deployment" }}
 {{- $spec := .deployment.spec }}
 {{- with .values.replicas }}{{ $_ := set $spec "replicas" . }}{{ end }}
@@ -19,7 +19,7 @@
 {{- $_ := merge $spec.template.spec .values.pod }}
 {{- end }}
 
-{{- /* Changes an object of the manifests to what the values ask for. */}}
+{{- /* Applies the chart values to one object from the manifests. */}}
 {{- define "etcd-operator.change" }}
 {{- $values := .root.Values }}
 {{- $namespace := .root.Release.Namespace }}
@@ -53,14 +53,14 @@
 {{- end }}
 {{- end }}
 
-{{- /* The policy baseline as the cluster has it. Empty if it has none, and if Helm does not ask a cluster. */}}
+{{- /* The live baseline policy. Empty if there is none, or if Helm is not connected to a cluster. */}}
 {{- define "etcd-operator.baseline" }}
 {{- if .Capabilities.APIVersions.Has "etcd-operator.cozystack.io/v1alpha2/EtcdPolicy" }}
 {{- lookup "etcd-operator.cozystack.io/v1alpha2" "EtcdPolicy" "" "baseline" | toYaml }}
 {{- end }}
 {{- end }}
 
-{{- /* Not empty if the policy baseline is as this chart made it. The API server has added two fields. Takes the policy. */}}
+{{- /* Non-empty if the given policy is unchanged since this chart created it, ignoring two defaulted fields. */}}
 {{- define "etcd-operator.isOwnBaseline" }}
 {{- $digest := omit (.spec | default dict) "existing" "order" | toJson | sha256sum }}
 {{- if eq $digest (dig "metadata" "annotations" "etcd-operator.cozystack.io/chart-digest" "" .) }}yes{{ end }}

@@ -1,10 +1,10 @@
-{{- /* A hook, since Helm could not make this policy before the API server knows the kind EtcdPolicy. */}}
+{{- /* A hook, because the policy cannot be created until the API server serves EtcdPolicy. */}}
 {{- if ne .Values.baseline "None" }}
 {{- $policy := include "etcd-operator.manifest" (list . "manifests/policy/baseline.yaml") | fromYaml }}
 {{- $_ := set $policy.spec "mode" .Values.baseline }}
 {{- $digest := $policy.spec | toJson | sha256sum }}
 {{- $present := include "etcd-operator.baseline" . | fromYaml }}
-{{- /* Helm deletes a hook before it makes it again. So it does that only for a change, and never to a policy that a person made or changed. */}}
+{{- /* Helm deletes and recreates hooks, so render it only on a change, and never over a policy that a user created or edited. */}}
 {{- $former := dig "metadata" "annotations" "etcd-operator.cozystack.io/chart-digest" "" $present }}
 {{- if or (not $present) (and (include "etcd-operator.isOwnBaseline" $present) (ne $digest $former)) }}
 {{- $_ := set $policy.metadata "annotations" (dict "helm.sh/hook" "post-install,post-upgrade" "etcd-operator.cozystack.io/chart-digest" $digest) }}

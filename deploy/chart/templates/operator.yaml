@@ -1,9 +1,9 @@
-{{- /* Installs the files that kustomize installs, too: manifests/ has links to them. */}}
-{{- /* The first is only for kustomize. Helm makes the namespace by --create-namespace, and baseline.yaml makes the policy. */}}
+{{- /* Installs the same files as kustomize, through the symbolic links in manifests/. */}}
+{{- /* Kustomizations are not applied, --create-namespace creates the namespace, and baseline.yaml creates the policy. */}}
 {{- $omitted := list "Kustomization" "Namespace" "EtcdPolicy" }}
-{{- /* Only the Prometheus operator knows these kinds. */}}
+{{- /* These kinds require the Prometheus Operator. */}}
 {{- if not .Values.monitoring.enabled }}{{ $omitted = concat $omitted (list "ServiceMonitor" "PodMonitor" "PrometheusRule") }}{{ end }}
-{{- /* Without the definitions, Kubernetes would delete all etcd clusters. Without the policies, users could change what is left of them. */}}
+{{- /* Kept on uninstall: deleting the definitions would delete all etcd clusters, and the policies still protect their objects. */}}
 {{- $kept := list "CompositeResourceDefinition" "CustomResourceDefinition" "ValidatingAdmissionPolicy" "ValidatingAdmissionPolicyBinding" }}
 {{- range $path, $_ := .Files.Glob "manifests/*/*.yaml" }}
 {{- range splitList "\n---\n" (include "etcd-operator.manifest" (list $ $path)) }}

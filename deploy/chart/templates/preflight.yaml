@@ -1,14 +1,14 @@
-{{- /* In a checkout, manifests/ has symbolic links, which Flux and some other tools leave out. */}}
+{{- /* In a checkout, manifests/ contains symbolic links, which Flux and some other tools skip. */}}
 {{- range list "compositions" "crds" "crossplane" "monitoring" "policy" "runtime" "xrds" }}
 {{- if not ($.Files.Glob (printf "manifests/%s/*.yaml" .)) }}
 {{- fail (printf "this copy of the chart has no files in manifests/%s, which is a symbolic link in Git: install the packaged chart of a release, from its OCI registry or its .tgz file" .) }}
 {{- end }}
 {{- end }}
-{{- /* Refuses to install on a cluster that lacks something. Without a connection to the cluster, as in helm template, it checks nothing. */}}
+{{- /* Checks the prerequisites. Skipped without a connection to the cluster, as in helm template. */}}
 {{- if lookup "v1" "Namespace" "" "kube-system" }}
 {{- $needed := "2.4" }}
 {{- if not (.Capabilities.APIVersions.Has "apiextensions.crossplane.io/v2/CompositeResourceDefinition") }}
-{{- fail (printf "this cluster has no Crossplane 2: install Crossplane %s or later first (https://docs.crossplane.io)" $needed) }}
+{{- fail (printf "Crossplane 2 is not installed in this cluster: install Crossplane %s or later first (https://docs.crossplane.io)" $needed) }}
 {{- end }}
 {{- $account := .Values.crossplane }}
 {{- $crossplane := dict }}
@@ -16,14 +16,14 @@
 {{- if eq (dig "serviceAccountName" "" .spec.template.spec) $account.serviceAccount }}{{ $crossplane = . }}{{ end }}
 {{- end }}
 {{- if not $crossplane }}
-{{- fail (printf "no Deployment in the namespace %s runs as the ServiceAccount %s: set crossplane.namespace and crossplane.serviceAccount to those of your Crossplane, since all others may not write members" $account.namespace $account.serviceAccount) }}
+{{- fail (printf "no Deployment in the namespace %s runs as the ServiceAccount %s: set crossplane.namespace and crossplane.serviceAccount to match your Crossplane installation, because other accounts may not write EtcdMembers" $account.namespace $account.serviceAccount) }}
 {{- end }}
 {{- $image := (first $crossplane.spec.template.spec.containers).image }}
 {{- $version := regexFind ":v?[0-9]+[.][0-9]+[.][0-9]+" $image | trimPrefix ":" }}
 {{- if and $version (semverCompare (printf "<%s.0" $needed) $version) }}
 {{- fail (printf "the Deployment %s/%s runs Crossplane %s: upgrade Crossplane to %s or later first" $account.namespace $crossplane.metadata.name $version $needed) }}
 {{- end }}
-{{- /* Before 3.18, Helm reports success but leaves the custom resources that it adopts unchanged. It does nothing else wrong. */}}
+{{- /* Before 3.18, Helm reports success but leaves adopted custom resources unchanged. Older versions work otherwise. */}}
 {{- $helm := .Capabilities.HelmVersion.Version }}
 {{- if and .Release.IsInstall (semverCompare "<3.18.0-0" $helm) }}
 {{- if lookup "apiextensions.crossplane.io/v2" "CompositeResourceDefinition" "" "etcdclusters.etcd-operator.cozystack.io" }}

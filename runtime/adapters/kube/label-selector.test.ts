@@ -32,5 +32,5 @@ for (const [selector, expected] of [
 }
 
 test('rejects an invalid selector, because guessing would hide objects', () => {
-  assert.throws(() => labelSelector('app in x'), /label selector: "app in x"/);
+  assert.throws(() => labelSelector('app in x'), /label selector: invalid term "app in x"/);
 });

@@ -1,4 +1,4 @@
--- A condition that the object lacks reads as an empty one.
+-- Missing conditions default to empty tables.
 local found = { CertificatesReady = {}, Synced = {} }
 local status = obj.status or {}
 for _, condition in ipairs(status.conditions or {}) do

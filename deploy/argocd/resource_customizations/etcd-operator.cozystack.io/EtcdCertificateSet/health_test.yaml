@@ -13,5 +13,5 @@ tests:
     inputPath: testdata/issued.yaml
   - healthStatus:
       status: Degraded
-      message: The claim asks for certificates of cert-manager, which is not installed here. Members that run keep what they have. Waiting for cert-manager to be installed.
+      message: The spec requests certificates from cert-manager, which is not installed. Running members keep their current certificates. Waiting for cert-manager to be installed.
     inputPath: testdata/no-cert-manager.yaml

@@ -1,7 +1,7 @@
--- The cluster serves, and nothing is broken. The operator asks a person to choose how it goes on.
+-- Stalled reasons for which the cluster is healthy but the operator needs a decision from the user.
 local choices = { MemberListUnknownMember = true, ReplacementHeld = true, RolloutHeld = true }
 
--- A condition that the object lacks reads as an empty one.
+-- Missing conditions default to empty tables.
 local found = {
   Accepted = {},
   Available = {},
@@ -22,8 +22,7 @@ local function health(code, condition)
   return { status = code, message = condition.message }
 end
 
--- A sync fails at once if an object is Degraded. So reports about an older version of the claim do not count: the new version may
--- be the repair.
+-- A Degraded object fails a sync immediately, so ignore status from an older generation: the new one may be the fix.
 local generation = obj.metadata.generation
 if found.Synced.status == "False" and (found.Synced.observedGeneration or generation) == generation then
   return health("Degraded", found.Synced)
@@ -32,12 +31,12 @@ if found.Available.status == nil then
   return { status = "Progressing", message = "The operator has not reported on this cluster yet" }
 end
 if (status.observedGeneration or generation) ~= generation then
-  return { status = "Progressing", message = "The operator has not answered the latest change yet" }
+  return { status = "Progressing", message = "The operator has not observed the latest change yet" }
 end
 
--- A danger for clients or data comes first, so that no change under way hides it.
+-- Risks to clients or data take precedence, so that an ongoing change cannot hide them.
 if found.Degraded.status == "True" then
-  -- If no client is served, Available tells how the cluster can continue.
+  -- If the cluster is unavailable, the Available message explains how to recover.
   return health("Degraded", found.Available.status == "False" and found.Available or found.Degraded)
 end
 if found.Accepted.status == "False" then
@@ -59,7 +58,7 @@ end
 if found.Ready.status ~= "True" then
   return health("Progressing", found.Progressing)
 end
--- Not before the cluster is ready: a new cluster has to wait until its certificates are issued.
+-- Checked only once the cluster is ready, because a new cluster has to wait for its certificates to be issued.
 if found.CertificatesValid.status == "False" then
   return health("Degraded", found.CertificatesValid)
 end

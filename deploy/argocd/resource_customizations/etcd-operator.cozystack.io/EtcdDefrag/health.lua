@@ -1,8 +1,8 @@
--- The reason of the condition Ready tells what the defragmentation does or waits for. Each reason that is not listed here needs a person.
+-- Health by the reason of the Ready condition. Any other reason needs manual action.
 local states = {
   DefragComplete = "Healthy",
   ClusterPaused = "Suspended",
-  -- The cluster may come with the same commit as its EtcdDefrag.
+  -- The cluster may be created by the same commit as its EtcdDefrag.
   ClusterNotFound = "Progressing",
   DefragWaiting = "Progressing",
   Defragmenting = "Progressing",
@@ -14,4 +14,4 @@ for _, condition in ipairs(status.conditions or {}) do
     return { status = states[condition.reason] or "Degraded", message = condition.message }
   end
 end
-return { status = "Progressing", message = "The runtime has not begun this defragmentation yet" }
+return { status = "Progressing", message = "The operator has not started this defragmentation yet" }

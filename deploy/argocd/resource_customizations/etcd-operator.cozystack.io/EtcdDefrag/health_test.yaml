@@ -1,15 +1,15 @@
 tests:
   - healthStatus:
       status: Progressing
-      message: "The runtime has not begun this defragmentation yet"
+      message: "The operator has not started this defragmentation yet"
     inputPath: testdata/applied.yaml
   - healthStatus:
       status: Progressing
-      message: "EtcdDefrag nightly has to end first"
+      message: "EtcdDefrag nightly has to finish first"
     inputPath: testdata/waiting.yaml
   - healthStatus:
       status: Progressing
-      message: "the runtime defragments demo-1; 1 of 3 members are done"
+      message: "defragmenting demo-1; 1 of 3 members are done"
     inputPath: testdata/running.yaml
   - healthStatus:
       status: Healthy
@@ -17,9 +17,9 @@ tests:
     inputPath: testdata/complete.yaml
   - healthStatus:
       status: Suspended
-      message: "the cluster is paused: raise replicas, then the defragmentation begins"
+      message: "the cluster is paused: increase replicas to start the defragmentation"
     inputPath: testdata/paused.yaml
   - healthStatus:
       status: Degraded
-      message: "demo-1 was not defragmented: Timeout defragment: no answer within 60000 ms. Other members stay as they are"
+      message: "demo-1 was not defragmented: Timeout defragment: no response within 60000 ms. The other members are unchanged"
     inputPath: testdata/failed.yaml

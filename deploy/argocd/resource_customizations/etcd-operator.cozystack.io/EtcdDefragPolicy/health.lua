@@ -6,4 +6,4 @@ for _, condition in ipairs(status.conditions or {}) do
     return { status = states[condition.reason] or "Degraded", message = condition.message }
   end
 end
-return { status = "Progressing", message = "The runtime has not read this schedule yet" }
+return { status = "Progressing", message = "The operator has not observed this schedule yet" }

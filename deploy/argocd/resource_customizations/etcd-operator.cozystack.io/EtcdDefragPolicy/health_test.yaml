@@ -1,11 +1,11 @@
 tests:
   - healthStatus:
       status: Progressing
-      message: 'The runtime has not read this schedule yet'
+      message: 'The operator has not observed this schedule yet'
     inputPath: testdata/applied.yaml
   - healthStatus:
       status: Progressing
-      message: 'The runtime has not read this schedule yet'
+      message: 'The operator has not observed this schedule yet'
     inputPath: testdata/changed.yaml
   - healthStatus:
       status: Healthy
@@ -17,5 +17,5 @@ tests:
     inputPath: testdata/suspended.yaml
   - healthStatus:
       status: Degraded
-      message: 'schedule "x" is not understood: write five fields'
+      message: 'schedule "x" is invalid: use five fields'
     inputPath: testdata/invalid.yaml

@@ -1,5 +1,5 @@
--- The reason of the condition Ready tells the state of the member. Each reason that is not listed here means trouble: a member
--- can still serve although its volume was deleted.
+-- Health by the reason of the Ready condition. Any other reason is a problem, even if the member is still serving, as
+-- it can be after its volume was deleted.
 local states = {
   Serving = "Healthy",
   Paused = "Suspended",
@@ -16,11 +16,11 @@ local states = {
 local status = obj.status or {}
 for _, condition in ipairs(status.conditions or {}) do
   if condition.type == "Ready" then
-    -- Each change of the claim changes the member's spec, and a member that serves still runs the former one.
+    -- Every change to the EtcdCluster updates the member's spec, while a serving member still runs the previous one.
     if (status.observedGeneration or obj.metadata.generation) ~= obj.metadata.generation then
-      return { status = "Progressing", message = "The runtime has not answered the latest change yet" }
+      return { status = "Progressing", message = "The operator has not observed the latest change yet" }
     end
     return { status = states[condition.reason] or "Degraded", message = condition.message }
   end
 end
-return { status = "Progressing", message = "The runtime has not started this member yet" }
+return { status = "Progressing", message = "The operator has not started this member yet" }

@@ -1,7 +1,7 @@
--- The cluster serves, and nothing is broken. The operator asks a person to choose how it goes on.
+-- Stalled reasons for which the cluster is healthy but the operator needs a decision from the user.
 local choices = { MemberListUnknownMember = true, ReplacementHeld = true, RolloutHeld = true }
 
--- A condition that the object lacks reads as an empty one.
+-- Missing conditions default to empty tables.
 local found = { Available = {}, CertificatesValid = {}, Degraded = {}, Progressing = {}, Ready = {}, Stalled = {}, Synced = {} }
 local status = obj.status or {}
 for _, condition in ipairs(status.conditions or {}) do
@@ -13,15 +13,15 @@ local function health(code, condition)
 end
 
 if found.Available.status == nil then
-  return { status = "Progressing", message = "The runtime has not reported on this cluster yet" }
+  return { status = "Progressing", message = "The operator has not reported on this cluster yet" }
 end
 if (status.observedGeneration or obj.metadata.generation) ~= obj.metadata.generation then
-  return { status = "Progressing", message = "The runtime has not answered the latest change yet" }
+  return { status = "Progressing", message = "The operator has not observed the latest change yet" }
 end
 
--- A danger for clients or data comes first, so that no change under way hides it.
+-- Risks to clients or data take precedence, so that an ongoing change cannot hide them.
 if found.Degraded.status == "True" then
-  -- If no client is served, Available tells how the cluster can continue.
+  -- If the cluster is unavailable, the Available message explains how to recover.
   return health("Degraded", found.Available.status == "False" and found.Available or found.Degraded)
 end
 if found.Stalled.status == "True" then
@@ -30,7 +30,7 @@ end
 if found.Progressing.reason == "DeadlineExceeded" then
   return health("Degraded", found.Progressing)
 end
--- The runtime reaches no member, or the API server refuses its writes. So it can repair nothing.
+-- The controller cannot reach any member, or the API server rejects its writes, so it cannot repair anything.
 if found.Synced.status == "False" then
   return health("Degraded", found.Synced)
 end
@@ -41,7 +41,7 @@ end
 if found.Ready.status ~= "True" then
   return health("Progressing", found.Progressing)
 end
--- Not before the cluster is ready: a new cluster has to wait until its certificates are issued.
+-- Checked only once the cluster is ready, because a new cluster has to wait for its certificates to be issued.
 if found.CertificatesValid.status == "False" then
   return health("Degraded", found.CertificatesValid)
 end

@@ -1,11 +1,11 @@
 tests:
   - healthStatus:
       status: Progressing
-      message: The runtime has not begun this restore yet
+      message: The operator has not started this restore yet
     inputPath: testdata/applied.yaml
   - healthStatus:
       status: Progressing
-      message: the runtime restores pvc://backups/backups/last.db onto a new volume of demo-0 and opens it there; the cluster serves its own data meanwhile
+      message: restoring pvc://backups/backups/last.db to a new volume of demo-0 and verifying it; the cluster keeps serving its current data
     inputPath: testdata/verifying.yaml
   - healthStatus:
       status: Healthy
@@ -13,5 +13,5 @@ tests:
     inputPath: testdata/complete.yaml
   - healthStatus:
       status: Degraded
-      message: "spec.clusterID gives up cluster cdf818194e3a8c32, but the running cluster is 31c27607f628594f: to replace its data, make another EtcdRestore with that ID; the cluster is untouched"
+      message: "spec.clusterID is cdf818194e3a8c32, but the running cluster is 31c27607f628594f: to replace its data, create another EtcdRestore with that ID; the cluster is untouched"
     inputPath: testdata/refused.yaml

@@ -9,9 +9,9 @@ local function health(code, condition)
 end
 
 if found.Ready.status == nil then
-  return { status = "Progressing", message = "The runtime has not begun this snapshot yet" }
+  return { status = "Progressing", message = "The operator has not started this snapshot yet" }
 end
--- The runtime never tries a failed snapshot again, and a snapshot that failed its proof is no backup.
+-- A failed snapshot is never retried, and one that failed its restore test is not a usable backup.
 if status.phase == "Failed" then
   return health("Degraded", found.Ready)
 end

@@ -1,7 +1,7 @@
 tests:
   - healthStatus:
       status: Progressing
-      message: The runtime has not begun this snapshot yet
+      message: The operator has not started this snapshot yet
     inputPath: testdata/applied.yaml
   - healthStatus:
       status: Progressing
@@ -17,7 +17,7 @@ tests:
     inputPath: testdata/failed.yaml
   - healthStatus:
       status: Suspended
-      message: "EtcdCluster demo is paused (replicas 0): no member runs"
+      message: "EtcdCluster demo is paused (replicas 0): no member is running"
     inputPath: testdata/cluster-paused.yaml
   - healthStatus:
       status: Degraded

@@ -9,13 +9,13 @@ local function health(code, condition)
 end
 
 if found.Active.status == nil then
-  return { status = "Progressing", message = "The runtime has not read this schedule yet" }
+  return { status = "Progressing", message = "The operator has not observed this schedule yet" }
 end
 if (status.observedGeneration or obj.metadata.generation) ~= obj.metadata.generation then
-  return { status = "Progressing", message = "The runtime has not answered the latest change yet" }
+  return { status = "Progressing", message = "The operator has not observed the latest change yet" }
 end
 
--- Also while the schedule is suspended: the last backup is the one that people count on.
+-- Applies even while the schedule is suspended, because users still rely on the last backup.
 if found.BackupHealthy.status == "False" then
   return health("Degraded", found.BackupHealthy)
 end
@@ -25,7 +25,7 @@ end
 if found.Active.reason == "ScheduleSuspended" or found.Active.reason == "ClusterPaused" then
   return health("Suspended", found.Active)
 end
--- The cluster may come with the same commit as its schedule.
+-- The cluster may be created by the same commit as its schedule.
 if found.Active.status ~= "True" then
   return health("Progressing", found.Active)
 end

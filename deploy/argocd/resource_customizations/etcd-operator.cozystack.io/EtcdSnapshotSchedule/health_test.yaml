@@ -1,11 +1,11 @@
 tests:
   - healthStatus:
       status: Progressing
-      message: The runtime has not read this schedule yet
+      message: The operator has not observed this schedule yet
     inputPath: testdata/applied.yaml
   - healthStatus:
       status: Progressing
-      message: the runtime has not taken a snapshot yet
+      message: no snapshot has been taken yet
     inputPath: testdata/first-snapshot.yaml
   - healthStatus:
       status: Healthy
@@ -25,7 +25,7 @@ tests:
     inputPath: testdata/snapshot-failed.yaml
   - healthStatus:
       status: Degraded
-      message: 'schedule "0 25 * * *" is not understood (Invalid value for hour: 25): write five fields, such as "30 2 * * *" for half past two every night'
+      message: 'schedule "0 25 * * *" is invalid (Invalid value for hour: 25): use five fields, such as "30 2 * * *" for 02:30 every day'
     inputPath: testdata/invalid.yaml
   - healthStatus:
       status: Progressing

@@ -19,7 +19,7 @@ status:
     - type: CertificatesReady
       status: "False"
       reason: CertManagerNotInstalled
-      message: The claim asks for certificates of cert-manager, which is not installed here. Members that run keep what they have. Waiting for cert-manager to be installed.
+      message: The spec requests certificates from cert-manager, which is not installed. Running members keep their current certificates. Waiting for cert-manager to be installed.
       lastTransitionTime: 2026-11-30T12:00:00.000Z
     - type: Synced
       status: "True"

@@ -29,17 +29,17 @@ status:
     - type: Available
       status: "True"
       reason: QuorumHealthy
-      message: 3 of 3 members serve
+      message: 3 of 3 members are serving
       lastTransitionTime: 2030-01-01T00:00:00.000Z
     - type: Progressing
       status: "False"
       reason: Settled
-      message: the cluster is as the claim asks
+      message: the cluster matches its spec
       lastTransitionTime: 2030-01-01T00:00:00.000Z
     - type: Degraded
       status: "False"
       reason: Settled
-      message: no member is in trouble
+      message: all members are healthy
       lastTransitionTime: 2030-01-01T00:00:00.000Z
     - type: Stalled
       status: "False"
@@ -57,7 +57,7 @@ status:
     - type: BackupHealthy
       status: "False"
       reason: BackupFailed
-      message: "demo-1893466800: StoreAccessDenied: the store refuses the credentials"
+      message: "demo-1893466800: StoreAccessDenied: the store rejected the credentials"
       lastTransitionTime: 2030-01-01T00:00:00.000Z
   observedGeneration: 2
   clusterID: 31c27607f628594f

@@ -31,7 +31,7 @@ status:
     - type: Degraded
       status: "False"
       reason: Settled
-      message: no member is in trouble
+      message: all members are healthy
       lastTransitionTime: 2030-01-01T00:00:00.000Z
     - type: Stalled
       status: "False"

@@ -21,17 +21,17 @@ status:
     - type: Available
       status: "True"
       reason: QuorumHealthy
-      message: 3 of 3 members serve
+      message: 3 of 3 members are serving
       lastTransitionTime: 2030-01-01T00:00:00.000Z
     - type: Progressing
       status: "False"
       reason: DeadlineExceeded
-      message: "the change takes longer than progressDeadlineSeconds: members are added until there are 5; now: waiting for Crossplane to make the next EtcdMember"
+      message: "the change has exceeded progressDeadlineSeconds: scaling up to 5 members; now: waiting for Crossplane to create the next EtcdMember"
       lastTransitionTime: 2030-01-01T00:00:00.000Z
     - type: Degraded
       status: "False"
       reason: Settled
-      message: no member is in trouble
+      message: all members are healthy
       lastTransitionTime: 2030-01-01T00:00:00.000Z
     - type: Stalled
       status: "False"

@@ -23,17 +23,17 @@ status:
     - type: Available
       status: "True"
       reason: QuorumAvailable
-      message: 2 of 3 members serve
+      message: 2 of 3 members are serving
       lastTransitionTime: 2030-01-01T00:00:00.000Z
     - type: Progressing
       status: "True"
       reason: NodeLost
-      message: "demo-1: node node-1 has not been ready since 2030-01-01T00:00:00Z: the member continues when the node returns. It is replaced from 2030-01-01T00:10:00Z on, or at once if you delete the Node. Do that only if its machine is off"
+      message: "demo-1: node node-1 has not been ready since 2030-01-01T00:00:00Z: the member continues when the node returns. It will be replaced at 2030-01-01T00:10:00Z, or immediately if you delete the Node. Do that only if its machine is off"
       lastTransitionTime: 2030-01-01T00:00:00.000Z
     - type: Degraded
       status: "True"
       reason: NodeLost
-      message: "demo-1: node node-1 has not been ready since 2030-01-01T00:00:00Z: the member continues when the node returns. It is replaced from 2030-01-01T00:10:00Z on, or at once if you delete the Node. Do that only if its machine is off"
+      message: "demo-1: node node-1 has not been ready since 2030-01-01T00:00:00Z: the member continues when the node returns. It will be replaced at 2030-01-01T00:10:00Z, or immediately if you delete the Node. Do that only if its machine is off"
       lastTransitionTime: 2030-01-01T00:00:00.000Z
     - type: Stalled
       status: "False"

@@ -21,17 +21,17 @@ status:
     - type: Available
       status: "True"
       reason: QuorumHealthy
-      message: 3 of 3 members serve
+      message: 3 of 3 members are serving
       lastTransitionTime: 2030-01-01T00:00:00.000Z
     - type: Progressing
       status: "False"
       reason: Settled
-      message: the cluster is as the claim asks
+      message: the cluster matches its spec
       lastTransitionTime: 2030-01-01T00:00:00.000Z
     - type: Degraded
       status: "False"
       reason: Settled
-      message: no member is in trouble
+      message: all members are healthy
       lastTransitionTime: 2030-01-01T00:00:00.000Z
     - type: Stalled
       status: "False"

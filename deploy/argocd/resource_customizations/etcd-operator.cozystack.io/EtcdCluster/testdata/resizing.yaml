@@ -21,17 +21,17 @@ status:
     - type: Available
       status: "True"
       reason: QuorumAvailable
-      message: a quorum serves while the size changes
+      message: a quorum is serving during scaling
       lastTransitionTime: 2030-01-01T00:00:00.000Z
     - type: Progressing
       status: "True"
       reason: Adding
-      message: members are added until there are 4
+      message: scaling up to 4 members
       lastTransitionTime: 2030-01-01T00:00:00.000Z
     - type: Degraded
       status: "False"
       reason: Settled
-      message: no member is in trouble
+      message: all members are healthy
       lastTransitionTime: 2030-01-01T00:00:00.000Z
     - type: Stalled
       status: "False"

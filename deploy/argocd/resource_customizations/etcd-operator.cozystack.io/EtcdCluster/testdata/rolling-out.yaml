@@ -23,17 +23,17 @@ status:
     - type: Available
       status: "True"
       reason: QuorumAvailable
-      message: 2 of 3 members serve
+      message: 2 of 3 members are serving
       lastTransitionTime: 2030-01-01T00:00:00.000Z
     - type: Progressing
       status: "True"
       reason: RollingOut
-      message: 1 of 3 members run what the claim asks for
+      message: 1 of 3 members are up to date
       lastTransitionTime: 2030-01-01T00:00:00.000Z
     - type: Degraded
       status: "False"
       reason: Settled
-      message: no member is in trouble
+      message: all members are healthy
       lastTransitionTime: 2030-01-01T00:00:00.000Z
     - type: Stalled
       status: "False"

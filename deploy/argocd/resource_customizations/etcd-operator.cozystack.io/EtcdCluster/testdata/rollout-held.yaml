@@ -26,22 +26,22 @@ status:
     - type: Available
       status: "True"
       reason: QuorumHealthy
-      message: 1 of 1 members serve
+      message: 1 of 1 members are serving
       lastTransitionTime: 2030-01-01T00:00:00.000Z
     - type: Progressing
       status: "False"
       reason: RolloutHeld
-      message: "demo-0 keeps its data in memory, and a restart would cost the cluster data or quorum: raise replicas to 3 first"
+      message: "demo-0 keeps its data in memory, and a restart would lose data or quorum: increase replicas to 3 first"
       lastTransitionTime: 2030-01-01T00:00:00.000Z
     - type: Degraded
       status: "False"
       reason: Settled
-      message: no member is in trouble
+      message: all members are healthy
       lastTransitionTime: 2030-01-01T00:00:00.000Z
     - type: Stalled
       status: "True"
       reason: RolloutHeld
-      message: "demo-0 keeps its data in memory, and a restart would cost the cluster data or quorum: raise replicas to 3 first"
+      message: "demo-0 keeps its data in memory, and a restart would lose data or quorum: increase replicas to 3 first"
       lastTransitionTime: 2030-01-01T00:00:00.000Z
     - type: Synced
       status: "True"

@@ -25,17 +25,17 @@ status:
     - type: Available
       status: "True"
       reason: QuorumHealthy
-      message: 3 of 3 members serve
+      message: 3 of 3 members are serving
       lastTransitionTime: 2030-01-01T00:00:00.000Z
     - type: Progressing
       status: "False"
       reason: Settled
-      message: the cluster is as the claim asks
+      message: the cluster matches its spec
       lastTransitionTime: 2030-01-01T00:00:00.000Z
     - type: Degraded
       status: "False"
       reason: Settled
-      message: no member is in trouble
+      message: all members are healthy
       lastTransitionTime: 2030-01-01T00:00:00.000Z
     - type: Stalled
       status: "False"
@@ -53,7 +53,7 @@ status:
     - type: CertificatesValid
       status: "False"
       reason: SecretMissing
-      message: "Secret demo-server, which holds the certificate that members show to clients: it does not exist in this namespace"
+      message: "Secret demo-server, which holds the certificate that members present to clients: it does not exist in this namespace"
       lastTransitionTime: 2030-01-01T00:00:00.000Z
   observedGeneration: 2
   clusterID: 31c27607f628594f

@@ -17,27 +17,27 @@ status:
     - type: Accepted
       status: "False"
       reason: UpgradeRefused
-      message: "etcd 3.6.16 runs and the claim asks for 3.4.0: minor versions go down one at a time; set version to 3.5.x or stay at 3.6.x"
+      message: "the cluster runs etcd 3.6.16 but the spec requests 3.4.0: downgrade one minor version at a time; set version to 3.5.x or stay at 3.6.x"
       lastTransitionTime: 2030-01-01T00:00:00.000Z
     - type: Available
       status: "True"
       reason: QuorumHealthy
-      message: 3 of 3 members serve
+      message: 3 of 3 members are serving
       lastTransitionTime: 2030-01-01T00:00:00.000Z
     - type: Progressing
       status: "False"
       reason: Settled
-      message: the cluster is as the claim asks
+      message: the cluster matches its spec
       lastTransitionTime: 2030-01-01T00:00:00.000Z
     - type: Degraded
       status: "False"
       reason: Settled
-      message: no member is in trouble
+      message: all members are healthy
       lastTransitionTime: 2030-01-01T00:00:00.000Z
     - type: Stalled
       status: "True"
       reason: UpgradeRefused
-      message: "etcd 3.6.16 runs and the claim asks for 3.4.0: minor versions go down one at a time; set version to 3.5.x or stay at 3.6.x"
+      message: "the cluster runs etcd 3.6.16 but the spec requests 3.4.0: downgrade one minor version at a time; set version to 3.5.x or stay at 3.6.x"
       lastTransitionTime: 2030-01-01T00:00:00.000Z
     - type: Synced
       status: "True"

@@ -14,6 +14,6 @@ status:
     - type: Ready
       status: "False"
       reason: DefragFailed
-      message: "demo-1 was not defragmented: Timeout defragment: no answer within 60000 ms. Other members stay as they are"
+      message: "demo-1 was not defragmented: Timeout defragment: no response within 60000 ms. The other members are unchanged"
       lastTransitionTime: 2030-01-01T00:00:00.000Z
       observedGeneration: 1

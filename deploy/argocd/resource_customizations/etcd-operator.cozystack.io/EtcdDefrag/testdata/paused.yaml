@@ -14,6 +14,6 @@ status:
     - type: Ready
       status: "False"
       reason: ClusterPaused
-      message: "the cluster is paused: raise replicas, then the defragmentation begins"
+      message: "the cluster is paused: increase replicas to start the defragmentation"
       lastTransitionTime: 2030-01-01T00:00:00.000Z
       observedGeneration: 1

@@ -14,6 +14,6 @@ status:
     - type: Ready
       status: "False"
       reason: Defragmenting
-      message: "the runtime defragments demo-1; 1 of 3 members are done"
+      message: "defragmenting demo-1; 1 of 3 members are done"
       lastTransitionTime: 2030-01-01T00:00:00.000Z
       observedGeneration: 1

@@ -14,6 +14,6 @@ status:
     - type: Ready
       status: "False"
       reason: DefragWaiting
-      message: "EtcdDefrag nightly has to end first"
+      message: "EtcdDefrag nightly has to finish first"
       lastTransitionTime: 2030-01-01T00:00:00.000Z
       observedGeneration: 1

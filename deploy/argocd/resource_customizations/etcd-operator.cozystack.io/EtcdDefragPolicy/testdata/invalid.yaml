@@ -14,6 +14,6 @@ status:
     - type: Active
       status: "False"
       reason: ScheduleInvalid
-      message: 'schedule "x" is not understood: write five fields'
+      message: 'schedule "x" is invalid: use five fields'
       lastTransitionTime: 2030-01-01T00:00:00.000Z
       observedGeneration: 1

@@ -24,12 +24,12 @@ status:
     - type: Ready
       status: "False"
       reason: NodeLost
-      message: "node node-1 has not been ready since 2030-01-01T00:00:00Z: the member continues when the node returns. It is replaced from 2030-01-01T00:10:00Z on, or at once if you delete the Node. Do that only if its machine is off"
+      message: "node node-1 has not been ready since 2030-01-01T00:00:00Z: the member continues when the node returns. It will be replaced at 2030-01-01T00:10:00Z, or immediately if you delete the Node. Do that only if its machine is off"
       lastTransitionTime: 2030-01-01T00:00:00.000Z
       observedGeneration: 3
     - type: Synced
       status: "True"
       reason: Settled
-      message: the runtime manages this member
+      message: the operator manages this member
       lastTransitionTime: 2030-01-01T00:00:00.000Z
       observedGeneration: 3

@@ -30,6 +30,6 @@ status:
     - type: Synced
       status: "True"
       reason: Settled
-      message: the runtime manages this member
+      message: the operator manages this member
       lastTransitionTime: 2030-01-01T00:00:00.000Z
       observedGeneration: 3

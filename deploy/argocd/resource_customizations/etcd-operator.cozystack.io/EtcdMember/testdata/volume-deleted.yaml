@@ -22,12 +22,12 @@ status:
     - type: Ready
       status: "True"
       reason: VolumeLost
-      message: its volume was deleted, so its data is lost when its Pod ends
+      message: its volume was deleted, so its data is lost when its Pod terminates
       lastTransitionTime: 2030-01-01T00:00:00.000Z
       observedGeneration: 2
     - type: Synced
       status: "True"
       reason: Settled
-      message: the runtime manages this member
+      message: the operator manages this member
       lastTransitionTime: 2030-01-01T00:00:00.000Z
       observedGeneration: 2

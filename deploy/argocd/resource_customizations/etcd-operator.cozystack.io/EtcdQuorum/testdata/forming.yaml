@@ -29,7 +29,7 @@ status:
     - type: Degraded
       status: "False"
       reason: Settled
-      message: no member is in trouble
+      message: all members are healthy
       lastTransitionTime: 2030-01-01T00:00:00.000Z
       observedGeneration: 1
     - type: Stalled
@@ -47,6 +47,6 @@ status:
     - type: Synced
       status: "True"
       reason: Settled
-      message: the runtime manages this cluster
+      message: the operator manages this cluster
       lastTransitionTime: 2030-01-01T00:00:00.000Z
       observedGeneration: 1

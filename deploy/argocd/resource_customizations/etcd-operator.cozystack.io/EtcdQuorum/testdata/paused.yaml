@@ -23,13 +23,13 @@ status:
     - type: Progressing
       status: "False"
       reason: Paused
-      message: the cluster is as the claim asks
+      message: the cluster matches its spec
       lastTransitionTime: 2030-01-01T00:00:00.000Z
       observedGeneration: 3
     - type: Degraded
       status: "False"
       reason: Paused
-      message: no member is in trouble
+      message: all members are healthy
       lastTransitionTime: 2030-01-01T00:00:00.000Z
       observedGeneration: 3
     - type: Stalled
@@ -47,7 +47,7 @@ status:
     - type: Synced
       status: "True"
       reason: Settled
-      message: the runtime manages this cluster
+      message: the operator manages this cluster
       lastTransitionTime: 2030-01-01T00:00:00.000Z
       observedGeneration: 3
   version: 3.6.16

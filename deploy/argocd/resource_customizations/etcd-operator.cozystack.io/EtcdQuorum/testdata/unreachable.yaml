@@ -17,19 +17,19 @@ status:
     - type: Available
       status: "True"
       reason: QuorumHealthy
-      message: 3 of 3 members serve
+      message: 3 of 3 members are serving
       lastTransitionTime: 2030-01-01T00:00:00.000Z
       observedGeneration: 2
     - type: Progressing
       status: "False"
       reason: Settled
-      message: the cluster is as the claim asks
+      message: the cluster matches its spec
       lastTransitionTime: 2030-01-01T00:00:00.000Z
       observedGeneration: 2
     - type: Degraded
       status: "False"
       reason: Settled
-      message: no member is in trouble
+      message: all members are healthy
       lastTransitionTime: 2030-01-01T00:00:00.000Z
       observedGeneration: 2
     - type: Stalled
@@ -41,13 +41,13 @@ status:
     - type: Ready
       status: "True"
       reason: QuorumHealthy
-      message: 3 of 3 members serve
+      message: 3 of 3 members are serving
       lastTransitionTime: 2030-01-01T00:00:00.000Z
       observedGeneration: 2
     - type: Synced
       status: "False"
       reason: ClusterUnreachable
-      message: "the member list cannot be read: no member answers"
+      message: "the member list cannot be read: no member is responding"
       lastTransitionTime: 2030-01-01T00:00:00.000Z
       observedGeneration: 2
   version: 3.6.16

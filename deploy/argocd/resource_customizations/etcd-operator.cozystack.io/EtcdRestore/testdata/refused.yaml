@@ -21,6 +21,6 @@ status:
     - type: Ready
       status: "False"
       reason: RestoreRefused
-      message: "spec.clusterID gives up cluster cdf818194e3a8c32, but the running cluster is 31c27607f628594f: to replace its data, make another EtcdRestore with that ID; the cluster is untouched"
+      message: "spec.clusterID is cdf818194e3a8c32, but the running cluster is 31c27607f628594f: to replace its data, create another EtcdRestore with that ID; the cluster is untouched"
       lastTransitionTime: 2030-01-01T00:00:00.000Z
       observedGeneration: 1

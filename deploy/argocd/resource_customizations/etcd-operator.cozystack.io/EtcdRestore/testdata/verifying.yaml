@@ -22,6 +22,6 @@ status:
     - type: Ready
       status: "False"
       reason: RestoreVerifying
-      message: the runtime restores pvc://backups/backups/last.db onto a new volume of demo-0 and opens it there; the cluster serves its own data meanwhile
+      message: restoring pvc://backups/backups/last.db to a new volume of demo-0 and verifying it; the cluster keeps serving its current data
       lastTransitionTime: 2030-01-01T00:00:00.000Z
       observedGeneration: 1

@@ -20,6 +20,6 @@ status:
     - type: Ready
       status: "False"
       reason: ClusterPaused
-      message: "EtcdCluster demo is paused (replicas 0): no member runs"
+      message: "EtcdCluster demo is paused (replicas 0): no member is running"
       lastTransitionTime: 2026-11-30T12:00:05.000Z
       observedGeneration: 1

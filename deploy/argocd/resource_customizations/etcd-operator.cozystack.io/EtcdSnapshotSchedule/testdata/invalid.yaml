@@ -23,7 +23,7 @@ status:
     - type: Active
       status: "False"
       reason: ScheduleInvalid
-      message: 'schedule "0 25 * * *" is not understood (Invalid value for hour: 25): write five fields, such as "30 2 * * *" for half past two every night'
+      message: 'schedule "0 25 * * *" is invalid (Invalid value for hour: 25): use five fields, such as "30 2 * * *" for 02:30 every day'
       lastTransitionTime: 2026-11-30T12:10:00.000Z
       observedGeneration: 1
     - type: BackupHealthy
@@ -35,6 +35,6 @@ status:
     - type: Ready
       status: "False"
       reason: ScheduleInvalid
-      message: 'schedule "0 25 * * *" is not understood (Invalid value for hour: 25): write five fields, such as "30 2 * * *" for half past two every night'
+      message: 'schedule "0 25 * * *" is invalid (Invalid value for hour: 25): use five fields, such as "30 2 * * *" for 02:30 every day'
       lastTransitionTime: 2026-11-30T12:10:00.000Z
       observedGeneration: 1

@@ -27,7 +27,7 @@ status:
     - type: BackupHealthy
       status: Unknown
       reason: BackupPending
-      message: the runtime has not taken a snapshot yet
+      message: no snapshot has been taken yet
       lastTransitionTime: 2026-11-30T12:10:00.000Z
       observedGeneration: 1
     - type: Ready
