@@ -1,12 +1,12 @@
 # Generated from deploy/argocd/resource_customizations by npm run generate. Change those files, not this one.
-# This is a patch for the ConfigMap of Argo CD. docs/guides/gitops.md shows how to apply it.
+# A patch for Argo CD's ConfigMap. See docs/guides/gitops.md for how to apply it.
 apiVersion: v1
 kind: ConfigMap
 metadata:
   name: argocd-cm
 data:
   resource.customizations.health.etcd-operator.cozystack.io_EtcdCertificateSet: |
-    -- A condition that the object lacks reads as an empty one.
+    -- Missing conditions default to empty tables.
     local found = { CertificatesReady = {}, Synced = {} }
     local status = obj.status or {}
     for _, condition in ipairs(status.conditions or {}) do
@@ -28,10 +28,10 @@ data:
     end
     return health(found.CertificatesReady.status == "True" and "Healthy" or "Progressing", found.CertificatesReady)
   resource.customizations.health.etcd-operator.cozystack.io_EtcdCluster: |
-    -- The cluster serves, and nothing is broken. The operator asks a person to choose how it goes on.
+    -- Stalled reasons for which the cluster is healthy but the operator needs a decision from the user.
     local choices = { MemberListUnknownMember = true, ReplacementHeld = true, RolloutHeld = true }
 
-    -- A condition that the object lacks reads as an empty one.
+    -- Missing conditions default to empty tables.
     local found = {
       Accepted = {},
       Available = {},
@@ -52,8 +52,7 @@ data:
       return { status = code, message = condition.message }
     end
 
-    -- A sync fails at once if an object is Degraded. So reports about an older version of the claim do not count: the new version may
-    -- be the repair.
+    -- A Degraded object fails a sync immediately, so ignore status from an older generation: the new one may be the fix.
     local generation = obj.metadata.generation
     if found.Synced.status == "False" and (found.Synced.observedGeneration or generation) == generation then
       return health("Degraded", found.Synced)
@@ -62,12 +61,12 @@ data:
       return { status = "Progressing", message = "The operator has not reported on this cluster yet" }
     end
     if (status.observedGeneration or generation) ~= generation then
-      return { status = "Progressing", message = "The operator has not answered the latest change yet" }
+      return { status = "Progressing", message = "The operator has not observed the latest change yet" }
     end
 
-    -- A danger for clients or data comes first, so that no change under way hides it.
+    -- Risks to clients or data take precedence, so that an ongoing change cannot hide them.
     if found.Degraded.status == "True" then
-      -- If no client is served, Available tells how the cluster can continue.
+      -- If the cluster is unavailable, the Available message explains how to recover.
       return health("Degraded", found.Available.status == "False" and found.Available or found.Degraded)
     end
     if found.Accepted.status == "False" then
@@ -89,17 +88,17 @@ data:
     if found.Ready.status ~= "True" then
       return health("Progressing", found.Progressing)
     end
-    -- Not before the cluster is ready: a new cluster has to wait until its certificates are issued.
+    -- Checked only once the cluster is ready, because a new cluster has to wait for its certificates to be issued.
     if found.CertificatesValid.status == "False" then
       return health("Degraded", found.CertificatesValid)
     end
     return health("Healthy", found.Available)
   resource.customizations.health.etcd-operator.cozystack.io_EtcdDefrag: |
-    -- The reason of the condition Ready tells what the defragmentation does or waits for. Each reason that is not listed here needs a person.
+    -- Health by the reason of the Ready condition. Any other reason needs manual action.
     local states = {
       DefragComplete = "Healthy",
       ClusterPaused = "Suspended",
-      -- The cluster may come with the same commit as its EtcdDefrag.
+      -- The cluster may be created by the same commit as its EtcdDefrag.
       ClusterNotFound = "Progressing",
       DefragWaiting = "Progressing",
       Defragmenting = "Progressing",
@@ -111,7 +110,7 @@ data:
         return { status = states[condition.reason] or "Degraded", message = condition.message }
       end
     end
-    return { status = "Progressing", message = "The runtime has not begun this defragmentation yet" }
+    return { status = "Progressing", message = "The operator has not started this defragmentation yet" }
   resource.customizations.health.etcd-operator.cozystack.io_EtcdDefragPolicy: |
     local states = { Scheduled = "Healthy", ScheduleSuspended = "Suspended" }
 
@@ -121,10 +120,10 @@ data:
         return { status = states[condition.reason] or "Degraded", message = condition.message }
       end
     end
-    return { status = "Progressing", message = "The runtime has not read this schedule yet" }
+    return { status = "Progressing", message = "The operator has not observed this schedule yet" }
   resource.customizations.health.etcd-operator.cozystack.io_EtcdMember: |
-    -- The reason of the condition Ready tells the state of the member. Each reason that is not listed here means trouble: a member
-    -- can still serve although its volume was deleted.
+    -- Health by the reason of the Ready condition. Any other reason is a problem, even if the member is still serving, as
+    -- it can be after its volume was deleted.
     local states = {
       Serving = "Healthy",
       Paused = "Suspended",
@@ -141,19 +140,19 @@ data:
     local status = obj.status or {}
     for _, condition in ipairs(status.conditions or {}) do
       if condition.type == "Ready" then
-        -- Each change of the claim changes the member's spec, and a member that serves still runs the former one.
+        -- Every change to the EtcdCluster updates the member's spec, while a serving member still runs the previous one.
         if (status.observedGeneration or obj.metadata.generation) ~= obj.metadata.generation then
-          return { status = "Progressing", message = "The runtime has not answered the latest change yet" }
+          return { status = "Progressing", message = "The operator has not observed the latest change yet" }
         end
         return { status = states[condition.reason] or "Degraded", message = condition.message }
       end
     end
-    return { status = "Progressing", message = "The runtime has not started this member yet" }
+    return { status = "Progressing", message = "The operator has not started this member yet" }
   resource.customizations.health.etcd-operator.cozystack.io_EtcdQuorum: |
-    -- The cluster serves, and nothing is broken. The operator asks a person to choose how it goes on.
+    -- Stalled reasons for which the cluster is healthy but the operator needs a decision from the user.
     local choices = { MemberListUnknownMember = true, ReplacementHeld = true, RolloutHeld = true }
 
-    -- A condition that the object lacks reads as an empty one.
+    -- Missing conditions default to empty tables.
     local found = { Available = {}, CertificatesValid = {}, Degraded = {}, Progressing = {}, Ready = {}, Stalled = {}, Synced = {} }
     local status = obj.status or {}
     for _, condition in ipairs(status.conditions or {}) do
@@ -165,15 +164,15 @@ data:
     end
 
     if found.Available.status == nil then
-      return { status = "Progressing", message = "The runtime has not reported on this cluster yet" }
+      return { status = "Progressing", message = "The operator has not reported on this cluster yet" }
     end
     if (status.observedGeneration or obj.metadata.generation) ~= obj.metadata.generation then
-      return { status = "Progressing", message = "The runtime has not answered the latest change yet" }
+      return { status = "Progressing", message = "The operator has not observed the latest change yet" }
     end
 
-    -- A danger for clients or data comes first, so that no change under way hides it.
+    -- Risks to clients or data take precedence, so that an ongoing change cannot hide them.
     if found.Degraded.status == "True" then
-      -- If no client is served, Available tells how the cluster can continue.
+      -- If the cluster is unavailable, the Available message explains how to recover.
       return health("Degraded", found.Available.status == "False" and found.Available or found.Degraded)
     end
     if found.Stalled.status == "True" then
@@ -182,7 +181,7 @@ data:
     if found.Progressing.reason == "DeadlineExceeded" then
       return health("Degraded", found.Progressing)
     end
-    -- The runtime reaches no member, or the API server refuses its writes. So it can repair nothing.
+    -- The controller cannot reach any member, or the API server rejects its writes, so it cannot repair anything.
     if found.Synced.status == "False" then
       return health("Degraded", found.Synced)
     end
@@ -193,17 +192,17 @@ data:
     if found.Ready.status ~= "True" then
       return health("Progressing", found.Progressing)
     end
-    -- Not before the cluster is ready: a new cluster has to wait until its certificates are issued.
+    -- Checked only once the cluster is ready, because a new cluster has to wait for its certificates to be issued.
     if found.CertificatesValid.status == "False" then
       return health("Degraded", found.CertificatesValid)
     end
     return health("Healthy", found.Available)
   resource.customizations.health.etcd-operator.cozystack.io_EtcdRestore: |
-    -- The reason of the condition Ready tells what the restore does or waits for. Each reason that is not listed here needs a person.
+    -- Health by the reason of the Ready condition. Any other reason needs manual action.
     local states = {
       RestoreComplete = "Healthy",
       ClusterPaused = "Suspended",
-      -- The cluster and the snapshot may come with the same commit as the restore.
+      -- The cluster and the snapshot may be created by the same commit as the restore.
       ClusterNotFound = "Progressing",
       SnapshotNotComplete = "Progressing",
       Restoring = "Progressing",
@@ -214,12 +213,12 @@ data:
     local status = obj.status or {}
     for _, condition in ipairs(status.conditions or {}) do
       if condition.type == "Ready" then
-        -- Some reasons come from a restore that waits, and also from one that can never begin.
+        -- Some reasons are used both by a waiting restore and by one that can never start.
         local code = status.phase == "Failed" and "Degraded" or states[condition.reason] or "Degraded"
         return { status = code, message = condition.message }
       end
     end
-    return { status = "Progressing", message = "The runtime has not begun this restore yet" }
+    return { status = "Progressing", message = "The operator has not started this restore yet" }
   resource.customizations.health.etcd-operator.cozystack.io_EtcdSnapshot: |
     local status = obj.status or {}
     local found = { Proven = {}, Ready = {} }
@@ -232,9 +231,9 @@ data:
     end
 
     if found.Ready.status == nil then
-      return { status = "Progressing", message = "The runtime has not begun this snapshot yet" }
+      return { status = "Progressing", message = "The operator has not started this snapshot yet" }
     end
-    -- The runtime never tries a failed snapshot again, and a snapshot that failed its proof is no backup.
+    -- A failed snapshot is never retried, and one that failed its restore test is not a usable backup.
     if status.phase == "Failed" then
       return health("Degraded", found.Ready)
     end
@@ -257,13 +256,13 @@ data:
     end
 
     if found.Active.status == nil then
-      return { status = "Progressing", message = "The runtime has not read this schedule yet" }
+      return { status = "Progressing", message = "The operator has not observed this schedule yet" }
     end
     if (status.observedGeneration or obj.metadata.generation) ~= obj.metadata.generation then
-      return { status = "Progressing", message = "The runtime has not answered the latest change yet" }
+      return { status = "Progressing", message = "The operator has not observed the latest change yet" }
     end
 
-    -- Also while the schedule is suspended: the last backup is the one that people count on.
+    -- Applies even while the schedule is suspended, because users still rely on the last backup.
     if found.BackupHealthy.status == "False" then
       return health("Degraded", found.BackupHealthy)
     end
@@ -273,7 +272,7 @@ data:
     if found.Active.reason == "ScheduleSuspended" or found.Active.reason == "ClusterPaused" then
       return health("Suspended", found.Active)
     end
-    -- The cluster may come with the same commit as its schedule.
+    -- The cluster may be created by the same commit as its schedule.
     if found.Active.status ~= "True" then
       return health("Progressing", found.Active)
     end

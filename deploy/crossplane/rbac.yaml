@@ -1,5 +1,5 @@
 # Allows Crossplane to compose these kinds. Without these permissions an EtcdCluster has no conditions for two minutes
-# and then reports "Informer to sync", and only an Event says "forbidden". Crossplane never writes their status, so it
+# and then reports "Informer to sync", and only an Event shows "forbidden". Crossplane never writes their status, so it
 # needs no access to that subresource.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole

@@ -7,7 +7,7 @@ import { plainText } from '../../api/plain-text.ts';
 
 /** The message states which limit was exceeded. */
 export class TooLarge extends Error {
-  override readonly name = 'TooLarge';
+  override readonly name = 'LimitExceededError';
 }
 
 const BLOCK = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g;

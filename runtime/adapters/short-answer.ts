@@ -4,7 +4,7 @@ import { Agent, get } from 'node:http';
 export type ShortAnswer = { readonly status: number; readonly body: Buffer };
 
 export class AnswerTooLong extends Error {
-  override readonly name = 'AnswerTooLong';
+  override readonly name = 'ResponseTooLargeError';
 }
 
 /** A new connection per request, because the server could close a keep-alive connection just as it is reused. */

@@ -166,7 +166,7 @@ describe('a malicious TLS Secret', () => {
 
 describe('a corporate CA bundle', () => {
   test('may contain many CAs with large keys, and text between them', () => {
-    const words = `# An authority of the company\n${'        Data: ab:cd\n'.repeat(200)}`;
+    const words = `# A corporate CA\n${'        Data: ab:cd\n'.repeat(200)}`;
     const others = Array.from(
       { length: 80 },
       (_, i) =>

@@ -1,14 +1,14 @@
 /**
- * Encrypts a database before it is stored: a header, followed by AES-256-GCM chunks in the STREAM construction. Each tag also
- * covers the chunk's index and whether it is the last, which detects modified, removed, inserted or reordered chunks as well as
- * truncation. Encryption and decryption each need memory for two chunks.
+ * Encrypts a database before it is stored: a header, followed by AES-256-GCM chunks in the STREAM construction. Each
+ * tag also covers the chunk's index and whether it is the last, which detects modified, removed, inserted or reordered
+ * chunks as well as truncation. Encryption and decryption each need memory for two chunks.
  *
  *     etcd-operator.cozystack.io/sealed/v1\n
  *     {"keyID":"…","name":"…","salt":"…"}\n
  *     chunk 0, chunk 1, … each 1 MiB of database and 16 bytes of tag, the last one possibly shorter
  *
- * The chunk key is derived with HKDF-SHA-256 from the Secret's key, the salt and the header bytes. Every object therefore has its
- * own key, which makes the chunk index safe as a nonce, and modifying the header changes the key.
+ * The chunk key is derived with HKDF-SHA-256 from the Secret's key, the salt and the header bytes. Every object
+ * therefore has its own key, which makes the chunk index safe as a nonce, and modifying the header changes the key.
  */
 import { createCipheriv, createDecipheriv, hkdfSync, randomBytes } from 'node:crypto';
 import { inPieces } from '../adapters/in-pieces.ts';

@@ -103,7 +103,7 @@ const logIn = async (wire: Wire, { username, password }: EtcdAuth): Promise<stri
     'Auth',
     'Authenticate',
     { name: username, password },
-    { token: undefined, deadline: new Date(Date.now() + AUTHENTICATE_MS), begun: () => undefined },
+    { token: undefined, deadline: new Date(Date.now() + AUTHENTICATE_MS), onStarted: () => undefined },
   );
   // gRPC would reject an invalid token with an error that quotes it.
   if (!USABLE_TOKEN.test(answer.token))

@@ -364,7 +364,7 @@ describe('TLS', () => {
   let directory = '';
   const run = promisify(execFile);
   const file = (name: string) => join(directory, name);
-  const issue = async (name: string, authority: string, names: string, days = '1') => {
+  const issue = async (name: string, issuer: string, names: string, days = '1') => {
     const request = [
       'req',
       '-newkey',
@@ -377,11 +377,11 @@ describe('TLS', () => {
     ];
     await run('openssl', [...request, '-keyout', file(`${name}.key`), '-out', file(`${name}.csr`)]);
     await writeFile(file(`${name}.ext`), `subjectAltName=${names}\n`);
-    const sign = ['x509', '-req', '-in', file(`${name}.csr`), '-CA', file(`${authority}.crt`), '-CAkey'];
-    const rest = [file(`${authority}.key`), '-CAcreateserial', '-days', days, '-extfile', file(`${name}.ext`)];
+    const sign = ['x509', '-req', '-in', file(`${name}.csr`), '-CA', file(`${issuer}.crt`), '-CAkey'];
+    const rest = [file(`${issuer}.key`), '-CAcreateserial', '-days', days, '-extfile', file(`${name}.ext`)];
     await run('openssl', [...sign, ...rest, '-out', file(`${name}.crt`)]);
   };
-  const authority = async (name: string) => {
+  const createCA = async (name: string) => {
     const request = [
       'req',
       '-x509',
@@ -405,11 +405,11 @@ describe('TLS', () => {
   };
   before(async () => {
     directory = await mkdtemp(join(tmpdir(), 'etcd-tls-'));
-    await authority('ours');
-    await authority('foreign');
+    await createCA('ours');
+    await createCA('foreign');
     await issue('server', 'ours', 'DNS:blue-0-a.blue.shop.svc');
     await issue('client', 'ours', 'DNS:runtime');
-    await issue('stranger', 'foreign', 'DNS:runtime');
+    await issue('untrusted', 'foreign', 'DNS:runtime');
   });
   after(() => rm(directory, { recursive: true, force: true }));
 
@@ -444,7 +444,7 @@ describe('TLS', () => {
     ['a server certificate for another name', 'ours', 'client', 'red-0-a.red.shop.svc'],
     ['a server certificate that lacks the IP address', 'ours', 'client', undefined],
     ['a client without a certificate', 'ours', undefined, 'blue-0-a.blue.shop.svc'],
-    ['a client certificate from an untrusted CA', 'ours', 'stranger', 'blue-0-a.blue.shop.svc'],
+    ['a client certificate from an untrusted CA', 'ours', 'untrusted', 'blue-0-a.blue.shop.svc'],
   ];
   for (const [what, ca, identity, serverName] of refused) {
     test(`fails with ${what}`, async () => {

@@ -1,7 +1,4 @@
-/**
- * Implements the etcd port by mapping each method to a request and decoding the response. `request.ts` sends the
- * requests, using the connection from `shared-wire.ts` and the token from `login.ts`.
- */
+/** Implements the etcd port by mapping each method to a request, which `request.ts` sends, and decoding the response. */
 
 import type {
   IAlarmResponse,
@@ -82,11 +79,11 @@ export const createMemberClient = (endpoint: EtcdEndpoint, options: MemberClient
   const sharedWire = new SharedWire(endpoint, options.idleMs ?? 120_000);
   const session: Session = { url, sharedWire, login: new Login(endpoint), closed: closing.signal };
 
-  const ask = <Answer, T>(
+  const ask = <TResponse, T>(
     operation: Operation,
     method: Method,
     request: object,
-    toResult: (answer: Answer, fields: MessageFields) => T,
+    toResult: (answer: TResponse, fields: MessageFields) => T,
   ): Promise<T> => sendRequest(session, operation, method, request, toResult);
 
   const toDecimal = (operation: Operation, id: string): string => {
@@ -283,7 +280,7 @@ export const createMemberClient = (endpoint: EtcdEndpoint, options: MemberClient
 
     close: () => {
       closing.abort();
-      sharedWire.hangUp();
+      sharedWire.disconnect();
     },
   };
 };

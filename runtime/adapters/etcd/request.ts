@@ -32,20 +32,20 @@ export type Operation = {
 export type Method = readonly [service: ServiceName, method: string];
 
 /** Sends the request and decodes the response. Retries once with a new token if the old one is rejected. */
-export const sendRequest = async <Answer, T>(
+export const sendRequest = async <TResponse, T>(
   session: Session,
   operation: Operation,
   [service, method]: Method,
   request: object,
-  read: (answer: Answer, fields: MessageFields) => T,
+  read: (answer: TResponse, fields: MessageFields) => T,
 ): Promise<T> => {
   const { login } = session;
   const call = new Call(session, operation);
   const once = async (token: Token) =>
-    call.wire.unary<Answer>(service, method, request, {
+    call.wire.unary<TResponse>(service, method, request, {
       token: await call.wait(token),
       deadline: call.deadline,
-      begun: (sent) => call.begun(sent),
+      onStarted: (sent) => call.onStarted(sent),
     });
   try {
     const used = login.token(call.wire);
@@ -66,12 +66,12 @@ export const sendRequest = async <Answer, T>(
 };
 
 /** The streaming variant of `sendRequest`. The request is cancelled when the consumer stops iterating. */
-export async function* requestStream<Piece, T>(
+export async function* requestStream<TMessage, T>(
   session: Session,
   operation: Operation,
   [service, method]: Method,
   request: object,
-  read: (pieces: AsyncIterable<Piece>) => AsyncIterable<T>,
+  read: (pieces: AsyncIterable<TMessage>) => AsyncIterable<T>,
 ): AsyncGenerator<T, void, undefined> {
   const { login } = session;
   const { deadlineMs } = operation;
@@ -79,14 +79,14 @@ export async function* requestStream<Piece, T>(
   let answered = false;
   let silent = false;
 
-  async function* pieces(token: Token): AsyncGenerator<Piece, void, undefined> {
-    const stream = await call.wire.stream<Piece>(service, method, request, await call.wait(token));
-    call.begun(stream);
+  async function* pieces(token: Token): AsyncGenerator<TMessage, void, undefined> {
+    const stream = await call.wire.stream<TMessage>(service, method, request, await call.wait(token));
+    call.onStarted(stream);
     const onSilence = () => {
       silent = true;
       call.cancel();
     };
-    for await (const piece of watched(stream as AsyncIterable<Piece>, deadlineMs, onSilence)) {
+    for await (const piece of watched(stream as AsyncIterable<TMessage>, deadlineMs, onSilence)) {
       answered = true;
       yield piece;
     }
@@ -111,7 +111,7 @@ export async function* requestStream<Piece, T>(
 }
 
 /** Forwards the stream's messages, with an idle timeout of `ms` between them. */
-async function* watched<Piece>(pieces: AsyncIterable<Piece>, ms: number, onSilence: () => void) {
+async function* watched<TMessage>(pieces: AsyncIterable<TMessage>, ms: number, onSilence: () => void) {
   let timer = setTimeout(onSilence, ms);
   try {
     for await (const piece of pieces) {
@@ -147,14 +147,14 @@ class Call {
     this.#operation = operation;
     this.deadline = new Date(Date.now() + deadlineMs);
     this.#signal = signal === undefined ? closed : AbortSignal.any([signal, closed]);
-    this.wire = sharedWire.borrow();
+    this.wire = sharedWire.acquire();
     this.#signal.addEventListener('abort', this.cancel, { once: true });
   }
 
   /** Cancels the most recent request. */
   readonly cancel = (): void => this.#sent?.cancel();
 
-  begun(sent: Sent): void {
+  onStarted(sent: Sent): void {
     this.#sent = sent;
     if (this.#signal.aborted) sent.cancel();
   }
@@ -184,7 +184,7 @@ class Call {
 
   end(): void {
     this.#signal.removeEventListener('abort', this.cancel);
-    this.#session.sharedWire.giveBack(this.wire, this.#broken);
+    this.#session.sharedWire.release(this.wire, this.#broken);
   }
 }
 

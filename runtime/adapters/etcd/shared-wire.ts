@@ -10,7 +10,7 @@ export class SharedWire {
   readonly #endpoint: EtcdEndpoint;
   readonly #idleMs: number;
   #wire: Wire | undefined;
-  #borrowers = 0;
+  #references = 0;
   #idle: NodeJS.Timeout | undefined;
 
   /** `idleMs` is the idle timeout; 0 closes the connection after each call. */
@@ -20,26 +20,26 @@ export class SharedWire {
   }
 
   /** The caller must release the connection exactly once. */
-  borrow(): Wire {
+  acquire(): Wire {
     clearTimeout(this.#idle);
-    this.#borrowers += 1;
+    this.#references += 1;
     this.#wire ??= new Wire(this.#endpoint);
     return this.#wire;
   }
 
-  giveBack(borrowed: Wire, broken: boolean): void {
-    this.#borrowers -= 1;
-    if (broken && borrowed === this.#wire) {
+  release(acquired: Wire, broken: boolean): void {
+    this.#references -= 1;
+    if (broken && acquired === this.#wire) {
       // Otherwise gRPC would reconnect with exponential backoff and fail every call with the old error in the meantime.
-      this.hangUp();
-    } else if (this.#borrowers === 0 && this.#wire !== undefined) {
-      if (this.#idleMs === 0) this.hangUp();
-      else this.#idle = setTimeout(() => this.hangUp(), this.#idleMs).unref();
+      this.disconnect();
+    } else if (this.#references === 0 && this.#wire !== undefined) {
+      if (this.#idleMs === 0) this.disconnect();
+      else this.#idle = setTimeout(() => this.disconnect(), this.#idleMs).unref();
     }
   }
 
   /** Closes the connection, aborting any calls in flight. The next call opens a new one. */
-  hangUp(): void {
+  disconnect(): void {
     clearTimeout(this.#idle);
     this.#wire?.close();
     this.#wire = undefined;

@@ -94,12 +94,12 @@ export class Wire extends Etcd3 {
   }
 
   /** Sends a request without retries. Rejects with the original gRPC status. */
-  unary<Answer>(
+  unary<TResponse>(
     service: ServiceName,
     method: string,
     request: object,
-    options: { readonly token: string | undefined; readonly deadline: Date; readonly begun: (call: Sent) => void },
-  ): Promise<{ answer: Answer; fields: MessageFields }> {
+    options: { readonly token: string | undefined; readonly deadline: Date; readonly onStarted: (call: Sent) => void },
+  ): Promise<{ answer: TResponse; fields: MessageFields }> {
     return this.pool.withConnection(
       service,
       ({ client }) =>
@@ -114,7 +114,7 @@ export class Wire extends Etcd3 {
               }
               // Runs before decoding, because it rejects a response that would expand into too many objects.
               const fields = messageFields(bytes);
-              return { answer: responseDeserialize(bytes) as Answer, fields };
+              return { answer: responseDeserialize(bytes) as TResponse, fields };
             },
             request,
             metadataWith(options.token),
@@ -125,19 +125,19 @@ export class Wire extends Etcd3 {
               else resolve(answer);
             },
           );
-          options.begun(call);
+          options.onStarted(call);
         }),
     );
   }
 
   /** Sends a server-streaming request. */
-  stream<Piece>(service: ServiceName, method: string, request: object, token: string | undefined) {
+  stream<TMessage>(service: ServiceName, method: string, request: object, token: string | undefined) {
     return this.pool.withConnection(service, ({ client }) => {
       const { path, requestSerialize, responseDeserialize } = definition(client, method);
       return client.makeServerStreamRequest(
         path,
         requestSerialize,
-        (bytes: Buffer) => responseDeserialize(bytes) as Piece,
+        (bytes: Buffer) => responseDeserialize(bytes) as TMessage,
         request,
         metadataWith(token),
         {},
