@@ -244,10 +244,13 @@ describe('the certificate invariants', () => {
   test('keep a CA until every member has been observed to work without it', () => {
     const observed = certificate('peer', offered, secret('b', 'new', ['new', 'old']));
     const step = use('narrow', 'b', ['new']);
-    assert.match(about(clusterState(observed, { ...BOTH, shows: known('a') }), step), /demo-0-aaaaa was not seen/);
+    assert.match(
+      about(clusterState(observed, { ...BOTH, shows: known('a') }), step),
+      /demo-0-aaaaa has not been observed/,
+    );
     assert.match(
       about(clusterState(observed, { ...BOTH, shows: unknown('timeout') }), step),
-      /demo-0-aaaaa was not seen/,
+      /demo-0-aaaaa has not been observed/,
     );
     assert.equal(about(clusterState(observed, { ...BOTH, shows: known('b') }), step), 'allowed');
   });

@@ -90,9 +90,9 @@ describe('authentication', () => {
     };
     const { clusterState } = plan(observed(auth, { enabled: true }, true));
     const violation = (step: Step) => brokenInvariant(clusterState, step);
-    assert.match(violation({ do: 'ChangePassword' }) ?? '', /written down nowhere/);
-    assert.match(violation({ do: 'EnableAuth', again: false }) ?? '', /written down nowhere/);
-    assert.match(violation({ do: 'KeepPassword', as: 'inForce' }) ?? '', /has not logged in with the password/);
+    assert.match(violation({ do: 'ChangePassword' }) ?? '', /not stored in the operator's Secret/);
+    assert.match(violation({ do: 'EnableAuth', again: false }) ?? '', /not stored in the operator's Secret/);
+    assert.match(violation({ do: 'KeepPassword', as: 'inForce' }) ?? '', /has not authenticated with the password/);
     assert.match(violation({ do: 'RecordAuth', enabled: false }) ?? '', /does not report this state/);
   });
 

@@ -321,7 +321,7 @@ describe('the recovery invariants', () => {
     assert.match(brokenInvariant(setup(LOST, fromSnapshot('filling')), fence) ?? '', /has not been verified/);
     assert.equal(brokenInvariant(setup(LOST, fromSnapshot('fencing')), fence), undefined);
     const start: Step = { do: 'AdvanceRecovery', to: 'starting' };
-    assert.match(brokenInvariant(setup(LOST, fromSnapshot('fencing')), start) ?? '', /is still there/);
+    assert.match(brokenInvariant(setup(LOST, fromSnapshot('fencing')), start) ?? '', /still exists/);
     const advance: Step = { do: 'AdvanceRecovery', to: 'fencing', revision: 12n, snapshot: 'a' };
     assert.equal(brokenInvariant(setup(LOST, fromSnapshot('filling')), advance), undefined);
   });
@@ -338,7 +338,7 @@ describe('the recovery invariants', () => {
       lastRevision: undefined,
     });
     const s = setup(LOST, { recovery: consentToSnapshot('far') });
-    assert.match(brokenInvariant(s, begin('near')) ?? '', /no consent/);
+    assert.match(brokenInvariant(s, begin('near')) ?? '', /spec\.recovery does not confirm/);
     assert.equal(brokenInvariant(s, begin('far')), undefined);
   });
 
@@ -376,12 +376,12 @@ describe('the recovery invariants', () => {
       replaces: 'demo-2-ccccc',
       lastRevision: 9n,
     };
-    assert.match(brokenInvariant(setup(LOST), begin) ?? '', /no consent/);
+    assert.match(brokenInvariant(setup(LOST), begin) ?? '', /spec\.recovery does not confirm/);
     assert.equal(brokenInvariant(setup(LOST, { recovery: consent('demo-2') }), begin), undefined);
   });
 
   it('block a recovery while a Pod of the lost cluster remains, because it could still accept writes', () => {
-    assert.match(brokenInvariant(setup(LOST, recovering('seeding')), seed) ?? '', /demo-0-aaaaa .* is still there/);
+    assert.match(brokenInvariant(setup(LOST, recovering('seeding')), seed) ?? '', /demo-0-aaaaa .* still exists/);
     assert.equal(brokenInvariant(setup(EMPTY, recovering('seeding')), seed), undefined);
   });
 
@@ -425,6 +425,6 @@ slot 2 inc=ddddd id=d1 phase=Voter begun=ddddd | pod ddddd running ready voter p
     const whole = setup(NEXT.replace('want 2', 'want 1'), { status: { loss: undefined } });
     assert.equal(brokenInvariant(whole, lost), undefined);
     const own = { name: 'demo-2-ddddd', uid: 'volume-demo-2-ddddd', retain: false };
-    assert.match(brokenInvariant(whole, { do: 'RetireLost', volumes: [own] }) ?? '', /to the present cluster/);
+    assert.match(brokenInvariant(whole, { do: 'RetireLost', volumes: [own] }) ?? '', /to the current cluster/);
   });
 });

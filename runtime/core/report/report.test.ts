@@ -53,128 +53,131 @@ describe('the member status', () => {
   const slot = 'slot 0 inc=aaaaa id=a1 phase=Voter begun=aaaaa';
   const kept = 'volume aaaaa id=a1';
   const forming = 'want 1\nattempt 1 0-aaaaa\nslot 0 begun=aaaaa';
-  const rows: readonly [string, string, { phase: string; reason: string; trouble: boolean; says: RegExp }][] = [
+  const rows: readonly [string, string, { phase: string; reason: string; isProblem: boolean; message: RegExp }][] = [
     [
       'serves',
       `${recorded}\n${slot} | pod aaaaa running ready voter proven | answers c1/a1@9 leader=a1 | ${kept}`,
-      { phase: 'Voter', reason: 'Serving', trouble: false, says: /serving clients/ },
+      { phase: 'Voter', reason: 'Serving', isProblem: false, message: /serving clients/ },
     ],
     [
       'has not been started yet',
       'want 3\nslot 0',
-      { phase: 'Pending', reason: 'Creating', trouble: false, says: /no member has been started/ },
+      { phase: 'Pending', reason: 'Creating', isProblem: false, message: /no member has been started/ },
     ],
     [
       'is no longer needed',
       'formed c1\nwant 1\nlist 1-bbbbb=b1\nslot 0\nslot 1 inc=bbbbb id=b1 | volume bbbbb id=b1',
-      { phase: 'Removed', reason: 'Removed', trouble: false, says: /has left/ },
+      { phase: 'Removed', reason: 'Removed', isProblem: false, message: /has left/ },
     ],
     [
       'is created for the first time',
       forming,
-      { phase: 'Provisioning', reason: 'Starting', trouble: false, says: /creating its Pod/ },
+      { phase: 'Provisioning', reason: 'Starting', isProblem: false, message: /creating its Pod/ },
     ],
     [
       'is briefly unschedulable',
       `${forming} | pod aaaaa new age=1 unschedulable="0/3 nodes" | volume aaaaa`,
-      { phase: 'Provisioning', reason: 'Starting', trouble: false, says: /is starting/ },
+      { phase: 'Provisioning', reason: 'Starting', isProblem: false, message: /is starting/ },
     ],
     [
       'stays unschedulable',
       `${forming} | pod aaaaa new age=9 unschedulable="0/3 nodes" | volume aaaaa`,
-      { phase: 'Provisioning', reason: 'Unschedulable', trouble: true, says: /0\/3 nodes/ },
+      { phase: 'Provisioning', reason: 'Unschedulable', isProblem: true, message: /0\/3 nodes/ },
     ],
     [
       'has an unprovisioned volume',
       `${forming} | pod aaaaa new age=9 | volume aaaaa pending trouble="no class fast"`,
-      { phase: 'Provisioning', reason: 'VolumeNotProvisioned', trouble: true, says: /no class fast/ },
+      { phase: 'Provisioning', reason: 'VolumeNotProvisioned', isProblem: true, message: /no class fast/ },
     ],
     [
       'cannot pull its image',
       `${forming} | pod aaaaa new waiting=ImagePullBackOff message="not found" | volume aaaaa`,
-      { phase: 'Provisioning', reason: 'ImagePullFailed', trouble: true, says: /not found/ },
+      { phase: 'Provisioning', reason: 'ImagePullFailed', isProblem: true, message: /not found/ },
     ],
     [
       'cannot create its container',
       `${forming} | pod aaaaa new waiting=CreateContainerConfigError message="secret missing" | volume aaaaa`,
-      { phase: 'Provisioning', reason: 'ContainerNotCreated', trouble: true, says: /secret missing/ },
+      { phase: 'Provisioning', reason: 'ContainerNotCreated', isProblem: true, message: /secret missing/ },
     ],
     [
       'has options that etcd rejects',
       `${recorded}\n${slot} | pod aaaaa crashed restarts=4 said="unexpected error setting up" | ${kept}`,
-      { phase: 'Restarting', reason: 'OptionsRefused', trouble: true, says: /correct spec\.options/ },
+      { phase: 'Restarting', reason: 'OptionsRefused', isProblem: true, message: /correct spec\.options/ },
     ],
     [
       'is catching up',
       `formed c1\nwant 1\nlist 0-aaaaa=a1/learner\noperation AddMember demo-0 inc=aaaaa\nslot 0 begun=aaaaa | pod aaaaa running joining | volume aaaaa`,
-      { phase: 'Learner', reason: 'Learner', trouble: false, says: /catching up/ },
+      { phase: 'Learner', reason: 'Learner', isProblem: false, message: /catching up/ },
     ],
     [
       'is restarting',
       `${recorded}\n${slot} | pod aaaaa running | ${kept}`,
-      { phase: 'Restarting', reason: 'Restarting', trouble: false, says: /not ready yet/ },
+      { phase: 'Restarting', reason: 'Restarting', isProblem: false, message: /not ready yet/ },
     ],
     [
       'runs on foreign data',
       `${recorded}\n${slot} | pod aaaaa running ready | answers c9/a1@9 leader=a1 | ${kept}`,
-      { phase: 'Failed', reason: 'ForeignData', trouble: true, says: /c9.*volume is kept/ },
+      { phase: 'Failed', reason: 'ForeignData', isProblem: true, message: /c9.*volume is kept/ },
     ],
     [
       'was stopped for its data',
       `formed c1\nwant 1\nslot 0 inc=aaaaa id=a1 phase=Failed reason=RevisionTooLow | ${kept}`,
-      { phase: 'Failed', reason: 'RevisionTooLow', trouble: true, says: /./ },
+      { phase: 'Failed', reason: 'RevisionTooLow', isProblem: true, message: /./ },
     ],
     [
       'was stopped for its data and its Pod is still terminating',
       `formed c1\nwant 1\nslot 0 inc=aaaaa id=a1 phase=Failed reason=ForeignData | pod aaaaa deleting | ${kept}`,
-      { phase: 'Failed', reason: 'ForeignData', trouble: true, says: /./ },
+      { phase: 'Failed', reason: 'ForeignData', isProblem: true, message: /./ },
     ],
     [
       'is retried with its data',
       `formed c1\nwant 1\nslot 0 retry inc=aaaaa id=a1 phase=Failed reason=ForeignData begun=aaaaa | pod aaaaa running | ${kept}`,
-      { phase: 'Restarting', reason: 'Restarting', trouble: false, says: /./ },
+      { phase: 'Restarting', reason: 'Restarting', isProblem: false, message: /./ },
     ],
     [
       'lost its in-memory data',
       'shape memory\nformed c1\nwant 1\nslot 0 inc=aaaaa id=a1 phase=Voter begun=aaaaa',
-      { phase: 'Failed', reason: 'MemoryLost', trouble: true, says: /Pod is gone/ },
+      { phase: 'Failed', reason: 'MemoryLost', isProblem: true, message: /Pod is gone/ },
     ],
     [
       'lost its volume',
       `${recorded}\n${slot}`,
-      { phase: 'Failed', reason: 'VolumeLost', trouble: true, says: /is gone/ },
+      { phase: 'Failed', reason: 'VolumeLost', isProblem: true, message: /is gone/ },
     ],
     [
       'serves from a volume that is being deleted',
       `${recorded}\n${slot} | pod aaaaa running ready voter proven | answers c1/a1@9 leader=a1 | ${kept} deleting`,
-      { phase: 'Voter', reason: 'VolumeLost', trouble: true, says: /lost when its Pod terminates/ },
+      { phase: 'Voter', reason: 'VolumeLost', isProblem: true, message: /lost when its Pod terminates/ },
     ],
     [
       'leaves',
       `formed c1\nwant 1\nlist 0-aaaaa=a1\noperation RemoveMember demo-0 id=a1\n${slot} | ${kept}`,
-      { phase: 'Leaving', reason: 'Leaving', trouble: false, says: /being removed/ },
+      { phase: 'Leaving', reason: 'Leaving', isProblem: false, message: /being removed/ },
     ],
     [
       'is replaced',
       `formed c1\nwant 1\nlist 0-aaaaa=a1\noperation ReplaceMember demo-0 id=a1\n${slot} | ${kept}`,
-      { phase: 'Leaving', reason: 'Replacing', trouble: false, says: /being replaced/ },
+      { phase: 'Leaving', reason: 'Replacing', isProblem: false, message: /being replaced/ },
     ],
     [
       'is not affected by an unknown operation',
       `${recorded}\noperation Defragment demo-0\n${slot} | pod aaaaa running ready voter proven | answers c1/a1@9 leader=a1 | ${kept}`,
-      { phase: 'Voter', reason: 'Serving', trouble: false, says: /serving/ },
+      { phase: 'Voter', reason: 'Serving', isProblem: false, message: /serving/ },
     ],
     [
       'pauses',
       `formed c1\nwant 0\n${slot} | ${kept}`,
-      { phase: 'Paused', reason: 'Paused', trouble: false, says: /kept/ },
+      { phase: 'Paused', reason: 'Paused', isProblem: false, message: /kept/ },
     ],
   ];
-  for (const [what, notation, { phase, reason, trouble, says }] of rows) {
+  for (const [what, notation, { phase, reason, isProblem, message }] of rows) {
     it(`is ${phase}/${reason} when it ${what}`, () => {
       const said = reportOf(notation);
-      assert.deepEqual({ phase: said.phase, reason: said.reason, trouble: said.trouble }, { phase, reason, trouble });
-      assert.match(said.message, says);
+      assert.deepEqual(
+        { phase: said.phase, reason: said.reason, isProblem: said.trouble },
+        { phase, reason, isProblem },
+      );
+      assert.match(said.message, message);
       assert.ok(said.reason in REASONS);
     });
   }

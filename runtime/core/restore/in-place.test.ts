@@ -110,7 +110,7 @@ const beside =
                     : 'report' in seed
                       ? ('Succeeded' as const)
                       : ('Failed' as const),
-                etcd: { known: false as const, why: 'it is no etcd' },
+                etcd: { known: false as const, why: 'not an etcd Pod' },
                 seed: {
                   state:
                     seed === 'running'
@@ -411,22 +411,22 @@ describe('the in-place restore invariants', () => {
   it('block the cutover if the data is unverified or missing, or the restore is unconfirmed', () => {
     assert.equal(brokenInvariant(classify(setup(ready)), cutOver), undefined);
     assert.match(vetoed({ ...ready, status: { restoring: restoring() } }, cutOver), /nothing was verified/);
-    assert.match(vetoed({ ...ready, restores: [] }, cutOver), /no EtcdRestore has consent/);
-    assert.match(vetoed({ ...ready, restores: [asked({ clusterID: 'c0' })] }, cutOver), /no EtcdRestore has consent/);
+    assert.match(vetoed({ ...ready, restores: [] }, cutOver), /no EtcdRestore confirms/);
+    assert.match(vetoed({ ...ready, restores: [asked({ clusterID: 'c0' })] }, cutOver), /no EtcdRestore confirms/);
     assert.match(vetoed({ status: ready.status ?? {} }, cutOver), /no restored data/);
     const unreachable = (member: ObservedMember): Partial<ObservedMember> => {
       const all = { ...member, ...beside({ report })(member) };
       return { ...all, pods: all.pods.map((pod) => ({ ...pod, host: { is: 'notReady', since: 0 } as const })) };
     };
-    assert.match(vetoed({ ...ready, member: unreachable }, cutOver), /could not be proven to have ended/);
+    assert.match(vetoed({ ...ready, member: unreachable }, cutOver), /termination of .* could not be confirmed/);
   });
 
   it('start the restored member only after all others are gone, and accept it only with higher revisions', () => {
     const starting: Change = { ...ready, status: { ...ready.status, ...overtaking('starting') } };
-    assert.match(vetoed(starting, { do: 'StartRestored' }), /is still there/);
+    assert.match(vetoed(starting, { do: 'StartRestored' }), /still exists/);
     assert.match(
       vetoed(starting, { do: 'CompleteRestoreInPlace', clusterID: 'c2', revision: 2_000_000_000n }),
-      /are not gone/,
+      /the replaced members still exist/,
     );
     const alone = (member: ObservedMember): Partial<ObservedMember> => ({
       pods: [],
@@ -434,7 +434,7 @@ describe('the in-place restore invariants', () => {
     });
     assert.match(
       vetoed({ ...starting, member: alone }, { do: 'CompleteRestoreInPlace', clusterID: 'c1', revision: 99n }),
-      /would go on as c1/,
+      /would keep the cluster ID c1/,
     );
   });
 
@@ -449,7 +449,7 @@ describe('the in-place restore invariants', () => {
       unwanted: false,
     });
     const { uid = '' } = setup(ready).members[1]?.volumes[0] ?? {};
-    assert.match(vetoed(ready, giveUp('demo-1-bbbbb', uid)), /was not made by this restore/);
+    assert.match(vetoed(ready, giveUp('demo-1-bbbbb', uid)), /was not created by this restore/);
     const kept = (member: ObservedMember): Partial<ObservedMember> => ({
       volumes: member.volumes.map((volume) => ({ ...volume, clusterID: 'c0', incarnation: 'old' })),
     });
@@ -458,7 +458,7 @@ describe('the in-place restore invariants', () => {
         { restores: [asked({ clusterID: 'c0', phase: 'Complete' })], member: kept },
         { do: 'RetireLost', volumes: [{ name: 'demo-1-bbbbb', uid, retain: false }] },
       ),
-      /still refers to what it replaced|not every member serves/,
+      /still refers to the data that it replaced|not every member is serving/,
     );
   });
 });

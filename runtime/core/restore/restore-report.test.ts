@@ -118,7 +118,7 @@ describe('the status of an EtcdRestore', () => {
 
   test('reports all data as lost if the snapshot is from another cluster', () => {
     const foreign = { ...past, verified: { ...verified, clusterID: 'c9' } };
-    assert.match(lostOf(foreign) ?? '', /all data of cluster c1, up to revision 57; the snapshot is of cluster c9/);
+    assert.match(lostOf(foreign) ?? '', /all data of cluster c1, up to revision 57; the snapshot is from cluster c9/);
     assert.equal(lostOf({ ...past, revisionBefore: '20' }), 'nothing');
   });
 });

@@ -43,7 +43,7 @@ export const lostOf = ({ lostClusterID, revisionBefore, verified }: EtcdQuorumPa
   if (revisionBefore === undefined || verified === undefined) return undefined;
   const [before, snapshot] = [BigInt(revisionBefore), BigInt(verified.revision)];
   if (verified.clusterID !== lostClusterID) {
-    return `all data of cluster ${lostClusterID}, up to revision ${before}; the snapshot is of ${verified.clusterID === undefined ? 'an unknown cluster' : `cluster ${verified.clusterID}`}`;
+    return `all data of cluster ${lostClusterID}, up to revision ${before}; the snapshot is from ${verified.clusterID === undefined ? 'an unknown cluster' : `cluster ${verified.clusterID}`}`;
   }
   return before > snapshot ? `revisions ${snapshot + 1n} to ${before} of cluster ${lostClusterID}` : 'nothing';
 };

@@ -28,7 +28,7 @@ const snapshot = (phase: NonNullable<EtcdSnapshotStatus['phase']>, reason: strin
   return { createdAt: BEGUN, status: { phase, conditions } };
 };
 const stored = snapshot('Complete', 'SnapshotStored', 'stored and verified: s3://b/demo.db');
-const refused = snapshot('Failed', 'StoreAccessDenied', 'the store answers 403');
+const refused = snapshot('Failed', 'StoreAccessDenied', 'the store returned 403');
 const copying = snapshot('Started', 'SnapshotRunning', 'the snapshot is being taken');
 
 const stepOf = (change: Partial<LastSnapshotObserved>) => planLastSnapshot(observed(change)).step.do;
@@ -104,11 +104,11 @@ describe('a deleted cluster', () => {
     assert.equal(event?.type, 'Warning');
     assert.match(
       event?.message ?? '',
-      /the store answers 403.*2026-11-30T12:10:00.*delete EtcdSnapshot demo-last-7c2f4a1e/,
+      /the store returned 403.*2026-11-30T12:10:00.*delete EtcdSnapshot demo-last-7c2f4a1e/,
     );
     const late = { snapshot: refused, now: BEGUN + 10 * MINUTE };
     assert.equal(stepOf(late), 'Release');
-    assert.match(toldOf(late)?.message ?? '', /the store answers 403/);
+    assert.match(toldOf(late)?.message ?? '', /the store returned 403/);
   });
 
   test('waits ten minutes for quorum, and an hour for a running snapshot', () => {

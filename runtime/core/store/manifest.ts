@@ -1,6 +1,6 @@
 /**
  * Reads and writes the manifest of a stored snapshot. The agent writes this small object after the whole database, so a
- * database without a manifest may be an incomplete upload.
+ * database without a manifest may be an incomplete upload. It is used only if the user names its location in a restore.
  */
 
 /** Byte counts and revisions are decimal strings, because JavaScript numbers lose precision above 2^53. */
