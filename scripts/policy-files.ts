@@ -76,7 +76,14 @@ export const readFiles = async (folder: string, check: Check): Promise<Files> =>
       if (!isJudged && check.hasKind(kind)) continue;
       dropNulls(object.spec);
       const mistakes = isJudged ? check(String(kind), object) : [`${GROUP} has no kind ${quoted(kind ?? '')}`];
-      const found = { kind: String(kind) as Judged['kind'], name, namespace, spec: object.spec ?? {}, file, mistakes };
+      const found: Judged = {
+        kind: String(kind) as Judged['kind'],
+        name,
+        namespace,
+        spec: object.spec ?? {},
+        file,
+        mistakes,
+      };
       judged.push(found);
       if (!isJudged) unknown.push(found);
     }
