@@ -1,4 +1,6 @@
-/** Shows which health Argo CD gives to the objects of a cluster, from the first commit to lost nodes. The whole runtime runs. */
+/**
+ * Tests the Argo CD health of a cluster's objects, from the first commit to node failures, against the full operator.
+ */
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -12,7 +14,7 @@ import { parseObserved } from '../scenarios/notation.ts';
 import { pictures } from '../scenarios/pictures.ts';
 import { openStage, type Stage } from './stage.ts';
 
-/** Lets a story happen. Returns each health of the claim that a person could have seen meanwhile. */
+/** Runs a scenario and returns the sequence of health statuses that the EtcdCluster went through. */
 const seenDuring = async (stage: Stage, play: () => Promise<void>): Promise<string[]> => {
   const observed: string[] = [];
   let watching = true;
@@ -39,7 +41,7 @@ const bootstrapped = async (spec: Record<string, unknown> = {}): Promise<Stage> 
 };
 
 describe('Argo CD shows', () => {
-  test('a new cluster as Progressing until all its members serve', async () => {
+  test('a new cluster as Progressing until all its members are serving', async () => {
     const stage = openStage();
     const observed = await seenDuring(stage, () => {
       stage.apply({});
@@ -50,7 +52,7 @@ describe('Argo CD shows', () => {
     stage.close();
   });
 
-  test('a cluster that grows as Progressing from the commit to the last new member', async () => {
+  test('a scale-up as Progressing from the commit until the last member has joined', async () => {
     const stage = await bootstrapped();
     const observed = await seenDuring(stage, () => {
       stage.edit({ replicas: 5 });
@@ -63,12 +65,12 @@ describe('Argo CD shows', () => {
   test('a paused cluster as Suspended', async () => {
     const stage = await bootstrapped();
     stage.edit({ replicas: 0 });
-    await stage.until((now) => healthIn(now).status === 'Suspended', 'it is paused');
+    await stage.until((now) => healthIn(now).status === 'Suspended', 'the cluster is paused');
     for (const object of [stage.quorum, ...stage.members]) assert.equal(healthOf(object as Live).status, 'Suspended');
     stage.close();
   });
 
-  test('lost nodes as Degraded, and without a quorum how the cluster can continue', async () => {
+  test('lost nodes as Degraded, with the recovery options once quorum is lost', async () => {
     const stage = await bootstrapped();
     stage.kubelet.loseNode('node-1');
     await stage.until((now) => healthIn(now).status === 'Degraded', 'one node is lost');
@@ -76,7 +78,7 @@ describe('Argo CD shows', () => {
     stage.kubelet.loseNode('node-2');
     await stage.until((now) => healthIn(now).message.includes('recovery: {survivor: demo-0'), 'two nodes are lost');
     assert.equal(healthIn(stage).status, 'Degraded');
-    // The third member runs, but cannot serve without the others.
+    // The third member is running but cannot serve without quorum.
     assert.deepEqual(
       stage.members.map((member) => healthOf(member as Live).status),
       ['Progressing', 'Degraded', 'Degraded'],
@@ -84,14 +86,14 @@ describe('Argo CD shows', () => {
     stage.close();
   });
 
-  test('a refused version as Degraded, and the commit that corrects it as Healthy in the end', async () => {
+  test('a rejected version as Degraded, and eventually Healthy once it is corrected', async () => {
     const stage = await bootstrapped();
     stage.edit({ version: '3.4.0' });
-    await stage.until((now) => healthIn(now).status === 'Degraded', 'the version is refused');
+    await stage.until((now) => healthIn(now).status === 'Degraded', 'the version is rejected');
     assert.match(healthIn(stage).message, /set version to 3\.5\.x or stay at 3\.6\.x/);
     const observed = await seenDuring(stage, async () => {
       stage.edit({ version: '3.6.16' });
-      await stage.until((now) => healthIn(now).status === 'Healthy', 'it is corrected');
+      await stage.until((now) => healthIn(now).status === 'Healthy', 'the version is corrected');
     });
     assert.deepEqual([observed[0], observed.at(-1)], ['Progressing', 'Healthy']);
     stage.close();
@@ -109,19 +111,19 @@ describe('Argo CD shows', () => {
     'record-lost': 'Progressing',
     'certificate-set': 'Progressing',
   })) {
-    test(`what Crossplane renders for the case ${name} as ${health}`, async () => {
+    test(`the golden Crossplane output for ${name} as ${health}`, async () => {
       const read = (file: string): Promise<string> =>
         readFile(join(import.meta.dirname, '../golden', name, file), 'utf8');
       const { kind, metadata } = parse(await read('claim.yaml')) as Live;
       const rendered = parseAllDocuments(await read('expected.yaml')).map((document) => document.toJS() as Live);
       const composite = rendered.find((object) => object.kind === kind);
       assert.ok(composite !== undefined);
-      // The expected result leaves out the metadata of the claim.
+      // The golden file omits the EtcdCluster's metadata.
       assert.equal(healthOf({ ...composite, metadata }).status, health);
     });
   }
 
-  test('a member as Degraded exactly when the runtime finds trouble there', () => {
+  test('a member as Degraded if and only if the controller reports a problem with it', () => {
     const found = { true: 0, false: 0 };
     fc.assert(
       fc.property(pictures, (picture) => {
@@ -133,7 +135,7 @@ describe('Argo CD shows', () => {
           assert.equal(
             health.status === 'Degraded',
             trouble,
-            `EtcdMember/health.lua makes ${health.status} of ${reason}`,
+            `EtcdMember/health.lua maps ${reason} to ${health.status}`,
           );
           found[`${trouble}`] += 1;
         }

@@ -1,4 +1,7 @@
-/** Stories of passwords: turned on and off, changed at any time, and never shown in an object or a log. */
+/**
+ * Authentication scenarios: enabling, disabling and rotating the root password, which must never leak into an object or
+ * a log.
+ */
 import assert from 'node:assert/strict';
 import { inUseName, LABELS, ROLE_VOTER } from '../../api/names.ts';
 import { resources } from '../../runtime/ports/kube.ts';
@@ -23,7 +26,7 @@ export const forget = (stage: Stage, name: string): void => {
 export const authOn = { auth: { enabled: true, rootCredentialsSecretRef: { name: 'root' } } };
 const authOff = { auth: { enabled: false, rootCredentialsSecretRef: { name: 'root' } } };
 
-/** Whether etcd lets root in with each of these passwords. `undefined` tries without a password. */
+/** Whether root can authenticate with each of these passwords. `undefined` tries without credentials. */
 export const accepts = (stage: Stage, ...passwords: readonly (string | undefined)[]): Promise<boolean[]> => {
   const [url = ''] = stage.pods.map(({ metadata }) => stage.kubelet.clientURL(metadata.name));
   return Promise.all(
@@ -46,23 +49,23 @@ export const accepts = (stage: Stage, ...passwords: readonly (string | undefined
 const inForce = (stage: Stage, text: string): Promise<void> =>
   stage.until(
     async (s) => (await accepts(s, text, undefined)).join() === 'true,false' && s.last?.decision.step.do === 'Settled',
-    `${text} is in force`,
+    `password ${text} is in effect`,
   );
 
 export const untilStalled = (stage: Stage, reason: string): Promise<void> =>
-  stage.until((s) => condition(s, 'Stalled')?.reason === reason, `the condition Stalled has the reason ${reason}`);
+  stage.until((s) => condition(s, 'Stalled')?.reason === reason, `Stalled has reason ${reason}`);
 
 export const keptPasswords = (stage: Stage): Record<string, string> | undefined =>
   stage.get(resources.secrets, inUseName(CLUSTER, 'root'))?.data;
 
-/** Deletes a Pod, and waits until all three members serve again. */
+/** Deletes a Pod and waits until all three members are serving again. */
 const deletePodAndWait = async (stage: Stage): Promise<void> => {
   const { name, uid } = stage.podOf(1).metadata;
   stage.remove(resources.pods, name);
   await stage.until(
     ({ pods, quorum }) =>
       pods.length === 3 && pods.every(({ metadata }) => metadata.uid !== uid) && quorum?.status?.readyMembers === 3,
-    'three serve again',
+    'all three members are serving again',
   );
 };
 
@@ -70,7 +73,7 @@ const bootstrappedWithPasswords = async (stage: Stage): Promise<void> => {
   await bootstrapped(stage);
   password(stage, 'first');
   stage.edit(authOn);
-  await stage.until(({ quorum }) => quorum?.status?.authEnabled === true, 'it is on');
+  await stage.until(({ quorum }) => quorum?.status?.authEnabled === true, 'authentication is enabled');
   await stage.settled();
 };
 
@@ -78,12 +81,12 @@ const assertSecret = (stage: Stage, ...passwords: readonly string[]): void => {
   const { quorum, etcdCluster, members, pods, announced, diary, writes } = stage;
   const all = JSON.stringify([quorum, etcdCluster, members, pods, announced, diary, writes]);
   for (const text of passwords)
-    assert.ok(!all.includes(text) && !all.includes(base64(text)), `${text} is in an object or a log`);
+    assert.ok(!all.includes(text) && !all.includes(base64(text)), `${text} leaked into an object or a log`);
 };
 
 export const authScenarios: readonly Scenario[] = [
   {
-    name: 'turns passwords on when all members serve, changes them with the Secret, and turns them off',
+    name: 'enables authentication once all members are serving, rotates the password with the Secret, and disables it',
     before: bootstrapped,
     play: async (stage) => {
       password(stage, 'sesame-one');
@@ -93,7 +96,7 @@ export const authScenarios: readonly Scenario[] = [
       await inForce(stage, 'sesame-two');
       assert.deepEqual(keptPasswords(stage), { password: base64('sesame-two'), former: base64('["sesame-one"]') });
       stage.edit(authOff);
-      await stage.until(({ quorum }) => quorum?.status?.authEnabled === false, 'it is off');
+      await stage.until(({ quorum }) => quorum?.status?.authEnabled === false, 'authentication is disabled');
       await stage.settled();
     },
     ends: async (stage) => {
@@ -102,7 +105,7 @@ export const authScenarios: readonly Scenario[] = [
     },
   },
   {
-    name: 'adds and removes members while etcd requires passwords',
+    name: 'adds and removes members while authentication is enabled',
     before: bootstrappedWithPasswords,
     play: async (stage) => {
       stage.edit({ replicas: 4 });
@@ -113,18 +116,18 @@ export const authScenarios: readonly Scenario[] = [
     ends: async (stage) => assert.deepEqual(await accepts(stage, 'first', undefined), [true, false]),
   },
   {
-    name: 'opens a restarted voter to clients while a learner waits, because the learner cannot log in without a voter',
+    name: 'opens a restarted voter to clients while a learner is pending, because authenticating to a learner needs a voter',
     before: async (stage) => {
       bringCertificates(stage);
       password(stage, 'first');
       stage.apply({ replicas: 1, tls: both, ...authOn });
-      await stage.until(({ quorum }) => quorum?.status?.authEnabled === true, 'it is on');
+      await stage.until(({ quorum }) => quorum?.status?.authEnabled === true, 'authentication is enabled');
       await stage.settled();
     },
     play: async (stage) => {
       stage.kubelet.refuse(/^demo-1-/);
       stage.edit({ replicas: 3 });
-      await stage.until(({ pods }) => pods.length === 2, 'a learner waits for a node');
+      await stage.until(({ pods }) => pods.length === 2, 'a learner is waiting to be scheduled');
       stage.kubelet.kill(stage.podOf(0).metadata.name);
       await stage.until(
         (now) =>
@@ -138,7 +141,7 @@ export const authScenarios: readonly Scenario[] = [
     ends: async (stage) => assert.equal((await stage.membership())?.members.length, 3),
   },
   {
-    name: 'uses a password that changed while no runtime ran, even if the last one died between etcd and its own Secret',
+    name: 'applies a password that changed while it was down, even after a crash between updating etcd and its own Secret',
     before: bootstrappedWithPasswords,
     play: async (stage) => {
       stage.away(5_000);
@@ -155,17 +158,17 @@ export const authScenarios: readonly Scenario[] = [
       password(stage, 'third');
       await inForce(stage, 'fourth');
     },
-    // A snapshot may bring back data with any of the former passwords, so the runtime keeps them all.
+    // A restored snapshot may use any earlier password, so the controller keeps them all.
     ends: async (stage) =>
       assert.deepEqual(keptPasswords(stage), {
         password: base64('fourth'),
         former: base64('["third","second","first"]'),
       }),
-    // The runtime already dies in the story itself.
+    // The scenario injects its own crashes.
     immortal: true,
   },
   {
-    name: 'reports what is wrong with the Secret, still repairs members, and continues when the Secret is right',
+    name: 'reports an invalid Secret, keeps repairing members, and continues once the Secret is fixed',
     before: bootstrappedWithPasswords,
     play: async (stage) => {
       bring(stage, { username: base64('root') });
@@ -176,7 +179,7 @@ export const authScenarios: readonly Scenario[] = [
       await untilStalled(stage, 'SecretWrongType');
       forget(stage, 'root');
       await untilStalled(stage, 'SecretMissing');
-      // The runtime still has the last password, so it can repair members.
+      // The controller still has the last password, so it can repair members.
       await deletePodAndWait(stage);
       password(stage, 'second');
       await inForce(stage, 'second');
@@ -184,7 +187,7 @@ export const authScenarios: readonly Scenario[] = [
     ends: async (stage) => assert.deepEqual(await accepts(stage, 'first'), [false]),
   },
   {
-    name: 'reports that etcd accepts none of its passwords, leaves the members alone, and continues with the right one',
+    name: 'reports that etcd rejects all known passwords, leaves the members alone, and continues with the correct one',
     before: bootstrappedWithPasswords,
     play: async (stage) => {
       forget(stage, inUseName(CLUSTER, 'root'));
@@ -198,11 +201,11 @@ export const authScenarios: readonly Scenario[] = [
       assert.deepEqual(keptPasswords(stage), { password: base64('first') });
     },
     ends: async (stage) => assert.deepEqual(await accepts(stage, 'first'), [true]),
-    // A process that still remembers the password can write its Secret again, and then nothing is lost.
+    // A process that still has the password in memory could recreate its Secret, so nothing would be lost.
     immortal: true,
   },
   {
-    name: 'reports that etcd requires passwords and the claim has none, and continues when a person adds them',
+    name: 'reports that etcd requires authentication that the spec does not configure, and continues once it does',
     before: bootstrapped,
     play: async (stage) => {
       const [url] = stage.pods.map(({ metadata }) => stage.kubelet.clientURL(metadata.name));
@@ -210,13 +213,13 @@ export const authScenarios: readonly Scenario[] = [
       await untilStalled(stage, 'AuthRequiredNotConfigured');
       password(stage, 'theirs');
       stage.edit(authOn);
-      await stage.until(({ quorum }) => quorum?.status?.authEnabled === true, 'the runtime can log in');
+      await stage.until(({ quorum }) => quorum?.status?.authEnabled === true, 'the controller can authenticate');
       await stage.settled();
     },
     ends: async (stage) => assert.deepEqual(keptPasswords(stage), { password: base64('theirs') }),
   },
   {
-    name: 'asks a person what to do if the claim no longer mentions passwords, and still repairs members',
+    name: 'requires manual action when auth is removed from the spec, and keeps repairing members',
     before: bootstrappedWithPasswords,
     play: async (stage) => {
       stage.edit({ auth: null });
@@ -224,13 +227,13 @@ export const authScenarios: readonly Scenario[] = [
       await untilStalled(stage, 'AuthRequiredNotConfigured');
       await deletePodAndWait(stage);
       stage.edit({ auth: { enabled: false } });
-      await stage.until(({ quorum }) => quorum?.status?.authEnabled === false, 'it is off');
+      await stage.until(({ quorum }) => quorum?.status?.authEnabled === false, 'authentication is disabled');
       await stage.settled();
     },
     ends: async (stage) => assert.deepEqual(await accepts(stage, undefined), [true]),
   },
   {
-    name: 'turns passwords on again after a person turned them off with etcdctl, and reports that',
+    name: 're-enables authentication after it was disabled with etcdctl, and reports this',
     before: bootstrappedWithPasswords,
     play: async (stage) => {
       const [url] = stage.pods.map(({ metadata }) => stage.kubelet.clientURL(metadata.name));
@@ -243,7 +246,7 @@ export const authScenarios: readonly Scenario[] = [
     },
   },
   {
-    name: 'sends no password without TLS, and explains how to turn passwords off',
+    name: 'never sends a password without TLS, and explains how to disable authentication',
     before: async (stage) => {
       stage.apply({ replicas: 3 });
       await stage.settled();

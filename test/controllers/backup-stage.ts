@@ -1,6 +1,6 @@
 /**
- * The environment for stories about snapshots. The passes are real. The API server, the Jobs and the clock are fakes, and the runtime may
- * die at any of its writes.
+ * The test harness for snapshot scenarios. The reconcilers are real, while the API server, the Jobs and the clock are
+ * fakes. The controller can be made to crash at any write.
  */
 import assert from 'node:assert/strict';
 import type { Job } from 'kubernetes-types/batch/v1.js';
@@ -120,7 +120,7 @@ export const openStage = (start: string) => {
   };
   serves(true);
 
-  /** How the Jobs of the next snapshots and proofs will end. */
+  /** The outcome of subsequent snapshot and restore test Jobs. */
   const outcome: { snapshot: 'stored' | 'refused' | 'hangs'; proof: ProofReport | 'hangs' } = {
     snapshot: 'stored',
     proof: { done: true, etcdVersion: '3.6.16', revision: '7', keys: '3', hash: 1, compared: ['sha256'] },
@@ -178,7 +178,7 @@ export const openStage = (start: string) => {
     [snapshotKind, reconcileSnapshot],
   ] as const;
   const due = new Map<string, number>();
-  /** Runs passes, as the queues of the runtime do, until no object has changed and none is due. */
+  /** Reconciles like the controller's work queues until nothing changes and no requeue is due. */
   const settle = async (): Promise<void> => {
     for (let round = 0; round < 200; round += 1) {
       const before = store.version;
@@ -202,14 +202,14 @@ export const openStage = (start: string) => {
       if (store.version !== before) wake();
       else if (!worked) return;
     }
-    throw new Error(`the passes do not come to an end: ${writes.slice(-10).join('; ')}`);
+    throw new Error(`reconciliation does not converge: ${writes.slice(-10).join('; ')}`);
   };
   const wake = (): void => {
     for (const [kind] of kinds)
       for (const { metadata } of list(kind as Resource<KubeObject>)) due.set(`${kind.plural} ${metadata.name}`, now);
   };
 
-  /** Makes an EtcdCluster with its data in memory, which controls the schedule. */
+  /** Creates an in-memory EtcdCluster that owns the schedule. */
   const etcdCluster = (): void => {
     const metadata = { name: CLUSTER, namespace: NAMESPACE };
     const owner = { apiVersion: API_VERSION, kind: 'EtcdCluster', metadata, spec: { version: '3.6.16' } };
@@ -291,14 +291,14 @@ export const openStage = (start: string) => {
       });
       wake();
     },
-    /** Lets this time pass. Timers end at exactly their millisecond, where a wrong comparison would show. */
+    /** Advances the clock. Timers fire on their exact millisecond, which exposes off-by-one comparisons. */
     pass: async (ms: number): Promise<void> => {
       const end = now + ms;
       for (;;) {
         await settle();
         const open = list(resources.jobs).filter(({ status }) => status?.conditions === undefined);
         const ends = open.map(({ metadata }) => Date.parse(metadata.creationTimestamp ?? '') + LASTS);
-        // Passes that are due now and did not run belong to objects that are gone.
+        // Reconciles that are due now but did not run belong to deleted objects.
         const next = Math.min(...[...due.values(), ...ends].filter((at) => at > now));
         if (next > end) break;
         now = Math.max(now, next);
@@ -312,7 +312,7 @@ export const openStage = (start: string) => {
       now = end;
       await settle();
     },
-    /** Lets this time pass without a running runtime. */
+    /** Advances the clock while the controller is down. */
     away: (ms: number) => {
       now += ms;
       wake();

@@ -1,6 +1,6 @@
 /**
- * Plays schedules, snapshots and proofs over days on a fake clock. Checks when the runtime takes and proves snapshots, and what the
- * conditions report. Then the runtime dies at each of its writes, and the result must be the same.
+ * Runs schedules, snapshots and restore tests over several days on a fake clock, checking when they run and what the
+ * conditions report. The result must be the same if the controller crashes at any of its writes.
  */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
@@ -10,14 +10,14 @@ import { HOUR, MINUTE, openStage, type Stage } from './backup-stage.ts';
 
 const healthOf = ({ schedule }: Stage): string | undefined =>
   schedule?.status?.conditions?.find(({ type }) => type === 'BackupHealthy')?.reason;
-/** The time of day at which each snapshot was made. */
+/** The time of day at which each snapshot was created. */
 const times = ({ snapshots }: Stage): string[] =>
   snapshots.map(({ metadata }) => (metadata.creationTimestamp ?? '').slice(11, 16));
 const asked = ({ snapshots }: Stage): boolean[] =>
   snapshots.map(({ metadata }) => metadata.annotations?.[ANNOTATIONS.prove] !== undefined);
 
-describe('a schedule of snapshots', () => {
-  test('takes the first one at once and then one at each of its times, each once', async () => {
+describe('a snapshot schedule', () => {
+  test('takes the first snapshot immediately, and then exactly one at each scheduled time', async () => {
     const stage = openStage('2026-11-30T08:10:00Z');
     stage.apply({});
     await stage.pass(4 * HOUR);
@@ -26,10 +26,10 @@ describe('a schedule of snapshots', () => {
     assert.equal(stage.schedule?.status?.lastScheduleTime, '2026-11-30T12:00:00.000Z');
     const { length } = stage.writes;
     await stage.pass(30 * MINUTE);
-    assert.equal(stage.writes.length, length, 'the runtime writes nothing between two snapshots');
+    assert.equal(stage.writes.length, length, 'the controller writes nothing between two snapshots');
   });
 
-  test('uses its time zone, and takes none while it is suspended', async () => {
+  test('honours its time zone, and takes no snapshots while suspended', async () => {
     const stage = openStage('2026-11-30T20:00:00Z');
     stage.apply({ schedule: '0 3 * * *', timeZone: 'Asia/Tokyo' });
     await stage.pass(24 * HOUR);
@@ -40,7 +40,7 @@ describe('a schedule of snapshots', () => {
     assert.equal(healthOf(stage), 'ScheduleSuspended', 'a suspended schedule is not overdue');
   });
 
-  test('takes one snapshot for all missed times, unless the last of them is too long ago', async () => {
+  test('takes one snapshot for all missed runs, unless the last one is past the starting deadline', async () => {
     const stage = openStage('2026-11-30T08:10:00Z');
     stage.apply({});
     await stage.pass(MINUTE);
@@ -55,7 +55,7 @@ describe('a schedule of snapshots', () => {
     assert.deepEqual(times(stage).at(-1), '14:00');
   });
 
-  test('waits while the cluster does not serve, and reports that when it misses the next time as well', async () => {
+  test('waits while the cluster is unavailable, and reports this once it misses the next run too', async () => {
     const stage = openStage('2026-11-30T08:10:00Z');
     stage.apply({});
     await stage.pass(MINUTE);
@@ -71,7 +71,7 @@ describe('a schedule of snapshots', () => {
     assert.equal(healthOf(stage), 'BackupFresh');
   });
 
-  test('begins none while another one runs, unless concurrencyPolicy allows it', async () => {
+  test('starts no snapshot while another is running, unless concurrencyPolicy allows it', async () => {
     const stage = openStage('2026-11-30T08:10:00Z');
     stage.outcome.snapshot = 'hangs';
     stage.apply({});
@@ -83,7 +83,7 @@ describe('a schedule of snapshots', () => {
     assert.equal(stage.snapshots.length, 2);
   });
 
-  test('is unhealthy after a failed snapshot until the next good one', async () => {
+  test('is unhealthy from a failed snapshot until the next successful one', async () => {
     const stage = openStage('2026-11-30T08:10:00Z');
     stage.apply({});
     await stage.pass(MINUTE);
@@ -96,10 +96,10 @@ describe('a schedule of snapshots', () => {
   });
 });
 
-describe('the proofs of snapshots', () => {
-  const damaged: ProofReport = { done: false, reason: 'SnapshotDamaged', message: 's3://b/k has another SHA-256' };
+describe('restore tests', () => {
+  const damaged: ProofReport = { done: false, reason: 'SnapshotDamaged', message: 's3://b/k has a different SHA-256' };
 
-  test('are made for every third snapshot if the schedule asks for that, and leave only their result', async () => {
+  test('run for every third snapshot if so configured, and leave only their result behind', async () => {
     const stage = openStage('2026-11-30T08:10:00Z');
     stage.apply({ proof: { every: 3 } });
     await stage.pass(6 * HOUR + 30 * MINUTE);
@@ -110,12 +110,12 @@ describe('the proofs of snapshots', () => {
     );
     assert.ok(
       stage.jobs.every(({ metadata }) => !metadata.name.endsWith('-test')),
-      'their Jobs are gone',
+      'their Jobs are deleted',
     );
     assert.equal(healthOf(stage), 'BackupFresh');
   });
 
-  test('make the backups unhealthy when one fails, and then check every snapshot until one passes', async () => {
+  test('mark backups unhealthy on failure, and then run for every snapshot until one passes', async () => {
     const stage = openStage('2026-11-30T08:10:00Z');
     stage.apply({ proof: { every: 10 } });
     await stage.pass(90 * MINUTE);
@@ -137,10 +137,10 @@ describe('the proofs of snapshots', () => {
     assert.equal(healthOf(stage), 'BackupFresh');
     assert.deepEqual(asked(stage), [true, true, true, true]);
     await stage.pass(HOUR);
-    assert.deepEqual(asked(stage).at(-1), false, 'after a passed proof, not every snapshot is proven any more');
+    assert.deepEqual(asked(stage).at(-1), false, 'the normal interval applies again after a restore test passes');
   });
 
-  test('run one after the other for the same cluster', async () => {
+  test('run one at a time per cluster', async () => {
     const stage = openStage('2026-11-30T08:10:00Z');
     stage.apply({});
     await stage.pass(2 * HOUR);
@@ -156,7 +156,7 @@ describe('the proofs of snapshots', () => {
     );
   });
 
-  test('are overdue if they never end', async () => {
+  test('are reported as overdue if they never finish', async () => {
     const stage = openStage('2026-11-30T08:10:00Z');
     stage.outcome.proof = 'hangs';
     stage.apply({ proof: { every: 1 } });
@@ -167,7 +167,7 @@ describe('the proofs of snapshots', () => {
   });
 });
 
-describe('a runtime that dies at one of its writes', () => {
+describe('a controller that crashes at any write', () => {
   const play = async (death?: { at: number; how: 'before' | 'after' }): Promise<Stage> => {
     const stage = openStage('2026-11-30T08:10:00Z');
     if (death !== undefined) stage.kill(death.at, death.how);
@@ -184,7 +184,7 @@ describe('a runtime that dies at one of its writes', () => {
     proofs: stage.jobs.filter(({ metadata }) => metadata.name.endsWith('-test')).length,
   });
 
-  test('makes the same snapshots and proofs as one that does not die', async () => {
+  test('produces the same snapshots and restore tests as one that does not crash', async () => {
     const undisturbed = await play();
     const wanted = ending(undisturbed);
     assert.deepEqual(times(undisturbed), ['08:10', '09:00', '10:00']);

@@ -1,6 +1,6 @@
 /**
- * Plays random faults, which depend on a seed: things happen in another order, the API server and etcd fail, watches are late, the
- * runtime dies, and a person changes the size again and again. Then the faults end, and the cluster must be as if there had been none.
+ * Injects seeded random faults: reordered events, API server and etcd errors, delayed watches, controller crashes and
+ * repeated scaling. Once the faults stop, the cluster must converge to the same state as without them.
  */
 import assert from 'node:assert/strict';
 import { EtcdError, type EtcdErrorReason } from '../../runtime/ports/etcd.ts';
@@ -13,7 +13,7 @@ import { type Between, openStage, type Stage } from './stage.ts';
 const kubeFaults: readonly KubeErrorReason[] = ['Unavailable', 'Timeout', 'TooManyRequests', 'Conflict', 'Malformed'];
 const etcdFaults: readonly EtcdErrorReason[] = ['Timeout', 'ServerTimeout', 'LeaderChanged', 'Unavailable'];
 
-/** Lets this share of the calls fail. Half of the failed calls take effect nevertheless. */
+/** Fails this fraction of all calls. Half of the failed calls still take effect. */
 const failing =
   (random: () => number, share: number): Between =>
   async (call, happen) => {
@@ -21,7 +21,7 @@ const failing =
     const lost = random() < 0.5;
     if (lost) await happen();
     const one = <T>(from: readonly T[]): T => from[Math.floor(random() * from.length)] as T;
-    const what = `${call.what}: as the test asked${lost ? ', after it took effect' : ''}`;
+    const what = `${call.what}: injected failure${lost ? ' after the call took effect' : ''}`;
     if (call.what.includes(' ')) throw new KubeError(lost ? 'Timeout' : one(kubeFaults), what);
     throw new EtcdError({
       reason: lost ? 'Timeout' : one(etcdFaults),
@@ -34,7 +34,7 @@ const failing =
 
 const oneOf = <T>(random: () => number, from: readonly T[]): T | undefined => from[Math.floor(random() * from.length)];
 
-/** Causes one random fault. None of them destroys the data of more members than the cluster can lose. */
+/** Injects one random fault, but never destroys the data of more members than the cluster can tolerate. */
 const misfortune = (stage: Stage, random: () => number, sizes: readonly number[], onVolumes: boolean): void => {
   const choice = random();
   if (choice < 0.25) stage.die();
@@ -76,7 +76,7 @@ const badDay = async (seed: number, spec: Record<string, unknown>, onVolumes: bo
   stage.between(undefined);
   stage.edit({ replicas: 3 });
   await stage.settled();
-  if (written) assert.equal(await stage.read('canary'), String(seed), 'an acknowledged write is lost');
+  if (written) assert.equal(await stage.read('canary'), String(seed), 'an acknowledged write was lost');
   stage.close();
   assertSound(stage);
   return stage;
@@ -92,7 +92,7 @@ export const WHERES = Object.keys(wheres) as readonly Where[];
 
 const quietEndings = new Map<Where, Ending>();
 
-/** The end of a run without faults. */
+/** The final state of a run without faults. */
 const quietEnding = async (where: Where): Promise<Ending> => {
   const known = quietEndings.get(where);
   if (known !== undefined) return known;
@@ -105,13 +105,13 @@ const quietEnding = async (where: Where): Promise<Ending> => {
   return ending;
 };
 
-/** Rejects if the cluster ends in another state than without the faults. */
+/** Rejects if the final state differs from that of a run without faults. */
 export const playBadDay = async (where: Where, seed: number): Promise<void> => {
   const { spec, onVolumes } = wheres[where];
   assert.deepEqual(await endingOf(await badDay(seed, spec, onVolumes)), await quietEnding(where));
 };
 
-/** `npm run soak -- days` plays other seeds. */
+/** `npm run soak -- days` runs further seeds. */
 export const cases: Cases = new Map(
   WHERES.flatMap((where) =>
     [1, 2, 3].map((seed) => [`${where}, seed ${seed}`, () => playBadDay(where, seed)] as const),

@@ -1,4 +1,7 @@
-/** Stories in which members get certificates of another CA: all at once, one by one, or back to the former CA. */
+/**
+ * CA rotation scenarios: members move to another CA all at once or one certificate at a time, or revert to the previous
+ * CA.
+ */
 import assert from 'node:assert/strict';
 import { ANNOTATIONS, certificateSecretName, inUseName, PORTS } from '../../api/names.ts';
 import type { Authority } from '../../functions/server/certificates.fixture.ts';
@@ -32,7 +35,7 @@ const trusted = (stage: Stage, annotation: string): string[] =>
 const names = (of: readonly Authority[], text: string): string[] =>
   of.flatMap(({ certificate, subject }) => (text.includes(certificate.split('\n')[1] ?? '?') ? [subject] : []));
 
-/** Whether all members trust exactly these CAs for certificates of peers. */
+/** Whether all members trust exactly these peer CAs. */
 const allTrust = (stage: Stage, ...subjects: readonly string[]): boolean =>
   trusted(stage, ANNOTATIONS.peerCA).every((text) => names([peerCA, nextPeers], text).join() === [...subjects].join());
 
@@ -43,7 +46,7 @@ const phase = (stage: Stage) => stage.quorum?.status?.caChange?.phase;
 const isOver = (stage: Stage): boolean =>
   phase(stage) === undefined && stage.last?.decision.step.do === 'Settled' && stage.pods.length === 3;
 
-/** Collects the UIDs of the present Pods and of all Pods that are made later. */
+/** Collects the UIDs of all current and future Pods. */
 const collectPods = (stage: Stage): Set<string> => {
   const observed = new Set(uids(stage));
   stage.store.onChange(({ object }) => {
@@ -54,15 +57,15 @@ const collectPods = (stage: Stage): Set<string> => {
 
 export const caScenarios: readonly Scenario[] = [
   {
-    name: 'changes all certificates to other CAs at once with two restarts per member, and no member sees an untrusted one',
+    name: 'rotates all CAs at once with two restarts per member, and never presents an untrusted certificate to a member',
     before: bootstrappedWithTls,
     play: async (stage) => {
       const pods = collectPods(stage);
       const phases = new Set<string>();
       stage.store.onChange(() => phases.add(phase(stage) ?? ''));
       bringAll(stage, nextClients, nextPeers);
-      await stage.until((s) => phase(s) === 'TrustingBoth', 'it has begun');
-      await stage.until(isOver, 'it is over');
+      await stage.until((s) => phase(s) === 'TrustingBoth', 'the CA rotation has started');
+      await stage.until(isOver, 'the CA rotation is complete');
       assert.equal(pods.size, 9, 'three members were restarted twice');
       assert.deepEqual([...phases].filter((one) => one !== '').toSorted(), [
         'Announcing',
@@ -75,7 +78,7 @@ export const caScenarios: readonly Scenario[] = [
     ends: async (stage) => {
       assert.equal(await stage.read('canary'), 'alive');
       const warned = stage.announced.filter(({ type, reason }) => type === 'Warning' && reason === 'CaChanging');
-      assert.deepEqual(warned, [], 'a planned change is no trouble');
+      assert.deepEqual(warned, [], 'a planned rotation emits no warning');
       assert.ok(allTrust(stage, 'peers-next'));
       const { data } = stage.get(resources.secrets, inUseName(CLUSTER, 'peer')) ?? {};
       const leaf = Buffer.from(data?.['tls.crt'] ?? '', 'base64').toString();
@@ -84,16 +87,16 @@ export const caScenarios: readonly Scenario[] = [
     },
   },
   {
-    name: 'changes the CA of peers at once',
+    name: 'rotates the peer CA when the certificate and CA change at once',
     before: bootstrappedWithTls,
     play: async (stage) => {
       bringAll(stage, ca, nextPeers);
-      await stage.until((s) => isOver(s) && allTrust(s, 'peers-next'), 'it is over');
+      await stage.until((s) => isOver(s) && allTrust(s, 'peers-next'), 'the CA rotation is complete');
     },
     ends: async (stage) => assert.equal(await stage.read('canary'), 'alive'),
   },
   {
-    name: 'publishes both CAs for clients from before the first new certificate until after the last old one',
+    name: 'publishes both CAs to clients from before the first new certificate until after the last old one',
     before: bootstrappedWithTls,
     play: async (stage) => {
       const before = shown(stage, PORTS.client);
@@ -106,16 +109,16 @@ export const caScenarios: readonly Scenario[] = [
       assert.deepEqual(shown(stage, PORTS.client), before);
       await stage.until(
         (s) => shown(s, PORTS.client).size > 1 || !before.has([...shown(s, PORTS.client)][0] ?? ''),
-        'one shows the new certificate',
+        'a member presents the new certificate',
       );
       assert.ok(stage.clock.elapsed() - published >= 100_000, 'clients had time to read the new CA');
       assert.equal(names([ca, nextClients], stage.quorum?.status?.clientCA ?? '').length, 2);
-      await stage.until(isOver, 'it is over');
+      await stage.until(isOver, 'the CA rotation is complete');
     },
     immortal: true,
   },
   {
-    name: 'gives applications a certificate of another CA only after every member trusts this CA',
+    name: 'gives applications a certificate from a new CA only after every member trusts that CA',
     before: async (stage) => {
       issueAll(stage, ca);
       stage.apply({ replicas: 3, tls: issued });
@@ -138,10 +141,10 @@ export const caScenarios: readonly Scenario[] = [
         clientIdentity(nextClients, lasting),
         nextClients.certificate,
       );
-      await stage.until((s) => phase(s) === 'TrustingBoth', 'it has begun');
+      await stage.until((s) => phase(s) === 'TrustingBoth', 'the CA rotation has started');
       assert.equal(given(), before);
       issueAll(stage, nextClients);
-      await stage.until(isOver, 'it is over');
+      await stage.until(isOver, 'the CA rotation is complete');
       assert.notEqual(given(), before);
       assert.equal(pods.size, 9, 'three members were restarted twice');
     },
@@ -149,40 +152,40 @@ export const caScenarios: readonly Scenario[] = [
     immortal: true,
   },
   {
-    name: 'undoes a change of CA that a person took back before a member showed the new certificate',
+    name: 'rolls back a CA rotation that is reverted before any member presents the new certificate',
     before: bootstrappedWithTls,
     play: async (stage) => {
       const before = shown(stage, PORTS.peer);
       bringAll(stage, ca, nextPeers);
-      await stage.until((s) => phase(s) === 'TrustingBoth', 'it has begun');
+      await stage.until((s) => phase(s) === 'TrustingBoth', 'the CA rotation has started');
       bringAll(stage, ca, peerCA);
-      await stage.until(isOver, 'it is over');
+      await stage.until(isOver, 'the rollback is complete');
       assert.ok(allTrust(stage, 'peers'));
       assert.equal(before.size, 1);
     },
     immortal: true,
   },
   {
-    name: 'continues a change of CA while its Secret is gone, and finishes it when the Secret is back',
+    name: 'continues a CA rotation while its Secret is missing, and completes it once the Secret is back',
     before: bootstrappedWithTls,
     play: async (stage) => {
       bringAll(stage, ca, nextPeers);
-      await stage.until((s) => phase(s) === 'TrustingBoth', 'it has begun');
+      await stage.until((s) => phase(s) === 'TrustingBoth', 'the CA rotation has started');
       stage.store.delete({ resource: resources.secrets, namespace: NAMESPACE, name: 'peer' });
       await stage.until(
         (s) => allTrust(s, 'peers', 'peers-next') && s.pods.every((pod) => pod.status?.phase === 'Running'),
-        'all trust both',
+        'all members trust both CAs',
       );
       await stage.pass(60_000);
-      assert.ok(allTrust(stage, 'peers', 'peers-next'), 'no member restarts while the Secret is unknown');
+      assert.ok(allTrust(stage, 'peers', 'peers-next'), 'no member restarts while the Secret is missing');
       bringAll(stage, ca, nextPeers);
-      await stage.until(isOver, 'it is over');
+      await stage.until(isOver, 'the CA rotation is complete');
       assert.ok(allTrust(stage, 'peers-next'));
     },
     immortal: true,
   },
   {
-    name: "asks a person when the members' certificate is lost during a change of CA, and continues when the former one is back",
+    name: 'requires manual action when the certificate in use is lost during a CA rotation, and continues once it is restored',
     before: bootstrappedWithTls,
     play: async (stage) => {
       const former = stage.get(resources.secrets, inUseName(CLUSTER, 'peer'))?.data;
@@ -190,7 +193,7 @@ export const caScenarios: readonly Scenario[] = [
       stage.store.delete({ resource: resources.secrets, namespace: NAMESPACE, name: inUseName(CLUSTER, 'peer') });
       await stage.until(
         (s) => s.quorum?.status?.conditions?.find(({ type }) => type === 'Stalled')?.reason === 'CaChangedAtOnce',
-        'the condition reports it',
+        'Stalled has reason CaChangedAtOnce',
       );
       const before = uids(stage);
       await stage.pass(60_000);
@@ -203,12 +206,12 @@ export const caScenarios: readonly Scenario[] = [
           'ca.crt': Buffer.from(peerCA.certificate + nextPeers.certificate).toString('base64'),
         },
       } as never);
-      await stage.until((s) => allTrust(s, 'peers', 'peers-next') && isOver(s), 'all trust both');
+      await stage.until((s) => allTrust(s, 'peers', 'peers-next') && isOver(s), 'all members trust both CAs');
     },
     immortal: true,
   },
   {
-    name: "does not change a person's Secret that has the name of one of the runtime's own",
+    name: "does not overwrite a user's Secret whose name collides with one of its own",
     before: async (stage) => {
       stage.store.put(resources.secrets, {
         metadata: { name: inUseName(CLUSTER, 'peer'), namespace: NAMESPACE },
@@ -221,7 +224,7 @@ export const caScenarios: readonly Scenario[] = [
       stage.apply({ replicas: 3, tls: both });
       await stage.until(
         (s) => s.quorum?.status?.conditions?.find(({ type }) => type === 'Stalled')?.reason === 'SecretTaken',
-        'the condition reports it',
+        'Stalled has reason SecretTaken',
       );
       assert.deepEqual(stage.get(resources.secrets, inUseName(CLUSTER, 'peer'))?.data, { mine: 'YQ==' });
       assert.equal(stage.pods.length, 0);

@@ -1,4 +1,4 @@
-/** A planned change must not alarm a person: `Degraded` and `Stalled` stay False from its first to its last write. */
+/** A planned change must not trigger alerts: `Degraded` and `Stalled` stay False from its first write to its last. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import type { EtcdCluster } from '../../api/generated/etcdcluster.gen.ts';
@@ -8,10 +8,10 @@ import type { Scenario } from './scenario.ts';
 import { scenarios } from './scenarios.ts';
 import { CLUSTER, openStage, type Stage } from './stage.ts';
 
-/** A change that only the EtcdMembers show. */
+/** A change that only affects the EtcdMembers. */
 const more = { resources: { requests: { cpu: '200m', memory: '256Mi' } } };
 
-/** Collects every status of the EtcdQuorum that is written from now on. */
+/** Collects every EtcdQuorum status written from now on. */
 const watchStatus = (stage: Stage): readonly EtcdQuorumStatus[] => {
   const observed: EtcdQuorumStatus[] = [];
   stage.store.onChange(({ object }) => {
@@ -40,22 +40,22 @@ const bootstrapped = async (spec: Record<string, unknown> = {}): Promise<Stage> 
 
 const storyOf = (name: string): Scenario => {
   const scenario = scenarios.find((one) => one.name.startsWith(name));
-  assert.ok(scenario !== undefined, `there is a story "${name}"`);
+  assert.ok(scenario !== undefined, `no scenario is named "${name}"`);
   return scenario;
 };
 
 describe('a planned change', () => {
   for (const [name, phase] of [
-    ['restarts one member after the other for a change of resources', 'Updating'],
+    ['restarts members one at a time when resources change', 'Updating'],
     ['upgrades from one minor version to the next', 'Updating'],
-    ["returns to a lower minor version with etcd's own downgrade", 'Updating'],
-    ['changes the CA of peers with two rollouts', 'Updating'],
-    ['changes a cluster without TLS to TLS one member at a time', 'Updating'],
-    ['scales a memory cluster from three to five', 'Growing'],
+    ["downgrades to a lower minor version with etcd's downgrade API", 'Updating'],
+    ['rotates the peer CA in two rollouts', 'Updating'],
+    ['enables TLS on a plaintext cluster one member at a time', 'Updating'],
+    ['scales an in-memory cluster from three to five', 'Growing'],
     ['scales from five to three', 'Shrinking'],
     ['pauses at zero replicas', 'Resuming'],
     ['resumes with all old members before it adds or removes one', 'Resuming'],
-    ['restores data with root', 'Restoring'],
+    ['restores a snapshot that has the previous root password', 'Restoring'],
   ] as const) {
     test(`is ${phase} and never Degraded: ${name}`, async () => {
       const { before, play } = storyOf(name);
@@ -73,7 +73,7 @@ describe('a planned change', () => {
 
   for (const [where, spec] of [
     ['a single member', { replicas: 1 }],
-    ['members in memory', { replicas: 3, storage: { medium: 'Memory', size: '256Mi' } }],
+    ['in-memory members', { replicas: 3, storage: { medium: 'Memory', size: '256Mi' } }],
   ] as const) {
     test(`is Updating and never Degraded with ${where}`, async () => {
       const stage = await bootstrapped(spec);
@@ -86,7 +86,7 @@ describe('a planned change', () => {
     });
   }
 
-  test('counts the members that it has reached', async () => {
+  test('reports how many members are updated', async () => {
     const stage = await bootstrapped();
     const observed = watchStatus(stage);
     stage.edit(more);
@@ -96,7 +96,7 @@ describe('a planned change', () => {
     stage.close();
   });
 
-  test('is not over for the claim before every member runs it', async () => {
+  test('keeps the EtcdCluster from being Ready until every member is updated', async () => {
     const stage = await bootstrapped();
     const old = new Set(stage.pods.map(({ metadata }) => metadata.uid));
     const early: string[] = [];
@@ -117,12 +117,12 @@ describe('a planned change', () => {
   });
 });
 
-describe('a loss that nobody planned', () => {
+describe('an unplanned disruption', () => {
   const isDegraded = ({ quorum }: Stage): boolean =>
     quorum?.status?.phase === 'Degraded' &&
     quorum.status.conditions?.some(({ type, status }) => type === 'Degraded' && status === 'True') === true;
 
-  test('is Degraded when a person deletes a Pod', async () => {
+  test('is Degraded when a user deletes a Pod', async () => {
     const stage = await bootstrapped();
     const observed = watchStatus(stage);
     stage.remove(resources.pods, stage.podOf(1).metadata.name);
@@ -132,11 +132,11 @@ describe('a loss that nobody planned', () => {
     stage.close();
   });
 
-  test('is Degraded when the first changed member finds no node, and no longer once the edit is undone', async () => {
+  test('is Degraded while the first updated member is unschedulable, until the edit is reverted', async () => {
     const stage = await bootstrapped();
     stage.kubelet.refuse(new RegExp(`^${CLUSTER}-`));
     stage.edit(more);
-    await stage.until(isDegraded, 'the trouble is told', 30_000);
+    await stage.until(isDegraded, 'the cluster is Degraded', 30_000);
     stage.kubelet.refuse(undefined);
     stage.edit({ resources: {} });
     await stage.settled();
@@ -145,8 +145,8 @@ describe('a loss that nobody planned', () => {
   });
 });
 
-/** `kubectl wait`, Argo CD and Flux take the conditions for the answer to `observedGeneration`. */
-describe('a changed claim has for its new generation', () => {
+/** `kubectl wait`, Argo CD and Flux assume that the conditions describe `observedGeneration`. */
+describe('once its new generation is observed, an edited EtcdCluster', () => {
   const isTrue = (etcdCluster: EtcdCluster, type: string): boolean =>
     (etcdCluster.status?.conditions ?? []).some((condition) => condition.type === type && condition.status === 'True');
   const watchClaim = (stage: Stage, isWrong: (etcdCluster: EtcdCluster) => boolean): readonly EtcdCluster[] => {
@@ -163,7 +163,7 @@ describe('a changed claim has for its new generation', () => {
     return wrong;
   };
 
-  test('Ready=True only after the change', async () => {
+  test('is Ready only after the change is complete', async () => {
     const stage = await bootstrapped();
     const early = watchClaim(
       stage,
@@ -176,13 +176,13 @@ describe('a changed claim has for its new generation', () => {
     stage.close();
   });
 
-  test('no pause any more if it resumes', async () => {
+  test('no longer reports Paused if it is resuming', async () => {
     const stage = await bootstrapped();
     stage.edit({ replicas: 0 });
     const saysPaused = ({ etcdCluster }: Stage): boolean =>
       JSON.stringify(etcdCluster?.status).includes('Paused') &&
       etcdCluster?.status?.observedGeneration === etcdCluster?.metadata.generation;
-    await stage.until((now) => now.pods.length === 0 && saysPaused(now), 'it is paused');
+    await stage.until((now) => now.pods.length === 0 && saysPaused(now), 'the cluster is paused');
     const paused = watchClaim(stage, ({ status }) =>
       (status?.conditions ?? []).some(({ reason }) => reason === 'Paused'),
     );
@@ -192,13 +192,13 @@ describe('a changed claim has for its new generation', () => {
     stage.close();
   });
 
-  test('never Accepted=True if it is refused', async () => {
+  test('is never Accepted if the edit is rejected', async () => {
     const stage = await bootstrapped();
     const accepted = watchClaim(stage, (etcdCluster) => isTrue(etcdCluster, 'Accepted'));
     stage.edit({ version: '3.4.0' });
     await stage.until(
       ({ etcdCluster }) => etcdCluster?.status?.observedGeneration === etcdCluster?.metadata.generation,
-      'it is judged',
+      'the new generation is observed',
     );
     assert.deepEqual(accepted, []);
     assert.ok(stage.etcdCluster !== undefined && isTrue(stage.etcdCluster as unknown as EtcdCluster, 'Stalled'));

@@ -1,9 +1,9 @@
-/** A key that is written before a story begins, and must still be there at its end. */
+/** The canary is a key that is written before a scenario starts and must still exist when it ends. */
 import assert from 'node:assert/strict';
 import { assertSound } from './ending.ts';
 import { openStage, type Stage } from './stage.ts';
 
-/** Applies a claim, waits until its cluster serves, and writes the key. */
+/** Applies an EtcdCluster, waits until it is ready, and writes the canary. */
 export const bootstrapped = async (stage: Stage, spec: Record<string, unknown> = {}): Promise<void> => {
   stage.apply(spec);
   await stage.settled();
@@ -16,10 +16,10 @@ export const bootstrappedWith =
     bootstrapped(stage, spec);
 
 export const canaryLives = async (stage: Stage): Promise<void> => {
-  assert.equal(await stage.read('canary'), 'alive', 'what was written is still there');
+  assert.equal(await stage.read('canary'), 'alive', 'the canary key is intact');
 };
 
-/** A test that gets a running cluster with the key. `prepare` runs before the EtcdCluster is applied. */
+/** Runs a test against a ready cluster that holds the canary. `prepare` runs before the EtcdCluster is applied. */
 export const withCluster =
   (spec: Record<string, unknown>, test: (stage: Stage) => Promise<void>, prepare?: (stage: Stage) => void) =>
   async (): Promise<void> => {

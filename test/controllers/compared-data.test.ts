@@ -4,7 +4,7 @@ import { resources } from '../../runtime/ports/kube.ts';
 import { bootstrapped } from './canary.ts';
 import { type Between, CLUSTER, openStage, type Stage } from './stage.ts';
 
-/** Lets members report a database of this size. With `differ`, each gives another hash and another number of keys. */
+/** Makes members report this database size. With `differ`, each one returns a different hash and key count. */
 const answering = (dbSizeInUse: bigint, differ: boolean, calls: string[]): Between => {
   const changed = (what: string, answer: object): unknown => {
     if (what === 'status') return { ...answer, dbSize: dbSizeInUse, dbSizeInUse };
@@ -25,7 +25,7 @@ const recover = async (stage: Stage, between: Between): Promise<string> => {
     stage.remove(resources.pods, name);
     stage.remove(resources.persistentvolumeclaims, name);
   }
-  await stage.until(({ quorum }) => quorum?.status?.survivors?.length === 1, 'the survivor is named');
+  await stage.until(({ quorum }) => quorum?.status?.survivors?.length === 1, 'the survivor is reported');
   stage.between(between);
   const clusterID = stage.quorum?.status?.clusterID;
   stage.edit({ recovery: { survivor: `${CLUSTER}-0`, clusterID, acceptDataLoss: true } });
@@ -39,7 +39,7 @@ for (const [size, bytes, call] of [
   ['large', 1n << 30n, 'countKeys'],
 ] as const) {
   describe(`after the recovery of a ${size} database`, () => {
-    test(`the runtime compares members by ${call} alone, and deletes the old volume`, async (t) => {
+    test(`the controller compares members using only ${call}, and deletes the old volume`, async (t) => {
       const stage = openStage();
       t.after(stage.close);
       const calls: string[] = [];
@@ -48,7 +48,7 @@ for (const [size, bytes, call] of [
       assert.equal(stage.get(resources.persistentvolumeclaims, old), undefined);
     });
 
-    test('the runtime keeps the old volume if members differ', async (t) => {
+    test('the controller keeps the old volume if members differ', async (t) => {
       const stage = openStage();
       t.after(stage.close);
       const old = await recover(stage, answering(bytes, true, []));

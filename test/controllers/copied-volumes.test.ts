@@ -1,4 +1,7 @@
-/** Volumes restored into another namespace. The fake has one namespace, so the copy is made by changing the notes on the volumes. */
+/**
+ * Tests volumes that were restored into another namespace. The harness has only one namespace, so a copy is simulated
+ * by changing the volumes' namespace annotation.
+ */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { ANNOTATIONS } from '../../api/names.ts';
@@ -18,7 +21,10 @@ const noteOn = (stage: Stage, name: string, namespace: string | undefined): void
     else annotations[ANNOTATIONS.namespace] = namespace;
   });
 
-/** Leaves what a backup tool restores: the volumes, the EtcdCluster without UID and status, and perhaps the Pods. */
+/**
+ * Leaves only what a backup tool would restore: the volumes, the EtcdCluster without UID and status, and optionally the
+ * Pods.
+ */
 const restoreAsCopy = async (stage: Stage, withPods = false): Promise<void> => {
   const { etcdCluster, pods, volumes, members } = stage;
   stage.away(10_000);
@@ -57,7 +63,7 @@ const recoverFrom = async (stage: Stage, survivor: string): Promise<void> => {
 
 for (const replicas of [1, 3]) {
   it(
-    `starts no member on the copied volumes of ${replicas}, and gives the copy its own cluster ID on request`,
+    `starts no member on the copied volumes of a ${replicas}-member cluster, and assigns a new cluster ID on request`,
     withCluster({ replicas }, async (stage) => {
       const starts = stage.kubelet.starts.length;
       await restoreAsCopy(stage);
@@ -83,13 +89,13 @@ it(
 );
 
 it(
-  "gives root's password to the Pod that reads a copy with authentication",
+  'passes the root password to the seed Pod of a copy that has authentication enabled',
   withCluster(
     { replicas: 1, tls: both },
     async (stage) => {
       password(stage, 'secret');
       stage.edit(authOn);
-      await stage.until(({ quorum }) => quorum?.status?.authEnabled === true, 'etcd requires passwords');
+      await stage.until(({ quorum }) => quorum?.status?.authEnabled === true, 'authentication is enabled');
       await restoreAsCopy(stage);
       const withPassword: string[] = [];
       stage.store.admitBy((object) => {
@@ -103,7 +109,7 @@ it(
 );
 
 it(
-  'notes the namespace on volumes of an older operator, and restarts no member for it',
+  'adds the namespace annotation to volumes from an older operator version without restarting members',
   withCluster({}, async (stage) => {
     const starts = stage.kubelet.starts.length;
     for (const { metadata } of stage.volumes) noteOn(stage, metadata.name, undefined);
@@ -114,7 +120,7 @@ it(
 );
 
 it(
-  'keeps a serving member whose note was changed, and has it replaced once its Pod is gone',
+  'keeps a serving member whose namespace annotation was changed, and lets it be replaced once its Pod is gone',
   withCluster({}, async (stage) => {
     const { name, uid } = stage.podOf(1).metadata;
     noteOn(stage, name, 'production');

@@ -1,4 +1,4 @@
-/** Stories in which a claim cannot start as it was written, and one edit of the claim corrects it. */
+/** Scenarios in which an EtcdCluster cannot start as written and a single edit corrects it. */
 import assert from 'node:assert/strict';
 import type { Scenario } from './scenario.ts';
 import { claimWithSnapshot, hasBegun, KEY } from './seeding-scenarios.ts';
@@ -26,25 +26,25 @@ const corrections: readonly Correction[] = [
     ends: (stage) => assert.deepEqual(storageOf(stage), Array(3).fill(['fast', '2Gi'])),
   },
   {
-    what: 'a StorageClass where the default one is right',
+    what: 'a StorageClass instead of the default one',
     wrong: { storage: { size: '2Gi', storageClassName: 'fsat' } },
     right: { storage: { storageClassName: null } },
     ends: (stage) => assert.deepEqual(storageOf(stage), Array(3).fill([undefined, '2Gi'])),
   },
   {
-    what: 'a size that no node has',
+    what: 'a size that no node can provide',
     wrong: { storage: { size: '900Ti' } },
     right: { storage: { size: '1Gi' } },
     ends: (stage) => assert.deepEqual(storageOf(stage), Array(3).fill([undefined, '1Gi'])),
   },
   {
-    what: 'memory where volumes are right',
+    what: 'memory instead of volumes',
     wrong: { storage: { medium: 'Memory', size: '256Mi' } },
     right: { storage: { medium: '', size: '1Gi' } },
     ends: (stage) => assert.deepEqual(storageOf(stage), Array(3).fill([undefined, '1Gi'])),
   },
   {
-    what: 'volumes where memory is right',
+    what: 'volumes instead of memory',
     wrong: { storage: { size: '1Gi' } },
     right: { storage: { medium: 'Memory', size: '256Mi' } },
     ends: (stage) => assert.deepEqual(storageOf(stage), []),
@@ -56,7 +56,7 @@ const corrections: readonly Correction[] = [
     ends: ({ pods }) => assert.ok(pods.every(({ spec }) => spec?.nodeSelector?.disk === undefined)),
   },
   {
-    what: 'a snapshot where the cluster should begin empty',
+    what: 'a snapshot instead of an empty cluster',
     wrong: { bootstrap: source('none-such') },
     right: { bootstrap: null },
     ends: ({ quorum }) => assert.equal(quorum?.status?.restored, undefined),
@@ -65,11 +65,11 @@ const corrections: readonly Correction[] = [
 
 const fromCorrections = corrections.map(
   ({ what, wrong, right, ends }): Scenario => ({
-    name: `forms the cluster after one edit when its claim named ${what}`,
+    name: `bootstraps after one edit when the spec asked for ${what}`,
     before: async (stage) => {
       stage.kubelet.refuse(new RegExp(`^${CLUSTER}-`));
       stage.apply(wrong);
-      await stage.until(({ pods }) => pods.length > 0, 'the runtime has made a Pod that cannot start');
+      await stage.until(({ pods }) => pods.length > 0, 'the controller has created a Pod that cannot start');
       await stage.pass(10_000);
     },
     play: async (stage) => {
@@ -92,13 +92,13 @@ const from = (claimName: string, subPath: string) => ({
 export const correctedScenarios: readonly Scenario[] = [
   ...fromCorrections,
   {
-    name: 'begins with the right snapshot after one edit when its claim named another one',
+    name: 'bootstraps from the correct snapshot after one edit when the spec named the wrong one',
     before: async (stage) => {
       await claimWithSnapshot(1)(stage);
       stage.edit(from('backups', 'none-such.db'));
       await stage.until(
         ({ quorum }) => quorum?.status?.operation?.recovery?.source === 'pvc://backups/none-such.db',
-        'the runtime restores the wrong one',
+        'the controller is restoring the wrong snapshot',
       );
     },
     play: async (stage) => {
@@ -109,12 +109,12 @@ export const correctedScenarios: readonly Scenario[] = [
     ends: hasBegun(1),
   },
   {
-    name: 'begins with a snapshot after one edit when its claim had forgotten it',
+    name: 'bootstraps from a snapshot after one edit when the spec had omitted it',
     before: async (stage) => {
       await claimWithSnapshot(1)(stage);
       stage.kubelet.refuse(new RegExp(`^${CLUSTER}-`));
       stage.edit({ bootstrap: null });
-      await stage.until(({ quorum }) => quorum?.status?.bootstrap !== undefined, 'an empty cluster is begun');
+      await stage.until(({ quorum }) => quorum?.status?.bootstrap !== undefined, 'an empty cluster is bootstrapping');
     },
     play: async (stage) => {
       stage.edit(from('backups', KEY));
@@ -126,13 +126,13 @@ export const correctedScenarios: readonly Scenario[] = [
     ends: hasBegun(1),
   },
   {
-    name: 'forms the cluster after one edit when its claim named a Secret that does not exist',
+    name: 'bootstraps after one edit when the spec named a Secret that does not exist',
     before: async (stage) => {
       bringCertificates(stage);
       stage.apply({ replicas: 3, tls: { ...both, peer: { secretRef: { name: 'pere' } } } });
       await stage.until(
         ({ quorum }) => quorum?.status?.conditions?.some(({ reason }) => reason === 'SecretMissing') === true,
-        'it says that a Secret is missing',
+        'the missing Secret is reported',
       );
     },
     play: async (stage) => {
@@ -142,22 +142,22 @@ export const correctedScenarios: readonly Scenario[] = [
     ends: async (stage) => assert.equal((await stage.membership())?.members.length, 3),
   },
   {
-    name: 'keeps the volumes of a cluster that formed just before an edit asked for memory',
+    name: 'keeps the volumes of a cluster that bootstrapped just before an edit switched it to memory',
     before: async (stage) => {
       stage.kubelet.refuse(new RegExp(`^${CLUSTER}-`));
       stage.apply({ replicas: 1 });
-      await stage.until(({ pods }) => pods.length === 1, 'Crossplane and the runtime have made their objects');
+      await stage.until(({ pods }) => pods.length === 1, 'Crossplane and the controller have created their objects');
       stage.crossplane.stop();
       stage.kubelet.refuse(undefined);
-      await stage.until(({ quorum }) => quorum?.status?.clusterID !== undefined, 'it has formed');
-      assert.equal(stage.etcdCluster?.status?.clusterID, undefined, 'the claim does not have the cluster ID yet');
+      await stage.until(({ quorum }) => quorum?.status?.clusterID !== undefined, 'the cluster has bootstrapped');
+      assert.equal(stage.etcdCluster?.status?.clusterID, undefined, 'the EtcdCluster does not have the cluster ID yet');
     },
     play: async (stage) => {
       stage.edit({ storage: { medium: 'Memory', size: '256Mi' } });
       stage.crossplane.start();
       await stage.until(
         ({ etcdCluster }) => etcdCluster?.status?.conditions?.some(({ reason }) => reason === 'StorageKept') === true,
-        'the claim says that its cluster keeps its volumes',
+        'the EtcdCluster reports StorageKept',
       );
       await stage.pass(60_000);
     },
@@ -165,7 +165,7 @@ export const correctedScenarios: readonly Scenario[] = [
       assert.equal(stage.volumes.length, 1);
       assert.equal(stage.member(0).spec.storage.medium, '');
     },
-    // The runtime has nothing to write in this story.
+    // The controller writes nothing in this scenario.
     immortal: true,
   },
 ];

@@ -1,22 +1,29 @@
-/** Plays a story in which the runtime's process dies at some of its writes, and a new process continues. */
+/** Runs a scenario in which the controller crashes at selected writes and a new process takes over. */
 import assert from 'node:assert/strict';
 import { assertSound, type Ending, endingOf } from './ending.ts';
 import type { Scenario } from './scenario.ts';
 import { openStage, type Stage } from './stage.ts';
 
 /**
- * `before`: the runtime dies before the write, and a new process starts at once. This also covers a death after the previous write.
- * `after`: the runtime dies after the write, and the other programs continue for a while before a new process starts.
+ * When the controller crashes:
+ * - `before` the write. A new process starts immediately, so this also covers a crash after the previous write.
+ * - `after` the write. The other components keep running for a while before a new process starts.
  */
 type How = 'before' | 'after';
 
-/** For example `before create pods test-0, time 1`. The number counts equal writes since `play` began. */
+/**
+ * For example `before create pods test-0, time 1`. The number counts identical writes since the scenario's setup
+ * finished.
+ */
 export type Death = `${How} ${string}`;
 
-/** A standby needs about this long to notice that the Lease has expired. */
+/** Roughly how long a standby takes to notice that the Lease has expired. */
 const AWAY_MS = 20_000;
 
-/** The token in the names of Pods and volumes. After a death the runtime draws another one, and would not reach the deaths at the old name. */
+/**
+ * The token in Pod and volume names. It is stripped because the controller generates a new one after a crash, and crash
+ * points with the old name would never be reached.
+ */
 const TOKEN = /-10[0-9a-z]{3}(?=-|$)/;
 
 const never = (): Promise<never> => new Promise(() => {});
@@ -24,12 +31,13 @@ const never = (): Promise<never> => new Promise(() => {});
 export type Played = {
   readonly ending: Ending;
   readonly writes: readonly string[];
-  /** The requested deaths that happened, in their order. */
+  /** The requested crash points that were reached, in order. */
   readonly died: readonly Death[];
 };
 
 /**
- * Plays the story once. The runtime dies at as many of `deaths` as it reaches. Rejects if the story does not end as it should.
+ * Runs the scenario once, crashing the controller at each of the given crash points that it reaches. Rejects if the
+ * final state is wrong.
  */
 export const runScenario = async (scenario: Scenario, deaths: ReadonlySet<Death> = new Set()): Promise<Played> => {
   const stage = openStage();
@@ -41,18 +49,18 @@ export const runScenario = async (scenario: Scenario, deaths: ReadonlySet<Death>
     await scenario.ends?.(stage);
     stage.close();
     assertSound(stage);
-    assert.deepEqual(stage.thrown, [], 'no pass throws an error');
-    assert.deepEqual(stage.stubborn, [], 'the runtime does not repeat a step without effect');
+    assert.deepEqual(stage.thrown, [], 'no reconcile throws');
+    assert.deepEqual(stage.stubborn, [], 'the controller does not repeat a step that has no effect');
     return { ending: await endingOf(stage), writes, died };
   } catch (error) {
     stage.close();
     const why = error instanceof Error ? error.message : String(error);
-    const told = [why, ...died.map((death) => `died ${death}`), 'The last passes:', ...stage.diary.slice(-25)];
+    const told = [why, ...died.map((death) => `crashed ${death}`), 'Last reconciles:', ...stage.diary.slice(-25)];
     throw new Error(told.join('\n'), { cause: error });
   }
 };
 
-/** Records the writes of the runtime, and lets it die at them. The returned list grows while the story is played. */
+/** Records the controller's writes and injects crashes at them. The returned list grows while the scenario runs. */
 const watchWrites = (stage: Stage, deaths: ReadonlySet<Death>, died: Death[]): readonly string[] => {
   const writes: string[] = [];
   const times = new Map<string, number>();
@@ -80,11 +88,13 @@ const watchWrites = (stage: Stage, deaths: ReadonlySet<Death>, died: Death[]): r
   return writes;
 };
 
-/** Both deaths at every write. `npm run soak -- deaths` plays the story again for each of them. */
+/** Both crash points for every write. `npm run soak -- deaths` reruns the scenario for each one. */
 export const everyDeathOf = (writes: readonly string[]): readonly Death[] =>
   writes.flatMap((write): Death[] => [`before ${write}`, `after ${write}`]);
 
-/** A death before every write, but after only every third one: between two writes the other programs change little. */
+/**
+ * A crash before every write but after only every third, because the other components change little between two writes.
+ */
 export const deathsOf = (writes: readonly string[]): ReadonlySet<Death> =>
   new Set(
     writes.flatMap((write, index): Death[] =>

@@ -1,4 +1,7 @@
-/** No member starts with a derived quota on data that may exceed it, even while Crossplane is slower than the runtime. */
+/**
+ * No member may start with a derived quota on data that could exceed it, even when Crossplane lags behind the
+ * controller.
+ */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import type { Pod } from 'kubernetes-types/core/v1.js';
@@ -21,7 +24,7 @@ const watchQuotas = (stage: Stage): string[] => {
   return quotas;
 };
 
-/** Stops Crossplane for a minute from the moment at which `isTime` holds. */
+/** Stops Crossplane for a minute as soon as the predicate holds. */
 const delayCrossplane = async (stage: Stage, isTime: () => boolean): Promise<void> => {
   let hasStopped = false;
   stage.store.onChange(() => {
@@ -47,7 +50,7 @@ const onStage = (play: (stage: Stage) => Promise<void>) => async (): Promise<voi
 
 describe('a derived quota', () => {
   test(
-    'is the same for members that join after the volumes have grown',
+    'is unchanged for members that join after the volumes were expanded',
     onStage(async (stage) => {
       const quotas = watchQuotas(stage);
       stage.edit({ replicas: 5, storage: { size: '4Gi' } });
@@ -62,7 +65,7 @@ describe('a derived quota', () => {
       stage.remove(resources.etcdclusters, CLUSTER);
       await stage.until(
         ({ etcdCluster, members, pods }) => !etcdCluster && members.length + pods.length === 0,
-        'it is deleted',
+        'the cluster is deleted',
       );
       const quotas = watchQuotas(stage);
       stage.apply({});
@@ -73,7 +76,7 @@ describe('a derived quota', () => {
   );
 
   test(
-    'stays, and no member restarts, when the restore of a larger snapshot is given up after its verification',
+    'is kept, without restarts, when the restore of a larger snapshot is abandoned after verification',
     onStage(async (stage) => {
       stage.etcd.copyDisk(stage.kubelet.diskOf(stage.podOf(0).metadata.name), 'pvc://backups/backups/last.db');
       stage.kubelet.reportSnapshotBytes(400 * MIB);
@@ -85,7 +88,10 @@ describe('a derived quota', () => {
         stage.remove(resources.etcdrestores, 'back');
       });
       stage.restore('back', 'backups/last.db');
-      await stage.until(({ quorum }) => isGivenUp && quorum?.status?.restoring === undefined, 'it is given up');
+      await stage.until(
+        ({ quorum }) => isGivenUp && quorum?.status?.restoring === undefined,
+        'the restore is abandoned',
+      );
       await stage.settled();
       assert.deepEqual(quotas, []);
       assert.ok(stage.members.every(({ spec }) => spec.derivedQuota === true));
@@ -94,7 +100,7 @@ describe('a derived quota', () => {
 
   for (const [what, bytes, quota] of [
     ['is lifted before a larger snapshot is restored in place', 400 * MIB, 'none'],
-    ['stays when a snapshot that fits is restored in place', 100 * MIB, DERIVED],
+    ['is kept when a snapshot that fits is restored in place', 100 * MIB, DERIVED],
   ] as const) {
     test(
       what,
@@ -112,7 +118,7 @@ describe('a derived quota', () => {
   }
 });
 
-test('a requested restart that cannot be carried out is withdrawn by removing the annotation', async () => {
+test('removing the annotation cancels a requested restart that is being held', async () => {
   const stage = openStage();
   try {
     await bootstrapped(stage, { replicas: 1, storage: { medium: 'Memory' } });

@@ -1,4 +1,4 @@
-/** Plays an EtcdDefragPolicy over some hours on a fake clock, with the real calendar. */
+/** Runs an EtcdDefragPolicy for several hours on a fake clock, with the real cron implementation. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { EtcdDefrag } from '../../api/generated/etcddefrag.gen.ts';
@@ -45,7 +45,7 @@ const openStage = (spec: EtcdDefragPolicySpec) => {
   store.create(defragPolicyKind, object as unknown as Obj, 'user');
 
   const runs = (): Stored<EtcdDefrag>[] => list(defragKind);
-  /** Ends each run a minute after it was made. */
+  /** Completes each run a minute after it was created. */
   const carryOut = (): void => {
     for (const run of runs()) {
       if (run.status?.phase !== undefined) continue;
@@ -58,7 +58,7 @@ const openStage = (spec: EtcdDefragPolicySpec) => {
       now += MINUTE;
       carryOut();
       for (let passes = 0; ; passes += 1) {
-        assert.ok(passes < 10, 'the passes come to an end');
+        assert.ok(passes < 10, 'reconciliation converges');
         const again = await reconcileDefragPolicy(ctx, NAMESPACE, 'hourly', new AbortController().signal);
         if (again === undefined || again > 1_000) break;
       }
@@ -67,7 +67,7 @@ const openStage = (spec: EtcdDefragPolicySpec) => {
   return { runs, pass, policy: () => list(defragPolicyKind)[0] };
 };
 
-test('an EtcdDefragPolicy makes an EtcdDefrag each hour, and keeps as many as it should', async () => {
+test('an EtcdDefragPolicy creates an EtcdDefrag every hour and honours historyLimit', async () => {
   const rule = { quotaUsageAbove: '80%' };
   const stage = openStage({
     clusterRef: { name: 'demo' },
@@ -77,7 +77,7 @@ test('an EtcdDefragPolicy makes an EtcdDefrag each hour, and keeps as many as it
     historyLimit: 2,
   });
   await stage.pass(29);
-  assert.equal(stage.runs().length, 0, 'none before its time');
+  assert.equal(stage.runs().length, 0, 'no run before the scheduled time');
   await stage.pass(2);
   const [first] = stage.runs();
   assert.equal(first?.metadata.name, `hourly-${Date.parse('2030-01-01T01:00:00Z') / 1_000}`);

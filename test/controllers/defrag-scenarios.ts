@@ -1,4 +1,4 @@
-/** Stories in which a person asks for a defragmentation with an EtcdDefrag. */
+/** Scenarios in which a user requests defragmentation with an EtcdDefrag. */
 import assert from 'node:assert/strict';
 import type { EtcdDefrag, EtcdDefragStatus } from '../../api/generated/etcddefrag.gen.ts';
 import { API_VERSION } from '../../api/names.ts';
@@ -34,7 +34,7 @@ const fragmented = async (stage: Stage): Promise<void> => {
 
 export const defragScenarios: readonly Scenario[] = [
   {
-    name: 'defragments each member for an EtcdDefrag, lets the next one wait, and deletes the first after its time',
+    name: 'defragments every member for an EtcdDefrag, queues the next one, and deletes the first after its TTL',
     before: fragmented,
     play: async (stage) => {
       askForDefrag(stage, 'first');
@@ -50,13 +50,13 @@ export const defragScenarios: readonly Scenario[] = [
       stage.change(defragKind, 'first', ({ spec }) => {
         spec.ttlSecondsAfterFinished = 600;
       });
-      await stage.until((now) => now.get(defragKind, 'first') === undefined, 'the first one is deleted');
+      await stage.until((now) => now.get(defragKind, 'first') === undefined, 'the first run is deleted');
       await stage.settled();
     },
     ends: canaryLives,
   },
   {
-    name: 'ends the run at the first member that etcd does not defragment in time, and completes the next run',
+    name: 'fails the run at the first member whose defragmentation times out, and completes the next run',
     before: fragmented,
     play: async (stage) => {
       stage.etcd.failNext({ operation: 'defragment', reason: 'Timeout' });
@@ -73,13 +73,16 @@ export const defragScenarios: readonly Scenario[] = [
     immortal: true,
   },
   {
-    name: 'tells why an EtcdDefrag waits, and begins when the cluster runs again',
+    name: 'reports why an EtcdDefrag is pending, and starts it when the cluster resumes',
     before: fragmented,
     play: async (stage) => {
       stage.edit({ replicas: 0 });
-      await stage.until(({ quorum }) => quorum?.status?.phase === 'Paused', 'paused');
+      await stage.until(({ quorum }) => quorum?.status?.phase === 'Paused', 'the cluster is paused');
       askForDefrag(stage, 'early');
-      await stage.until((now) => messageOf(now, 'early').includes('the cluster is paused'), 'it tells why it waits');
+      await stage.until(
+        (now) => messageOf(now, 'early').includes('the cluster is paused'),
+        'the EtcdDefrag reports why it is pending',
+      );
       assert.equal(statusOf(stage, 'early').phase, 'Pending');
       stage.edit({ replicas: 3 });
       await stage.until(reached('early', 'Complete'), 'the run is complete');

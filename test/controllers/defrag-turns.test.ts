@@ -4,7 +4,7 @@ import { defragKind } from '../../runtime/controllers/defragmentation/status.ts'
 import { askForDefrag } from './defrag-scenarios.ts';
 import { openStage } from './stage.ts';
 
-test('a defragmentation waits while enough other clusters are defragmented, and counts as one change for each member', async () => {
+test('a defragmentation waits while the concurrency limit is reached, and counts as one change per member', async () => {
   let asked = 0;
   const stage = openStage({
     takeDefragTurn: () => {

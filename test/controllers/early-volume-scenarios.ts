@@ -1,4 +1,4 @@
-/** Stories in which the runtime makes the volume of member 4 while member 3 is still a learner. */
+/** Scenarios in which the controller provisions the volume of member 4 early, while member 3 is still a learner. */
 import assert from 'node:assert/strict';
 import { ANNOTATIONS, LABELS, PLACEHOLDER_ROLE } from '../../api/names.ts';
 import { KubeError, resources } from '../../runtime/ports/kube.ts';
@@ -12,7 +12,7 @@ const early = ({ volumes }: Stage) =>
 const placeholders = ({ pods }: Stage) =>
   pods.filter(({ metadata }) => metadata.labels?.[LABELS.role] === PLACEHOLDER_ROLE);
 
-/** Asks for five members, and returns the name of the early volume. The image of member 3 is still being pulled then. */
+/** Scales to five members and returns the name of the early volume, while member 3 is still pulling its image. */
 const growSlowly = async (stage: Stage): Promise<string> => {
   stage.kubelet.pullSlowly(new RegExp(`^${CLUSTER}-3-`));
   stage.edit({ replicas: 5 });
@@ -37,7 +37,7 @@ const before = (stage: Stage) => bootstrapped(stage, { storage: { size: '1Gi' } 
 
 export const earlyVolumeScenarios: readonly Scenario[] = [
   {
-    name: 'makes the next volume while a learner starts, and starts the next member on it',
+    name: 'provisions the next volume while a learner starts, and starts the next member on it',
     before,
     play: async (stage) => {
       const name = await growSlowly(stage);
@@ -53,7 +53,7 @@ export const earlyVolumeScenarios: readonly Scenario[] = [
     immortal: true,
   },
   {
-    name: 'leaves no early volume behind when it grows slowly',
+    name: 'leaves no early volume behind after a slow scale-up',
     before,
     play: async (stage) => {
       await growSlowly(stage);
@@ -62,7 +62,7 @@ export const earlyVolumeScenarios: readonly Scenario[] = [
     ends: endsWith(5),
   },
   {
-    name: 'deletes an early volume and its placeholder when the claim takes the size back',
+    name: 'deletes an early volume and its placeholder when the scale-up is reverted',
     before,
     play: async (stage) => {
       stage.kubelet.refuse(/placeholder/);
@@ -75,19 +75,22 @@ export const earlyVolumeScenarios: readonly Scenario[] = [
     immortal: true,
   },
   {
-    name: 'makes an early volume again when the claim asks for another size of volumes',
+    name: 'recreates an early volume when the storage size changes',
     before,
     play: async (stage) => {
       const name = await growSlowly(stage);
       stage.edit({ storage: { size: '2Gi' } });
-      await stage.until((now) => now.get(resources.persistentvolumeclaims, name) === undefined, 'it is deleted');
+      await stage.until(
+        (now) => now.get(resources.persistentvolumeclaims, name) === undefined,
+        'the early volume is deleted',
+      );
       await finish(stage);
     },
     ends: endsWith(5),
     immortal: true,
   },
   {
-    name: 'gives an early volume up when its member cannot get to that node',
+    name: "abandons an early volume when its member cannot be scheduled on the volume's node",
     before,
     play: async (stage) => {
       const name = await growSlowly(stage);
@@ -99,7 +102,7 @@ export const earlyVolumeScenarios: readonly Scenario[] = [
     immortal: true,
   },
   {
-    name: 'grows without a complaint when the API server refuses placeholders',
+    name: 'scales up without warnings when the API server rejects placeholder Pods',
     before,
     play: async (stage) => {
       stage.between(async (call, happen) => {
@@ -118,7 +121,7 @@ export const earlyVolumeScenarios: readonly Scenario[] = [
     immortal: true,
   },
   {
-    name: 'does not try again and again when a quota refuses the early volume',
+    name: 'backs off when a quota rejects the early volume',
     before,
     play: async (stage) => {
       let tries = 0;
@@ -139,7 +142,7 @@ export const earlyVolumeScenarios: readonly Scenario[] = [
     immortal: true,
   },
   {
-    name: 'repairs the cluster while Kubernetes refuses to delete an early volume',
+    name: 'repairs the cluster while the deletion of an early volume is forbidden',
     before,
     play: async (stage) => {
       const name = await growSlowly(stage);
@@ -164,7 +167,7 @@ export const earlyVolumeScenarios: readonly Scenario[] = [
     immortal: true,
   },
   {
-    name: 'keeps the volume of a member that an older runtime has started on an early volume',
+    name: 'keeps the volume of a member that an older operator version started on an early volume',
     before,
     play: async (stage) => {
       const name = await growSlowly(stage);
@@ -180,7 +183,7 @@ export const earlyVolumeScenarios: readonly Scenario[] = [
     immortal: true,
   },
   {
-    name: 'keeps no early volume of a deleted cluster',
+    name: 'does not retain the early volume of a deleted cluster',
     before,
     play: async (stage) => {
       stage.kubelet.refuse(/placeholder/);

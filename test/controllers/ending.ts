@@ -1,4 +1,7 @@
-/** Describes how a story ended, so that two runs can be compared. Tokens, times, the leader and the numbers of slots are left out. */
+/**
+ * Summarizes the final state of a scenario so that two runs can be compared. Omits tokens, timestamps, the leader and
+ * slot numbers.
+ */
 import assert from 'node:assert/strict';
 import { ANNOTATIONS, LABELS } from '../../api/names.ts';
 import { resources } from '../../runtime/ports/kube.ts';
@@ -57,7 +60,7 @@ export const endingOf = async (stage: Stage): Promise<Ending> => {
       sameID: status?.clusterID === clusterID,
       voter: status?.isVoter,
       etcdCluster: status?.clusterUID === etcdCluster?.metadata.uid,
-      // Whether the Pod and the volume that the status names really exist.
+      // Whether the Pod and volume named in the status actually exist.
       pod: pods.some((pod) => pod.metadata.uid === status?.podUID && pod.metadata.name === status?.podName),
       volume: volumes.some((volume) => volume.metadata.name === status?.pvcName),
       refs: (spec.resourceRefs ?? []).map(({ kind, name }) => `${kind} ${name === status?.podName ? 'own' : name}`),
@@ -101,7 +104,7 @@ export const endingOf = async (stage: Stage): Promise<Ending> => {
   };
 };
 
-/** Checks what must hold at the end of every story. */
+/** Asserts the invariants that must hold at the end of every scenario. */
 export const assertSound = (stage: Stage): void => {
   assert.deepEqual(stage.wrongs, []);
   const bound = stage.pods.flatMap(({ spec }) =>
@@ -113,11 +116,11 @@ export const assertSound = (stage: Stage): void => {
     if (replaced !== undefined && stage.restores.some(({ spec }) => spec.clusterID === replaced)) continue;
     const paused = stage.quorum?.spec.replicas === 0;
     const failed = stage.members.some(({ status }) => status?.phase === 'Failed' && status.pvcName === metadata.name);
-    assert.ok(paused || failed || bound.includes(metadata.name), `the volume ${metadata.name} belongs to a Pod`);
+    assert.ok(paused || failed || bound.includes(metadata.name), `volume ${metadata.name} belongs to a Pod`);
   }
 };
 
-/** Checks that no object of the cluster is left, except this number of volumes. */
+/** Asserts that none of the cluster's objects remain, apart from this number of volumes. */
 export const assertGone = (stage: Stage, volumes = 0): void => {
   for (const resource of [
     resources.etcdclusters,
@@ -128,7 +131,7 @@ export const assertGone = (stage: Stage, volumes = 0): void => {
     resources.services,
   ]) {
     const left = stage.store.list(resource, NAMESPACE).map(({ metadata }) => metadata.name);
-    assert.deepEqual(left, [], `no ${resource.plural} of ${CLUSTER} is left`);
+    assert.deepEqual(left, [], `no ${resource.plural} of ${CLUSTER} remain`);
   }
-  assert.equal(stage.volumes.length, volumes, 'volumes that are left');
+  assert.equal(stage.volumes.length, volumes, 'number of remaining volumes');
 };

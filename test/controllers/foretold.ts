@@ -1,6 +1,7 @@
 /**
- * Makes random edits of a claim, one after the other, with the whole runtime. Before each edit, `kubectl etcd plan` says what it will do.
- * Then the members must restart, come and go in that order, and the operator must refuse what it was to refuse.
+ * Applies a series of random edits to an EtcdCluster against the full operator, after `kubectl etcd plan` has predicted
+ * each one. Members must restart, join and leave in the predicted order, and the operator must reject the same edits as
+ * the prediction.
  */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
@@ -52,11 +53,11 @@ const pick = <T>(random: () => number, from: readonly T[]): T => from[Math.floor
 const randomEdit = (random: () => number, spec: EtcdClusterSpec, growTo: string): Record<string, unknown> => {
   const fields = Array.from({ length: 1 + Math.floor(random() * 3) }, () => pick(random, CHOICES));
   const edit = Object.fromEntries(fields.map(([field, values]) => [field, pick(random, values)]));
-  // The API server refuses to shrink a volume, so each size is larger than the one before.
+  // The API server rejects shrinking a volume, so each size is larger than the previous one.
   return random() < 0.15 && spec.storage?.medium !== 'Memory' ? { ...edit, storage: { size: growTo } } : edit;
 };
 
-/** What happens to the members from now on: `restart demo-1`. */
+/** Records member events from now on, such as `stop demo-1`. */
 const watchMembers = (stage: Stage): string[] => {
   const told: string[] = [];
   const known = new Set([...stage.pods, ...stage.volumes].map(({ metadata }) => metadata.name));
@@ -96,14 +97,14 @@ const settled = (stage: Stage, what: string): Promise<void> =>
       step?.do === 'Settled' || step?.do === 'AskHuman' || (step?.do === 'Wait' && step.reason === 'Paused');
     const isQuiet = quorum?.status?.observedGeneration === quorum?.metadata.generation;
     return isStill && isJudged && isQuiet && said.length > 0;
-  }, `nothing is left to do after ${what}`);
+  }, `the cluster is idle after ${what}`);
 
 const acceptance = ({ etcdCluster }: Stage): string | undefined => {
   const said = etcdCluster?.status?.conditions?.find(({ type }) => type === 'Accepted');
   return said?.status === 'False' ? `${said.reason}: ${said.message}` : undefined;
 };
 
-/** Throws if an edit did something else than was foretold. Returns the edits in words. */
+/** Throws if an edit deviates from its prediction. Returns a description of each edit. */
 export const playEdits = async (where: Where, seed: number, edits: number): Promise<string[]> => {
   const random = randomFrom(seed);
   const stage = openStage();
@@ -121,7 +122,7 @@ export const playEdits = async (where: Where, seed: number, edits: number): Prom
       const { etcdCluster, quorum } = stage;
       assert.ok(etcdCluster !== undefined && quorum !== undefined);
       const edit = randomEdit(random, etcdCluster.spec, `${at + 2}Gi`);
-      // The API server refuses to pause such a cluster.
+      // The API server rejects pausing an in-memory cluster.
       if (where === 'in memory' && edit.replicas === 0) edit.replicas = 3;
       const asked = merged(etcdCluster.spec, edit) as unknown as EtcdClusterSpec;
       const live = {

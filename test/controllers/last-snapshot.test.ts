@@ -1,11 +1,11 @@
-/** Plays the deletion of EtcdClusters whose data is deleted with them, and checks that a last snapshot is stored before that. */
+/** Deletes EtcdClusters whose data does not outlive them, and checks that a last snapshot is stored first. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { ANNOTATIONS, LAST_SNAPSHOT_FINALIZER } from '../../api/names.ts';
 import { resources } from '../../runtime/ports/kube.ts';
 import { CLUSTER, MINUTE, openStage, type Stage } from './backup-stage.ts';
 
-/** An EtcdCluster in memory with backups, after its first snapshot. */
+/** An in-memory EtcdCluster with backups, after its first snapshot. */
 const settled = async (death?: Parameters<Stage['kill']>): Promise<Stage> => {
   const stage = openStage('2026-11-30T08:10:00Z');
   if (death !== undefined) stage.kill(...death);
@@ -20,19 +20,19 @@ const told = ({ events }: Stage): string[] =>
 const lastOf = ({ snapshots }: Stage) => snapshots.find(({ metadata }) => metadata.name.startsWith('demo-last-'));
 const phaseOf = (stage: Stage): string | undefined => lastOf(stage)?.status?.phase;
 
-describe('an EtcdCluster whose data is in memory', () => {
-  test('is deleted once a last snapshot is stored, which stays', async () => {
+describe('an in-memory EtcdCluster', () => {
+  test('is deleted once a last snapshot is stored, and the snapshot is kept', async () => {
     const stage = await settled();
     stage.remove();
     await stage.pass(5_000);
-    assert.equal(stage.there, true, 'while the snapshot is taken');
+    assert.equal(stage.there, true, 'it still exists while the snapshot is being taken');
     await stage.pass(MINUTE);
     assert.equal(stage.there, false);
     assert.equal(phaseOf(stage), 'Complete');
     assert.deepEqual(told(stage), ['LastSnapshotRunning', 'LastSnapshotTaken']);
   });
 
-  test('is deleted in the same way if the runtime dies at one of its writes', async () => {
+  test('is deleted in the same way if the controller crashes at any write', async () => {
     const play = async (death?: Parameters<Stage['kill']>): Promise<Stage> => {
       const stage = await settled(death);
       stage.remove();
@@ -48,7 +48,7 @@ describe('an EtcdCluster whose data is in memory', () => {
     }
   });
 
-  test('is deleted ten minutes after the store has refused the snapshot, or when a person asks for it', async () => {
+  test('is deleted ten minutes after the store rejects the snapshot, or earlier on request', async () => {
     const stage = await settled();
     stage.outcome.snapshot = 'refused';
     stage.remove();
@@ -68,7 +68,7 @@ describe('an EtcdCluster whose data is in memory', () => {
     assert.equal(hasty.there, false);
   });
 
-  test('gets another last snapshot if a person corrects the store and deletes the failed one', async () => {
+  test('retries the last snapshot when a user fixes the store and deletes the failed snapshot', async () => {
     const stage = await settled();
     stage.outcome.snapshot = 'refused';
     stage.remove();
@@ -80,7 +80,7 @@ describe('an EtcdCluster whose data is in memory', () => {
     assert.deepEqual([stage.there, phaseOf(stage)], [false, 'Complete']);
   });
 
-  test('does not wait for a snapshot if its members end at once or stay', async () => {
+  test('does not wait for a snapshot when it is deleted with the Foreground or Orphan policy', async () => {
     const ending = await settled();
     ending.remove('Foreground');
     await ending.pass(1_000);
@@ -93,7 +93,7 @@ describe('an EtcdCluster whose data is in memory', () => {
     assert.deepEqual([orphaned.there, told(orphaned)], [false, []]);
   });
 
-  test('gets its finalizer in one write, and no other write while nothing changes', async () => {
+  test('gets its finalizer in one write, and no further writes while nothing changes', async () => {
     const stage = await settled();
     const writes = stage.writes.filter((write) => write === `patch etcdclusters ${CLUSTER}`);
     assert.equal(writes.length, 1);

@@ -4,7 +4,7 @@ import { defragKind } from '../../runtime/controllers/defragmentation/status.ts'
 import { askForDefrag } from './defrag-scenarios.ts';
 import { openStage } from './stage.ts';
 
-test('counts only changes of the leader that the runtime did not ask for, since an alert is about them', async () => {
+test('counts only leader changes that the controller did not request, because an alert is based on them', async () => {
   const stage = openStage();
   stage.apply({ replicas: 3 });
   await stage.settled();

@@ -1,6 +1,7 @@
 /**
- * The API server accepts each change of a claim whose status has no cluster ID, and a backup restores claims without their status. So a
- * running cluster must keep its storage and its TLS even if other records are lost at the same time.
+ * The API server accepts any change to an EtcdCluster whose status has no cluster ID, and backup tools restore objects
+ * without their status. A running cluster must therefore keep its storage and TLS settings even if other records are
+ * lost at the same time.
  */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
@@ -27,7 +28,7 @@ const forgetMembers = (stage: Stage): void =>
     stage.members.map(({ metadata }) => metadata.name),
   );
 
-/** What a person or a tool does to the records. Each one ends with the edit. */
+/** Ways in which a user or tool can lose the records. Each one finishes by applying the edit. */
 const losses: Readonly<Record<string, (stage: Stage, edit: Spec) => void>> = {
   'the status of every object': (stage, edit) => {
     forgetClaim(stage);
@@ -35,13 +36,13 @@ const losses: Readonly<Record<string, (stage: Stage, edit: Spec) => void>> = {
     forget(stage, resources.etcdquorums, [CLUSTER]);
     stage.edit(edit);
   },
-  'the EtcdQuorum and the status of all others': (stage, edit) => {
+  'the EtcdQuorum and the status of all other objects': (stage, edit) => {
     forgetClaim(stage);
     forgetMembers(stage);
     stage.remove(resources.etcdquorums, CLUSTER);
     stage.edit(edit);
   },
-  'the EtcdQuorum and the claim, which is applied again': (stage, edit) => {
+  'the EtcdQuorum and the EtcdCluster, which is reapplied': (stage, edit) => {
     stage.remove(resources.etcdclusters, CLUSTER, 'Orphan');
     stage.remove(resources.etcdquorums, CLUSTER);
     stage.apply({ replicas: 3, ...edit });
@@ -50,7 +51,7 @@ const losses: Readonly<Record<string, (stage: Stage, edit: Spec) => void>> = {
 
 const changes: readonly { readonly what: string; readonly from: Spec; readonly to: Spec }[] = [
   {
-    what: 'its volumes when the claim asks for memory',
+    what: 'its volumes when the spec switches to memory',
     from: { storage: { size: '2Gi', storageClassName: 'slow' } },
     to: { storage: { medium: 'Memory', size: '256Mi' } },
   },
@@ -60,13 +61,13 @@ const changes: readonly { readonly what: string; readonly from: Spec; readonly t
     to: { storage: { medium: '', size: '1Gi', storageClassName: 'fast' } },
   },
   {
-    what: 'its memory when the claim asks for volumes',
+    what: 'its in-memory storage when the spec switches to volumes',
     from: { storage: { medium: 'Memory', size: '256Mi' } },
     to: { storage: { medium: '', size: '100Gi' } },
   },
 ];
 
-/** Where the members keep their data now, where the next ones would, and which certificates they use. */
+/** The storage of current and future members, and the certificates that they use. */
 const homes = ({ pods, members, volumes }: Stage): unknown => ({
   pods: pods.map(({ metadata, spec }) => [metadata.name, spec?.volumes?.find(({ name }) => name === DATA_VOLUME)]),
   volumes: volumes.map(({ metadata, spec }) => [metadata.name, spec?.storageClassName, spec?.resources]),
@@ -97,9 +98,10 @@ describe('a running cluster keeps', () => {
   test('its TLS. Lost: the status of every object', () =>
     keepsAll({ tls: both }, (stage) => losses['the status of every object']?.(stage, { tls: null })));
 
-  // Crossplane may write the old owner back to orphaned objects, which are then deleted with the old claim (docs/decisions/0009).
+  // Crossplane may write the old owner reference back to orphaned objects, which are then garbage-collected with the
+  // old EtcdCluster (docs/design/deletion.md#orphaning).
   for (const replicas of [1, 3]) {
-    test(`its data. Lost: the EtcdQuorum and the EtcdMembers of ${replicas}, after which the claim asks for memory`, async () => {
+    test(`its data when the spec switches to memory. Lost: the EtcdQuorum and all ${replicas} EtcdMembers`, async () => {
       const stage = openStage();
       stage.apply({ replicas });
       await stage.settled();

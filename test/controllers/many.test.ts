@@ -22,8 +22,8 @@ import { CLUSTER, NAMESPACE, openStage } from './stage.ts';
 
 const CLUSTERS = 500;
 
-/** The runtime forms one cluster. The test then copies its objects five hundred times under other names. */
-test('a pass over each of five hundred settled clusters writes nothing', async (t) => {
+/** The controller bootstraps one cluster, whose objects are then copied 500 times under different names. */
+test('reconciling 500 steady-state clusters writes nothing', async (t) => {
   const stage = openStage();
   stage.apply({});
   await stage.settled();
@@ -138,7 +138,7 @@ test('a pass over each of five hundred settled clusters writes nothing', async (
     etcd,
     probe: stage.etcd.probe,
     peers: { isNameMissing: () => assert.fail('no takeover'), greet: () => assert.fail('no takeover') },
-    handshake: () => assert.fail('a settled cluster needs no TLS handshake'),
+    handshake: () => assert.fail('a steady-state cluster needs no TLS handshake'),
     agentImage: undefined,
     installation: DEFAULT_INSTALLATION,
     secrets,
@@ -146,7 +146,7 @@ test('a pass over each of five hundred settled clusters writes nothing', async (
     clock: stage.clock,
     announce: silent,
     log: { debug: silent, info: silent, warn: silent, error: silent },
-    drawToken: () => assert.fail('a settled cluster needs no new names'),
+    drawToken: () => assert.fail('a steady-state cluster needs no new tokens'),
     revisions: new Map(),
     lastSeen: new Map(),
     silent: new Map(),
@@ -168,8 +168,10 @@ test('a pass over each of five hundred settled clusters writes nothing', async (
   const later = Math.min(await round(), await round());
   globalThis.gc?.();
   const grown = (process.memoryUsage().heapUsed - heap) / 2 ** 20;
-  t.diagnostic(`${CLUSTERS} clusters: first round ${first.toFixed(0)} ms, later ones ${later.toFixed(0)} ms`);
-  t.diagnostic(`${(later / CLUSTERS).toFixed(2)} ms a pass; caches and memory of passes: ${grown.toFixed(0)} MiB`);
+  t.diagnostic(`${CLUSTERS} clusters: first round ${first.toFixed(0)} ms, later rounds ${later.toFixed(0)} ms`);
+  t.diagnostic(
+    `${(later / CLUSTERS).toFixed(2)} ms per reconcile; caches and reconciler state: ${grown.toFixed(0)} MiB`,
+  );
   assert.equal(store.version, before, 'nothing was written');
   await Promise.all(watches.map((cache) => cache.stop()));
 });

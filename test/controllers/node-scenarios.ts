@@ -1,4 +1,6 @@
-/** Stories of lost nodes, some of which return: what the runtime repairs, and what it must not touch. */
+/**
+ * Node failure scenarios, in some of which the node returns: what the controller repairs and what it must leave alone.
+ */
 import assert from 'node:assert/strict';
 import { EtcdError } from '../../runtime/ports/etcd.ts';
 import { resources } from '../../runtime/ports/kube.ts';
@@ -9,14 +11,14 @@ import { CLUSTER, type Stage } from './stage.ts';
 
 const MINUTE = 60_000;
 
-/** A member that does not lead, so that the story is about its node and not about an election. */
+/** Picks a follower, so that the scenario tests the node failure and not an election. */
 const follower = (stage: Stage): number => (stage.leader() + 1) % 3;
 const nodeOf = (stage: Stage, ordinal: number): string => stage.kubelet.nodeOf(stage.podOf(ordinal).metadata.name);
 
 const ready = (stage: Stage, ordinal: number) =>
   stage.member(ordinal).status?.conditions?.find(({ type }) => type === 'Ready');
 
-/** Whether another member on another node serves in this slot. */
+/** Whether a replacement member on another node is serving in this slot. */
 const replaced =
   (ordinal: number, old: string | undefined, away: string) =>
   async (stage: Stage): Promise<boolean> => {
@@ -33,7 +35,7 @@ const replaced =
     );
   };
 
-/** Checks that the runtime has replaced no member. Restarts are allowed. */
+/** Asserts that no member was replaced. Restarts are allowed. */
 const assertNoReplacement = (stage: Stage): void => {
   assert.equal(stage.steps.get('RemoveMember') ?? 0, 0, 'no member is removed');
   assert.equal(stage.steps.get('Retire') ?? 0, 0, 'nothing is deleted');
@@ -41,7 +43,7 @@ const assertNoReplacement = (stage: Stage): void => {
 
 export const nodeScenarios: readonly Scenario[] = [
   {
-    name: 'replaces a member whose node is away for longer than --node-patience',
+    name: 'replaces a member whose node is unreachable for longer than --node-patience',
     before: bootstrappedWith(),
     play: async (stage) => {
       const lost = follower(stage);
@@ -54,8 +56,12 @@ export const nodeScenarios: readonly Scenario[] = [
         new RegExp(`node ${away} has not been ready since .*replaced from`),
       );
       await stage.pass(9 * MINUTE);
-      assert.equal((await stage.membership())?.members.length, 3, 'a node that reboots takes minutes');
-      await stage.until(replaced(lost, memberID, away), 'another member took its place');
+      assert.equal(
+        (await stage.membership())?.members.length,
+        3,
+        'the member is kept, because a reboot can take minutes',
+      );
+      await stage.until(replaced(lost, memberID, away), 'the member is replaced');
       // The node returns with its old Pod and volume, which the cluster no longer needs.
       stage.kubelet.restoreNode(away);
       await stage.settled();
@@ -78,7 +84,7 @@ export const nodeScenarios: readonly Scenario[] = [
       assert.notEqual(
         stage.podOf(lost).metadata.deletionTimestamp,
         undefined,
-        'Kubernetes has deleted the Pod, which cannot end without its node',
+        'Kubernetes has deleted the Pod, which stays Terminating without its node',
       );
       stage.kubelet.restoreNode(away);
       await stage.settled();
@@ -90,7 +96,7 @@ export const nodeScenarios: readonly Scenario[] = [
     immortal: true,
   },
   {
-    name: 'replaces a member at once when its Node is deleted, and does not wait for the end of its Pod',
+    name: 'replaces a member as soon as its Node is deleted, without waiting for its Pod to terminate',
     before: bootstrappedWith(),
     play: async (stage) => {
       const lost = follower(stage);
@@ -99,7 +105,7 @@ export const nodeScenarios: readonly Scenario[] = [
       stage.kubelet.loseNode(away);
       await stage.pass(MINUTE);
       stage.kubelet.dropNode(away);
-      await stage.until(replaced(lost, memberID, away), 'another member took its place', MINUTE);
+      await stage.until(replaced(lost, memberID, away), 'the member is replaced', MINUTE);
     },
     ends: async (stage) => {
       await stage.pass(MINUTE);
@@ -109,7 +115,7 @@ export const nodeScenarios: readonly Scenario[] = [
     },
   },
   {
-    name: 'replaces a member whose node is out of service, because its volume exists only there',
+    name: 'replaces a member whose node is out of service, because its volume is local to that node',
     before: bootstrappedWith(),
     play: async (stage) => {
       const lost = follower(stage);
@@ -117,13 +123,13 @@ export const nodeScenarios: readonly Scenario[] = [
       const away = nodeOf(stage, lost);
       stage.kubelet.loseNode(away);
       stage.kubelet.declareOff(away);
-      await stage.until(replaced(lost, memberID, away), 'another member took its place', MINUTE);
+      await stage.until(replaced(lost, memberID, away), 'the member is replaced', MINUTE);
     },
     ends: canaryLives,
     immortal: true,
   },
   {
-    name: 'replaces a member with data in memory one minute after it lost its node',
+    name: 'replaces an in-memory member one minute after its node is lost',
     before: bootstrappedWith({ storage: { medium: 'Memory', size: '256Mi' } }),
     play: async (stage) => {
       const lost = follower(stage);
@@ -134,14 +140,14 @@ export const nodeScenarios: readonly Scenario[] = [
       assert.equal(
         (await stage.membership())?.members.length,
         3,
-        'the node may only be cut off, so no member is removed',
+        'no member is removed yet, because the node may only be partitioned',
       );
-      await stage.until(replaced(lost, memberID, away), 'another member took its place', MINUTE);
+      await stage.until(replaced(lost, memberID, away), 'the member is replaced', MINUTE);
     },
     ends: canaryLives,
   },
   {
-    name: 'adds a learner anew that lost its node before it could vote',
+    name: 're-adds a learner that lost its node before promotion',
     before: bootstrappedWith(),
     play: async (stage) => {
       stage.between(async (call, happen) => {
@@ -156,14 +162,18 @@ export const nodeScenarios: readonly Scenario[] = [
       });
       stage.edit({ replicas: 4 });
       const learner = stage.steps.get('Promote') ?? 0;
-      await stage.until(({ steps }) => (steps.get('Promote') ?? 0) > learner, 'the learner has all data');
+      await stage.until(({ steps }) => (steps.get('Promote') ?? 0) > learner, 'the learner has caught up');
       const away = nodeOf(stage, 3);
       const shared = [0, 1, 2].filter((ordinal) => nodeOf(stage, ordinal) === away);
       assert.equal(shared.length, 1, 'a voter runs on the same node');
       stage.between(undefined);
       stage.kubelet.loseNode(away);
       stage.kubelet.dropNode(away);
-      await stage.until(async () => (await stage.membership())?.members.length === 4, 'four members', 10 * MINUTE);
+      await stage.until(
+        async () => (await stage.membership())?.members.length === 4,
+        'etcd lists four members',
+        10 * MINUTE,
+      );
       await stage.settled();
       await stage.pass(MINUTE);
       for (const ordinal of [...shared, 3]) assert.notEqual(nodeOf(stage, ordinal), away);
@@ -172,7 +182,7 @@ export const nodeScenarios: readonly Scenario[] = [
     immortal: true,
   },
   {
-    name: 'never replaces a member because no node has room for it',
+    name: 'never replaces a member just because it is unschedulable',
     before: bootstrappedWith(),
     play: async (stage) => {
       const lost = follower(stage);
@@ -200,7 +210,7 @@ export const nodeScenarios: readonly Scenario[] = [
         stage.kubelet.loseNode(away);
         stage.kubelet.dropNode(away);
       }
-      await stage.until(() => stage.quorum?.status?.phase === 'QuorumLost', 'lost');
+      await stage.until(() => stage.quorum?.status?.phase === 'QuorumLost', 'quorum is lost');
       await stage.pass(30 * MINUTE);
       assertNoReplacement(stage);
       assert.equal(stage.volumes.length, 3, 'all volumes are kept');
@@ -211,17 +221,21 @@ export const nodeScenarios: readonly Scenario[] = [
     immortal: true,
   },
   {
-    name: 'finishes the deletion of a claim although the node of a member is away',
+    name: "finishes deleting an EtcdCluster while a member's node is unreachable",
     before: bootstrappedWith({ storage: { size: '1Gi', retainFor: '0h' } }),
     play: async (stage) => {
       const away = nodeOf(stage, follower(stage));
       stage.kubelet.loseNode(away);
       await stage.pass(MINUTE);
       stage.remove(resources.etcdclusters, CLUSTER, 'Foreground');
-      await stage.until(() => stage.members.length === 1, 'the others are gone');
+      await stage.until(() => stage.members.length === 1, 'the other EtcdMembers are gone');
       await stage.pass(5 * MINUTE);
-      assert.equal(stage.members.length, 1, 'the node may still come back and end its Pod');
-      await stage.until(() => stage.etcdCluster === undefined && stage.members.length === 0, 'gone', 10 * MINUTE);
+      assert.equal(stage.members.length, 1, 'the node may still return and terminate its Pod');
+      await stage.until(
+        () => stage.etcdCluster === undefined && stage.members.length === 0,
+        'the cluster is gone',
+        10 * MINUTE,
+      );
       stage.kubelet.restoreNode(away);
       await stage.until(() => stage.pods.length + stage.volumes.length === 0, 'nothing is left behind');
     },

@@ -1,4 +1,4 @@
-/** A policy's refusal, with the simulated Crossplane and the runtime together. */
+/** Tests rejection by an EtcdPolicy, with the fake Crossplane and the controller together. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { conditionOf } from '../../functions/composing/conditions.ts';
@@ -15,7 +15,7 @@ const crds = {
   namespaced: false,
 };
 
-test('a deleted cluster does not return while a policy refuses it, and returns with its data after the correction', async (t) => {
+test('a deleted cluster does not resume while a policy rejects it, and resumes with its data once the policy is relaxed', async (t) => {
   const stage = openStage();
   t.after(() => stage.close());
   const putPolicy = (spec: JsonObject) =>

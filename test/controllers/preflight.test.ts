@@ -1,4 +1,4 @@
-/** No healthy member is stopped before the API server has accepted its successor in a dry run, and its placement is possible. */
+/** A healthy member is only stopped once its replacement Pod has passed a server-side dry run and can be scheduled. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { Pod } from 'kubernetes-types/core/v1.js';
@@ -13,7 +13,7 @@ import { storeSnapshot } from './recovery-scenarios.ts';
 import { CLUSTER, type Stage } from './stage.ts';
 import { condition } from './tls-scenarios.ts';
 
-/** Rejects the Pods for which `objection` returns a message. */
+/** Rejects the Pods for which the callback returns a message. */
 const rejectPods = (stage: Stage, objection: (pod: Pod) => string | undefined, status = 403): void =>
   stage.store.admitBy((object) => {
     const message = object.kind === 'Pod' ? objection(object as unknown as Pod) : undefined;
@@ -27,11 +27,11 @@ const limits = (memory: string) => ({ resources: { limits: { memory } } });
 const podUIDs = (stage: Stage) => stage.pods.map(({ metadata }) => metadata.uid);
 
 const stalled = async (stage: Stage, reason: string, message: RegExp): Promise<void> => {
-  await stage.until((now) => condition(now, 'Stalled')?.reason === reason, `Stalled has the reason ${reason}`);
+  await stage.until((now) => condition(now, 'Stalled')?.reason === reason, `Stalled has reason ${reason}`);
   assert.match(condition(stage, 'Stalled')?.message ?? '', message);
 };
 
-/** Applies an edit that is held, and checks that it has cost no Pod. */
+/** Applies an edit that must be held, and asserts that no Pod was deleted. */
 const held = async (stage: Stage, edit: Record<string, unknown>, reason: string, message: RegExp): Promise<void> => {
   const before = podUIDs(stage);
   stage.edit(edit);
@@ -45,14 +45,14 @@ const held = async (stage: Stage, edit: Record<string, unknown>, reason: string,
 
 describe('a rollout', () => {
   for (const [what, spec] of [
-    ['an only member', { replicas: 1 }],
-    ['members in memory', { storage: { medium: 'Memory', size: '1Gi' } }],
+    ['a single member', { replicas: 1 }],
+    ['in-memory members', { storage: { medium: 'Memory', size: '1Gi' } }],
   ] as const) {
     it(
-      `keeps ${what} running while the new Pod is refused, and continues when it is admitted`,
+      `keeps ${what} running while the new Pod is rejected, and continues once it is admitted`,
       withCluster(spec, async (stage) => {
         rejectPods(stage, limitRange);
-        // For data in memory, the size of the storage is added to the limit.
+        // For in-memory members, the storage size is added to the memory limit.
         await held(stage, limits('storage' in spec ? '1Gi' : '2Gi'), 'PodRefused', /keeps running.*maximum memory/);
         stage.store.admitBy(undefined);
         await stage.settled();
@@ -63,7 +63,7 @@ describe('a rollout', () => {
   }
 
   it(
-    'stops between two members in memory when admission changes meanwhile',
+    'stops between two in-memory members if admission starts rejecting Pods midway',
     withCluster({ storage: { medium: 'Memory', size: '1Gi' } }, async (stage) => {
       rejectPods(stage, (pod) => (stage.pods.some(memoryLimit) ? limitRange(pod) : undefined));
       stage.edit(limits('1Gi'));
@@ -81,7 +81,7 @@ describe('a rollout', () => {
   );
 
   it(
-    'stops no member while the dry run fails, and names that cause once it is late',
+    'stops no member while the dry run fails, and reports the cause after the progress deadline',
     withCluster({ replicas: 1, progressDeadlineSeconds: 60 }, async (stage) => {
       const before = podUIDs(stage);
       rejectPods(stage, () => 'the server is shutting down', 503);
@@ -93,7 +93,7 @@ describe('a rollout', () => {
   );
 
   it(
-    'passes a ResourceQuota that has room only once the old Pod is gone, and is held by one that has not',
+    'proceeds under a ResourceQuota that has room once the old Pod is gone, and is held by one that does not',
     withCluster({ replicas: 1, ...limits('1Gi') }, async (stage) => {
       rejectPods(stage, (pod) => {
         const [requested, used] = [memoryLimit(pod), stage.pods.map(memoryLimit)[0] ?? '0'];
@@ -127,7 +127,7 @@ describe('a rollout', () => {
   );
 
   it(
-    'lets volumes grow while it is held',
+    'still expands volumes while it is held',
     withCluster({ storage: { size: '1Gi' } }, async (stage) => {
       await held(stage, { nodeSelector: { disk: 'ssd' } }, 'Unschedulable', /nodeSelector/);
       stage.edit({ storage: { size: '4Gi' } });
@@ -151,11 +151,11 @@ describe('a rollout', () => {
 });
 
 it(
-  'reports a missing Pod that a webhook which is down keeps from being created',
+  'reports a missing Pod that cannot be created because a webhook is down',
   withCluster({}, async (stage) => {
     rejectPods(stage, () => 'Internal error occurred: failed calling webhook "mesh.example.com"', 500);
     stage.remove(resources.pods, stage.podOf(1).metadata.name);
-    await stage.until((now) => condition(now, 'Degraded')?.reason === 'PodRefused', 'the refusal is reported');
+    await stage.until((now) => condition(now, 'Degraded')?.reason === 'PodRefused', 'the rejection is reported');
     assert.equal(condition(stage, 'Ready')?.status, 'False');
     stage.store.admitBy(undefined);
     await stage.settled();
@@ -163,7 +163,7 @@ it(
 );
 
 it(
-  'keeps a member whose EtcdMember was deleted while its replacement is refused, until the cluster shrinks',
+  'keeps a member whose EtcdMember was deleted while its replacement is rejected, until the cluster is scaled down',
   withCluster({ replicas: 5 }, async (stage) => {
     rejectPods(stage, () => 'violates PodSecurity');
     stage.remove(resources.etcdmembers, `${CLUSTER}-1`);
@@ -181,11 +181,11 @@ describe('a recovery', () => {
       stage.remove(resources.persistentvolumeclaims, metadata.name);
       stage.remove(resources.pods, metadata.name);
     }
-    await stage.until(({ quorum }) => quorum?.status?.loss !== undefined, 'the quorum is lost');
+    await stage.until(({ quorum }) => quorum?.status?.loss !== undefined, 'quorum is lost');
     return stage.quorum?.status?.clusterID ?? '';
   };
   const recovers = async (stage: Stage, lostID: string): Promise<void> => {
-    await stage.until(({ quorum }) => quorum?.status?.clusterID !== lostID, 'the cluster has another ID');
+    await stage.until(({ quorum }) => quorum?.status?.clusterID !== lostID, 'the cluster has a new ID');
     await stage.settled();
     await canaryLives(stage);
   };
@@ -196,7 +196,7 @@ describe('a recovery', () => {
     [{ snapshot: 'nightly' }, (pod: Pod) => !isSeed(pod)],
   ] as const) {
     it(
-      `from a ${Object.keys(from)} keeps the survivor while the ${refused === isSeed ? 'seed' : 'member'} Pod is refused`,
+      `from a ${Object.keys(from)} keeps the survivor while the ${refused === isSeed ? 'seed' : 'member'} Pod is rejected`,
       withCluster({}, async (stage) => {
         await storeSnapshot(stage);
         const clusterID = await loseTwoMembers(stage);
@@ -212,7 +212,7 @@ describe('a recovery', () => {
   }
 
   it(
-    'runs under a ResourceQuota that demands a CPU limit of every container',
+    'runs under a ResourceQuota that requires a CPU limit on every container',
     withCluster({ resources: { limits: { cpu: '1', memory: '1Gi' } } }, async (stage) => {
       rejectPods(stage, ({ spec }) =>
         [...(spec?.initContainers ?? []), ...(spec?.containers ?? [])].every(({ resources }) => resources?.limits?.cpu)
@@ -240,14 +240,14 @@ describe('a restore in place', () => {
   };
 
   it(
-    'fails without stopping the cluster if the restored member would be refused',
+    'fails without stopping the cluster if the restored member would be rejected',
     withCluster({}, (stage) => {
       rejectPods(stage, (pod) => (pod.metadata?.labels?.[LABELS.role] === SEED_ROLE ? undefined : 'denied by policy'));
       return fails(stage, 'PodRefused', /could not start.*denied by policy/);
     }),
   );
 
-  // The fake scheduler ignores affinity and takes the nodes in turn, so the second volume is on node-1.
+  // The fake scheduler ignores affinity and assigns nodes round-robin, so the second volume is on node-1.
   const matchExpressions = [{ key: 'kubernetes.io/hostname', operator: 'In', values: ['node-0'] }];
   const nodeAffinity = {
     requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms: [{ matchExpressions }] },
@@ -279,7 +279,7 @@ describe('kubectl etcd plan', () => {
     );
 
   it(
-    'predicts a refused Pod and an impossible placement, and creates nothing',
+    'predicts a rejected Pod and an impossible placement without creating anything',
     withCluster({}, async (stage) => {
       rejectPods(stage, limitRange);
       const version = stage.store.version;
@@ -298,7 +298,7 @@ describe('kubectl etcd plan', () => {
   );
 
   it(
-    'says that admission is unknown to a user who may not create Pods',
+    'reports that it cannot check admission for a user who is not allowed to create Pods',
     withCluster({}, async (stage) => {
       rejectPods(stage, () => 'User "tenant" cannot create resource "pods" in API group ""');
       const { code, said } = await ask(stage, 'resources.limits.memory=2Gi');

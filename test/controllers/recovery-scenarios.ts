@@ -1,4 +1,4 @@
-/** Stories of lost clusters that continue from a snapshot. */
+/** Scenarios in which a lost cluster is recovered from a snapshot. */
 import assert from 'node:assert/strict';
 import { API_VERSION, inUseName, LABELS, memberName } from '../../api/names.ts';
 import { resources } from '../../runtime/ports/kube.ts';
@@ -58,7 +58,7 @@ const isBack =
     quorum?.status?.clusterID !== lostID && quorum?.status?.operation === undefined;
 
 const comesBack = (where: string, spec: Record<string, unknown>): Scenario => ({
-  name: `continues ${where} from the last snapshot after a person's consent, and reports which revisions are lost`,
+  name: `recovers ${where} from the latest snapshot after confirmation, and reports which revisions were lost`,
   before: async (stage) => {
     stage.apply({ replicas: 1, ...spec });
     await stage.settled();
@@ -72,11 +72,11 @@ const comesBack = (where: string, spec: Record<string, unknown>): Scenario => ({
   play: async (stage) => {
     const clusterID = stage.quorum?.status?.clusterID ?? '';
     stage.edit({ recovery: { snapshot: 'nightly', clusterID, acceptDataLoss: true } });
-    await stage.until(isBack(clusterID), 'the cluster has another ID');
+    await stage.until(isBack(clusterID), 'the cluster has a new ID');
     await stage.settled();
   },
   ends: async (stage) => {
-    assert.equal(await stage.read('canary'), 'alive', 'the data of the snapshot is there');
+    assert.equal(await stage.read('canary'), 'alive', "the snapshot's data is restored");
     assert.equal(await stage.read('later'), undefined, 'later data is lost');
     const { recovered = [], clusterID } = stage.quorum?.status ?? {};
     assert.equal(recovered.length, 1);
@@ -87,7 +87,7 @@ const comesBack = (where: string, spec: Record<string, unknown>): Scenario => ({
     assert.equal(lost?.fromRevision, String(BigInt(revisionBefore) + 1n));
     assert.ok(
       BigInt(lost?.toRevision ?? 0) > BigInt(revisionBefore),
-      'the runtime remembered the last revision of the lost cluster',
+      'the controller recorded the last revision of the lost cluster',
     );
     assert.ok(BigInt(revisionAfter) > BigInt(lost?.toRevision ?? 0) + 999_999_999n, 'no revision is used twice');
     assert.equal((await stage.membership())?.members.length, 1);
@@ -95,17 +95,17 @@ const comesBack = (where: string, spec: Record<string, unknown>): Scenario => ({
   },
 });
 
-/** Takes a snapshot of a cluster with passwords, and then changes the password of root. */
+/** Takes a snapshot of a cluster with authentication enabled, and then rotates the root password. */
 const changePasswordAfterSnapshot = async (stage: Stage): Promise<void> => {
   bringCertificates(stage);
   password(stage, 'first');
   stage.apply({ replicas: 1, tls: both, ...authOn });
-  await stage.until(({ quorum }) => quorum?.status?.authEnabled === true, 'etcd requires passwords');
+  await stage.until(({ quorum }) => quorum?.status?.authEnabled === true, 'authentication is enabled');
   await stage.settled();
   await stage.put('canary', 'alive');
   await storeSnapshot(stage);
   password(stage, 'second');
-  await stage.until(async (one) => (await accepts(one, 'second')).join() === 'true', 'root has another password');
+  await stage.until(async (one) => (await accepts(one, 'second')).join() === 'true', 'the root password is rotated');
   await stage.settled();
 };
 
@@ -116,7 +116,7 @@ const consent = (stage: Stage): void => {
 
 export const recoveryScenarios: readonly Scenario[] = [
   {
-    name: "continues from a snapshot on a volume to which a person gave this cluster's label",
+    name: "recovers from a snapshot on a volume that a user gave this cluster's label",
     play: async (stage) => {
       stage.apply({ replicas: 1 });
       await stage.settled();
@@ -131,7 +131,7 @@ export const recoveryScenarios: readonly Scenario[] = [
       );
       const clusterID = stage.quorum?.status?.clusterID ?? '';
       stage.edit({ recovery: { snapshot: 'nightly', clusterID, acceptDataLoss: true } });
-      await stage.until(isBack(clusterID), 'the cluster has another ID');
+      await stage.until(isBack(clusterID), 'the cluster has a new ID');
       await stage.settled();
       stage.remove(resources.persistentvolumeclaims, 'backups');
     },
@@ -139,7 +139,7 @@ export const recoveryScenarios: readonly Scenario[] = [
     immortal: true,
   },
   {
-    name: "continues from a snapshot with root's former password, and sets the password of the Secret",
+    name: 'recovers from a snapshot that has the previous root password, and sets the password from the Secret',
     before: async (stage) => {
       await changePasswordAfterSnapshot(stage);
       loseEverything(stage);
@@ -151,7 +151,7 @@ export const recoveryScenarios: readonly Scenario[] = [
     play: async (stage) => {
       const lostID = stage.quorum?.status?.clusterID ?? '';
       consent(stage);
-      await stage.until(isBack(lostID), 'the cluster has another ID');
+      await stage.until(isBack(lostID), 'the cluster has a new ID');
       await stage.settled();
     },
     ends: async (stage) => {
@@ -161,7 +161,7 @@ export const recoveryScenarios: readonly Scenario[] = [
     },
   },
   {
-    name: 'asks for the password of the snapshot if it knows none that fits, and continues with it',
+    name: "asks for the snapshot's root password if no known one matches, and continues with it",
     before: async (stage) => {
       await changePasswordAfterSnapshot(stage);
       loseEverything(stage);
@@ -177,12 +177,12 @@ export const recoveryScenarios: readonly Scenario[] = [
       await untilStalled(stage, 'AuthCredentialsRejected');
       assert.match(condition(stage, 'Stalled')?.message ?? '', /the data comes from pvc:\/\/backups/);
       password(stage, 'first');
-      await stage.until(isBack(lostID), 'the cluster has another ID');
+      await stage.until(isBack(lostID), 'the cluster has a new ID');
       await stage.settled();
       password(stage, 'third');
       await stage.until(
         async (one) => (await accepts(one, 'third')).join() === 'true',
-        'the password is changed as usual',
+        'the password is rotated as usual',
       );
       await stage.settled();
     },
@@ -192,7 +192,7 @@ export const recoveryScenarios: readonly Scenario[] = [
   comesBack('on a volume', {}),
   comesBack('in memory', { storage: { medium: 'Memory', size: '256Mi' } }),
   {
-    name: 'leaves a lost cluster untouched if the snapshot cannot be read, and waits for its members again',
+    name: 'leaves a lost cluster untouched if the snapshot is unreadable, and goes back to waiting for its members',
     before: async (stage) => {
       stage.apply({});
       await stage.settled();
@@ -207,7 +207,7 @@ export const recoveryScenarios: readonly Scenario[] = [
       const clusterID = stage.quorum?.status?.clusterID ?? '';
       stage.edit({ recovery: { snapshot: 'nightly', clusterID, acceptDataLoss: true } });
       await stage.until((one) => available(one).includes('-seed'), 'the failure is reported');
-      assert.equal(stage.podOf(2).metadata.uid, survivor, 'the survivor still runs');
+      assert.equal(stage.podOf(2).metadata.uid, survivor, 'the survivor is still running');
       for (const { metadata } of stage.store.list(resources.nodes)) stage.kubelet.restoreNode(metadata.name ?? '');
       await stage.settled();
     },

@@ -17,7 +17,7 @@ const eventsOf = (stage: Stage, kind = 'EtcdCluster'): string[] =>
 const condition = (stage: Stage, type: string) => stage.quorum?.status?.conditions?.find((one) => one.type === type);
 
 describe('conditions, events and the disruption budget', () => {
-  test('the events of the claim describe each step of forming the cluster once', async () => {
+  test('the EtcdCluster gets one event for each stage of the bootstrap', async () => {
     const stage = await bootstrapped();
     assert.deepEqual(eventsOf(stage), ['Normal Bootstrapping', 'Normal Bootstrapping', 'Normal Serving']);
     const [attempt, clusterID, serving] = stage.announced.map(({ message }) => message);
@@ -27,7 +27,7 @@ describe('conditions, events and the disruption budget', () => {
     stage.close();
   });
 
-  test('each reason in events and conditions has an explanation in api/reasons.ts', async () => {
+  test('every reason in events and conditions is documented in api/reasons.ts', async () => {
     const stage = await bootstrapped();
     stage.kubelet.kill(stage.podOf(0).metadata.name);
     stage.edit({ replicas: 2 });
@@ -44,32 +44,32 @@ describe('conditions, events and the disruption budget', () => {
     stage.close();
   });
 
-  test('the conditions have the message of the API server while a quota refuses Pods', async () => {
+  test("the conditions include the API server's message while a quota rejects Pods", async () => {
     const stage = openStage();
     stage.between(async (call, happen) => {
       if (!call.what.startsWith('create pods')) return happen();
       throw new KubeError('Forbidden', 'create pods: Forbidden (403): exceeded quota: pods', { status: 403 });
     });
     stage.apply({});
-    await stage.until(() => condition(stage, 'Synced')?.reason === 'PodRefused', 'the refusal is reported');
+    await stage.until(() => condition(stage, 'Synced')?.reason === 'PodRefused', 'the rejection is reported');
     assert.equal(condition(stage, 'Synced')?.status, 'False');
     assert.match(condition(stage, 'Synced')?.message ?? '', /exceeded quota/);
     assert.equal(condition(stage, 'Degraded')?.status, 'True');
     stage.between(undefined);
     await stage.settled();
     assert.equal(condition(stage, 'Synced')?.status, 'True');
-    assert.equal(stage.volumes.length, 3, 'the refused attempts have left no volumes');
+    assert.equal(stage.volumes.length, 3, 'the rejected attempts left no volumes behind');
     stage.close();
   });
 
-  test('another refused write has a reason of its own', async () => {
+  test('any other rejected write is reported as WriteRefused', async () => {
     const stage = openStage();
     stage.between(async (call, happen) => {
       if (!call.what.startsWith('apply poddisruptionbudgets')) return happen();
       throw new KubeError('Forbidden', 'apply poddisruptionbudgets: Forbidden (403)', { status: 403 });
     });
     stage.apply({});
-    await stage.until(() => condition(stage, 'Synced')?.reason === 'WriteRefused', 'the refusal is reported');
+    await stage.until(() => condition(stage, 'Synced')?.reason === 'WriteRefused', 'the rejection is reported');
     stage.close();
   });
 
@@ -77,19 +77,19 @@ describe('conditions, events and the disruption budget', () => {
     ['TooManyLearners', 'EtcdRefused'],
     ['Timeout', 'ClusterUnreachable'],
   ] as const satisfies [EtcdErrorReason, string][]) {
-    test(`${refusal} of etcd is reported as ${reason}`, async () => {
+    test(`the etcd error ${refusal} is reported as ${reason}`, async () => {
       const stage = await bootstrapped();
       stage.between(async (call, happen) => {
         if (call.what !== 'memberAddLearner') return happen();
         throw new EtcdError({ reason: refusal, operation: call.what, url: '', detail: '', mayHaveHappened: false });
       });
       stage.edit({ replicas: 4 });
-      await stage.until(() => condition(stage, 'Synced')?.reason === reason, 'the refusal is reported');
+      await stage.until(() => condition(stage, 'Synced')?.reason === reason, 'the error is reported');
       stage.close();
     });
   }
 
-  test('a Pod that finds no node is reported in one event of the member and one of the claim', async () => {
+  test('an unschedulable Pod causes one event on the EtcdMember and one on the EtcdCluster', async () => {
     const stage = await bootstrapped({ replicas: 3 });
     stage.kubelet.refuse(/-3-/);
     stage.edit({ replicas: 4 });
@@ -102,7 +102,7 @@ describe('conditions, events and the disruption budget', () => {
     stage.close();
   });
 
-  test('the disruption budget allows the eviction of one member at a time, and belongs to the claim', async () => {
+  test('the disruption budget allows evicting one member at a time, and is owned by the EtcdCluster', async () => {
     for (const [spec, minAvailable, policy] of [
       [{ replicas: 3 }, 2, 'AlwaysAllow'],
       [{ replicas: 5 }, 3, 'AlwaysAllow'],
@@ -123,7 +123,7 @@ describe('conditions, events and the disruption budget', () => {
     }
   });
 
-  test('a cluster of one member has no disruption budget, which would block every drain', async () => {
+  test('a single-member cluster has no disruption budget, because it would block every drain', async () => {
     const stage = await bootstrapped({ replicas: 1 });
     const least = () => stage.budget?.spec?.minAvailable;
     assert.equal(least(), undefined);
@@ -134,19 +134,19 @@ describe('conditions, events and the disruption budget', () => {
     await stage.settled();
     assert.equal(least(), undefined);
     assert.equal(stage.budget, undefined);
-    assert.deepEqual(stage.quorum?.spec.resourceRefs ?? [], [], 'the reference goes with it');
+    assert.deepEqual(stage.quorum?.spec.resourceRefs ?? [], [], 'the reference is removed too');
     stage.close();
   });
 
-  test('the conditions report a lost quorum until it is back', async () => {
+  test('the conditions report quorum loss until quorum is restored', async () => {
     const stage = await bootstrapped();
     const nodes = ['node-0', 'node-1'];
     for (const node of nodes) stage.kubelet.loseNode(node);
-    await stage.until(() => stage.quorum?.status?.phase === 'QuorumLost', 'lost');
+    await stage.until(() => stage.quorum?.status?.phase === 'QuorumLost', 'quorum is lost');
     assert.equal(condition(stage, 'Available')?.reason, 'QuorumLost');
     const { members } = stage;
     await stage.pass(600_000);
-    assert.equal(stage.volumes.length, 3, 'nothing is deleted meanwhile');
+    assert.equal(stage.volumes.length, 3, 'nothing is deleted in the meantime');
     assert.deepEqual(
       stage.members.map(({ metadata }) => metadata.uid),
       members.map(({ metadata }) => metadata.uid),

@@ -1,4 +1,4 @@
-/** Stories in which a snapshot replaces the data of a running cluster, and stories in which this fails. */
+/** Scenarios for successful and failed in-place restores. */
 import assert from 'node:assert/strict';
 import type { EtcdRestoreStatus } from '../../api/generated/etcdrestore.gen.ts';
 import { ANNOTATIONS, incarnationName } from '../../api/names.ts';
@@ -11,7 +11,7 @@ import { both, bringCertificates } from './tls-secrets.ts';
 
 const KEY = 'backups/last.db';
 
-/** Makes a cluster whose data has changed since its snapshot. */
+/** Creates a cluster whose data has changed since its snapshot. */
 const changedSinceSnapshot =
   (spec: Record<string, unknown> = {}) =>
   async (stage: Stage): Promise<void> => {
@@ -40,7 +40,7 @@ const ownData = async (stage: Stage): Promise<void> => {
   assert.equal(await stage.read('before'), 'overwritten');
   assert.equal(await stage.read('after'), 'the snapshot');
   const made = stage.volumes.filter(({ metadata }) => metadata.annotations?.[ANNOTATIONS.clusterID] === undefined);
-  assert.deepEqual(made, [], 'nothing that the restore made is left');
+  assert.deepEqual(made, [], 'nothing created by the restore remains');
 };
 const volumesOf = (stage: Stage, clusterID: string | undefined): string[] =>
   stage.volumes
@@ -48,11 +48,11 @@ const volumesOf = (stage: Stage, clusterID: string | undefined): string[] =>
     .map(({ metadata }) => metadata.name)
     .toSorted();
 
-/** Begins a restore whose member finds no node when it has to serve. */
+/** Starts a restore whose restored member will be unschedulable. */
 const beginRestoreWithoutNode = async (stage: Stage): Promise<void> => {
   stage.kubelet.refuse(/-seed$/);
   stage.restore('back', KEY);
-  await stage.until(({ quorum }) => quorum?.status?.restoring?.incarnation !== undefined, 'it has begun');
+  await stage.until(({ quorum }) => quorum?.status?.restoring?.incarnation !== undefined, 'the restore has started');
   const { target = '', incarnation = '' } = stage.quorum?.status?.restoring ?? {};
   stage.kubelet.refuse(new RegExp(`^${incarnationName(target, incarnation)}$`));
 };
@@ -98,18 +98,18 @@ export const restoreScenarios: readonly Scenario[] = [
       await stage.until(reached('Complete'), 'the restore is complete');
       await stage.settled();
       stage.edit({ replicas: 3 });
-      await stage.until(({ members }) => members.length === 3, 'the slots of the removed members are gone');
+      await stage.until(({ members }) => members.length === 3, 'the EtcdMembers of the removed members are gone');
       await stage.settled();
       const kept = volumesOf(stage, clusterID);
       const { uid } = stage.member(1).metadata;
       stage.remove(resources.etcdmembers, stage.member(1).metadata.name);
       await stage.until(
         ({ members }) => members.every(({ metadata }) => metadata.uid !== uid),
-        'the slot is a new one',
+        'the EtcdMember is recreated',
       );
       await stage.settled();
       assert.equal(kept.length, 5);
-      assert.deepEqual(volumesOf(stage, clusterID), kept, 'the old volumes stay as long as the EtcdRestore');
+      assert.deepEqual(volumesOf(stage, clusterID), kept, 'the old volumes are kept as long as the EtcdRestore exists');
       stage.remove(resources.etcdrestores, 'back');
       await stage.until((now) => volumesOf(now, clusterID).length === 0, 'the old volumes are gone');
     },
@@ -117,14 +117,17 @@ export const restoreScenarios: readonly Scenario[] = [
     immortal: true,
   },
   {
-    name: "restores data with root's former password, and sets the password of the Secret",
+    name: 'restores a snapshot that has the previous root password, and sets the password from the Secret',
     before: async (stage) => {
       bringCertificates(stage);
       password(stage, 'first');
       await changedSinceSnapshot({ tls: both, ...authOn })(stage);
-      await stage.until(({ quorum }) => quorum?.status?.authEnabled === true, 'etcd requires passwords');
+      await stage.until(({ quorum }) => quorum?.status?.authEnabled === true, 'authentication is enabled');
       password(stage, 'second');
-      await stage.until(async (one) => (await accepts(one, 'second')).join() === 'true', 'root has another password');
+      await stage.until(
+        async (one) => (await accepts(one, 'second')).join() === 'true',
+        'the root password is rotated',
+      );
       await stage.settled();
     },
     play: async (stage) => {
@@ -142,7 +145,7 @@ export const restoreScenarios: readonly Scenario[] = [
     name: 'keeps serving the old data if the snapshot is damaged',
     before: changedSinceSnapshot(),
     play: async (stage) => {
-      stage.kubelet.spoil(`pvc://backups/${KEY}`, 'SnapshotDamaged: it has SHA-256 00, its manifest says 01');
+      stage.kubelet.spoil(`pvc://backups/${KEY}`, 'SnapshotDamaged: its SHA-256 is 00, but its manifest has 01');
       const pods = stage.pods.map(({ metadata }) => metadata.uid);
       stage.restore('back', KEY);
       await stage.until(reached('Failed'), 'the restore has failed');
@@ -158,7 +161,7 @@ export const restoreScenarios: readonly Scenario[] = [
     ends: ownData,
   },
   {
-    name: 'returns to the old data if the restored member never serves',
+    name: 'rolls back to the old data if the restored member never becomes ready',
     before: changedSinceSnapshot(),
     play: async (stage) => {
       await beginRestoreWithoutNode(stage);
@@ -167,15 +170,18 @@ export const restoreScenarios: readonly Scenario[] = [
       assert.equal(reasonOf(stage), 'RestoreFailed');
     },
     ends: ownData,
-    // The story takes five minutes in small steps, and the next one makes the same writes.
+    // This scenario covers five minutes in small steps, and the next one performs the same writes.
     immortal: true,
   },
   {
-    name: 'returns to the old data if a person deletes the EtcdRestore while the restored member starts',
+    name: 'rolls back to the old data if the EtcdRestore is deleted while the restored member is starting',
     before: changedSinceSnapshot(),
     play: async (stage) => {
       await beginRestoreWithoutNode(stage);
-      await stage.until(({ quorum }) => quorum?.status?.operation?.step === 'starting', 'the restored member starts');
+      await stage.until(
+        ({ quorum }) => quorum?.status?.operation?.step === 'starting',
+        'the restored member is starting',
+      );
       stage.remove(resources.etcdrestores, 'back');
       await stage.settled();
       assert.equal(stage.quorum?.status?.pastRestores?.at(-1)?.reason, 'RestoreGivenUp');
@@ -183,16 +189,16 @@ export const restoreScenarios: readonly Scenario[] = [
     ends: ownData,
   },
   {
-    name: 'deletes the new Pod and volume if a person deletes the EtcdRestore while the snapshot is being checked',
+    name: 'deletes the new Pod and volume if the EtcdRestore is deleted while the snapshot is being verified',
     before: changedSinceSnapshot(),
     play: async (stage) => {
       stage.kubelet.refuse(/-seed$/);
       stage.restore('back', KEY);
       await stage.until(reached('Verifying'), 'the snapshot is being verified');
-      await stage.until(({ pods }) => pods.length === 4, 'a Pod is to fill the new volume');
+      await stage.until(({ pods }) => pods.length === 4, 'the seed Pod exists');
       await stage.until(
         (now) => statusOf(now).conditions?.[0]?.message?.includes('nodes are available') === true,
-        'the EtcdRestore reports that the Pod finds no node',
+        'the EtcdRestore reports that the seed Pod is unschedulable',
       );
       stage.remove(resources.etcdrestores, 'back');
       await stage.settled();
@@ -202,19 +208,19 @@ export const restoreScenarios: readonly Scenario[] = [
     ends: ownData,
   },
   {
-    name: 'replaces a member that lost its volume while a snapshot is being checked, and then restores the snapshot',
+    name: 'replaces a member that loses its volume while a snapshot is being verified, and then restores the snapshot',
     before: changedSinceSnapshot(),
     play: async (stage) => {
       stage.kubelet.refuse(/-seed$/);
       stage.restore('back', KEY);
-      await stage.until(({ pods }) => pods.length === 4, 'a Pod is to fill the new volume');
+      await stage.until(({ pods }) => pods.length === 4, 'the seed Pod exists');
       const lost = stage.podOf(2).metadata.name;
       stage.remove(resources.pods, lost);
       stage.remove(resources.persistentvolumeclaims, lost);
       await stage.until(async () => {
         const found = await stage.membership();
         return found?.members.length === 3 && found.members.every(({ name }) => name !== lost && name !== '');
-      }, 'it was replaced, with the verification still under way');
+      }, 'the member is replaced while verification is still in progress');
       assert.equal(statusOf(stage).phase, 'Verifying');
       stage.kubelet.refuse(undefined);
       await stage.until(reached('Complete'), 'the restore is complete');
@@ -224,7 +230,7 @@ export const restoreScenarios: readonly Scenario[] = [
     immortal: true,
   },
   {
-    name: 'does not restore a snapshot again when a person applies the same EtcdRestore again',
+    name: 'does not restore a second time when the same EtcdRestore is reapplied',
     before: changedSinceSnapshot(),
     play: async (stage) => {
       const clusterID = stage.quorum?.status?.clusterID ?? '';
@@ -234,7 +240,7 @@ export const restoreScenarios: readonly Scenario[] = [
       stage.remove(resources.etcdrestores, 'back');
       await stage.settled();
       stage.restore('back', KEY, clusterID);
-      await stage.until(reached('Failed'), 'the other one is refused');
+      await stage.until(reached('Failed'), 'the reapplied restore is rejected');
       assert.equal(reasonOf(stage), 'RestoreRefused');
       await stage.settled();
       assert.equal(await stage.read('since'), 'the restore');
@@ -243,22 +249,22 @@ export const restoreScenarios: readonly Scenario[] = [
     immortal: true,
   },
   {
-    name: 'restores one snapshot at a time and none in a paused cluster, and refuses one for data that is gone',
+    name: 'runs one restore at a time, waits while the cluster is paused, and rejects a restore for a stale cluster ID',
     before: changedSinceSnapshot(),
     play: async (stage) => {
       stage.edit({ replicas: 0 });
-      await stage.until(({ pods }) => pods.length === 0, 'it is paused');
+      await stage.until(({ pods }) => pods.length === 0, 'the cluster is paused');
       stage.restore('back', KEY);
-      await stage.until((now) => reasonOf(now) === 'ClusterPaused', 'the restore says that it waits');
+      await stage.until((now) => reasonOf(now) === 'ClusterPaused', 'the restore reports that it is waiting');
       stage.kubelet.refuse(/-seed$/);
       stage.edit({ replicas: 3 });
-      await stage.until(reached('Verifying'), 'it goes on');
+      await stage.until(reached('Verifying'), 'the restore proceeds');
       await stage.pass(1_000);
       stage.restore('other', KEY);
-      await stage.until((now) => reasonOf(now, 'other') === 'RestoreWaiting', 'the other one waits');
+      await stage.until((now) => reasonOf(now, 'other') === 'RestoreWaiting', 'the second restore is waiting');
       stage.kubelet.refuse(undefined);
-      await stage.until(reached('Complete'), 'the first is complete');
-      await stage.until(reached('Failed', 'other'), 'the other restore names a cluster that no longer exists');
+      await stage.until(reached('Complete'), 'the first restore is complete');
+      await stage.until(reached('Failed', 'other'), 'the second restore fails because its cluster ID no longer exists');
       assert.equal(reasonOf(stage, 'other'), 'RestoreRefused');
       await stage.settled();
     },

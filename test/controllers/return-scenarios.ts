@@ -1,4 +1,4 @@
-/** Stories in which a deleted cluster comes back on its volumes, or in which these volumes are deleted in the end. */
+/** Scenarios in which a deleted cluster resumes from its retained volumes, or those volumes expire. */
 import assert from 'node:assert/strict';
 import { LABELS } from '../../api/names.ts';
 import { KubeError, resources } from '../../runtime/ports/kube.ts';
@@ -18,12 +18,12 @@ const deleted = async (stage: Stage, volumes = 3): Promise<void> => {
 const gone = async (stage: Stage, volumes = 3): Promise<void> => {
   await stage.until(
     ({ etcdCluster, members, pods }) => etcdCluster === undefined && members.length + pods.length === 0,
-    'all but the volumes is gone',
+    'only the volumes remain',
   );
   assertGone(stage, volumes);
 };
 
-/** Does something in the very moment in which an object has changed in this way. */
+/** Runs an action once, synchronously with the first object change that matches. */
 const once = async (stage: Stage, isIt: (object: Obj) => boolean, act: () => void): Promise<void> => {
   let done = false;
   stage.store.onChange(({ object }) => {
@@ -34,7 +34,7 @@ const once = async (stage: Stage, isIt: (object: Obj) => boolean, act: () => voi
   await stage.until(() => done, 'the object has changed');
 };
 
-/** The ID of the cluster before it was deleted. */
+/** Asserts that the cluster has the same ID as before its deletion. */
 const hasReturned = async (stage: Stage, clusterID: string | undefined): Promise<void> => {
   assert.ok(clusterID !== undefined);
   assert.equal(stage.quorum?.status?.clusterID, clusterID, 'it is the same cluster');
@@ -49,7 +49,10 @@ const allIsBack = async (stage: Stage): Promise<void> => {
   );
 };
 
-/** Forms a cluster in memory, which cannot use the volume of the deleted one. Returns a function that ends the protection. */
+/**
+ * Bootstraps an in-memory cluster, which cannot use the deleted cluster's volume, while deleting that volume is
+ * forbidden. Returns a function that allows the deletion.
+ */
 const withProtectedExpiredVolume = async (stage: Stage): Promise<() => void> => {
   await deleted(stage, 1);
   await stage.pass(3 * DAY - 60_000);
@@ -69,7 +72,7 @@ const withProtectedExpiredVolume = async (stage: Stage): Promise<() => void> => 
 
 export const returnScenarios: readonly Scenario[] = [
   {
-    name: 'brings a deleted cluster back with its data when its claim is applied again',
+    name: 'resumes a deleted cluster with its data when the EtcdCluster is reapplied',
     before: bootstrappedWith(),
     play: async (stage) => {
       const clusterID = stage.quorum?.status?.clusterID;
@@ -81,7 +84,7 @@ export const returnScenarios: readonly Scenario[] = [
     ends: allIsBack,
   },
   {
-    name: 'brings a deleted cluster back when its claim is applied again at once, while the old members still end',
+    name: 'resumes a deleted cluster when the EtcdCluster is reapplied while the old members are still terminating',
     before: bootstrappedWith(),
     play: async (stage) => {
       const clusterID = stage.quorum?.status?.clusterID;
@@ -93,7 +96,7 @@ export const returnScenarios: readonly Scenario[] = [
     ends: allIsBack,
   },
   {
-    name: 'brings a cluster back that was deleted again before its members had started',
+    name: 'resumes a cluster that was deleted a second time before its members had started',
     before: bootstrappedWith(),
     play: async (stage) => {
       const clusterID = stage.quorum?.status?.clusterID;
@@ -112,12 +115,12 @@ export const returnScenarios: readonly Scenario[] = [
     ends: allIsBack,
   },
   {
-    name: 'brings a cluster back although a person deletes its EtcdQuorum during the return',
+    name: 'resumes a cluster even if its EtcdQuorum is deleted midway',
     before: bootstrappedWith(),
     play: async (stage) => {
       const clusterID = stage.quorum?.status?.clusterID;
       await deleted(stage);
-      // The claim gets the cluster ID while the volumes wait for the other EtcdMembers.
+      // The EtcdCluster gets the cluster ID while the volumes wait for the other EtcdMembers.
       stage.apply({ replicas: 1 });
       await once(
         stage,
@@ -130,7 +133,7 @@ export const returnScenarios: readonly Scenario[] = [
     ends: allIsBack,
   },
   {
-    name: 'brings a cluster back although a person took the label of its member from a volume',
+    name: 'resumes a cluster even if the member label was removed from a volume',
     before: bootstrappedWith({ replicas: 1 }),
     play: async (stage) => {
       const clusterID = stage.quorum?.status?.clusterID;
@@ -147,7 +150,7 @@ export const returnScenarios: readonly Scenario[] = [
     immortal: true,
   },
   {
-    name: 'notes on a volume that its member votes right after the promotion, since only volumes with notes outlive a cluster',
+    name: 'annotates a volume right after its member is promoted, because only annotated volumes are retained',
     before: bootstrappedWith({ replicas: 1 }),
     play: async (stage) => {
       stage.edit({ replicas: 2 });
@@ -158,7 +161,7 @@ export const returnScenarios: readonly Scenario[] = [
     immortal: true,
   },
   {
-    name: 'brings a cluster of three back for a claim of one member, and makes it smaller only then',
+    name: 'resumes all three members before scaling down when the EtcdCluster is reapplied with one replica',
     before: bootstrappedWith(),
     play: async (stage) => {
       const clusterID = stage.quorum?.status?.clusterID;
@@ -170,7 +173,7 @@ export const returnScenarios: readonly Scenario[] = [
     ends: allIsBack,
   },
   {
-    name: 'continues on the volumes although the claim names the snapshot with which the cluster once began',
+    name: 'resumes from the retained volumes even if the spec names a snapshot to bootstrap from',
     before: bootstrappedWith({ replicas: 1 }),
     play: async (stage) => {
       const clusterID = stage.quorum?.status?.clusterID;
@@ -184,7 +187,7 @@ export const returnScenarios: readonly Scenario[] = [
     immortal: true,
   },
   {
-    name: 'keeps volumes with retention Retain without an end, and brings the cluster back on them',
+    name: 'keeps volumes indefinitely with retention Retain, and resumes the cluster from them',
     before: bootstrappedWith({ replicas: 1, storage: { size: '1Gi', retention: 'Retain' } }),
     play: async (stage) => {
       const clusterID = stage.quorum?.status?.clusterID;
@@ -210,7 +213,7 @@ export const returnScenarios: readonly Scenario[] = [
     ends: assertGone,
   },
   {
-    name: 'repairs a new cluster while Kubernetes refuses to delete the expired volumes of the one before',
+    name: "repairs a new cluster while the deletion of its predecessor's expired volumes is forbidden",
     before: bootstrappedWith({ replicas: 1, storage: { size: '1Gi' } }),
     play: async (stage) => {
       await withProtectedExpiredVolume(stage);
@@ -224,7 +227,7 @@ export const returnScenarios: readonly Scenario[] = [
     immortal: true,
   },
   {
-    name: 'still reports a lost quorum while Kubernetes refuses to delete expired volumes, and deletes them later',
+    name: 'still reports quorum loss while the deletion of expired volumes is forbidden, and deletes them later',
     before: bootstrappedWith({ replicas: 1, storage: { size: '1Gi' } }),
     play: async (stage) => {
       const allow = await withProtectedExpiredVolume(stage);

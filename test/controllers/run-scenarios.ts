@@ -4,15 +4,17 @@ import { deathsOf, runScenario } from './deaths.ts';
 import type { Scenario } from './scenario.ts';
 import { scenarios } from './scenarios.ts';
 
-/** Plays the story again until the runtime has died at all its writes. The end must always be the same. */
+/**
+ * Reruns the scenario until the controller has crashed at all of its writes. The final state must always be the same.
+ */
 const playWithDeaths = async (scenario: Scenario): Promise<void> => {
   const { ending, writes } = await runScenario(scenario);
-  assert.ok(writes.length > 0, 'the runtime writes something in this story');
+  assert.ok(writes.length > 0, 'the controller writes something in this scenario');
   let left = deathsOf(writes);
   while (left.size > 0) {
     const { ending: found, died } = await runScenario(scenario, left);
-    assert.ok(died.length > 0, `the story does not reach these deaths: ${[...left].join('; ')}`);
-    assert.deepEqual(found, ending, `died ${died.join('; ')}`);
+    assert.ok(died.length > 0, `the scenario does not reach these crash points: ${[...left].join('; ')}`);
+    assert.deepEqual(found, ending, `crashed ${died.join('; ')}`);
     left = new Set([...left].filter((death) => !died.includes(death)));
   }
 };

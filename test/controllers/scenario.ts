@@ -1,13 +1,13 @@
 import type { Stage } from './stage.ts';
 
 export type Scenario = {
-  /** The name of the test: what the runtime does, in the present tense. */
+  /** The test title: what the controller does, in the present tense. */
   readonly name: string;
-  /** Prepares the cluster. The runtime does not die here, because other stories cover these steps. */
+  /** Sets up the cluster. No crashes are injected here, because other scenarios cover these steps. */
   readonly before?: (stage: Stage) => Promise<void>;
   readonly play: (stage: Stage) => Promise<void>;
-  /** Checks the end of the story. It must hold even if the runtime died on the way. */
+  /** Verifies the final state, which must hold even if the controller crashed along the way. */
   readonly ends?: (stage: Stage) => Promise<void> | void;
-  /** The runtime does not die in this story, because another one makes the same calls. */
+  /** Skips crash injection, usually because another scenario makes the same calls. */
   readonly immortal?: true;
 };

@@ -1,6 +1,6 @@
 /**
- * Whole stories of a cluster, in which a person edits objects and faults happen. Each has the same end, even if the runtime dies
- * several times on the way.
+ * Cluster lifecycle scenarios with user edits and faults. Each must reach the same final state even if the controller
+ * crashes several times along the way.
  */
 import assert from 'node:assert/strict';
 import { LABELS, ROLE_VOTER } from '../../api/names.ts';
@@ -28,7 +28,7 @@ const writable = (stage: Stage): Promise<boolean> =>
     () => true,
     () => false,
   );
-/** The volumes are deleted together with the claim. */
+/** A spec whose volumes are deleted together with the EtcdCluster. */
 const gone = { storage: { size: '1Gi', retainFor: '0h' } };
 const memory = { storage: { medium: 'Memory', size: '256Mi' } };
 
@@ -52,7 +52,7 @@ const bootstraps: readonly Scenario[] = [
   [9, memory, 'in memory'],
 ].map(
   ([replicas, spec, where]): Scenario => ({
-    name: `forms a cluster of ${String(replicas)} ${String(where)}`,
+    name: `bootstraps a ${String(replicas)}-member cluster ${String(where)}`,
     play: async (stage) => {
       stage.apply({ replicas, ...(spec as object) });
       await stage.settled();
@@ -75,7 +75,7 @@ export const scenarios: readonly Scenario[] = [
   ...takeoverScenarios,
   ...earlyVolumeScenarios,
   {
-    name: 'adds members and replaces one while no client writes, so that etcd sends new members a snapshot',
+    name: 'adds and replaces members that receive a Raft snapshot while no client is writing',
     before: (stage) => bootstrapped(stage, { replicas: 1 }),
     play: async (stage) => {
       stage.etcd.sendSnapshots();
@@ -91,7 +91,7 @@ export const scenarios: readonly Scenario[] = [
     },
   },
   {
-    name: 'puts the labels back on a Pod and on a volume from which a person took them',
+    name: 'restores labels that were removed from a Pod and a volume',
     before: (stage) => bootstrapped(stage, {}),
     play: async (stage) => {
       const pod = stage.podOf(1).metadata;
@@ -106,15 +106,15 @@ export const scenarios: readonly Scenario[] = [
       });
       const labelled = ({ metadata: { labels } }: Stored<KubeObject>): boolean =>
         [LABELS.member, 'app.kubernetes.io/name'].every((key) => labels?.[key] !== undefined);
-      await stage.until(({ volumes, pods }) => [...volumes, ...pods].every(labelled), 'they have their labels');
+      await stage.until(({ volumes, pods }) => [...volumes, ...pods].every(labelled), 'the labels are restored');
       await stage.settled();
-      assert.equal(stage.podOf(1).metadata.uid, pod.uid, 'the runtime did not replace the Pod');
+      assert.equal(stage.podOf(1).metadata.uid, pod.uid, 'the controller did not replace the Pod');
       assert.equal(stage.podOf(2).metadata.name, volume);
     },
     ends: canaryLives,
   },
   {
-    name: 'enlarges the volumes when the claim asks for it',
+    name: 'expands the volumes when the storage size is increased',
     before: (stage) => bootstrapped(stage, { storage: { size: '1Gi' } }),
     play: async (stage) => {
       stage.edit({ storage: { size: '2Gi' } });
@@ -126,11 +126,11 @@ export const scenarios: readonly Scenario[] = [
     },
   },
   {
-    name: 'forms a new cluster only after the last volume of an orphaned cluster is gone',
+    name: 'bootstraps a new cluster only after the last volume of an orphaned cluster is gone',
     before: (stage) => bootstrapped(stage, {}),
     play: async (stage) => {
       stage.remove(resources.etcdclusters, CLUSTER, 'Orphan');
-      await stage.until(({ etcdCluster }) => etcdCluster === undefined, 'the claim is gone');
+      await stage.until(({ etcdCluster }) => etcdCluster === undefined, 'the EtcdCluster is gone');
       for (const { metadata } of stage.members) stage.remove(resources.etcdmembers, metadata.name);
       await stage.until(({ members }) => members.length === 0, 'the EtcdMembers are gone');
       const [last, ...others] = stage.volumes.map(({ metadata }) => metadata.name).toReversed();
@@ -147,7 +147,7 @@ export const scenarios: readonly Scenario[] = [
     immortal: true,
   },
   {
-    name: "does not change a disruption budget that has the cluster's name and belongs to another application, and reports it",
+    name: "reports, but does not modify, another application's disruption budget that has the cluster's name",
     play: async (stage) => {
       const spec = { maxUnavailable: 1, selector: { matchLabels: { app: 'orders' } } };
       const metadata = { name: CLUSTER, namespace: NAMESPACE };
@@ -161,7 +161,7 @@ export const scenarios: readonly Scenario[] = [
     immortal: true,
   },
   {
-    name: 'starts a member again on its volume after its Pod was deleted',
+    name: 'restarts a member on its volume after its Pod is deleted',
     before: (stage) => bootstrapped(stage, {}),
     play: async (stage) => {
       const before = stage.member(1).status?.memberID;
@@ -174,7 +174,7 @@ export const scenarios: readonly Scenario[] = [
     ends: canaryLives,
   },
   {
-    name: 'takes a restarted member out of the client Service until its identity is checked',
+    name: 'removes a restarted member from the client Service until its identity is verified',
     before: (stage) => bootstrapped(stage, {}),
     play: async (stage) => {
       stage.kubelet.kill(stage.podOf(2).metadata.name);
@@ -186,7 +186,7 @@ export const scenarios: readonly Scenario[] = [
     },
   },
   {
-    name: 'replaces a member whose volume was emptied, after several starts have failed',
+    name: 'replaces a member whose volume was wiped, after several failed starts',
     before: (stage) => bootstrapped(stage, {}),
     play: async (stage) => {
       const pod = stage.podOf(1).metadata.name;
@@ -199,18 +199,18 @@ export const scenarios: readonly Scenario[] = [
       assert.deepEqual(
         stage.quorum?.status?.repairs?.map(({ member, cause, count }) => [member, cause, count]),
         [[stage.member(1).metadata.name, 'VolumeEmpty', 1]],
-        'it counts as one repair, even if the runtime died',
+        'it counts as one repair, even if the controller crashed',
       );
       await canaryLives(stage);
     },
   },
   {
-    name: 'replaces the member whose data differs from that of the majority, and lets clients write again',
+    name: "replaces the member whose data differs from the majority's, and makes the cluster writable again",
     before: (stage) => bootstrapped(stage, {}),
     play: async (stage) => {
       const pod = stage.podOf(1).metadata.name;
       stage.etcd.corrupt(stage.kubelet.diskOf(pod));
-      // etcd may name a good member in its alarm.
+      // The alarm may name a healthy member.
       const named = stage.member(2).status?.memberID;
       assert.ok(named);
       stage.etcd.arm(named, 'CORRUPT');
@@ -225,8 +225,8 @@ export const scenarios: readonly Scenario[] = [
   },
   ...(
     [
-      ['defragments full databases with little data one by one, and then clears the alarm', true],
-      ['finds the space that a compaction freed, although etcd does not count it while it refuses writes', false],
+      ['defragments full but mostly unused databases one at a time, and then disarms the alarm', true],
+      ['reclaims space freed by compaction even though etcd reports it as in use while it rejects writes', false],
     ] as const
   ).map(
     ([name, counted]): Scenario => ({
@@ -249,7 +249,7 @@ export const scenarios: readonly Scenario[] = [
     }),
   ),
   {
-    name: 'starts every member again after all Pods were deleted',
+    name: 'restarts every member after all Pods are deleted',
     before: (stage) => bootstrapped(stage, {}),
     play: async (stage) => {
       for (const { metadata } of stage.pods) stage.remove(resources.pods, metadata.name);
@@ -258,7 +258,7 @@ export const scenarios: readonly Scenario[] = [
     ends: canaryLives,
   },
   {
-    name: 'starts every member again after all Pods were evicted at once',
+    name: 'restarts every member after all Pods are evicted at once',
     before: (stage) => bootstrapped(stage, {}),
     play: async (stage) => {
       for (const { metadata } of stage.pods) stage.kubelet.evict(metadata.name);
@@ -274,7 +274,7 @@ export const scenarios: readonly Scenario[] = [
       await stage.until(
         ({ pods, quorum, last }) =>
           pods.length === 0 && quorum?.status?.phase === 'Paused' && last?.decision.step.do === 'Wait',
-        'paused',
+        'the cluster is paused',
       );
       assert.equal(stage.volumes.length, 3);
       assert.equal(stage.members.length, 3);
@@ -289,7 +289,10 @@ export const scenarios: readonly Scenario[] = [
     play: async (stage) => {
       for (const replicas of [5, 1]) {
         stage.edit({ replicas: 0 });
-        await stage.until(({ pods, quorum }) => pods.length === 0 && quorum?.status?.phase === 'Paused', 'paused');
+        await stage.until(
+          ({ pods, quorum }) => pods.length === 0 && quorum?.status?.phase === 'Paused',
+          'the cluster is paused',
+        );
         stage.edit({ replicas });
         await stage.settled();
         assert.equal((await stage.membership())?.members.length, replicas);
@@ -311,7 +314,7 @@ export const scenarios: readonly Scenario[] = [
     },
   },
   {
-    name: 'scales a memory cluster from three to five',
+    name: 'scales an in-memory cluster from three to five',
     before: (stage) => bootstrapped(stage, memory),
     play: async (stage) => {
       stage.edit({ replicas: 5 });
@@ -325,7 +328,7 @@ export const scenarios: readonly Scenario[] = [
     play: async (stage) => {
       stage.edit({ replicas: 3 });
       await stage.settled();
-      assert.equal(stage.members.length, 3, 'the function dropped the members that left');
+      assert.equal(stage.members.length, 3, 'the function dropped the EtcdMembers of the removed members');
     },
     ends: async (stage) => {
       assert.equal((await stage.membership())?.members.length, 3);
@@ -334,7 +337,7 @@ export const scenarios: readonly Scenario[] = [
     },
   },
   {
-    name: 'scales from three to one, the leader last',
+    name: 'scales from three to one, removing the leader last',
     before: (stage) => bootstrapped(stage, {}),
     play: async (stage) => {
       stage.edit({ replicas: 1 });
@@ -343,17 +346,17 @@ export const scenarios: readonly Scenario[] = [
     ends: canaryLives,
   },
   {
-    name: 'replaces a member that a person deleted',
+    name: 'replaces a member whose EtcdMember is deleted',
     before: (stage) => bootstrapped(stage, {}),
     play: async (stage) => {
       const before = stage.member(0);
       stage.remove(resources.etcdmembers, `${CLUSTER}-0`);
       await stage.until(
         () => stage.get(resources.etcdmembers, `${CLUSTER}-0`)?.metadata.uid !== before.metadata.uid,
-        'gone',
+        'the EtcdMember is gone',
       );
       await stage.settled();
-      assert.notEqual(stage.member(0).status?.memberID, before.status?.memberID, 'another member took its place');
+      assert.notEqual(stage.member(0).status?.memberID, before.status?.memberID, 'the member is replaced');
     },
     ends: async (stage) => {
       assert.equal((await stage.membership())?.members.length, 3);
@@ -362,7 +365,7 @@ export const scenarios: readonly Scenario[] = [
     },
   },
   {
-    name: 'removes a listed member that has no objects left, and then finishes the scale-up that had to wait for this',
+    name: 'removes an etcd member that has no Kubernetes objects, and then completes the scale-up that it blocked',
     before: (stage) => bootstrapped(stage, {}),
     play: async (stage) => {
       await addByHand(stage, `http://${CLUSTER}-7-abcde.${CLUSTER}.${NAMESPACE}.svc:2380`);
@@ -379,12 +382,12 @@ export const scenarios: readonly Scenario[] = [
     },
   },
   {
-    name: 'asks a person about a member that was added under a foreign name, and continues after it was removed',
+    name: 'requires manual action for an unknown member, and continues after it is removed',
     before: (stage) => bootstrapped(stage, {}),
     play: async (stage) => {
       const added = await addByHand(stage, 'http://elsewhere:2380');
       stage.edit({ replicas: 4 });
-      await stage.until(reported('MemberListUnknownMember'), 'the runtime asks about the member');
+      await stage.until(reported('MemberListUnknownMember'), 'the unknown member is reported');
       await stage.pass(60_000);
       assert.equal((await stage.membership())?.members.length, 4, 'no member was added or removed');
       await stage.etcd.clients.dial({ url: stage.kubelet.clientURL(stage.podOf(0).metadata.name) }).memberRemove(added);
@@ -396,18 +399,21 @@ export const scenarios: readonly Scenario[] = [
     },
   },
   {
-    name: 'replaces a member that a person deleted in the foreground',
+    name: 'replaces a member whose EtcdMember is deleted in the foreground',
     before: (stage) => bootstrapped(stage, {}),
     play: async (stage) => {
       const before = stage.member(1).metadata.uid;
       stage.remove(resources.etcdmembers, `${CLUSTER}-1`, 'Foreground');
-      await stage.until(() => stage.get(resources.etcdmembers, `${CLUSTER}-1`)?.metadata.uid !== before, 'gone');
+      await stage.until(
+        () => stage.get(resources.etcdmembers, `${CLUSTER}-1`)?.metadata.uid !== before,
+        'the EtcdMember is gone',
+      );
       await stage.settled();
     },
     ends: canaryLives,
   },
   {
-    name: 'replaces a member with data in memory that lost its Pod',
+    name: 'replaces an in-memory member that lost its Pod',
     before: (stage) => bootstrapped(stage, memory),
     play: async (stage) => {
       stage.remove(resources.pods, stage.podOf(1).metadata.name);
@@ -419,7 +425,7 @@ export const scenarios: readonly Scenario[] = [
     },
   },
   {
-    name: 'replaces a member with data in memory whose Pod was evicted',
+    name: 'replaces an in-memory member whose Pod was evicted',
     before: (stage) => bootstrapped(stage, memory),
     play: async (stage) => {
       stage.kubelet.evict(stage.podOf(0).metadata.name);
@@ -443,7 +449,7 @@ export const scenarios: readonly Scenario[] = [
     },
   },
   {
-    name: 'adds a learner anew that lost its Pod before it could vote',
+    name: 're-adds a learner that lost its Pod before promotion',
     before: (stage) => bootstrapped(stage, memory),
     play: async (stage) => {
       stage.etcd.holdLearners(true);
@@ -451,7 +457,7 @@ export const scenarios: readonly Scenario[] = [
       await stage.until(async () => {
         const learner = (await stage.membership())?.members.find(({ isLearner }) => isLearner);
         return learner !== undefined && stage.pods.length === 4;
-      }, 'a learner starts');
+      }, 'a learner is starting');
       stage.remove(resources.pods, stage.podOf(3).metadata.name);
       stage.etcd.holdLearners(false);
       await stage.settled();
@@ -462,13 +468,13 @@ export const scenarios: readonly Scenario[] = [
     },
   },
   {
-    name: 'takes over the running cluster when an orphaned claim is applied again',
+    name: 'adopts an orphaned running cluster when its EtcdCluster is reapplied',
     before: (stage) => bootstrapped(stage, {}),
     play: async (stage) => {
       const clusterID = stage.quorum?.status?.clusterID;
       stage.remove(resources.etcdclusters, CLUSTER, 'Orphan');
-      await stage.until(() => stage.etcdCluster === undefined, 'the claim is gone');
-      assert.equal(stage.pods.length, 3, 'all Pods still run');
+      await stage.until(() => stage.etcdCluster === undefined, 'the EtcdCluster is gone');
+      assert.equal(stage.pods.length, 3, 'all Pods are still running');
       stage.apply({});
       await stage.settled();
       assert.equal(stage.quorum?.status?.clusterID, clusterID);
@@ -480,15 +486,15 @@ export const scenarios: readonly Scenario[] = [
     },
   },
   {
-    name: 'repairs an orphaned cluster that lost a Pod, and gives it to a claim that is applied later',
+    name: 'repairs an orphaned cluster that lost a Pod, and hands it to an EtcdCluster that is applied later',
     before: (stage) => bootstrapped(stage, {}),
     play: async (stage) => {
       stage.remove(resources.etcdclusters, CLUSTER, 'Orphan');
-      await stage.until(() => stage.etcdCluster === undefined, 'the claim is gone');
+      await stage.until(() => stage.etcdCluster === undefined, 'the EtcdCluster is gone');
       stage.remove(resources.pods, stage.podOf(1).metadata.name);
       await stage.until(
         () => stage.pods.length === 3 && stage.pods.every((pod) => pod.metadata.labels?.[LABELS.role] === 'voter'),
-        'all three members serve without a claim',
+        'all three members are serving without an EtcdCluster',
       );
       stage.apply({});
       await stage.settled();
@@ -497,7 +503,7 @@ export const scenarios: readonly Scenario[] = [
   },
   ...(['Background', 'Foreground'] as const).map(
     (policy): Scenario => ({
-      name: `leaves nothing behind when the claim is deleted in the ${policy.toLowerCase()}`,
+      name: `leaves nothing behind when the EtcdCluster is deleted in the ${policy.toLowerCase()}`,
       before: (stage) => bootstrapped(stage, gone),
       play: async (stage) => {
         stage.remove(resources.etcdclusters, CLUSTER, policy);
@@ -507,18 +513,18 @@ export const scenarios: readonly Scenario[] = [
     }),
   ),
   {
-    name: 'leaves nothing behind when the claim is deleted while the cluster forms',
+    name: 'leaves nothing behind when the EtcdCluster is deleted during bootstrap',
     play: async (stage) => {
       stage.kubelet.refuse(/-2-/);
       stage.apply(gone);
-      await stage.until(() => stage.pods.length === 3, 'it forms');
+      await stage.until(() => stage.pods.length === 3, 'the cluster is bootstrapping');
       stage.remove(resources.etcdclusters, CLUSTER);
       await stage.until(() => stage.members.length === 0 && stage.pods.length === 0, 'everything is gone');
     },
     ends: assertGone,
   },
   {
-    name: 'forms a new cluster when a claim without retention is deleted and applied again at once',
+    name: 'bootstraps a new cluster when an EtcdCluster without retention is deleted and immediately reapplied',
     before: (stage) => bootstrapped(stage, gone),
     play: async (stage) => {
       const clusterID = stage.quorum?.status?.clusterID;
@@ -528,13 +534,13 @@ export const scenarios: readonly Scenario[] = [
       assert.notEqual(stage.quorum?.status?.clusterID, clusterID);
     },
     ends: async (stage) => {
-      assert.equal(await stage.read('canary'), undefined, 'it is another cluster');
+      assert.equal(await stage.read('canary'), undefined, 'it is a new cluster');
       assert.equal(stage.volumes.length, 3);
     },
   },
   ...returnScenarios,
   {
-    name: 'writes the record again after the EtcdQuorum was deleted',
+    name: 'rebuilds the EtcdQuorum status after the EtcdQuorum is deleted',
     before: (stage) => bootstrapped(stage, {}),
     play: async (stage) => {
       const clusterID = stage.quorum?.status?.clusterID;
@@ -557,13 +563,13 @@ export const scenarios: readonly Scenario[] = [
     ends: assertGone,
   },
   {
-    name: 'begins again when a volume is lost before the cluster has formed',
+    name: 'restarts the bootstrap when a volume is lost before it completes',
     play: async (stage) => {
       stage.kubelet.refuse(/-[12]-/);
       stage.apply({});
       await stage.until(
         () => stage.pods.some(({ status }) => status?.phase === 'Running'),
-        'one runs, without a quorum',
+        'one member is running without quorum',
       );
       const volume = stage.volumes.find(({ metadata }) => metadata.labels?.[LABELS.member] === `${CLUSTER}-2`);
       if (volume !== undefined) {
@@ -573,7 +579,7 @@ export const scenarios: readonly Scenario[] = [
           name: volume.metadata.name,
         });
       }
-      await stage.until(() => (stage.quorum?.status?.bootstrap?.attempt ?? 0) > 1, 'a second attempt');
+      await stage.until(() => (stage.quorum?.status?.bootstrap?.attempt ?? 0) > 1, 'a second attempt has started');
       stage.kubelet.refuse(undefined);
       await stage.settled();
     },
@@ -587,7 +593,7 @@ export const scenarios: readonly Scenario[] = [
     before: (stage) => bootstrapped(stage, {}),
     play: async (stage) => {
       const pod = stage.podOf(1);
-      // The volume now has the data of another cluster, in the same directory, as if a person had exchanged it.
+      // Put another cluster's data in the same directory, as if a user had swapped the volume.
       const { name } = pod.metadata;
       stage.remove(resources.pods, name);
       stage.away(2_000);
@@ -605,7 +611,7 @@ export const scenarios: readonly Scenario[] = [
     },
   },
   {
-    name: 'keeps refused data when a person makes the cluster smaller',
+    name: 'retains foreign data when the cluster is scaled down',
     before: (stage) => bootstrapped(stage, {}),
     play: async (stage) => {
       const { name } = stage.podOf(1).metadata;
@@ -613,7 +619,10 @@ export const scenarios: readonly Scenario[] = [
       stage.away(2_000);
       await stage.pass(1_000);
       await foreignData(stage, name);
-      await stage.until(() => stage.member(1).status?.phase === 'Failed' && stage.pods.length === 2, 'it is stopped');
+      await stage.until(
+        () => stage.member(1).status?.phase === 'Failed' && stage.pods.length === 2,
+        'the member is stopped',
+      );
       stage.edit({ replicas: 2 });
       await stage.settled();
     },
@@ -629,14 +638,14 @@ export const scenarios: readonly Scenario[] = [
     },
   },
   {
-    name: 'restarts one member after the other for a change of resources',
+    name: 'restarts members one at a time when resources change',
     before: (stage) => bootstrapped(stage, {}),
     play: async (stage) => {
       const before = new Set(stage.pods.map(({ metadata }) => metadata.uid));
       stage.edit({ resources: { limits: { memory: '512Mi' } } });
       await stage.until(
         ({ pods }) => pods.length === 3 && pods.every(({ metadata }) => !before.has(metadata.uid)),
-        'every Pod is another one',
+        'every Pod is recreated',
       );
       await stage.settled();
     },
@@ -646,7 +655,7 @@ export const scenarios: readonly Scenario[] = [
     },
   },
   {
-    name: 'writes new labels and annotations to running objects and removes old ones, without a restart',
+    name: 'adds and removes labels and annotations on existing objects without a restart',
     before: (stage) =>
       bootstrapped(stage, { additionalMetadata: { labels: { team: 'a' }, annotations: { note: 'x' } } }),
     play: async (stage) => {
@@ -656,7 +665,7 @@ export const scenarios: readonly Scenario[] = [
       assert.deepEqual(
         stage.pods.map(({ metadata }) => metadata.uid),
         uids,
-        'no Pod was made anew',
+        'no Pod was recreated',
       );
     },
     ends: async (stage) => {
@@ -670,7 +679,7 @@ export const scenarios: readonly Scenario[] = [
     },
   },
   {
-    name: 'restarts no member when only the spelling of a value changes',
+    name: 'restarts no member when values change to equivalent ones',
     before: (stage) => bootstrapped(stage, { resources: { requests: { memory: '1Gi' } } }),
     play: async (stage) => {
       const uids = stage.pods.map(({ metadata }) => metadata.uid);
@@ -701,19 +710,19 @@ export const scenarios: readonly Scenario[] = [
     },
   },
   {
-    name: 'moves leadership off a node that is cordoned, before its Pod is evicted',
+    name: 'moves leadership off a cordoned node before its Pod is evicted',
     before: (stage) => bootstrapped(stage, {}),
     play: async (stage) => {
       const before = stage.leader();
       stage.kubelet.cordon(stage.kubelet.nodeOf(stage.podOf(before).metadata.name));
-      await stage.until(() => stage.leader() !== before, 'another member leads');
+      await stage.until(() => stage.leader() !== before, 'another member is the leader');
       await stage.settled();
       assert.equal(stage.pods.length, 3);
     },
     ends: canaryLives,
   },
   {
-    name: "returns to a lower minor version with etcd's own downgrade",
+    name: "downgrades to a lower minor version with etcd's downgrade API",
     before: (stage) => bootstrapped(stage, {}),
     play: async (stage) => {
       stage.edit({ version: '3.5.35' });
@@ -727,12 +736,12 @@ export const scenarios: readonly Scenario[] = [
     },
   },
   {
-    name: 'returns to the higher version when a person undoes a downgrade halfway',
+    name: 'returns to the higher version when a downgrade is reverted halfway',
     before: async (stage) => {
       await bootstrapped(stage, {});
       stage.kubelet.refuse(/-[01]-/);
       stage.edit({ version: '3.5.35' });
-      await stage.until(oneServes('3.5.35'), 'one runs the lower version');
+      await stage.until(oneServes('3.5.35'), 'one member runs the lower version');
     },
     play: async (stage) => {
       stage.edit({ version: '3.6.16' });
@@ -746,24 +755,28 @@ export const scenarios: readonly Scenario[] = [
     },
   },
   {
-    name: 'returns to the lower version when a person undoes an upgrade halfway',
+    name: 'returns to the lower version when an upgrade is reverted halfway',
     before: async (stage) => {
       await bootstrapped(stage, { version: '3.5.35' });
       stage.kubelet.refuse(/-[01]-/);
       stage.edit({ version: '3.6.16' });
-      await stage.until(oneServes('3.6.16'), 'one runs the higher version');
+      await stage.until(oneServes('3.6.16'), 'one member runs the higher version');
     },
     play: async (stage) => {
       stage.edit({ version: '3.5.35' });
       stage.kubelet.refuse(undefined);
       await stage.until(({ quorum }) => quorum?.status?.version === '3.5.35', 'all members run the old version');
       await stage.settled();
-      assert.equal(stage.steps.get('Downgrade'), undefined, 'etcd never changed its data, so it need not rewrite it');
+      assert.equal(
+        stage.steps.get('Downgrade'),
+        undefined,
+        'the storage version never changed, so no downgrade is needed',
+      );
     },
     ends: canaryLives,
   },
   {
-    name: 'starts a member with its old version again until etcd has rewritten its data for the lower one',
+    name: 'restarts a member with its current version until etcd has downgraded its storage version',
     before: (stage) => bootstrapped(stage, {}),
     play: async (stage) => {
       stage.kubelet.refuse(/-1-/);
@@ -771,7 +784,11 @@ export const scenarios: readonly Scenario[] = [
       stage.remove(resources.pods, pod.metadata.name);
       stage.edit({ version: '3.5.35' });
       await stage.pass(20_000);
-      assert.equal(stage.steps.get('Downgrade'), undefined, 'etcd cannot rewrite its data while a member is down');
+      assert.equal(
+        stage.steps.get('Downgrade'),
+        undefined,
+        'etcd cannot downgrade its storage version while a member is down',
+      );
       assert.equal(stage.member(1).spec.version, '3.6.16');
       stage.kubelet.refuse(undefined);
       await stage.until(({ quorum }) => quorum?.status?.version === '3.5.35', 'all members run the lower version');
@@ -781,7 +798,7 @@ export const scenarios: readonly Scenario[] = [
     immortal: true,
   },
   {
-    name: 'undoes a scale-up whose new member finds no node',
+    name: 'reverts a scale-up whose new member is unschedulable',
     before: (stage) => bootstrapped(stage, {}),
     play: async (stage) => {
       stage.kubelet.refuse(/-3-/);
@@ -801,7 +818,10 @@ export const scenarios: readonly Scenario[] = [
     play: async (stage) => {
       stage.kubelet.refuse(/-2-/);
       stage.apply({});
-      await stage.until(({ quorum }) => quorum?.status?.clusterID !== undefined, 'two of three have formed');
+      await stage.until(
+        ({ quorum }) => quorum?.status?.clusterID !== undefined,
+        'two of three members have bootstrapped',
+      );
       await stage.put('canary', 'alive');
       const volume = stage.volumes.find(({ metadata }) => metadata.labels?.[LABELS.member] === `${CLUSTER}-2`);
       assert.ok(volume);
@@ -817,11 +837,14 @@ export const scenarios: readonly Scenario[] = [
     },
   },
   {
-    name: 'waits for the record when the EtcdQuorum is deleted in the middle of a scale-up',
+    name: 'waits for the EtcdQuorum to be rebuilt when it is deleted during a scale-up',
     before: (stage) => bootstrapped(stage, {}),
     play: async (stage) => {
       stage.edit({ replicas: 5 });
-      await stage.until(async () => ((await stage.membership())?.members.length ?? 0) > 3, 'the fourth is listed');
+      await stage.until(
+        async () => ((await stage.membership())?.members.length ?? 0) > 3,
+        'the fourth member is listed',
+      );
       stage.remove(resources.etcdquorums, CLUSTER);
       await stage.settled();
     },
@@ -832,20 +855,20 @@ export const scenarios: readonly Scenario[] = [
     },
   },
   {
-    name: 'replaces a member on a lost node after a person deleted its EtcdMember',
+    name: 'replaces a member on a lost node after its EtcdMember is deleted',
     before: (stage) => bootstrapped(stage, {}),
     play: async (stage) => {
       const pod = stage.podOf(1).metadata.name;
       stage.kubelet.loseNode(stage.kubelet.nodeOf(pod));
       await stage.until(({ quorum }) => quorum?.status?.phase === 'Degraded', 'the loss is reported');
       await stage.pass(60_000);
-      assert.equal((await stage.membership())?.members.length, 3, 'the silent member is still listed');
+      assert.equal((await stage.membership())?.members.length, 3, 'the unreachable member is still listed');
       stage.remove(resources.etcdmembers, `${CLUSTER}-1`);
       await stage.until(
         async () =>
           (await stage.membership())?.members.every(({ name }) => name !== pod) === true &&
           stage.quorum?.status?.phase === 'Running',
-        'another member runs',
+        'the replacement is running',
       );
     },
     ends: canaryLives,
@@ -856,7 +879,7 @@ export const scenarios: readonly Scenario[] = [
   ...restoreScenarios,
   ...seedingScenarios,
   {
-    name: 'makes and deletes nothing while the API server does not serve the claims yet',
+    name: 'creates and deletes nothing while the API server does not serve EtcdClusters yet',
     before: (stage) => bootstrapped(stage, {}),
     play: async (stage) => {
       stage.between(async (call, happen) => {
@@ -880,14 +903,14 @@ export const scenarios: readonly Scenario[] = [
     immortal: true,
   },
   {
-    name: 'waits while a quota refuses Pods, and then forms the cluster',
+    name: 'waits while a quota rejects Pods, and then bootstraps the cluster',
     play: async (stage) => {
       stage.between(async (call, happen) => {
         if (call.what.startsWith('create pods')) throw quota();
         return happen();
       });
       stage.apply({});
-      await stage.until(reported('PodRefused'), 'the refusal is reported');
+      await stage.until(reported('PodRefused'), 'the rejection is reported');
       await stage.pass(60_000);
       stage.between(undefined);
       await stage.settled();
@@ -899,18 +922,18 @@ export const scenarios: readonly Scenario[] = [
     immortal: true,
   },
   {
-    name: "continues from the survivor of a lost quorum after a person's consent, and keeps the old volumes until all members serve",
+    name: 'recovers from the survivor of a quorum loss after confirmation, and keeps the old volumes until all members are serving',
     before: async (stage) => {
       await bootstrapped(stage, {});
       const [first, second] = [stage.podOf(0), stage.podOf(1)];
       const lost = [first, second].map(({ metadata }) => metadata.name);
-      const claims = lost.map((name) => stage.get(resources.persistentvolumeclaims, name));
-      // Two nodes are lost with their disks, and a person deletes their Pods and volumes.
+      const volumes = lost.map((name) => stage.get(resources.persistentvolumeclaims, name));
+      // Two nodes are lost with their disks, and a user deletes their Pods and volumes.
       stage.away(1_000);
       for (const name of lost) stage.remove(resources.pods, name);
-      for (const etcdCluster of claims)
-        if (etcdCluster !== undefined) stage.remove(resources.persistentvolumeclaims, etcdCluster.metadata.name);
-      await stage.until(reported('QuorumLost'), 'quorum is reported lost');
+      for (const volume of volumes)
+        if (volume !== undefined) stage.remove(resources.persistentvolumeclaims, volume.metadata.name);
+      await stage.until(reported('QuorumLost'), 'quorum loss is reported');
       await stage.pass(10_000);
     },
     play: async (stage) => {
@@ -920,7 +943,7 @@ export const scenarios: readonly Scenario[] = [
         [`${CLUSTER}-2`],
       );
       stage.edit({ recovery: { survivor: `${CLUSTER}-2`, clusterID, acceptDataLoss: true } });
-      await stage.until(({ quorum }) => quorum?.status?.clusterID !== clusterID, 'the cluster has another ID');
+      await stage.until(({ quorum }) => quorum?.status?.clusterID !== clusterID, 'the cluster has a new ID');
       await stage.settled();
       await stage.until(({ volumes }) => volumes.length === 3, 'the lost volumes are gone');
     },
@@ -929,7 +952,7 @@ export const scenarios: readonly Scenario[] = [
       const { recovered = [], clusterID } = stage.quorum?.status ?? {};
       assert.equal(recovered.length, 1);
       assert.equal(recovered[0]?.clusterID, clusterID);
-      assert.ok(recovered[0]?.verifiedAt, 'the runtime compared the members before it deleted the old volumes');
+      assert.ok(recovered[0]?.verifiedAt, 'the controller compared the members before it deleted the old volumes');
       assert.equal((await stage.membership())?.members.length, 3);
       assert.equal(stage.volumes.length, 3);
     },
@@ -947,7 +970,7 @@ export const addByHand = async (stage: Stage, url: string): Promise<string> => {
   return (await client.memberAddLearner([url])).memberId;
 };
 
-/** Puts the data of another cluster onto the volume of this Pod, in the directory that the Pod uses. */
+/** Writes another cluster's data to this Pod's volume, in the Pod's data directory. */
 export const foreignData = async (stage: Stage, pod: string): Promise<void> => {
   const volume = stage.get(resources.persistentvolumeclaims, pod);
   assert.ok(volume);

@@ -1,4 +1,4 @@
-/** A cluster is Ready only while a new client can connect, with the security that its spec asks for. */
+/** A cluster is only Ready while a new client can connect with the security that its spec requires. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { ANNOTATIONS, inUseName } from '../../api/names.ts';
@@ -45,17 +45,17 @@ describe('a certificate file', () => {
   const chain = leaf.certificate + intermediate.certificate;
   const glued = leaf.certificate.trimEnd() + intermediate.certificate;
 
-  scenario('reaches members in its normalized form', async (stage) => {
+  scenario('is delivered to members in normalized form', async (stage) => {
     await bootstrappedWithTls(stage);
     bring(stage, 'server', { certificate: glued, key: `Bag Attributes\r\n${leaf.key.replaceAll('\n', '\r\n')}` });
     await stage.pass(1_000);
     assert.deepEqual([inUse(stage, 'tls.crt'), inUse(stage, 'tls.key')], [chain, leaf.key]);
   });
 
-  scenario('that an earlier release has copied as it was is normalized, without a restart', async (stage) => {
+  scenario('that an earlier release copied verbatim is normalized without a restart', async (stage) => {
     await bootstrappedWithTls(stage);
     const before = podUIDs(stage);
-    // The copy is repaired from itself, so the Secret of the user may be unusable meanwhile.
+    // The copy is normalized from its own contents, so this works even while the user's Secret is unusable.
     bring(stage, 'server', { ...leaf, certificate: glued }, authority('other').certificate);
     stage.change(resources.secrets, inUseName(CLUSTER, 'server'), (secret) => {
       secret.data = { ...secret.data, 'tls.crt': btoa(glued), 'tls.key': btoa(leaf.key) };
@@ -80,7 +80,7 @@ describe('a certificate file', () => {
     assert.equal(inUse(stage, 'tls.crt'), renewed);
   });
 
-  scenario('that etcd would refuse is reported, and the copy in use stays', async (stage) => {
+  scenario('that etcd would reject is reported, and the copy in use is kept', async (stage) => {
     await bootstrappedWithTls(stage);
     const weak = issue({ subject: 'weak', issuer: ca, authority: true, sha1: true, ...lasting });
     const { certificate, key } = serverIdentity(weak, of, lasting);
@@ -90,7 +90,7 @@ describe('a certificate file', () => {
     assert.ok(isReady(stage));
   });
 
-  scenario('stays while ca.crt changes from the root to the intermediate CA', async (stage) => {
+  scenario('is kept while ca.crt changes from the root to the intermediate CA', async (stage) => {
     const own = peerIdentity(intermediate, of, lasting);
     const peer = { ...own, certificate: own.certificate + intermediate.certificate };
     bringCertificates(stage);
@@ -105,10 +105,10 @@ describe('a certificate file', () => {
   });
 });
 
-describe('members that refuse new TLS connections', () => {
+describe('members that reject new TLS connections', () => {
   const ERROR = 'tlsv1 alert internal error';
 
-  scenario('are reported soon after a renewal, although the open connections work', async (stage) => {
+  scenario('are reported soon after a renewal, even though open connections still work', async (stage) => {
     await bootstrapped(stage, { tls: serverOnly });
     const before = podUIDs(stage);
     bring(stage, 'server', serverIdentity(ca, of, lasting));
@@ -130,7 +130,7 @@ describe('members that refuse new TLS connections', () => {
     assert.deepEqual(podUIDs(stage), before);
   });
 
-  scenario('are found without any change, and one of three leaves the cluster Available', async (stage) => {
+  scenario('are detected without any change, and one out of three leaves the cluster Available', async (stage) => {
     await bootstrapped(stage, { tls: both });
     await stage.pass(300_000);
     refuseHandshakes(stage, ERROR, [stage.podOf(1)]);
@@ -140,19 +140,19 @@ describe('members that refuse new TLS connections', () => {
     assert.ok(!isReady(stage));
   });
 
-  scenario('are no lost quorum for a runtime that has no open connection', async (stage) => {
+  scenario('are not treated as quorum loss when the controller has no open connection', async (stage) => {
     await bootstrapped(stage, { tls: both });
     refuseHandshakes(stage, ERROR);
     for (const { metadata } of stage.pods) stage.etcd.clients.forget(stage.kubelet.clientURL(metadata.name));
     await untilState(stage, 'CertificatesValid', 'False TLSHandshakeFailed');
-    // With mutual TLS, members may refuse only the certificate of the runtime.
+    // With mutual TLS, the members might be rejecting only the controller's certificate.
     assert.equal(state(stage, 'Available'), 'Unknown TLSHandshakeFailed');
     assert.ok(!isReady(stage));
     refuseHandshakes(stage, undefined);
     await stage.settled();
   });
 
-  scenario('do not make a bootstrap start again', async (stage) => {
+  scenario('do not cause the bootstrap to restart', async (stage) => {
     bringCertificates(stage);
     const refusing = (url: string): void => stage.etcd.refuseHandshakes(url, ERROR);
     for (let host = 1; host < 10; host += 1) refusing(`https://10.64.0.${host}:2379`);
@@ -175,25 +175,28 @@ describe('a cluster', () => {
     assert.ok(!isReady(stage));
   });
 
-  scenario('is Exposed and not Ready until every member enforces TLS, and later client certificates', async (stage) => {
-    await bootstrapped(stage, {});
-    stage.store.onChange(() => {
-      const holds = (type: string) => stage.quorum?.status?.conditions?.find((one) => one.type === type)?.status;
-      assert.ok(holds('SecurityEnforced') !== 'False' || holds('Ready') !== 'True', 'Ready between two restarts');
-    });
-    for (const tls of [serverOnly, both]) {
-      // The first member that restarts finds no node, which holds the rollout.
-      stage.kubelet.refuse(/^demo-/);
-      stage.edit({ tls });
-      await untilState(stage, 'Exposed', 'True TLSNotEnforced');
-      assert.ok(!isReady(stage));
-      stage.kubelet.refuse(undefined);
-      await stage.settled();
-      assert.equal(state(stage, 'Exposed'), 'False NothingExposed');
-    }
-  });
+  scenario(
+    'is Exposed and not Ready until every member enforces TLS, and likewise for client certificates',
+    async (stage) => {
+      await bootstrapped(stage, {});
+      stage.store.onChange(() => {
+        const holds = (type: string) => stage.quorum?.status?.conditions?.find((one) => one.type === type)?.status;
+        assert.ok(holds('SecurityEnforced') !== 'False' || holds('Ready') !== 'True', 'Ready between two restarts');
+      });
+      for (const tls of [serverOnly, both]) {
+        // The first member to restart is unschedulable, which holds the rollout.
+        stage.kubelet.refuse(/^demo-/);
+        stage.edit({ tls });
+        await untilState(stage, 'Exposed', 'True TLSNotEnforced');
+        assert.ok(!isReady(stage));
+        stage.kubelet.refuse(undefined);
+        await stage.settled();
+        assert.equal(state(stage, 'Exposed'), 'False NothingExposed');
+      }
+    },
+  );
 
-  scenario('can turn mutual TLS off, although its members require a certificate until they restart', async (stage) => {
+  scenario('can disable mutual TLS even though its members require a certificate until they restart', async (stage) => {
     await bootstrapped(stage, { tls: both });
     stage.edit({ tls: { client: { ...serverOnly.client, operatorClientSecretRef: null } } });
     await stage.pass(1_000);
@@ -212,7 +215,7 @@ describe('a root password of more than 72 bytes', () => {
     assert.equal(stage.quorum?.status?.readyMembers, 3, 'no member leaves the client Service');
   };
 
-  scenario('keeps a new cluster from starting, as a missing one does', async (stage) => {
+  scenario('keeps a new cluster from starting, like a missing one', async (stage) => {
     bringCertificates(stage);
     stage.apply({ replicas: 3, tls: both, ...authOn });
     await untilState(stage, 'Progressing', 'True SecretMissing');
@@ -232,7 +235,7 @@ describe('a root password of more than 72 bytes', () => {
     await assertUnprotected(stage);
   });
 
-  scenario('does not replace the password in force', async (stage) => {
+  scenario('does not replace the current password', async (stage) => {
     password(stage, 'first');
     await bootstrapped(stage, { tls: both, ...authOn });
     password(stage, LONG);
@@ -240,7 +243,7 @@ describe('a root password of more than 72 bytes', () => {
     assert.deepEqual(await accepts(stage, 'first'), [true]);
   });
 
-  scenario('still logs in, but cannot turn authentication on again', async (stage) => {
+  scenario('still authenticates, but cannot be used to re-enable authentication', async (stage) => {
     password(stage, LONG.slice(0, 72));
     await bootstrapped(stage, { tls: both, ...authOn });
     password(stage, LONG);

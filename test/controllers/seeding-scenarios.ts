@@ -1,4 +1,4 @@
-/** Stories in which a node or Pod is lost while the runtime fills a new volume from a snapshot or from a surviving member. */
+/** Scenarios in which a node or Pod is lost while the controller seeds a new volume from a snapshot or a survivor. */
 import assert from 'node:assert/strict';
 import type { Pod } from 'kubernetes-types/core/v1.js';
 import { incarnationName } from '../../api/names.ts';
@@ -21,19 +21,19 @@ const restoreSays = (stage: Stage): string =>
   stage.restores[0]?.status?.conditions?.map(({ reason, message }) => `${reason}: ${message}`).join('\n') ?? '';
 
 const seedsOf = ({ pods }: Stage): readonly Stored<Pod>[] => pods.filter(({ metadata }) => isSeedPod(metadata));
-/** The seeding Pod that is not being deleted. */
+/** The scheduled seed Pod that is not being deleted. */
 export const seed = (stage: Stage): Stored<Pod> | undefined =>
   seedsOf(stage).find(({ metadata, spec }) => metadata.deletionTimestamp === undefined && spec?.nodeName !== undefined);
 export const begun = (stage: Stage): Promise<void> =>
-  stage.until((now) => seed(now) !== undefined, 'a volume is being filled');
+  stage.until((now) => seed(now) !== undefined, 'a volume is being seeded');
 export const loseSeed = (stage: Stage): string => {
   const away = seed(stage)?.spec?.nodeName ?? '';
   stage.kubelet.loseNode(away);
   return away;
 };
 const clean = (stage: Stage, volumes: number): void => {
-  assert.deepEqual(seedsOf(stage), [], 'no Pod that filled a volume is left');
-  assert.equal(stage.volumes.length, volumes, 'nor any volume that was given up');
+  assert.deepEqual(seedsOf(stage), [], 'no seed Pod remains');
+  assert.equal(stage.volumes.length, volumes, 'no abandoned volume remains');
 };
 
 const stored = async (stage: Stage, spec: Record<string, unknown> = {}): Promise<void> => {
@@ -44,7 +44,7 @@ const stored = async (stage: Stage, spec: Record<string, unknown> = {}): Promise
   await stage.put('after', 'the snapshot');
 };
 
-/** Stores a snapshot of another cluster, and applies a claim that begins with it. */
+/** Stores a snapshot of another cluster, and applies an EtcdCluster that bootstraps from it. */
 export const claimWithSnapshot =
   (replicas: number) =>
   async (stage: Stage): Promise<void> => {
@@ -52,7 +52,7 @@ export const claimWithSnapshot =
     stage.remove(resources.etcdclusters, CLUSTER);
     await stage.until(
       ({ etcdCluster, pods, volumes }) => etcdCluster === undefined && pods.length + volumes.length === 0,
-      'it is gone',
+      'the cluster is gone',
     );
     stage.kubelet.hold(SEEDS);
     stage.apply({ replicas, bootstrap: { restore: { source: { pvc: { claimName: 'backups', subPath: KEY } } } } });
@@ -83,7 +83,7 @@ const replaced = async (stage: Stage): Promise<void> => {
   assert.deepEqual(seedsOf(stage), []);
 };
 const ownData = async (stage: Stage): Promise<void> => {
-  assert.equal(await stage.read('after'), 'the snapshot', 'the cluster has its own data');
+  assert.equal(await stage.read('after'), 'the snapshot', 'the cluster still has its original data');
   clean(stage, 3);
 };
 
@@ -96,7 +96,7 @@ const recovered = async (stage: Stage, lostID: string | undefined): Promise<void
   await stage.until(({ quorum }) => {
     const { clusterID, operation } = quorum?.status ?? {};
     return clusterID !== lostID && operation === undefined;
-  }, 'the cluster has another ID');
+  }, 'the cluster has a new ID');
 };
 const loseEverything = (stage: Stage): void => {
   for (const { metadata } of stage.pods) stage.remove(resources.pods, metadata.name);
@@ -105,15 +105,18 @@ const loseEverything = (stage: Stage): void => {
 
 export const seedingScenarios: readonly Scenario[] = [
   {
-    name: 'begins a restore again on another node when it loses the node on which the first volume is being filled',
+    name: 'restarts a restore on another node when the node of the seed Pod is lost',
     before: claimWithSnapshot(1),
     play: async (stage) => {
       await begun(stage);
       const [first] = stage.volumes;
       const away = loseSeed(stage);
-      await stage.until((now) => said(now).includes(`NodeLost: node ${away} has not been ready since`), 'it is told');
+      await stage.until(
+        (now) => said(now).includes(`NodeLost: node ${away} has not been ready since`),
+        'the lost node is reported',
+      );
       assert.match(said(stage), /begins again on another node from .*Z on, unless the node returns/);
-      await stage.until((now) => degraded(now) === 'NodeLost', 'an alert would notice it', MINUTE / 2);
+      await stage.until((now) => degraded(now) === 'NodeLost', 'Degraded is set, so an alert would fire', MINUTE / 2);
       stage.kubelet.hold(undefined);
       await stage.settled();
       assert.notEqual(
@@ -121,7 +124,7 @@ export const seedingScenarios: readonly Scenario[] = [
         undefined,
       );
       stage.kubelet.restoreNode(away);
-      await stage.until(({ volumes }) => volumes.length === 1, 'what was given up is gone with the return of its node');
+      await stage.until(({ volumes }) => volumes.length === 1, 'the abandoned volume is deleted once its node returns');
       await stage.settled();
     },
     ends: hasBegun(1),
@@ -136,7 +139,7 @@ export const seedingScenarios: readonly Scenario[] = [
       await stage.pass(MINUTE / 2);
       assert.equal(degraded(stage), 'NodeLost');
       stage.kubelet.restoreNode(away);
-      await stage.until((now) => degraded(now) === undefined, 'the same Pod goes on, so the trouble is over', MINUTE);
+      await stage.until((now) => degraded(now) === undefined, 'the same Pod continues and Degraded is cleared', MINUTE);
       stage.kubelet.hold(undefined);
       await stage.settled();
       assert.ok(stage.volumes.some(({ metadata }) => metadata.uid === first?.metadata.uid));
@@ -145,58 +148,58 @@ export const seedingScenarios: readonly Scenario[] = [
     immortal: true,
   },
   {
-    name: 'begins a restore again at once when a person deletes the Node with the new volume',
+    name: 'restarts a restore immediately when the Node with the new volume is deleted',
     before: claimWithSnapshot(3),
     play: async (stage) => {
       await begun(stage);
       const away = loseSeed(stage);
       stage.kubelet.dropNode(away);
       stage.kubelet.hold(undefined);
-      await stage.until(({ quorum }) => quorum?.status?.restored !== undefined, 'it is restored', MINUTE);
+      await stage.until(({ quorum }) => quorum?.status?.restored !== undefined, 'the snapshot is restored', MINUTE);
       await stage.settled();
-      await stage.until(({ volumes }) => volumes.length === 3, 'the volume that was given up is gone');
+      await stage.until(({ volumes }) => volumes.length === 3, 'the abandoned volume is gone');
     },
     ends: hasBegun(3),
     immortal: true,
   },
   {
-    name: 'begins a restore again when it loses the node with the filled volume before the member has started',
+    name: 'restarts a restore when the node with the seeded volume is lost before the member has started',
     before: claimWithSnapshot(3),
     play: async (stage) => {
       await begun(stage);
       stage.kubelet.refuse(MEMBERS);
       const away = seed(stage)?.spec?.nodeName ?? '';
       stage.kubelet.hold(undefined);
-      await stage.until(({ quorum }) => quorum?.status?.operation?.step === 'starting', 'it is filled');
-      await stage.until((now) => seedsOf(now).length === 0, 'the Pod that filled it is gone');
+      await stage.until(({ quorum }) => quorum?.status?.operation?.step === 'starting', 'the volume is seeded');
+      await stage.until((now) => seedsOf(now).length === 0, 'the seed Pod is gone');
       stage.kubelet.loseNode(away);
       stage.kubelet.refuse(undefined);
       await stage.until(
         (now) => said(now).includes(`NodeLost: node ${away}, on which the new volume is,`),
-        'it is told',
+        'the lost node is reported',
       );
       await stage.settled();
       stage.kubelet.restoreNode(away);
-      await stage.until(({ volumes }) => volumes.length === 3, 'the volume that was given up is gone');
+      await stage.until(({ volumes }) => volumes.length === 3, 'the abandoned volume is gone');
     },
     ends: hasBegun(3),
     immortal: true,
   },
   {
-    name: 'fills the volume again when the Pod that fills it is deleted by a person or evicted',
+    name: 'seeds the volume again when the seed Pod is deleted or evicted',
     before: claimWithSnapshot(3),
     play: async (stage) => {
       await begun(stage);
       const { uid, name } = seed(stage)?.metadata ?? {};
       stage.remove(resources.pods, name ?? '');
-      await stage.until((now) => seed(now) !== undefined && seed(now)?.metadata.uid !== uid, 'another one fills it');
+      await stage.until((now) => seed(now) !== undefined && seed(now)?.metadata.uid !== uid, 'a new seed Pod exists');
       await stage.pass(MINUTE / 4);
-      assert.equal(degraded(stage), undefined, 'a restore that goes on is no trouble');
+      assert.equal(degraded(stage), undefined, 'a restore that is progressing is not Degraded');
       stage.kubelet.evict(seed(stage)?.metadata.name ?? '');
-      await stage.until((now) => degraded(now) === 'SeedingFailed', 'it is told');
+      await stage.until((now) => degraded(now) === 'SeedingFailed', 'the failure is reported');
       await stage.pass(MINUTE);
-      assert.equal(seed(stage)?.status?.phase === 'Failed', false, 'the next try runs');
-      assert.equal(degraded(stage), 'SeedingFailed', 'an alert stays on during the next try');
+      assert.equal(seed(stage)?.status?.phase === 'Failed', false, 'the next attempt is running');
+      assert.equal(degraded(stage), 'SeedingFailed', 'the alert keeps firing during the next attempt');
       stage.kubelet.hold(undefined);
       await stage.settled();
       assert.equal(degraded(stage), undefined);
@@ -205,7 +208,7 @@ export const seedingScenarios: readonly Scenario[] = [
     immortal: true,
   },
   {
-    name: 'checks a snapshot again on another node when it loses the first one, and then replaces a member that runs elsewhere',
+    name: 'verifies a snapshot again on another node when the first is lost, and then replaces a member that runs elsewhere',
     before: inPlace(1),
     play: async (stage) => {
       stage.restore('back', KEY);
@@ -223,12 +226,12 @@ export const seedingScenarios: readonly Scenario[] = [
       await stage.until(restorePhase('Complete'), 'the restore is complete');
       stage.kubelet.restoreNode(away);
       await stage.settled();
-      await stage.until((now) => seedsOf(now).length === 0, 'the Pod that was given up is gone');
+      await stage.until((now) => seedsOf(now).length === 0, 'the abandoned seed Pod is gone');
     },
     ends: replaced,
   },
   {
-    name: 'checks a snapshot again on another node, and stops no member while a lost node may still run one',
+    name: 'verifies a snapshot again on another node, and stops no member while one may still be running on a lost node',
     before: inPlace(3),
     play: async (stage) => {
       stage.restore('back', KEY);
@@ -239,23 +242,23 @@ export const seedingScenarios: readonly Scenario[] = [
         'the EtcdRestore reports the lost node',
       );
       stage.kubelet.hold(undefined);
-      await stage.until(verified, 'it was verified elsewhere');
+      await stage.until(verified, 'the snapshot is verified on another node');
       await stage.until(
         (now) => restoreSays(now).includes('could not tell whether they have stopped'),
-        'the EtcdRestore reports why it waits',
+        'the EtcdRestore reports why it is waiting',
       );
-      assert.equal(await stage.read('after'), 'the snapshot', 'the cluster serves meanwhile');
+      assert.equal(await stage.read('after'), 'the snapshot', 'the cluster keeps serving in the meantime');
       assert.equal(stage.steps.get('CloseToClients'), undefined, 'all members stay open to clients');
       stage.kubelet.restoreNode(away);
       await stage.until(restorePhase('Complete'), 'the restore is complete');
       await stage.settled();
-      await stage.until((now) => seedsOf(now).length === 0, 'the Pod that was given up is gone');
+      await stage.until((now) => seedsOf(now).length === 0, 'the abandoned seed Pod is gone');
     },
     ends: replaced,
     immortal: true,
   },
   {
-    name: 'returns to the old data when it loses the node on which the restored member starts',
+    name: 'rolls back to the old data when the node of the restored member is lost while it starts',
     before: inPlace(3),
     play: async (stage) => {
       stage.kubelet.refuse(MEMBERS);
@@ -263,20 +266,27 @@ export const seedingScenarios: readonly Scenario[] = [
       await begun(stage);
       const away = seed(stage)?.spec?.nodeName ?? '';
       stage.kubelet.hold(undefined);
-      await stage.until(({ quorum }) => quorum?.status?.operation?.step === 'starting', 'the restored member starts');
+      await stage.until(
+        ({ quorum }) => quorum?.status?.operation?.step === 'starting',
+        'the restored member is starting',
+      );
       stage.kubelet.loseNode(away);
       stage.kubelet.refuse(undefined);
       await stage.until(restorePhase('Failed'), 'the restore has failed', 3 * MINUTE);
       assert.match(restoreSays(stage), new RegExp(`^NodeLost: node ${away}.*the cluster keeps its own data`));
-      await stage.until(({ quorum }) => (quorum?.status?.readyMembers ?? 0) >= 2, 'the others serve', MINUTE);
+      await stage.until(
+        ({ quorum }) => (quorum?.status?.readyMembers ?? 0) >= 2,
+        'the other members are serving',
+        MINUTE,
+      );
       stage.kubelet.restoreNode(away);
       await stage.settled();
-      await stage.until(({ volumes }) => volumes.length === 3, 'what the restore made is gone');
+      await stage.until(({ volumes }) => volumes.length === 3, 'the volume created by the restore is gone');
     },
     ends: ownData,
   },
   {
-    name: 'returns to the old data when it loses a node whose member it was just stopping',
+    name: 'rolls back to the old data when a node is lost while its member is being stopped',
     before: inPlace(3),
     play: async (stage) => {
       stage.restore('back', KEY);
@@ -293,20 +303,24 @@ export const seedingScenarios: readonly Scenario[] = [
       stage.kubelet.hold(undefined);
       await stage.until(restorePhase('Failed'), 'the restore has failed', 3 * MINUTE);
       assert.match(restoreSays(stage), /NodeLost: .* may still run/);
-      await stage.until(({ quorum }) => (quorum?.status?.readyMembers ?? 0) >= 2, 'the others serve', MINUTE);
+      await stage.until(
+        ({ quorum }) => (quorum?.status?.readyMembers ?? 0) >= 2,
+        'the other members are serving',
+        MINUTE,
+      );
       stage.kubelet.restoreNode(away);
       await stage.settled();
-      await stage.until(({ volumes }) => volumes.length === 3, 'what the restore made is gone');
+      await stage.until(({ volumes }) => volumes.length === 3, 'the volume created by the restore is gone');
     },
     ends: ownData,
     immortal: true,
   },
   {
-    name: 'fetches a snapshot again on another node when it loses the node on which it restores a lost cluster',
+    name: "fetches the snapshot again on another node when the seed Pod's node is lost during a recovery",
     before: async (stage) => {
       await stored(stage, { replicas: 1 });
       loseEverything(stage);
-      await stage.until((now) => said(now).includes('AllDataLost'), 'the loss is told');
+      await stage.until((now) => said(now).includes('AllDataLost'), 'the loss is reported');
       stage.kubelet.hold(SEEDS);
     },
     play: async (stage) => {
@@ -314,22 +328,22 @@ export const seedingScenarios: readonly Scenario[] = [
       recover(stage, fromStore);
       await begun(stage);
       const away = loseSeed(stage);
-      await stage.until((now) => said(now).includes(`NodeLost: node ${away}`), 'it is told');
+      await stage.until((now) => said(now).includes(`NodeLost: node ${away}`), 'the lost node is reported');
       stage.kubelet.hold(undefined);
       await recovered(stage, lostID);
       await stage.settled();
       stage.kubelet.restoreNode(away);
-      await stage.until(({ volumes }) => volumes.length === 1, 'what was given up is gone');
+      await stage.until(({ volumes }) => volumes.length === 1, 'the abandoned volume is gone');
       await stage.settled();
     },
     ends: hasBegun(1),
   },
   {
-    name: 'asks a person to confirm that the node of the recovered member is off, and then begins the recovery again',
+    name: "requires confirmation that the recovered member's node is shut down, and then restarts the recovery",
     before: async (stage) => {
       await stored(stage);
       loseEverything(stage);
-      await stage.until((now) => said(now).includes('AllDataLost'), 'the loss is told');
+      await stage.until((now) => said(now).includes('AllDataLost'), 'the loss is reported');
       stage.kubelet.refuse(MEMBERS);
       stage.kubelet.hold(SEEDS);
     },
@@ -339,10 +353,10 @@ export const seedingScenarios: readonly Scenario[] = [
       await begun(stage);
       const away = seed(stage)?.spec?.nodeName ?? '';
       stage.kubelet.hold(undefined);
-      await stage.until(({ quorum }) => quorum?.status?.operation?.step === 'starting', 'it is filled');
+      await stage.until(({ quorum }) => quorum?.status?.operation?.step === 'starting', 'the volume is seeded');
       stage.kubelet.loseNode(away);
       stage.kubelet.refuse(undefined);
-      await stage.until((now) => said(now).includes('RecoveryBlocked'), 'it is told');
+      await stage.until((now) => said(now).includes('RecoveryBlocked'), 'the blocked recovery is reported');
       assert.match(said(stage), new RegExp(`node ${away}, .*kubectl taint nodes NODE`));
       await stage.pass(10 * MINUTE);
       stage.kubelet.declareOff(away);
@@ -353,11 +367,11 @@ export const seedingScenarios: readonly Scenario[] = [
     immortal: true,
   },
   {
-    name: 'waits for the only node with the data of a survivor while it copies this data, and reports that',
+    name: "waits for the survivor's node if it is lost while its data is being copied, and reports this",
     before: async (stage) => {
       await stored(stage);
       for (const ordinal of [0, 1]) stage.kubelet.loseNode(stage.podOf(ordinal).spec?.nodeName ?? '');
-      await stage.until((now) => said(now).includes('QuorumLost'), 'the loss is told');
+      await stage.until((now) => said(now).includes('QuorumLost'), 'the loss is reported');
       for (const ordinal of [0, 1]) stage.kubelet.declareOff(stage.podOf(ordinal).spec?.nodeName ?? '');
       stage.kubelet.hold(SEEDS);
     },
@@ -371,17 +385,17 @@ export const seedingScenarios: readonly Scenario[] = [
       const { target = '', incarnation: own = '' } = stage.quorum?.status?.operation ?? {};
       assert.equal(seed(stage)?.metadata.name, seedPodName(target, own));
       const away = loseSeed(stage);
-      await stage.until((now) => said(now).includes('RecoveryBlocked'), 'it is told');
+      await stage.until((now) => said(now).includes('RecoveryBlocked'), 'the blocked recovery is reported');
       assert.match(said(stage), new RegExp(`node ${away} has not been ready.*${source}`));
       await stage.pass(10 * MINUTE);
       assert.ok(
         stage.volumes.some(({ metadata }) => metadata.name === source && metadata.deletionTimestamp === undefined),
-        'the volume of the survivor stays',
+        "the survivor's volume is kept",
       );
       stage.kubelet.restoreNode(away);
       stage.kubelet.hold(undefined);
       await recovered(stage, lostID);
-      assert.equal(await stage.read('after'), 'the snapshot', "all of the survivor's data is there");
+      assert.equal(await stage.read('after'), 'the snapshot', "all of the survivor's data is recovered");
     },
     immortal: true,
   },

@@ -1,4 +1,4 @@
-/** Finds members that show a certificate which another member does not trust. That must never happen. */
+/** Detects members that present a certificate that a peer does not trust, which must never happen. */
 import { X509Certificate } from 'node:crypto';
 import type { Pod } from 'kubernetes-types/core/v1.js';
 import { ANNOTATIONS, PORTS } from '../../api/names.ts';
@@ -19,7 +19,7 @@ const isTrusted = (pem: string, authorities: string): boolean => {
   return parse(authorities).some(({ publicKey }) => parse(pem).some((one) => one.verify(publicKey)));
 };
 
-/** Results of earlier checks. All stories compare the same certificates at every step. */
+/** Memoized results, because every scenario compares the same certificates at every step. */
 const checked = new Map<string, boolean>();
 const trusts = (pem: string, authorities: string): boolean => {
   const key = pem + authorities;
@@ -41,7 +41,7 @@ export const distrustAmong = (pods: readonly Pod[], kubelet: Pick<FakeKubelet, '
   });
   return peers.flatMap(({ name, pem }) =>
     peers.flatMap((other) =>
-      trusts(pem, other.trust) ? [] : [`${name} shows ${other.name} a certificate that it does not trust`],
+      trusts(pem, other.trust) ? [] : [`${name} presents a certificate that ${other.name} does not trust`],
     ),
   );
 };

@@ -1,7 +1,7 @@
 /**
- * The environment in which the stories play. Passes, watch caches and composition functions are real. The API server, etcd, the
- * kubelets and the clock are fakes, which do nothing by themselves. So one thing happens after the other until nothing is left to do,
- * and the runtime's process may die at any call.
+ * The test harness for the controller scenarios. The reconcilers, watch caches and composition functions are real. The
+ * API server, etcd, the kubelets and the clock are fakes that do nothing in the background, so the harness runs the
+ * components one at a time until all are idle, and can crash the controller at any call.
  */
 
 import assert from 'node:assert/strict';
@@ -47,16 +47,16 @@ import { distrustAmong, fingerprintOf } from './shown-certificates.ts';
 export const NAMESPACE = 'team-a';
 export const CLUSTER = 'demo';
 
-/** One call of the runtime to the API server or to etcd. */
+/** One call from the controller to the API server or etcd. */
 export type Call = {
-  /** `patch etcdquorums/status demo`, `memberAddLearner`. */
+  /** For example `patch etcdquorums/status demo` or `memberAddLearner`. */
   readonly what: string;
   readonly writes: boolean;
 };
 
 /**
- * Sees each call of the runtime before the server does. The call takes effect when this function runs `happen`. The runtime gets what
- * this function returns or throws.
+ * Intercepts each of the controller's calls. The call only takes effect when the interceptor invokes its second
+ * argument, and the controller receives whatever the interceptor returns or throws.
  */
 export type Between = <T>(call: Call, happen: () => Promise<T>) => Promise<T>;
 
@@ -69,9 +69,9 @@ export type Announced = {
 };
 
 type RuntimeProcess = {
-  /** Milliseconds until the next pass, or undefined if none is planned. */
+  /** Milliseconds until the next reconcile, or undefined if none is queued. */
   dueIn(): number | undefined;
-  pass(): Promise<ReconcileResult | undefined>;
+  reconcile(): Promise<ReconcileResult | undefined>;
   readonly died: boolean;
   readonly last: ReconcileResult | undefined;
   stop(): void;
@@ -84,50 +84,50 @@ export type Stage = {
   readonly clock: FakeClock;
   readonly kubelet: FakeKubelet;
   readonly crossplane: FakeCrossplane;
-  /** Every write of the runtime, in order. */
+  /** Every write by the controller, in order. */
   readonly writes: readonly string[];
   readonly calls: number;
   readonly announced: readonly Announced[];
-  /** `rule → step` of every pass, with the situation. The message of a failed test has the last lines. */
+  /** `rule → step` and the cluster state for every reconcile. Failure messages include the last few lines. */
   readonly diary: readonly string[];
   /** How often each step was taken. */
   readonly steps: ReadonlyMap<string, number>;
   readonly last: ReconcileResult | undefined;
-  /** Descriptions of states and calls that must never happen. Empty in a good run. */
+  /** Invariant violations: states and calls that must never occur. Empty in a successful run. */
   readonly wrongs: string[];
-  /** Steps that the runtime took twenty times in a row. That is a defect, unless the caches are old. */
+  /** Steps that the controller took twenty times in a row, which is a bug unless the caches are stale. */
   readonly stubborn: readonly string[];
-  /** Passes that ended by an exception. */
+  /** The errors of reconciles that threw. */
   readonly thrown: string[];
-  /** `AddMember joined`: every change of the quorum that ended. */
+  /** Every finished change with its outcome, such as `AddMember joined`. */
   readonly changes: readonly string[];
-  /** How many changes of the leader the runtime has counted. */
+  /** The number of leader changes that the controller has counted. */
   readonly leaderChanges: number;
-  /** How often the process was started. */
+  /** How often the controller was started. */
   readonly lives: number;
-  /** From now on, `between` sees all calls of the runtime. */
+  /** Installs an interceptor for all further controller calls, or removes it. */
   between(between: Between | undefined): void;
-  /** Ends the runtime's process. A new one starts at once. */
+  /** Crashes the controller. A new process starts immediately. */
   die(): void;
-  /** Ends the runtime's process. A new one starts after this time. */
+  /** Crashes the controller. A new process starts after `ms`. */
   away(ms: number): void;
 
-  /** Continues until `goal` holds and nothing is left to do at this moment. Fails after `limitMs` on the fake clock. */
+  /** Runs until `goal` holds and all components are idle. Fails after `limitMs` on the fake clock. */
   until(goal: (stage: Stage) => boolean | Promise<boolean>, what: string, limitMs?: number): Promise<void>;
-  /** Continues until the runtime has nothing to do and the claim reports that. */
+  /** Runs until the controller is in steady state and the EtcdCluster reports Ready. */
   settled(): Promise<void>;
-  /** Lets this time pass, in which all programs do their work. */
+  /** Advances the clock by `ms` while all components keep running. */
   pass(ms: number): Promise<void>;
-  /** Lets one program do one thing. `random` chooses which, so that things happen in an order that no story has. */
+  /** Runs one step of a randomly chosen component, to explore orderings that no scenario covers. */
   oneThing(random: () => number): Promise<void>;
 
   apply(spec: Record<string, unknown>): void;
-  /** Changes the claim's spec. */
+  /** Merge-patches the EtcdCluster's spec. */
   edit(spec: Record<string, unknown>): void;
   remove(resource: Resource, name: string, policy?: 'Background' | 'Foreground' | 'Orphan'): void;
   change<T extends KubeObject>(resource: Resource<T>, name: string, change: (object: Stored<T>) => void): void;
   get<T extends KubeObject>(resource: Resource<T>, name: string): Stored<T> | undefined;
-  /** How many members the claim asks for. */
+  /** The EtcdCluster's `spec.replicas`. */
   readonly size: number;
   readonly etcdCluster: Stored<EtcdCluster> | undefined;
   readonly quorum: Stored<EtcdQuorum> | undefined;
@@ -139,13 +139,13 @@ export type Stage = {
   member(ordinal: number): Stored<EtcdMember>;
   podOf(ordinal: number): Stored<Pod>;
   leader(): number;
-  /** The member list, confirmed by a quorum. Any running member may answer. */
+  /** The linearizable member list, from any running member. */
   membership(): Promise<EtcdMembership | undefined>;
   put(key: string, value: string): Promise<void>;
   read(key: string): Promise<string | undefined>;
-  /** Allows another cluster, which the story has made itself. Without this call it would count as a fault. */
+  /** Exempts a cluster that the scenario created itself, which would otherwise count as an invariant violation. */
   stranger(clusterID: string): void;
-  /** Client URLs of members that run without a Pod. They know the member list, too. */
+  /** Registers the client URLs of members that run without a Pod, which can also serve the member list. */
   outside(urls: readonly string[]): void;
   /** Creates an EtcdRestore for the snapshot that is stored under `key`. */
   restore(name: string, key: string, clusterID?: string): void;
@@ -166,12 +166,15 @@ const indexByLabel = indexBy(LABELS.cluster);
 const referredKey = ({ metadata, spec }: Stored<KubeObject & { spec: { clusterRef: { name: string } } }>): string =>
   clusterKey({ namespace: metadata.namespace ?? '', name: spec.clusterRef.name });
 
-/** Lets code continue that waits for a promise. The fake clock does not move meanwhile. */
+/** Yields to the event loop so that pending promises resolve, without advancing the fake clock. */
 const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
 const readings = new Map<string, ObservedSecret>();
 
-/** Remembers certificates by their content. Each new process would parse the same ones again, which took a twentieth of the time of all stories. */
+/**
+ * Memoizes parsed certificates by content. Parsing them again in every new controller process took 5% of the scenarios'
+ * run time.
+ */
 const readOnce = (secret: Secret, authorities: Secret): ObservedSecret => {
   const key = JSON.stringify([secret.type, secret.data, authorities.data?.['ca.crt']]);
   const observed = readings.get(key) ?? readTlsSecret(secret, authorities);
@@ -218,7 +221,7 @@ export const openStage = ({ tracing, ...more }: Pick<ControllerContext, 'tracing
   const get = <T extends KubeObject>(resource: Resource<T>, name: string): Stored<T> | undefined =>
     store.get({ resource, namespace: NAMESPACE, name }) as unknown as Stored<T> | undefined;
 
-  /** Connects the test itself to etcd, always with the right password. */
+  /** The endpoint for the test's own etcd calls, always with the current root password. */
   const at = (url: string): EtcdEndpoint => {
     const password = etcd.process(url) === undefined ? undefined : etcd.rootPassword(url);
     return {
@@ -230,7 +233,7 @@ export const openStage = ({ tracing, ...more }: Pick<ControllerContext, 'tracing
     };
   };
 
-  /** Every client URL at which a process runs. */
+  /** The client URLs of all running processes. */
   const running = (): string[] =>
     list(resources.pods).flatMap(({ status, metadata }) =>
       status?.podIP === undefined || etcd.process(kubelet.clientURL(metadata.name))?.running !== true
@@ -251,9 +254,9 @@ export const openStage = ({ tracing, ...more }: Pick<ControllerContext, 'tracing
     return undefined;
   };
 
-  // States that must never exist
+  // Invariants
 
-  /** The ID of the cluster that clients used, for each claim by its UID. */
+  /** The ID of the cluster that served clients, by EtcdCluster UID. */
   const served = new Map<string, string>();
   const strangers = new Set<string>();
   const leaving = (): boolean => {
@@ -266,7 +269,7 @@ export const openStage = ({ tracing, ...more }: Pick<ControllerContext, 'tracing
     );
   };
 
-  /** Runs before the runtime deletes a volume. etcd must not list its member any more. */
+  /** Runs before the controller deletes a volume, and checks that etcd no longer lists its member. */
   const watchDeletion = async (name: string): Promise<void> => {
     const made = get(resources.persistentvolumeclaims, name)?.metadata.annotations?.[ANNOTATIONS.clusterUID];
     if (leaving() || (made !== undefined && made !== stage.etcdCluster?.metadata.uid)) return;
@@ -290,10 +293,10 @@ export const openStage = ({ tracing, ...more }: Pick<ControllerContext, 'tracing
     if (type === 'DELETED') return;
     const pod = object as unknown as Stored<Pod>;
     const { labels = {} } = pod.metadata;
-    // Pods without an incarnation are those of the Go operator, which has no such lock.
+    // Pods without an incarnation belong to cozystack/etcd-operator, which does not lock its configuration.
     if (object.kind === 'Pod' && labels[LABELS.role] === ROLE_VOTER && labels[LABELS.incarnation] !== undefined) {
       const config = pod.metadata.annotations?.[ANNOTATIONS.config] ?? '';
-      if (!isLocked(config)) wrongs.push(`${pod.metadata.name} is open to clients and not locked`);
+      if (!isLocked(config)) wrongs.push(`${pod.metadata.name} is open to clients but its configuration is not locked`);
     }
   });
   store.onChange(watchPastChanges((wrong) => wrongs.push(wrong)));
@@ -318,7 +321,8 @@ export const openStage = ({ tracing, ...more }: Pick<ControllerContext, 'tracing
       if (before !== status.clusterId) wrongs.push(`clients of cluster ${before} are sent to ${status.clusterId}`);
     }
     const claims = [...led].map((one) => one.split(' ')[0]);
-    if (new Set(claims).size < claims.length) wrongs.push(`two clusters run under one claim: ${[...led].join(', ')}`);
+    if (new Set(claims).size < claims.length)
+      wrongs.push(`two clusters are running under one EtcdCluster: ${[...led].join(', ')}`);
     wrongs.push(...distrustAmong(list(resources.pods), kubelet));
     const found = await membership();
     const learners = found?.members.filter(({ isLearner }) => isLearner).length ?? 0;
@@ -331,11 +335,11 @@ export const openStage = ({ tracing, ...more }: Pick<ControllerContext, 'tracing
         const text = Buffer.from(stored, 'base64').toString();
         return key === 'former' ? formerPasswords(text) : [text];
       });
-      if (!known.includes(asks)) wrongs.push("no Secret of the runtime has root's present password");
+      if (!known.includes(asks)) wrongs.push("the controller's Secret does not contain the current root password");
     }
   };
 
-  // The process of the runtime
+  // The controller process
 
   const startRuntime = async (): Promise<RuntimeProcess> => {
     lives += 1;
@@ -392,7 +396,8 @@ export const openStage = ({ tracing, ...more }: Pick<ControllerContext, 'tracing
           new Proxy(etcd.clients.at(endpoint), {
             get: (target, method: keyof EtcdMemberClient) => {
               const own = target[method];
-              // A snapshot is a stream and not a promise, so it does not go through `between`. No story lets the runtime die there.
+              // A snapshot is a stream rather than a promise, so it bypasses the interceptor. No scenario crashes the
+              // controller there.
               if (typeof own !== 'function' || method === 'snapshot') return own;
               return (...given: unknown[]) =>
                 through({ what: method, writes: ETCD_WRITES.has(method) }, () =>
@@ -501,9 +506,9 @@ export const openStage = ({ tracing, ...more }: Pick<ControllerContext, 'tracing
 
     return {
       dueIn: () => (dueAt === undefined ? undefined : Math.max(0, dueAt - clock.elapsed())),
-      pass: async () => {
+      reconcile: async () => {
         dueAt = undefined;
-        // queues.ts does the same: it forgets a cluster that has no objects left.
+        // Like queues.ts, forget a cluster that has no objects left.
         if (isGone(caches, { namespace: NAMESPACE, name: CLUSTER })) {
           last = undefined;
           passes.forget({ namespace: NAMESPACE, name: CLUSTER });
@@ -551,7 +556,7 @@ export const openStage = ({ tracing, ...more }: Pick<ControllerContext, 'tracing
       stop: () => {
         dead = true;
         died.resolve(undefined);
-        // Requests that the process had sent before it died still take effect, so they are not aborted.
+        // Requests sent before the crash still take effect, so they are not aborted.
         for (const cache of all) void cache.stop();
         void secrets.stop();
       },
@@ -565,10 +570,10 @@ export const openStage = ({ tracing, ...more }: Pick<ControllerContext, 'tracing
     return runtime;
   };
 
-  // How a story is played
+  // Running a scenario
 
-  /** Lets each program do what it can do at this moment. Returns whether one of them did something. */
-  const happen = async (): Promise<boolean> => {
+  /** Runs each component once at the current time. Returns whether any of them did something. */
+  const runComponents = async (): Promise<boolean> => {
     let busy = false;
     if (crossplane.reconcile()) busy = true;
     if (await kubelet.work()) busy = true;
@@ -576,7 +581,7 @@ export const openStage = ({ tracing, ...more }: Pick<ControllerContext, 'tracing
     const process = await alive();
     if (process?.dueIn() === 0) {
       busy = true;
-      await process.pass();
+      await process.reconcile();
       await turn();
     }
     if (busy) await inspect();
@@ -593,11 +598,11 @@ export const openStage = ({ tracing, ...more }: Pick<ControllerContext, 'tracing
     goal: ((stage: Stage) => boolean | Promise<boolean>) | undefined,
     limitMs: number,
   ): Promise<boolean> => {
-    // Time without a running runtime does not count towards the limit.
+    // Controller downtime does not count towards the limit.
     const spent = (): number => clock.elapsed() - (goal === undefined ? 0 : awayMs);
     const end = spent() + limitMs;
     for (let things = 0; things < 5_000; things += 1) {
-      if (await happen()) continue;
+      if (await runComponents()) continue;
       if (goal !== undefined && (await goal(stage))) return true;
       const left = end - spent();
       if (left <= 0) return false;
@@ -648,7 +653,7 @@ export const openStage = ({ tracing, ...more }: Pick<ControllerContext, 'tracing
     until: async (goal, what, limitMs = 900_000) => {
       if (await play(goal, limitMs)) return;
       assert.fail(
-        `not reached: ${what}\n${diary.slice(-12).join('\n')}\n${wrongs.join('\n')}\n${JSON.stringify(stage.quorum?.status, null, 1)}`,
+        `timed out waiting until ${what}\n${diary.slice(-12).join('\n')}\n${wrongs.join('\n')}\n${JSON.stringify(stage.quorum?.status, null, 1)}`,
       );
     },
     settled: () =>
@@ -659,7 +664,7 @@ export const openStage = ({ tracing, ...more }: Pick<ControllerContext, 'tracing
           (etcdCluster?.status?.conditions ?? []).some(
             ({ type, status }) => type === 'Progressing' && status === 'False',
           ),
-        'settled, and the claim says so',
+        'the cluster is in steady state and the EtcdCluster is Ready',
       ),
     pass: async (ms) => {
       await play(undefined, ms);
@@ -669,7 +674,7 @@ export const openStage = ({ tracing, ...more }: Pick<ControllerContext, 'tracing
       const choice = random();
       if (choice < 0.15) crossplane.reconcile();
       else if (choice < 0.5) await kubelet.workOn((pods) => pods[Math.floor(random() * pods.length)] ?? '');
-      else if (choice < 0.9 && process?.dueIn() === 0) await process.pass();
+      else if (choice < 0.9 && process?.dueIn() === 0) await process.reconcile();
       else await clock.advance(Math.min(2_000, nextIn() ?? 500));
       await turn();
       await inspect();
@@ -691,7 +696,7 @@ export const openStage = ({ tracing, ...more }: Pick<ControllerContext, 'tracing
     },
     change: (resource, name, change) => {
       const object = store.get({ resource, namespace: NAMESPACE, name });
-      assert.ok(object, `${resource.plural} ${name} is there to be changed`);
+      assert.ok(object, `${resource.plural} ${name} exists`);
       const next = structuredClone(object);
       change(next as unknown as Parameters<typeof change>[0]);
       store.put(resource, next as Obj);
@@ -741,12 +746,12 @@ export const openStage = ({ tracing, ...more }: Pick<ControllerContext, 'tracing
     membership,
     put: async (key, value) => {
       const [url] = running();
-      assert.ok(url, 'a member serves');
+      assert.ok(url, 'a member is running');
       await etcd.clients.dial(at(url)).put(key, value);
     },
     read: async (key) => {
       const [url] = running();
-      assert.ok(url, 'a member serves');
+      assert.ok(url, 'a member is running');
       const found = await etcd.clients.dial(at(url)).get(key);
       return found === undefined ? undefined : Buffer.from(found.value).toString();
     },

@@ -1,4 +1,4 @@
-/** Stories in which a cluster is taken over that ran before its EtcdCluster was there. */
+/** Scenarios in which the operator takes over an existing cluster. */
 import assert from 'node:assert/strict';
 import { LABELS, ROLE_LEAVING, ROLE_VOTER } from '../../api/names.ts';
 import { resources } from '../../runtime/ports/kube.ts';
@@ -9,7 +9,7 @@ import { CLUSTER, NAMESPACE, type Stage } from './stage.ts';
 
 const SERVICE = 'mydb';
 
-/** Starts three members behind a Service, and waits until the runtime asks for a consent. */
+/** Starts three members behind a Service, and waits until the controller asks for confirmation. */
 const found = async (stage: Stage): Promise<void> => {
   const members = stage.etcd.bootstrap(3);
   const [first] = members;
@@ -22,7 +22,7 @@ const found = async (stage: Stage): Promise<void> => {
     endpoints: members.map(({ name }) => ({ addresses: [name] })),
   });
   stage.apply({ takeover: { service: SERVICE } });
-  await stage.until(asksForConsent, 'the runtime asks for a consent');
+  await stage.until(asksForConsent, 'the controller asks for confirmation');
 };
 
 const asksForConsent = ({ quorum }: Stage): boolean =>
@@ -35,12 +35,14 @@ const consent = async (stage: Stage, more: Record<string, unknown> = {}): Promis
 
 const OLD = ['m0', 'm1', 'm2'];
 
-/** Gives the old members Pods as the Go operator makes them: with the labels that the client Service of this operator selects. */
+/**
+ * Gives the old members Pods like those of cozystack/etcd-operator, whose labels match this operator's client Service.
+ */
 const inPods = (stage: Stage): void => {
   for (const name of OLD) {
     stage.store.put(resources.pods, {
       metadata: { name, namespace: NAMESPACE, labels: { [LABELS.cluster]: CLUSTER, [LABELS.role]: ROLE_VOTER } },
-      // The fake kubelets leave it alone: its etcd was started by the story.
+      // The fake kubelets ignore this node, because the scenario has started etcd itself.
       spec: { nodeName: 'another', containers: [] },
       status: { phase: 'Running', conditions: [{ type: 'Ready', status: 'True' }] },
     });
@@ -59,7 +61,7 @@ const leadTo = (stage: Stage, names: readonly string[]): void =>
 
 export const takeoverScenarios: readonly Scenario[] = [
   {
-    name: 'takes over a cluster that ran before: new members join, then the old ones leave',
+    name: 'takes over an existing cluster: new members join, then the old ones leave',
     before: found,
     play: async (stage) => {
       await consent(stage);
@@ -76,7 +78,7 @@ export const takeoverScenarios: readonly Scenario[] = [
     },
   },
   {
-    name: 'sends clients away from each member of the Go operator before it leaves, and back if it stays',
+    name: 'drains clients from each cozystack/etcd-operator member before removing it, and sends them back if it stays',
     before: async (stage) => {
       await found(stage);
       inPods(stage);
@@ -84,11 +86,11 @@ export const takeoverScenarios: readonly Scenario[] = [
     play: async (stage) => {
       await consent(stage);
       await stage.until((now) => rolesOfOld(now).includes(ROLE_LEAVING), 'an old member is about to leave');
-      assert.equal((await stage.membership())?.members.length, 6, 'it is still there');
+      assert.equal((await stage.membership())?.members.length, 6, 'the old member has not been removed yet');
       stage.edit({ takeover: { clusterID: null } });
       await stage.until(
         (now) => asksForConsent(now) && rolesOfOld(now).every((role) => role === ROLE_VOTER),
-        'all old members have clients again',
+        'all old members receive clients again',
       );
       await consent(stage);
       await stage.settled();
@@ -99,7 +101,7 @@ export const takeoverScenarios: readonly Scenario[] = [
     },
   },
   {
-    name: 'finishes a takeover whose EtcdQuorum was deleted, although the Service led to another cluster meanwhile',
+    name: 'completes a takeover whose EtcdQuorum was deleted, even if the Service pointed at another cluster in the meantime',
     before: found,
     play: async (stage) => {
       await consent(stage, { keepOldMembers: true });
@@ -119,15 +121,18 @@ export const takeoverScenarios: readonly Scenario[] = [
     },
   },
   {
-    name: 'leaves no Pod or volume when the consent is taken back while the first new member is a learner',
+    name: 'leaves no Pod or volume behind when confirmation is withdrawn while the first new member is a learner',
     before: found,
     play: async (stage) => {
       stage.etcd.holdLearners(true);
       await consent(stage);
       await stage.until(({ pods }) => pods.length === 1, 'the learner has a Pod');
       stage.edit({ takeover: { clusterID: null } });
-      await stage.until(asksForConsent, 'the old members run on as before');
-      await stage.until(({ pods, volumes }) => pods.length + volumes.length === 0, 'nothing is left of the learner');
+      await stage.until(asksForConsent, 'the old members keep running as before');
+      await stage.until(
+        ({ pods, volumes }) => pods.length + volumes.length === 0,
+        "the learner's Pod and volume are gone",
+      );
       stage.etcd.holdLearners(false);
       await consent(stage);
       await stage.settled();
@@ -135,7 +140,7 @@ export const takeoverScenarios: readonly Scenario[] = [
     ends: async (stage) => assert.equal((await stage.membership())?.members.length, 3),
   },
   {
-    name: 'gives a cluster back to its old members when the consent is taken back in time, and can be deleted',
+    name: 'hands the cluster back to its old members when confirmation is withdrawn in time, and lets the EtcdCluster be deleted',
     before: found,
     play: async (stage) => {
       await consent(stage, { keepOldMembers: true });
@@ -145,7 +150,7 @@ export const takeoverScenarios: readonly Scenario[] = [
       stage.remove(resources.etcdclusters, CLUSTER);
       await stage.until(
         ({ etcdCluster, members }) => etcdCluster === undefined && members.length === 0,
-        'the claim is gone',
+        'the EtcdCluster is gone',
       );
     },
     ends: async (stage) => {

@@ -6,7 +6,7 @@ const memory = { storage: { medium: 'Memory', size: '256Mi' } };
 
 const count = (stage: Stage, pattern: RegExp): number => stage.writes.filter((what) => pattern.test(what)).length;
 
-describe("the number of writes, each of which costs the claim tokens of Crossplane's circuit breaker", () => {
+describe("the number of writes, which consume Crossplane's circuit-breaker budget,", () => {
   for (const [where, spec] of [
     ['on volumes', {}],
     ['in memory', memory],
@@ -21,7 +21,7 @@ describe("the number of writes, each of which costs the claim tokens of Crosspla
         perKind.set(kind, (perKind.get(kind) ?? 0) + 1);
       }
       for (const [kind, number] of perKind) t.diagnostic(`${kind}: ${number}`);
-      t.diagnostic(`tokens of the circuit breaker, none refilled: ${stage.crossplane.tokens} of 100`);
+      t.diagnostic(`circuit-breaker tokens used, ignoring refill: ${stage.crossplane.tokens} of 100`);
       for (const { metadata } of stage.members) {
         assert.ok(count(stage, new RegExp(`etcdmembers(/status)? ${metadata.name}$`)) <= 2, metadata.name);
       }
@@ -34,7 +34,7 @@ describe("the number of writes, each of which costs the claim tokens of Crosspla
     });
   }
 
-  test('is one for each added or removed member, and one more for the whole change of size', async (t) => {
+  test('is one per added or removed member, plus one for the whole scaling operation', async (t) => {
     const stage = openStage();
     stage.apply({ replicas: 3 });
     await stage.settled();
@@ -51,25 +51,26 @@ describe("the number of writes, each of which costs the claim tokens of Crosspla
     assert.equal(shrunk.writes, 3);
     assert.ok(
       Math.max(grown.tokens, shrunk.tokens) <= 34,
-      'ten changes in five minutes may take 40 tokens each: 100 are there, and one is added each second',
+      'ten changes in five minutes may use 40 tokens each: the bucket holds 100 and refills at one per second',
     );
     stage.close();
   });
 
-  test('is zero for a settled cluster, whose claim is not even read', async () => {
+  test('is zero in steady state, where the EtcdCluster is not even read', async () => {
     const stage = openStage();
     stage.apply({});
     await stage.settled();
     const [writes, calls, passes] = [stage.writes.length, stage.calls, stage.diary.length];
     await stage.pass(3_600_000);
-    assert.ok(stage.diary.length - passes >= 59, 'there is a pass every minute');
+    assert.ok(stage.diary.length - passes >= 59, 'the cluster is reconciled every minute');
     assert.equal(stage.writes.length, writes);
-    // Each pass asks the three members for their status, and one of them for the list. It sends no request to the API server.
+    // Each reconcile gets the status of all three members and the member list from one, and sends no request to the API
+    // server.
     assert.equal(stage.calls - calls, 4 * (stage.diary.length - passes));
     stage.close();
   });
 
-  test('is zero if a new process of the runtime finds a settled cluster', async () => {
+  test('is zero when the controller restarts on a steady-state cluster', async () => {
     const stage = openStage();
     stage.apply({});
     await stage.settled();
@@ -82,7 +83,7 @@ describe("the number of writes, each of which costs the claim tokens of Crosspla
     stage.close();
   });
 
-  test('does not grow while a cluster cannot proceed', async () => {
+  test('does not grow while a cluster is stuck', async () => {
     const stage = openStage();
     stage.kubelet.refuse(/./);
     stage.apply({});

@@ -1,4 +1,4 @@
-/** Stories of certificates: Secrets that are late, wrong, lost or renewed. */
+/** TLS scenarios: Secrets that are late, invalid, deleted or renewed. */
 import assert from 'node:assert/strict';
 import { ANNOTATIONS } from '../../api/names.ts';
 import { resources } from '../../runtime/ports/kube.ts';
@@ -24,16 +24,19 @@ import {
 export const condition = (stage: Stage, type: string) =>
   stage.quorum?.status?.conditions?.find((one) => one.type === type);
 
-/** Whether both conditions report the reason. `until` checks this only when no pass is due, so only a new event can end the wait. */
+/**
+ * Whether both conditions report the reason. `until` only checks this when no reconcile is due, so only a new event can
+ * end the wait.
+ */
 const waitsFor = (reason: string) => (stage: Stage) =>
   condition(stage, 'CertificatesValid')?.reason === reason && condition(stage, 'Ready')?.reason === reason;
 
 export const tlsScenarios: readonly Scenario[] = [
   {
-    name: 'makes no Pod while a TLS Secret is missing, and forms the cluster as soon as the last one exists',
+    name: 'creates no Pod while a TLS Secret is missing, and bootstraps as soon as the last one exists',
     play: async (stage) => {
       stage.apply({ replicas: 3, tls: both });
-      await stage.until(waitsFor('SecretMissing'), 'it says that a Secret is missing');
+      await stage.until(waitsFor('SecretMissing'), 'the missing Secret is reported');
       assert.equal(stage.pods.length, 0);
       bring(stage, 'server', server);
       bring(stage, 'operator', operator);
@@ -41,9 +44,12 @@ export const tlsScenarios: readonly Scenario[] = [
       assert.equal(stage.pods.length, 0);
       bring(stage, 'peer', peer, peerCA.certificate);
       const before = stage.clock.elapsed();
-      await stage.until(({ pods }) => pods.length === 3, 'the Pods are made');
-      // Only a runtime that has not died can react at once.
-      assert.ok(stage.lives > 1 || stage.clock.elapsed() - before < 1_000, 'the new Secret starts a pass at once');
+      await stage.until(({ pods }) => pods.length === 3, 'the Pods are created');
+      // The reaction is only immediate if the controller has not crashed.
+      assert.ok(
+        stage.lives > 1 || stage.clock.elapsed() - before < 1_000,
+        'the new Secret triggers a reconcile immediately',
+      );
       await stage.settled();
     },
     ends: async (stage) => {
@@ -57,13 +63,13 @@ export const tlsScenarios: readonly Scenario[] = [
     },
   },
   {
-    name: 'starts no Pod with a certificate for other names, reports the missing ones, and continues with a right certificate',
+    name: 'starts no Pod with a certificate that lacks required SANs, reports them, and continues with a valid certificate',
     play: async (stage) => {
       bring(stage, 'server', serverIdentity(ca, { ...of, cluster: 'other' }, lasting));
       bring(stage, 'operator', operator);
       bring(stage, 'peer', peer, peerCA.certificate);
       stage.apply({ replicas: 1, tls: both });
-      await stage.until(waitsFor('SanMissing'), 'it says which names are missing');
+      await stage.until(waitsFor('SanMissing'), 'the missing SANs are reported');
       assert.match(condition(stage, 'CertificatesValid')?.message ?? '', /Secret server.*\*\.demo\.team-a\.svc/);
       assert.equal(stage.pods.length, 0);
       bring(stage, 'server', server);
@@ -85,23 +91,29 @@ export const tlsScenarios: readonly Scenario[] = [
     },
   },
   {
-    name: 'reports a deleted TLS Secret, and meanwhile starts members with the certificate that is in use',
+    name: 'reports a deleted TLS Secret, and keeps starting members with the certificate in use',
     before: bootstrappedCluster,
     play: async (stage) => {
       stage.store.delete({ resource: resources.secrets, namespace: NAMESPACE, name: 'peer' });
       const pod = stage.podOf(1).metadata.name;
-      await stage.until((s) => condition(s, 'CertificatesValid')?.reason === 'SecretMissing', 'it is told');
+      await stage.until(
+        (s) => condition(s, 'CertificatesValid')?.reason === 'SecretMissing',
+        'the missing Secret is reported',
+      );
       stage.remove(resources.pods, pod);
       await stage.settled();
       assert.equal(condition(stage, 'CertificatesValid')?.reason, 'SecretMissing');
       bring(stage, 'peer', peer, peerCA.certificate);
-      await stage.until((s) => condition(s, 'CertificatesValid')?.reason === 'CertificatesValid', 'it is back');
+      await stage.until(
+        (s) => condition(s, 'CertificatesValid')?.reason === 'CertificatesValid',
+        'the certificates are valid again',
+      );
       await stage.settled();
     },
     ends: async (stage) => assert.equal(await stage.read('canary'), 'alive'),
   },
   {
-    name: 'does not report a lost quorum because a certificate has expired',
+    name: 'does not report an expired certificate as quorum loss',
     before: async (stage) => {
       await bootstrappedCluster(stage);
       const tenMinutesOn = stage.clock.now() + 600_000 - Date.now();
@@ -117,7 +129,10 @@ export const tlsScenarios: readonly Scenario[] = [
           url: stage.kubelet.clientURL(metadata.name),
         });
       }
-      await stage.until((s) => condition(s, 'CertificatesValid')?.reason === 'CertificateExpired', 'it is told');
+      await stage.until(
+        (s) => condition(s, 'CertificatesValid')?.reason === 'CertificateExpired',
+        'the expiry is reported',
+      );
       await stage.pass(60_000);
       assert.notEqual(stage.quorum?.status?.phase, 'QuorumLost');
       assert.equal(condition(stage, 'Stalled')?.reason, 'CertificateExpired');
@@ -135,7 +150,7 @@ export const tlsScenarios: readonly Scenario[] = [
       bring(stage, 'server', serverIdentity(ca, of, { notAfter: 9 * 365 * DAY }));
       bring(stage, 'operator', clientIdentity(ca, { notAfter: 9 * 365 * DAY }));
       bring(stage, 'peer', peerIdentity(peerCA, of, { notAfter: 9 * 365 * DAY }), peerCA.certificate);
-      await stage.until((s) => s.quorum?.status?.certificatesExpireAt !== before, 'the new date of expiry is reported');
+      await stage.until((s) => s.quorum?.status?.certificatesExpireAt !== before, 'the new expiry time is reported');
       await stage.settled();
       assert.deepEqual(
         stage.pods.map(({ metadata }) => metadata.uid),
@@ -145,7 +160,7 @@ export const tlsScenarios: readonly Scenario[] = [
     ends: async (stage) => assert.equal(await stage.read('canary'), 'alive'),
   },
   {
-    name: 'changes the CA of peers with two rollouts: one to trust both CAs, one to drop the old CA',
+    name: 'rotates the peer CA in two rollouts: one to trust both CAs, one to drop the old CA',
     before: bootstrappedCluster,
     play: async (stage) => {
       const next = authority('peers-next');
@@ -162,7 +177,7 @@ export const tlsScenarios: readonly Scenario[] = [
                   has.includes(certificate.split('\n')[1] ?? '?') === trust.includes(subject),
               );
             }),
-          `trusted by all: ${trust.join(', ')}`,
+          `all members trust ${trust.join(', ')}`,
         );
       const first = uids();
       bring(stage, 'peer', peer, peerCA.certificate + next.certificate);
@@ -172,14 +187,14 @@ export const tlsScenarios: readonly Scenario[] = [
       bring(stage, 'peer', peerIdentity(next, of, lasting), peerCA.certificate + next.certificate);
       await stage.settled();
       await stage.pass(120_000);
-      assert.deepEqual(uids(), second, 'members read the new certificate without a restart');
+      assert.deepEqual(uids(), second, 'members reload the certificate without a restart');
       bring(stage, 'peer', peerIdentity(next, of, lasting), next.certificate);
       await all(['peers-next']);
     },
     ends: async (stage) => assert.equal(await stage.read('canary'), 'alive'),
   },
   {
-    name: 'changes a cluster to TLS that was paused when its claim asked for it, once its members run again',
+    name: 'enables TLS that was requested while the cluster was paused, once its members are running again',
     before: (stage) => canaryFormed(stage),
     play: async (stage) => {
       bringCertificates(stage);
@@ -194,7 +209,7 @@ export const tlsScenarios: readonly Scenario[] = [
     },
   },
   {
-    name: 'changes a cluster without TLS to TLS one member at a time, and each keeps its member ID',
+    name: 'enables TLS on a plaintext cluster one member at a time, keeping the member IDs',
     before: async (stage) => {
       bring(stage, 'server', server);
       bring(stage, 'operator', operator);

@@ -1,4 +1,4 @@
-/** The TLS Secrets of stories, and a cluster that has formed with them. */
+/** The TLS Secrets for the scenarios, and a cluster that is bootstrapped with them. */
 import type { Authority, Identity } from '../../functions/server/certificates.fixture.ts';
 import { type KubeObject, resources } from '../../runtime/ports/kube.ts';
 import { authority, clientIdentity, peerIdentity, serverIdentity, tlsSecret } from '../e2e/own-secrets.ts';
@@ -6,7 +6,7 @@ import { CLUSTER, NAMESPACE, type Stage } from './stage.ts';
 
 export const of = { cluster: CLUSTER, namespace: NAMESPACE };
 export const DAY = 24 * 3_600_000;
-/** The fake clock begins in 2030, so certificates must be valid for longer than usual. */
+/** The fake clock starts in 2030, so certificates need a longer validity than usual. */
 export const lasting = { notAfter: 8 * 365 * DAY };
 
 export const ca = authority('clients');
@@ -38,7 +38,7 @@ export const bootstrappedWithTls = async (stage: Stage): Promise<void> => {
   await stage.put('canary', 'alive');
 };
 
-/** Replaces all certificates, one Secret after the other, as a tool does that changes the CA. */
+/** Replaces all certificates one Secret at a time, as a tool that rotates the CA would. */
 export const bringAll = (stage: Stage, clients: Authority, peers: Authority): void => {
   bring(stage, 'server', serverIdentity(clients, of, lasting), clients.certificate);
   bring(stage, 'operator', clientIdentity(clients, lasting), clients.certificate);

@@ -28,7 +28,7 @@ const annotate = (stage: Stage, annotations: Record<string, string>): void =>
   });
 
 describe('the trace of a change', () => {
-  it('covers the bootstrap from the recorded attempt to the last member that serves', async () => {
+  it('covers the bootstrap from the recorded attempt until the last member is serving', async () => {
     const { stage, tracing } = traced();
     await stage.settled();
     assert.equal(tracing.traces.length, 1);
@@ -47,7 +47,7 @@ describe('the trace of a change', () => {
     stage.close();
   });
 
-  it('of a defragmentation covers one member, from the call to etcd until it serves again', async () => {
+  it('covers the defragmentation of one member, from the etcd call until it is serving again', async () => {
     const { stage, tracing } = traced({ replicas: 1 });
     await stage.settled();
     askForDefrag(stage, 'now', { rule: { all: true } });
@@ -64,7 +64,7 @@ describe('the trace of a change', () => {
     stage.close();
   });
 
-  it('of a scale-up arrives over OTLP with its steps in order, below the parent that the claim names', async () => {
+  it('exports a scale-up over OTLP with its steps in order, under the parent span that the EtcdCluster names', async () => {
     const receiver = await startOtlpReceiver();
     process.env.OTEL_EXPORTER_OTLP_ENDPOINT = receiver.url;
     const tracing = otlpTracing({ version: '0', resource: {}, onTrouble: assert.fail });
@@ -108,7 +108,10 @@ describe('the trace of a change', () => {
       assert.equal(add?.attributes['server.port'], 2379);
       assert.equal(spans.find(({ spanId }) => spanId === add?.parentSpanId)?.name, 'AddLearner');
       for (const span of spans) {
-        assert.ok(span.startNs >= root.startNs && span.endNs <= root.endNs, `${span.name} lies within its change`);
+        assert.ok(
+          span.startNs >= root.startNs && span.endNs <= root.endNs,
+          `${span.name} is within the span of its change`,
+        );
       }
     } finally {
       stage.close();
@@ -117,7 +120,7 @@ describe('the trace of a change', () => {
     }
   });
 
-  it('continues in the next process after the runtime has died before some of its writes', async () => {
+  it('continues in the next process when the controller crashes before some of its writes', async () => {
     const { stage, tracing } = traced({ replicas: 1 });
     await stage.settled();
     stage.edit({ replicas: 2 });
@@ -130,7 +133,7 @@ describe('the trace of a change', () => {
       return happen();
     });
     await stage.settled();
-    assert.ok(stage.lives > 2, 'the runtime died more than once');
+    assert.ok(stage.lives > 2, 'the controller crashed more than once');
     const adds = tracing.traces.filter(({ name }) => name === 'AddMember');
     assert.equal(adds.length, 1, 'one trace');
     assert.deepEqual(
@@ -142,7 +145,7 @@ describe('the trace of a change', () => {
     stage.close();
   });
 
-  it('has one step for a promotion that etcd refuses several times, with the number of attempts', async () => {
+  it('has a single step, with the number of attempts, for a promotion that etcd rejects several times', async () => {
     const { stage, tracing } = traced({ replicas: 1 });
     await stage.settled();
     let refusals = 0;
@@ -164,7 +167,7 @@ describe('the trace of a change', () => {
     assert.equal(promotions.length, 1);
     assert.equal(promotions[0]?.span.attributes['etcd_operator.attempts'], 6);
     const made = promotions[0]?.calls.filter(({ name }) => name.endsWith('MemberPromote')).map(({ error }) => error);
-    assert.deepEqual(made, ['LearnerNotReady', undefined], 'equal refusals are recorded once');
+    assert.deepEqual(made, ['LearnerNotReady', undefined], 'identical errors are recorded once');
     stage.close();
   });
 
@@ -192,23 +195,29 @@ describe('the trace of a change', () => {
     assert.ok(upgrades.length === 3 && upgrades.every((one) => one === 'Upgrade serving'), upgrades.join());
     const first = stage.member(0).metadata.uid;
     stage.remove(resources.etcdmembers, `${CLUSTER}-0`);
-    await stage.until(() => stage.get(resources.etcdmembers, `${CLUSTER}-0`)?.metadata.uid !== first, 'another object');
+    await stage.until(
+      () => stage.get(resources.etcdmembers, `${CLUSTER}-0`)?.metadata.uid !== first,
+      'the EtcdMember is recreated',
+    );
     assert.deepEqual(await told(), ['ReplaceMember emptied', 'AddMember joined']);
     stage.edit({ replicas: 2 });
     assert.deepEqual(await told(), ['RemoveMember removed']);
     stage.edit({ replicas: 0 });
-    await stage.until(({ pods, quorum }) => pods.length === 0 && quorum?.status?.phase === 'Paused', 'paused');
+    await stage.until(
+      ({ pods, quorum }) => pods.length === 0 && quorum?.status?.phase === 'Paused',
+      'the cluster is paused',
+    );
     stage.edit({ replicas: 2 });
     assert.deepEqual(await told(), ['Pause stopped', 'Resume serving']);
     assert.deepEqual(stage.changes.length, tracing.traces.length, 'the metrics count the same changes');
     stage.close();
   });
 
-  it('of a deletion ends when no object is left', async () => {
+  it('ends for a deletion when no object is left', async () => {
     const { stage, tracing } = traced({ replicas: 1 });
     await stage.settled();
     stage.remove(resources.etcdclusters, CLUSTER);
-    await stage.until(({ members, quorum }) => members.length === 0 && quorum === undefined, 'gone');
+    await stage.until(({ members, quorum }) => members.length === 0 && quorum === undefined, 'the cluster is gone');
     await stage.pass(5_000);
     const trace = tracing.traces.at(-1);
     assert.equal(trace?.name, 'Deletion');
@@ -217,7 +226,7 @@ describe('the trace of a change', () => {
     stage.close();
   });
 
-  it('has no parent if the annotation is no valid traceparent, and the change continues', async () => {
+  it('has no parent if the annotation is not a valid traceparent, and the change still proceeds', async () => {
     const { stage, tracing } = traced({ replicas: 1 });
     annotate(stage, { traceparent: 'nonsense' });
     await stage.settled();
@@ -226,7 +235,7 @@ describe('the trace of a change', () => {
     stage.close();
   });
 
-  it('has the address of each call, and never its content', async () => {
+  it('records the address of each call but never its payload', async () => {
     const { stage, tracing } = traced({ replicas: 1 });
     await stage.settled();
     const [trace] = tracing.traces;
@@ -248,7 +257,7 @@ describe('the trace of a change', () => {
     stage.close();
   });
 
-  it('costs no call if tracing is off', async () => {
+  it('costs no calls if tracing is disabled', async () => {
     const run = async (tracing?: ReturnType<typeof memoryTracing>): Promise<Stage> => {
       const stage = openStage(tracing === undefined ? {} : { tracing });
       stage.apply({});
@@ -261,7 +270,7 @@ describe('the trace of a change', () => {
     const silent = await run();
     const heard = await run(memoryTracing());
     assert.deepEqual(heard.writes, silent.writes, 'tracing causes no writes');
-    // The claim is read once for each of the two changes.
+    // The EtcdCluster is read once for each of the two changes.
     assert.equal(heard.calls - silent.calls, 2);
     assert.deepEqual(
       silent.changes,
@@ -270,13 +279,13 @@ describe('the trace of a change', () => {
     );
   });
 
-  it('has no password, although some of its calls use one', async () => {
+  it('contains no password, even though some of its calls use one', async () => {
     const tracing = memoryTracing();
     const stage = openStage({ tracing });
     password(stage, 'sesame-one');
     await bootstrappedWithTls(stage);
     stage.edit(authOn);
-    await stage.until(({ quorum }) => quorum?.status?.authEnabled === true, 'it is on');
+    await stage.until(({ quorum }) => quorum?.status?.authEnabled === true, 'authentication is enabled');
     password(stage, 'sesame-two');
     stage.edit({ replicas: 4 });
     await stage.settled();

@@ -6,7 +6,7 @@ import { withCluster } from './canary.ts';
 import type { Stage } from './stage.ts';
 import { condition } from './tls-scenarios.ts';
 
-/** Plays the storage driver, which reports on the volume of the only member. */
+/** Simulates the storage driver updating the status of the first member's volume. */
 const driverReports = (stage: Stage, storage: string, ...conditions: [type: string, message?: string][]): void =>
   stage.change(resources.persistentvolumeclaims, stage.podOf(0).metadata.name, (volume) => {
     Object.assign(volume.status ?? {}, {
@@ -16,7 +16,7 @@ const driverReports = (stage: Stage, storage: string, ...conditions: [type: stri
   });
 
 const reports = (stage: Stage, type: string, reason: string): Promise<void> =>
-  stage.until((now) => condition(now, type)?.reason === reason, `${type} has the reason ${reason}`);
+  stage.until((now) => condition(now, type)?.reason === reason, `${type} has reason ${reason}`);
 
 const expanding = (test: (stage: Stage) => Promise<void>) =>
   withCluster({ replicas: 1, storage: { size: '1Gi' } }, async (stage) => {
@@ -31,7 +31,7 @@ const expanding = (test: (stage: Stage) => Promise<void>) =>
   });
 
 it(
-  'is progressing, and not degraded, until the volume has its new capacity',
+  'is Progressing but not Degraded until the volume has its new capacity',
   expanding(async (stage) => {
     driverReports(stage, '1Gi', ['FileSystemResizePending']);
     await stage.pass(240_000);
@@ -41,7 +41,7 @@ it(
 );
 
 for (const [what, conditions, message, afterMs] of [
-  ['no driver begins', [], /has 1Gi of the requested 2Gi, and no storage driver/, 320_000],
+  ['no driver starts', [], /has 1Gi of the requested 2Gi, and no storage driver/, 320_000],
   ['needs a new Pod', [['FileSystemResizePending']], /delete Pod demo-0-/, 320_000],
   ['fails', [['Resizing'], ['ControllerResizeError', 'pool is full']], /ControllerResizeError: pool is full/, 1_000],
 ] as [string, [string, string?][], RegExp, number][]) {
@@ -59,7 +59,7 @@ for (const [what, conditions, message, afterMs] of [
 }
 
 it(
-  'leaves a volume alone that was enlarged by hand',
+  'leaves a manually expanded volume alone',
   withCluster({ replicas: 1, storage: { size: '1Gi' } }, async (stage) => {
     stage.change(resources.persistentvolumeclaims, stage.podOf(0).metadata.name, ({ spec = {} }) => {
       spec.resources = { requests: { storage: '5Gi' } };

@@ -1,17 +1,17 @@
 import type { Clock } from '../../runtime/ports/clock.ts';
 
 export type FakeClock = Clock & {
-  /** Moves time forward. Runs each timer that is due, in order, and lets promises settle after each of them. */
+  /** Advances the clock, firing due timers in order and letting promises settle after each one. */
   advance(ms: number): Promise<void>;
-  /** The number of timers that are set. */
+  /** The number of pending timers. */
   pending(): number;
-  /** Resolves when at least this number of timers is set. The code under test has then finished its work and waits. */
+  /** Resolves once at least `count` timers are pending, which means that the code under test is idle. */
   armed(count: number): Promise<void>;
-  /** Milliseconds until the next timer, or undefined if none is set. */
+  /** Milliseconds until the next timer, or undefined if none is pending. */
   nextIn(): number | undefined;
 };
 
-/** Promises settle without this. Some turns of the event loop also let callbacks of local connections run. */
+/** Yields to the event loop a few times, so that callbacks of local connections run as well as promises. */
 const settle = async (): Promise<void> => {
   for (let turn = 0; turn < 3; turn++) await new Promise<void>((resolve) => setImmediate(resolve));
 };

@@ -1,6 +1,7 @@
 /**
- * Simulates what Crossplane 2.4 does with one claim, in the same order. It reads the composed objects by their references, runs the
- * pipeline of our Composition with our functions, and applies the result. Then it deletes dropped objects and writes the status.
+ * Simulates how Crossplane 2.4 reconciles one EtcdCluster, in the same order: it reads the composed resources by
+ * reference, runs our Composition pipeline with the real functions, deletes the resources that are no longer desired,
+ * applies the rest and writes the status.
  */
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
@@ -24,7 +25,7 @@ const pipeline = (
 const KEY = 'crossplane.io/composition-resource-name';
 const COMPOSITE = 'crossplane.io/composite';
 
-/** Kinds that the functions read or make, but the runtime never uses. */
+/** Kinds that the functions read or compose but the controller never uses. */
 const others: readonly Resource[] = [
   { group: GROUP, version: VERSION, plural: 'etcdcertificatesets', kind: 'EtcdCertificateSet', namespaced: true },
   {
@@ -45,21 +46,24 @@ const others: readonly Resource[] = [
 
 const resourceOf = ({ kind }: { kind?: unknown }): Resource => {
   const found = [...Object.values(resources), ...others].find((resource) => resource.kind === kind);
-  if (found === undefined) throw new TypeError(`the functions render a ${String(kind)}, which the fake does not know`);
+  if (found === undefined)
+    throw new TypeError(`the functions rendered a ${String(kind)}, which the fake does not support`);
   return found;
 };
 
 export type FakeCrossplane = {
-  /** Reconciles the claim if an object has changed since the last time. Returns whether that changed anything. */
+  /**
+   * Reconciles the EtcdCluster if a watched object has changed since the last call. Returns whether anything changed.
+   */
   reconcile(): boolean;
-  /** The time in milliseconds after which the functions want to run again. */
+  /** The TTL of the functions' last response, in milliseconds. */
   ttlMs(): number;
-  /** Stops Crossplane, so that it does not reconcile until `start`. */
+  /** Suspends reconciliation until `start` is called. */
   stop(): void;
   start(): void;
-  /** The tokens of the circuit breaker that events have cost so far. An update costs 2, a creation or deletion 1. */
+  /** The circuit-breaker tokens consumed so far: 2 for an update, 1 for a creation or deletion. */
   readonly tokens: number;
-  /** The events that have cost tokens, for example `MODIFIED EtcdMember/demo-0`. */
+  /** The watch events that consumed tokens, for example `MODIFIED EtcdMember/demo-0`. */
   readonly events: readonly string[];
 };
 
@@ -84,7 +88,8 @@ export const createFakeCrossplane = (
     const owners = (object.metadata.ownerReferences ?? []) as { kind: string; name: string; uid: string }[];
     return (
       namespace === etcdCluster.namespace &&
-      // Crossplane watches only the kinds that it composes. The claim also owns the Pods and the budget, which it does not watch.
+      // Crossplane only watches the kinds that it composes, so not the Pods and PodDisruptionBudget that the
+      // EtcdCluster also owns.
       ['EtcdMember', 'EtcdQuorum', 'Service'].includes(object.kind) &&
       owners.some((owner) => owner.kind === 'EtcdCluster' && owner.name === etcdCluster.name)
     );
@@ -95,7 +100,7 @@ export const createFakeCrossplane = (
     if (change.object.kind === 'EtcdPolicy') dirty = true;
     if (!isWatched(change.object)) return;
     dirty = true;
-    // Crossplane forgets what the steps required when the EtcdCluster is deleted.
+    // Crossplane drops the cached requirements when the EtcdCluster is deleted.
     if (change.type === 'DELETED' && change.object.kind === 'EtcdCluster') previous = [];
     if (change.object.metadata.deletionTimestamp !== undefined) return;
     tokens += change.type === 'MODIFIED' ? 2 : 1;
@@ -107,7 +112,7 @@ export const createFakeCrossplane = (
       (owner) => owner.controller === true,
     )?.uid;
 
-  /** What each step required in the previous reconcile. */
+  /** The requirements of each step in the previous reconcile. */
   let previous: readonly Requirements[] = [];
 
   const run = (composite: Obj, observed: Map<string, Obj>): PipelineResult => {
@@ -180,7 +185,7 @@ export const createFakeCrossplane = (
         synced = false;
         continue;
       }
-      // Applying the same object again would change nothing, so skip it. That saves time in thousands of stories.
+      // Skip applies that would be no-ops, which saves time over thousands of scenario runs.
       const wish = JSON.stringify(object);
       const fingerprint = (now: Obj | undefined): string =>
         wish + JSON.stringify([uid, now?.metadata.uid, now?.metadata.ownerReferences, now?.metadata.labels]);
@@ -209,7 +214,7 @@ export const createFakeCrossplane = (
           force: true,
         });
       } catch (error) {
-        // The API server refuses new objects in a namespace that is being deleted. Any other error is a defect of our code.
+        // The API server rejects new objects in a terminating namespace. Any other error is a bug in our code.
         if (!(error instanceof Refusal) || error.status !== 403) throw error;
         synced = false;
       }
@@ -218,7 +223,7 @@ export const createFakeCrossplane = (
 
     const live = store.get(key);
     if (live === undefined) return;
-    // The API server refuses a status that was computed for another version of the claim. Crossplane then begins again.
+    // The API server rejects a status computed for a stale resourceVersion, and Crossplane then retries.
     const computedFor = (desired.composite?.resource as Partial<Obj> | undefined)?.metadata?.resourceVersion;
     if (computedFor !== undefined && computedFor !== live.metadata.resourceVersion) {
       reconcileClaim();
@@ -271,7 +276,7 @@ export const createFakeCrossplane = (
   };
 };
 
-/** The claim as a person applies it. */
+/** The EtcdCluster manifest as a user would apply it. */
 export const claimObject = (
   at: { readonly namespace: string; readonly name: string },
   spec: Record<string, unknown>,

@@ -14,7 +14,7 @@ const client = (fake: FakeEtcd, { clientURL }: { clientURL: string }) => fake.cl
 
 const refuses = async (call: Promise<unknown>, reason: EtcdErrorReason): Promise<EtcdError> => {
   const failure = await call.then(
-    () => assert.fail('the call went well'),
+    () => assert.fail('expected the call to fail'),
     (cause: unknown) => cause,
   );
   assert.ok(failure instanceof EtcdError, String(failure));
@@ -38,7 +38,7 @@ const start = (fake: FakeEtcd, name: string, config: EtcdConfig, disk = name): F
   fake.start({ configFile: etcdConfigFile(config), disk, version: '3.6.16' });
 
 describe('the fake etcd', () => {
-  test('gives the same answers to the same calls', async () => {
+  test('is deterministic', async () => {
     const scenario = async () => {
       const { fake, a, b } = three();
       await client(fake, a).put('k', 'v');
@@ -55,7 +55,7 @@ describe('the fake etcd', () => {
     assert.deepEqual(await scenario(), await scenario());
   });
 
-  test('lets one call fail at one member, before or after it has taken effect', async () => {
+  test('injects a failure into one call to one member, before or after the call takes effect', async () => {
     const { fake, a, b } = three();
     fake.failNext({ operation: 'memberAddLearner', reason: 'Unavailable', url: a.clientURL });
     const before = await refuses(client(fake, a).memberAddLearner(['http://m3:2380']), 'Unavailable');
@@ -70,7 +70,7 @@ describe('the fake etcd', () => {
     assert.equal(fake.calls.filter(({ operation }) => operation === 'memberAddLearner').length, 3);
   });
 
-  test('accepts writes only in the larger part of a split network, and the smaller part keeps its old data', async () => {
+  test('accepts writes only on the majority side of a partition, while the minority keeps stale data', async () => {
     const { fake, a, b, c } = three();
     const list = await client(fake, a).memberList({ linearizable: true });
     fake.partition([a.clientURL], [b.clientURL, c.clientURL]);
@@ -85,7 +85,7 @@ describe('the fake etcd', () => {
     assert.notEqual((await client(fake, a).status()).leaderId, undefined);
   });
 
-  test('never elects a member without the newest data of the quorum', async () => {
+  test('never elects a member that is missing committed entries', async () => {
     const { fake, a, b, c } = three();
     fake.kill(a.clientURL);
     await client(fake, b).put('k', 'acknowledged');
@@ -95,7 +95,7 @@ describe('the fake etcd', () => {
     assert.equal((await client(fake, a).status()).leaderId, (await client(fake, c).status()).memberId);
   });
 
-  test('gives learners no data while holdLearners is on', async () => {
+  test('does not replicate to learners while holdLearners is on', async () => {
     const { fake, a } = three();
     const { memberId } = await client(fake, a).memberAddLearner(['http://m3:2380']);
     fake.holdLearners(true);
@@ -106,7 +106,7 @@ describe('the fake etcd', () => {
     await client(fake, a).memberPromote(memberId);
   });
 
-  test('starts on a foreign volume even with a locked configuration, as real etcd does, with the IDs of that volume', async () => {
+  test('starts on a foreign volume with the IDs of that volume, even with a locked configuration, like real etcd', async () => {
     const { fake, a } = three();
     const ours = await client(fake, a).status();
     const other = start(fake, 'red', configOf('red', { dataDir: '/data/m0', initialClusterToken: 'other' }));
@@ -120,14 +120,14 @@ describe('the fake etcd', () => {
     assert.notEqual(theirs.memberId, ours.memberId);
   });
 
-  test('forms another cluster if only the token differs', async () => {
+  test('bootstraps a different cluster if only the token differs', async () => {
     const fake = createFakeEtcd();
     const first = start(fake, 'x', configOf('x', { initialClusterToken: 'one' }));
     const second = start(fake, 'y', configOf('y', { initialClusterToken: 'two' }));
     assert.notEqual((await client(fake, first).status()).clusterId, (await client(fake, second).status()).clusterId);
   });
 
-  test('has another hash for corrupt data, and does not start on it while other members run', async () => {
+  test('reports a different hash for corrupt data, and refuses to start on it while other members are running', async () => {
     const { fake, a, b } = three();
     await client(fake, a).put('k', 'v');
     fake.corrupt('m1');

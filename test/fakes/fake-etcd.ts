@@ -1,11 +1,11 @@
 /**
- * Simulates etcd in memory: disks, processes, clusters, and the network between them. It passes the same contract tests as real etcd
- * (`test/contract/etcd.test.ts`). Nothing in it depends on time or chance. Elections and replication take milliseconds in real etcd.
- * Here they are complete when a control function returns.
+ * An in-memory simulation of etcd: disks, processes, clusters and the network between them. It passes the same contract
+ * tests as real etcd (`test/contract/etcd.test.ts`). It is deterministic: elections and replication, which take
+ * milliseconds in real etcd, have completed by the time a control function returns.
  *
- * A member starts from a configuration file and a disk, as a kubelet starts it. So an emptied, locked or foreign member behaves as in
- * real etcd. One danger is not simulated: an emptied voter that starts with the full member list has forgotten its votes. Here it
- * only copies the data again.
+ * A member starts from a configuration file and a disk, as it does under a kubelet, so a wiped, locked or foreign
+ * member behaves as in real etcd. One hazard is not simulated: a wiped voter that starts with the full member list has
+ * lost its Raft votes, whereas here it simply replicates the data again.
  */
 
 import { createHash, X509Certificate } from 'node:crypto';
@@ -28,36 +28,40 @@ import {
   type MemberId,
 } from '../../runtime/ports/etcd.ts';
 
-/** bcrypt refuses to hash a longer password, and ignores the rest at a login. */
+/** bcrypt rejects longer passwords when hashing, and ignores the excess bytes when verifying. */
 const MAX_PASSWORD = 72;
 const PASSWORD_TOO_LONG = 'bcrypt: password length exceeds 72 bytes';
 
 export type FakeEtcdOptions = {
-  /** Whether new connections do not count as healthy until `matureConnections`. Real etcd does not count them for some seconds. */
+  /**
+   * Treats new peer connections as unhealthy until `matureConnections` is called, as real etcd does for a few seconds.
+   */
   readonly youngConnections?: boolean | undefined;
-  /** Starts the timer for the deadline of a call to a hung member, for example `Clock.after`. By default the deadline passes at once. */
+  /**
+   * Schedules the deadline of a call to a hung member, for example `Clock.after`. By default it expires immediately.
+   */
   readonly after?: ((ms: number, then: () => void) => () => void) | undefined;
 };
 
 export type FakeStart = {
   /** etcd's configuration file. */
   readonly configFile: string;
-  /** The name of the volume. Its content stays when the process ends. */
+  /** The name of the volume, whose contents outlive the process. */
   readonly disk: string;
   readonly version: string;
-  /** The URLs for clients and probes. By default those on which the process listens. */
+  /** The URLs for clients and probes. They default to the listen URLs. */
   readonly clientURL?: string | undefined;
   readonly metricsURL?: string | undefined;
 };
 
 export type FakeRestore = {
-  /** A stored snapshot has no directory of a member. Without `directory`, the only one on the disk is used. */
+  /** The source. Without `directory`, as for a stored snapshot, the only data directory on the disk is used. */
   readonly from: { readonly disk: string; readonly directory?: string };
   readonly to: { readonly disk: string; readonly directory: string };
   readonly name: string;
   readonly peerURL: string;
   readonly token: string;
-  /** The restored revision is higher by this number. All lower revisions are marked as compacted. */
+  /** The amount added to the restored revision. All earlier revisions are marked as compacted. */
   readonly bump: bigint;
 };
 
@@ -68,17 +72,17 @@ export type FakeProcess = {
   readonly clientURL: string;
   readonly metricsURL: string;
   readonly running: boolean;
-  /** Resolves when the process has ended. */
+  /** Resolves when the process exits. */
   readonly ended: Promise<FakeExit>;
 };
 
 export type ScriptedFailure = {
-  /** The method of the client that fails, such as `memberAddLearner`. */
+  /** The client method that fails, such as `memberAddLearner`. */
   readonly operation: keyof EtcdMemberClient;
   readonly reason: EtcdErrorReason;
-  /** Whether the request takes effect although it fails. */
+  /** Whether the request takes effect despite the error. */
   readonly happens?: boolean | undefined;
-  /** The client URL of the member that fails. By default it may be any member. */
+  /** The client URL of the member that fails. Defaults to any member. */
   readonly url?: string | undefined;
 };
 
@@ -94,54 +98,59 @@ export type FakeEtcd = {
   /** Every call that reached the network, oldest first. */
   readonly calls: readonly FakeCallRecord[];
   start(start: FakeStart): FakeProcess;
-  /** The process that serves at this client URL. */
+  /** The process at this client URL. */
   process(clientURL: string): FakeProcess | undefined;
-  /** Sends SIGTERM, so that the member hands leadership over before it ends. `kill` sends SIGKILL. */
+  /** Sends SIGTERM, so the member transfers leadership before it exits. `kill` sends SIGKILL. */
   stop(clientURL: string): void;
   kill(clientURL: string): void;
   hang(clientURL: string): void;
   resume(clientURL: string): void;
   wipe(disk: string): void;
-  /** Replaces the disk `to` by a copy of `from`, as if a person had exchanged or restored a volume. */
+  /** Overwrites disk `to` with a copy of `from`, as if a user had swapped or restored a volume. */
   copyDisk(from: string, to: string): void;
-  /** Does what `etcdutl snapshot restore` does: makes a cluster of one member on `to`. Returns the revision of the source, if it has data. */
+  /**
+   * Simulates `etcdutl snapshot restore` by creating a single-member cluster on `to`. Returns the revision of the
+   * source, or undefined if it has no data.
+   */
   restore(restored: FakeRestore): bigint | undefined;
-  /** The number of keys in the data of this directory. */
+  /** The number of keys in this data directory. */
   keysOn(from: FakeRestore['from']): bigint;
-  /** Splits the network. Only members of the same group reach each other. All members without a group form one group. */
+  /** Partitions the network so that members only reach their own group. Unlisted members form one more group. */
   partition(...groups: readonly (readonly string[])[]): void;
   heal(): void;
   matureConnections(): void;
-  /** While `held` is true, learners get no data. */
+  /** Stops replication to learners while `held` is true. */
   holdLearners(held: boolean): void;
   /**
-   * From now on new members get their data as a snapshot, as in a cluster with a long log. Such a member answers clients only after
-   * the log has another entry.
+   * Makes new members receive their data as a Raft snapshot, as in a cluster with a long log. Such a member only
+   * responds to clients once another entry has been appended to the log.
    */
   sendSnapshots(): void;
-  /** Lets the next matching call fail. Several failures are used in their order. */
+  /** Fails the next matching call. Multiple failures are consumed in order. */
   failNext(failure: ScriptedFailure): void;
-  /** Lets the member refuse new TLS connections with this error, or accept them again. Open connections keep working. */
+  /**
+   * Fails new TLS handshakes with this error, or accepts them again if it is undefined. Open connections keep working.
+   */
   refuseHandshakes(url: string, error: string | undefined): void;
   arm(memberId: MemberId, alarm: EtcdAlarmKind): void;
-  /** Changes the data on the disk, so that it differs from the other members' at the same revision. */
+  /** Corrupts the data on the disk, so that it differs from the other members' at the same revision. */
   corrupt(disk: string): void;
   /**
-   * Leaves free pages in the database file, as a compaction does. With `counted: false` the member still reports them as in use. Real
-   * etcd does that while it refuses writes, until a snapshot makes it commit or it is defragmented.
+   * Adds free pages to the database file, as a compaction does. With `counted: false` the member still reports them as
+   * in use, as real etcd does while it rejects writes, until a snapshot forces a commit or it is defragmented.
    */
   fragment(disk: string, bytes: bigint, options?: { readonly counted: boolean }): void;
   enableAuth(clientURL: string, users: Readonly<Record<string, string>>): void;
   disableAuth(clientURL: string): void;
-  /** The password of root, if the cluster requires passwords. */
+  /** The root password, if authentication is enabled. */
   rootPassword(clientURL: string): string | undefined;
-  /** Starts a cluster with this number of voters. Their addresses are `http://m0:2379` and so on, or begin with `prefix`. */
+  /** Starts a cluster with `size` voters at `http://m0:2379` and so on. `prefix` replaces the `m`. */
   bootstrap(size: number, version?: string, prefix?: string): readonly FakeProcess[];
 };
 
 type Entry = { readonly revision: bigint; readonly key: string; readonly value: Uint8Array | undefined };
 
-/** The replicated data. A change makes a new object, so that a member that is behind still has the old one. */
+/** The replicated state. It is immutable, so that a lagging member keeps its old copy. */
 type State = {
   readonly index: bigint;
   readonly members: ReadonlyMap<MemberId, EtcdMember>;
@@ -150,9 +159,9 @@ type State = {
   readonly compacted: bigint;
   readonly history: readonly Entry[];
   readonly alarms: readonly EtcdAlarm[];
-  /** Users and their passwords, if clients have to log in. */
+  /** Users and their passwords, if authentication is enabled. */
   readonly users: Readonly<Record<string, string>> | undefined;
-  /** Rises with each change of users and roles. etcd keeps them even while clients need not log in. */
+  /** Incremented by every change to users and roles, which etcd keeps even while authentication is disabled. */
   readonly authRevision: bigint;
   readonly accounts: Readonly<Record<string, string>>;
   readonly roles: readonly string[];
@@ -163,10 +172,10 @@ type State = {
 type Cluster = {
   readonly id: string;
   readonly token: string;
-  /** Members that have started before. They must not start as new members again. */
+  /** Members that have started before and must not be bootstrapped again. */
   readonly started: Set<MemberId>;
   committed: State;
-  /** The minor version of the cluster, for which all data is written. */
+  /** The cluster's minor version, which determines the storage format. */
   minor: number;
   term: bigint;
   leader: Process | undefined;
@@ -178,11 +187,11 @@ type Data = {
   applied: State;
   version: string;
   corrupt: boolean;
-  /** Unused bytes of the file, which a defragmentation gives back. */
+  /** Unused bytes in the database file, which defragmentation reclaims. */
   freePages: bigint;
   /** The unused bytes that the member still reports as in use. */
   uncounted?: bigint;
-  /** The last entry of the snapshot from which the member got its data. */
+  /** The last index of the Raft snapshot that the member was initialized from. */
   snapshotIndex?: bigint;
 };
 
@@ -193,12 +202,12 @@ type Process = {
   readonly peerURL: string;
   readonly advertised: readonly string[];
   readonly version: string;
-  /** Whether clients must show a certificate. Any certificate is accepted. */
+  /** Whether a client certificate is required. Any certificate is accepted. */
   readonly mutual: boolean;
   readonly data: Data | undefined;
   running: boolean;
   hung: boolean;
-  /** Whether the client port answers. It does so after the process has seen a leader for the first time. */
+  /** Whether the client port responds, which it does once the process has seen a leader. */
   serves: boolean;
   readonly ended: Promise<FakeExit>;
   readonly end: (exit: FakeExit) => void;
@@ -223,7 +232,7 @@ const EMPTY: State = {
 const PAGE = 4096;
 const CHUNK = 32 * 1024;
 
-/** An ID as etcd makes it: 64 bits of a digest. */
+/** Derives an ID as etcd does, from 64 bits of a digest. */
 const identity = (...parts: readonly string[]): string =>
   createHash('sha1').update(parts.join('\n')).digest().readBigUInt64BE().toString(16);
 
@@ -237,7 +246,7 @@ const fatal = (error: string): FakeExit => ({
   terminationMessage: `{"level":"fatal","caller":"etcdmain/etcd.go","msg":"discovery failed","error":${JSON.stringify(error)}}\n`,
 });
 
-/** Configuration files that were parsed before. In the stories, each start has one of a few files. */
+/** Cache of parsed configuration files, since the scenarios start members from only a few distinct ones. */
 const parsed = new Map<string, Readonly<Record<string, string>>>();
 const parseOnce = (configFile: string): Readonly<Record<string, string>> => {
   const file = parsed.get(configFile) ?? (parse(configFile) as Readonly<Record<string, string>>);
@@ -245,7 +254,7 @@ const parseOnce = (configFile: string): Readonly<Record<string, string>> => {
   return file;
 };
 
-/** The content of the database file for each history, which never changes. Each status has its size. */
+/** Cache of the database file for each (immutable) history, because every status call needs its size. */
 const databases = new WeakMap<State['history'], Buffer>();
 
 export const createFakeEtcd = (options: FakeEtcdOptions = {}): FakeEtcd => {
@@ -267,7 +276,7 @@ export const createFakeEtcd = (options: FakeEtcdOptions = {}): FakeEtcd => {
   const processesOf = (cluster: Cluster): readonly (Process & { data: Data })[] =>
     all().filter((process): process is Process & { data: Data } => process.data?.cluster === cluster);
 
-  /** The processes of the cluster that can reach this one, and the process itself. */
+  /** The cluster's processes that can reach this one, including itself. */
   const companions = (process: Process & { data: Data }): readonly (Process & { data: Data })[] =>
     processesOf(process.data.cluster).filter((other) => hears(process, other));
   const hasQuorum = (process: Process & { data: Data }): boolean => {
@@ -277,7 +286,7 @@ export const createFakeEtcd = (options: FakeEtcdOptions = {}): FakeEtcd => {
     );
     return voting.length >= quorum(votersOf(committed).length);
   };
-  /** The leader that this process knows. */
+  /** The leader, if this process can reach it. */
   const leaderSeenBy = (process: Process & { data: Data }): Process | undefined => {
     const { leader } = process.data.cluster;
     return leader !== undefined && hears(process, leader) ? leader : undefined;
@@ -299,7 +308,10 @@ export const createFakeEtcd = (options: FakeEtcdOptions = {}): FakeEtcd => {
     };
   };
 
-  /** etcd decides on the cluster's version only while all members run. A downgrade ends when all of them run the lower version. */
+  /**
+   * etcd only updates the cluster version while all members are running. A downgrade completes once all of them run the
+   * lower version.
+   */
   const decideVersion = (cluster: Cluster): void => {
     const { downgradeTo, members } = cluster.committed;
     const running = processesOf(cluster)
@@ -312,14 +324,14 @@ export const createFakeEtcd = (options: FakeEtcdOptions = {}): FakeEtcd => {
     } else if (complete) cluster.minor = Math.min(...running);
   };
 
-  /** Lets the cluster elect a leader, replicate its data, publish the names of members, and end removed members. */
+  /** Elects a leader, replicates the data, publishes member names and terminates removed members. */
   const settle = (cluster: Cluster): void => {
     const running = processesOf(cluster).filter(alive);
     const electors = running.filter(
       (process) => hasQuorum(process) && cluster.committed.members.get(process.data.memberId)?.isLearner === false,
     );
     if (cluster.leader === undefined || !electors.includes(cluster.leader as Process & { data: Data })) {
-      // The member with the longest log wins. Between equal logs the ID decides, so that a run can be repeated.
+      // The member with the longest log wins. Ties are broken by ID to keep runs deterministic.
       const [best] = electors.toSorted((a, b) => {
         const ahead = b.data.applied.index - a.data.applied.index;
         return ahead !== 0n ? (ahead > 0n ? 1 : -1) : a.data.memberId < b.data.memberId ? -1 : 1;
@@ -484,7 +496,8 @@ export const createFakeEtcd = (options: FakeEtcdOptions = {}): FakeEtcd => {
     };
     clusters.add(cluster);
     if (!cluster.committed.members.has(memberId)) return refuse({ exitCode: 0, terminationMessage: '' });
-    // Each new member writes the first member list into its own log, before it gets anything from the others.
+    // Each bootstrapping member writes the initial member list to its own log before it receives anything from its
+    // peers.
     const applied: State = { ...EMPTY, index: 1n, members: new Map(members.map((member) => [member.id, member])) };
     return run({ cluster, memberId, applied, version: '', corrupt: false, freePages: 0n });
   };
@@ -521,7 +534,7 @@ export const createFakeEtcd = (options: FakeEtcdOptions = {}): FakeEtcd => {
     });
   };
 
-  // Calls of clients
+  // Client calls
 
   type Asked = {
     readonly operation: keyof EtcdMemberClient;
@@ -536,7 +549,7 @@ export const createFakeEtcd = (options: FakeEtcdOptions = {}): FakeEtcd => {
     (url: string, operation: string) => (reason: EtcdErrorReason, detail: string, mayHaveHappened: boolean) =>
       new EtcdError({ reason, operation, url, detail, mayHaveHappened });
 
-  /** Waits until the deadline or an abort ends a call to a member that does not answer. */
+  /** Waits until a call to an unresponsive member times out or is aborted. */
   const silence = (
     deadlineMs: number,
     signals: readonly (AbortSignal | undefined)[],
@@ -561,7 +574,7 @@ export const createFakeEtcd = (options: FakeEtcdOptions = {}): FakeEtcd => {
     });
 
   const handshakeErrors = new Map<string, string | undefined>();
-  /** The process to which each client has a TLS connection, by the signal that closes the client. */
+  /** The process that each client has a TLS connection to, keyed by the client's close signal. */
   const connections = new WeakMap<AbortSignal, Process>();
 
   const perform = async <T>(
@@ -573,7 +586,7 @@ export const createFakeEtcd = (options: FakeEtcdOptions = {}): FakeEtcd => {
     const { url } = endpoint;
     const make = faultAt(url, operation);
     if (closed.aborted) throw make('Closed', 'the client was already closed', false);
-    if (call?.signal?.aborted === true) throw make('Cancelled', 'the caller gave up before', false);
+    if (call?.signal?.aborted === true) throw make('Cancelled', 'already cancelled by the caller', false);
     await Promise.resolve();
     calls.push({ url, operation, arguments: given });
 
@@ -583,7 +596,7 @@ export const createFakeEtcd = (options: FakeEtcdOptions = {}): FakeEtcd => {
     const failure = failures[scripted];
     if (failure !== undefined) {
       failures.splice(scripted, 1);
-      if (failure.happens !== true) throw make(failure.reason, 'as the test asked', false);
+      if (failure.happens !== true) throw make(failure.reason, 'injected failure', false);
     }
 
     const process = processes.get(url);
@@ -598,38 +611,41 @@ export const createFakeEtcd = (options: FakeEtcdOptions = {}): FakeEtcd => {
       if (error !== undefined && connections.get(closed) !== process) throw make('TlsRefused', error, false);
       connections.set(closed, process);
     }
-    // A member that has not seen a leader yet accepts connections from clients, but does not answer them.
+    // A member that has not yet seen a leader accepts client connections but does not respond.
     if (process.hung || !process.serves) {
       const how = await silence(call?.deadlineMs ?? asked.deadlineMs, [call?.signal, closed]);
       if (how === 'deadline') throw make('Timeout', 'Deadline exceeded', writes);
       throw closed.aborted
         ? make('Closed', 'the client was closed', writes)
-        : make('Cancelled', 'the caller gave up', writes);
+        : make('Cancelled', 'cancelled by the caller', writes);
     }
     const answer = work(process as Process & { data: Data }, (reason, detail = reason) =>
       make(reason, detail, writes && (reason === 'Timeout' || reason === 'ServerTimeout')),
     );
     settleAll();
-    if (failure !== undefined) throw make(failure.reason, 'as the test asked, after it took effect', writes);
+    if (failure !== undefined) throw make(failure.reason, 'injected failure after the call took effect', writes);
     return answer;
   };
 
   type Refusal = (reason: EtcdErrorReason, detail?: string) => EtcdError;
-  /** Without `admin`, etcd answers any user that can log in. With mutual TLS a certificate is enough for that. */
+  /**
+   * Without `admin`, any authenticated user may make the call. With mutual TLS a client certificate counts as
+   * authentication.
+   */
   type Needs = { readonly learner?: boolean; readonly admin?: boolean; readonly quorum?: boolean };
 
-  /** The common name of the client's certificate, or an empty text without a certificate. */
+  /** The common name of the client certificate, or an empty string if there is none. */
   const bearer = (certificate: Uint8Array | undefined): string =>
     certificate === undefined || certificate.length === 0
       ? ''
       : (/^CN=(.*)$/m.exec(new X509Certificate(certificate).subject)?.[1] ?? '');
 
-  /** A learner issues no tokens, so its clients must log in at a voter. */
+  /** A learner does not issue auth tokens, so its clients must authenticate against a voter. */
   const logInElsewhere = ({ loginAt }: EtcdAuth, refuse: Refusal): void => {
     if (loginAt === undefined) throw refuse('NotServedByLearner', 'etcdserver: rpc not supported for learner');
     const voters = all().filter(({ data }) => data?.applied.members.get(data.memberId)?.isLearner === false);
     const served = loginAt().some(({ url }) => voters.some((voter) => voter.clientURL === url && alive(voter)));
-    if (!served) throw refuse('Unreachable', 'no voter gives out a token');
+    if (!served) throw refuse('Unreachable', 'no voter is available to issue a token');
   };
 
   const admit = (
@@ -728,7 +744,7 @@ export const createFakeEtcd = (options: FakeEtcdOptions = {}): FakeEtcd => {
     };
   };
 
-  /** The content of the database file, which always consists of whole pages. */
+  /** The contents of the database file, padded to whole pages. */
   const database = ({ applied: { history } }: Data): Buffer => {
     const known = databases.get(history);
     if (known !== undefined) return known;
@@ -771,10 +787,10 @@ export const createFakeEtcd = (options: FakeEtcdOptions = {}): FakeEtcd => {
     const change = (operation: keyof EtcdMemberClient, call: EtcdCall | undefined, ms = 5_000) =>
       ask(operation, true, ms, call);
 
-    /** Refuses an invalid member ID before the call reaches the network. */
+    /** Rejects an invalid member ID before the call reaches the network. */
     const checked = async (asked: Asked, id: MemberId): Promise<void> => {
       if (closing.signal.aborted || /^[0-9a-f]{1,16}$/.test(id)) return;
-      throw faultAt(url, asked.operation)('InvalidRequest', `"${id}" is no member ID`, false);
+      throw faultAt(url, asked.operation)('InvalidRequest', `"${id}" is not a member ID`, false);
     };
 
     return {
@@ -1079,7 +1095,8 @@ export const createFakeEtcd = (options: FakeEtcdOptions = {}): FakeEtcd => {
         });
         for (let at = 0; at < bytes.length; at += CHUNK) {
           const blob = bytes.subarray(at, at + CHUNK);
-          if (call?.signal?.aborted === true) throw faultAt(url, 'snapshot')('Cancelled', 'the caller gave up', false);
+          if (call?.signal?.aborted === true)
+            throw faultAt(url, 'snapshot')('Cancelled', 'cancelled by the caller', false);
           if (closing.signal.aborted) throw faultAt(url, 'snapshot')('Closed', 'the client was closed', false);
           yield { blob, remainingBytes: BigInt(bytes.length - at - blob.length) };
         }
@@ -1143,13 +1160,15 @@ export const createFakeEtcd = (options: FakeEtcdOptions = {}): FakeEtcd => {
     look: (process: Process & { data: Data }) => T,
   ): Promise<T> => {
     const make = faultAt(url, operation);
-    if (call?.signal?.aborted === true) throw make('Cancelled', 'the caller gave up before', false);
+    if (call?.signal?.aborted === true) throw make('Cancelled', 'already cancelled by the caller', false);
     await Promise.resolve();
     const process = all().find((candidate) => candidate.metricsURL === url && candidate.running);
     if (process?.data === undefined) throw make('Unreachable', `connect ECONNREFUSED ${url}`, false);
     if (process.hung) {
       const how = await silence(call?.deadlineMs ?? 2_000, [call?.signal]);
-      throw how === 'deadline' ? make('Timeout', 'no answer', false) : make('Cancelled', 'the caller gave up', false);
+      throw how === 'deadline'
+        ? make('Timeout', 'no response', false)
+        : make('Cancelled', 'cancelled by the caller', false);
     }
     return look(process as Process & { data: Data });
   };
@@ -1184,12 +1203,12 @@ export const createFakeEtcd = (options: FakeEtcdOptions = {}): FakeEtcd => {
 
   const running = (clientURL: string): Process => {
     const process = processes.get(clientURL);
-    if (process?.running !== true) throw new TypeError(`no process runs at ${clientURL}`);
+    if (process?.running !== true) throw new TypeError(`no process is running at ${clientURL}`);
     return process;
   };
   const clusterAt = (clientURL: string): Cluster => {
     const cluster = running(clientURL).data?.cluster;
-    if (cluster === undefined) throw new TypeError(`no member runs at ${clientURL}`);
+    if (cluster === undefined) throw new TypeError(`no member is running at ${clientURL}`);
     return cluster;
   };
 

@@ -1,11 +1,12 @@
 /**
- * Simplified server-side apply, with owners of single fields. A path of names and list keys identifies a field, and several managers
- * may own it. If a manager no longer sends a field that it owned, the field is removed, unless another manager owns it.
+ * A simplified server-side apply with per-field ownership. A field is identified by a path of names and list keys, and
+ * can have several managers. When a manager stops sending a field that it owned, the field is removed unless another
+ * manager also owns it.
  */
 import { isDeepStrictEqual } from 'node:util';
 import { copyJson, isObject, type Json, type JsonObject, type ListType } from './fake-kube-schema.ts';
 
-/** One step of a path: the name of a field, the keys of a list item, or a value of a set. */
+/** One path segment: a field name, the keys of a list item, or a value in a set. */
 type Step = string | { key: JsonObject } | { value: Json };
 type Path = Step[];
 
@@ -17,7 +18,7 @@ const names = (path: Path): string[] => path.filter((step) => typeof step === 's
 
 const keyOf = (item: JsonObject, keys: readonly string[]): JsonObject => {
   const key: JsonObject = {};
-  // Ports have the protocol as a key, but most objects leave it out. Then it is TCP.
+  // `protocol` is a list key of ports, but is usually omitted and defaults to TCP.
   for (const name of keys) key[name] = item[name] ?? (name === 'protocol' ? 'TCP' : null);
   return key;
 };
@@ -25,7 +26,9 @@ const keyOf = (item: JsonObject, keys: readonly string[]): JsonObject => {
 const itemAt = (list: Json[], key: JsonObject): number =>
   list.findIndex((item) => isObject(item) && isDeepStrictEqual(keyOf(item, Object.keys(key)), key));
 
-/** All fields of the value that have no fields below them. Items of keyed lists count as well, so that an item without fields has an owner. */
+/**
+ * The paths of all leaf fields. Items of keyed lists are included, so that an item without fields still has an owner.
+ */
 const leaves = (value: Json, types: ListTypes, path: Path = []): Path[] => {
   if (isObject(value)) {
     const fields = Object.entries(value);
@@ -45,7 +48,7 @@ const leaves = (value: Json, types: ListTypes, path: Path = []): Path[] => {
   return [path];
 };
 
-/** Fields that identify the object or that the server sets. They have no owner. */
+/** Identifying and server-populated fields, which have no owner. */
 const unowned = new Set(
   ['name', 'namespace', 'uid', 'resourceVersion', 'generation', 'creationTimestamp', 'deletionTimestamp'].concat(
     'deletionGracePeriodSeconds',
@@ -87,7 +90,7 @@ const removeAt = (object: Json, path: Path): void => {
   }
 };
 
-/** Removes an object that has lost its last field, unless a manager owns it as an empty object. */
+/** Removes an object that has become empty, unless a manager owns it as an empty object. */
 const removeEmptied = (live: JsonObject, path: Path, allOwned: readonly Path[]): void => {
   const value = path.length > 0 && typeof path.at(-1) === 'string' ? valueAt(live, path) : undefined;
   if (!isObject(value) || Object.keys(value).length > 0) return;
@@ -124,7 +127,7 @@ const merge = (live: Json | undefined, sent: Json, types: ListTypes, path: Path)
 const startsWith = (path: Path, prefix: Path): boolean =>
   path.length >= prefix.length && prefix.every((step, n) => isDeepStrictEqual(step, path[n]));
 
-/** The fields of `sent` that have another value now and belong to another manager. */
+/** The fields of `sent` that differ from the live value and are owned by another manager. */
 export const conflictsOf = (
   live: JsonObject,
   sent: JsonObject,
@@ -141,7 +144,7 @@ export const conflictsOf = (
       .map(([other]) => ({ manager: other, field: `.${names(path).join('.')}` }));
   });
 
-/** Merges `sent` into `live` in place. The manager becomes the owner of all these fields, even if they belonged to another one. */
+/** Merges `sent` into `live` in place. The manager takes ownership of all sent fields, even from other managers. */
 export const applyFields = (
   live: JsonObject,
   sent: JsonObject,
@@ -162,7 +165,8 @@ export const applyFields = (
   owners.set(manager, fields);
   const allOwned = [...owners.values()].flatMap((theirs) => [...theirs].map((field) => JSON.parse(field) as Path));
   const dropped = [...before].filter((field) => !fields.has(field)).map((field) => JSON.parse(field) as Path);
-  // Remove whole items before their fields, because an item is found by its key fields. An item that stays keeps these fields.
+  // Remove whole items before their fields, because items are looked up by their key fields. Remaining items keep those
+  // fields.
   for (const path of dropped.sort((a, b) => a.length - b.length)) {
     const [item, last] = path.slice(-2);
     if (typeof item === 'object' && 'key' in item && typeof last === 'string' && last in item.key) continue;
@@ -172,7 +176,10 @@ export const applyFields = (
   }
 };
 
-/** Records the owners after an ordinary write. The manager owns the fields that it changed, and removed fields have no owner. */
+/**
+ * Updates ownership after a write other than an apply: the manager owns the fields it changed, and removed fields have
+ * no owner.
+ */
 export const takeFields = (
   before: JsonObject,
   after: JsonObject,

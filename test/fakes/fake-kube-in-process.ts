@@ -1,6 +1,6 @@
 /**
- * The Kubernetes port directly on the store of the fake API server, without HTTP, for tests that play a story thousands of times.
- * It passes the same contract tests as the fake with HTTP and as the real API server.
+ * Implements the Kubernetes port directly on the fake API server's store, without HTTP, for tests that run a scenario
+ * thousands of times. It passes the same contract tests as the HTTP fake and the real API server.
  */
 import { present } from '../../api/present.ts';
 import { labelSelector } from '../../runtime/adapters/kube/label-selector.ts';
@@ -21,10 +21,10 @@ import { type Change, idOf, type Obj, Refusal, type Store, type Write } from './
 
 export type InProcessKube = {
   kube: Kube;
-  /** Watches send nothing until `release`. So caches are old, while reads return the present state. */
+  /** Holds back watch events until `release`, so caches go stale while direct reads return the current state. */
   hold(): void;
   release(): void;
-  /** Ends all open watches with the error 410. */
+  /** Terminates all open watches with 410 Gone. */
   expireWatches(): void;
 };
 
@@ -38,7 +38,7 @@ const reasons: Readonly<Record<number, KubeErrorReason>> = {
   422: 'Invalid',
 };
 
-/** Makes the same fault that the HTTP adapter makes of this answer. */
+/** Converts a rejection to the error that the HTTP adapter would return for it. */
 const faultOf = (error: unknown, doing: string): KubeError => {
   if (!(error instanceof Refusal)) return KubeError.from(error, doing);
   const { status, causes, message } = error;
@@ -74,11 +74,11 @@ export const kubeInProcess = (store: Store): InProcessKube => {
   const feeds = new Set<Feed>();
   let watchesHeld = false;
 
-  /** The stored object itself. It is frozen, so a reader that changes it gets an error. */
+  /** Returns the stored object without copying. It is frozen, so a caller that mutates it throws. */
   const read = <T extends KubeObject>(object: Obj): Stored<T> => object as unknown as Stored<T>;
   const plain = (value: unknown): JsonObject => JSON.parse(JSON.stringify(value)) as JsonObject;
 
-  /** One call. It takes effect only after the caller waits for it, as over a network. */
+  /** Runs a call asynchronously, so that it only takes effect once the caller yields, as over a network. */
   const call = async <T>(doing: string, options: CallOptions | undefined, work: () => T): Promise<T> => {
     await Promise.resolve();
     if (options?.signal?.aborted) throw new KubeError('Cancelled', `${doing}: Cancelled by the caller`);
@@ -104,7 +104,7 @@ export const kubeInProcess = (store: Store): InProcessKube => {
     if (intended !== undefined && intended !== object.metadata.uid) {
       throw new KubeError(
         'Conflict',
-        `${doing}: Conflict: meant uid ${String(intended)}, written to ${object.metadata.uid}`,
+        `${doing}: Conflict: expected uid ${String(intended)}, but wrote to ${object.metadata.uid}`,
       );
     }
     return read<T>(object);
@@ -231,7 +231,7 @@ export const kubeInProcess = (store: Store): InProcessKube => {
           const is = change.type !== 'DELETED' && matches(change.object);
           if (!was && !is) continue;
           options.onBytes?.();
-          // If an object no longer matches the selector, the watch reports it as deleted, in its newest form.
+          // An object that stops matching the selector is reported as deleted, with its latest contents.
           yield { type: is ? (was ? 'MODIFIED' : 'ADDED') : 'DELETED', object: read<T>(change.object) };
         }
       } finally {

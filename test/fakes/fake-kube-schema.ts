@@ -1,6 +1,7 @@
 /**
- * The schemas of the fake API server. For our own kinds it reads them from the CRDs and the XRD, and uses them to prune fields, to fill
- * in defaults, to validate, and to merge lists. For built-in kinds it knows only how server-side apply merges their lists.
+ * Schemas for the fake API server. Those of our own kinds are read from the CRDs and XRDs and used for pruning,
+ * defaulting, validation and list merging. For built-in kinds, only the list merge keys of server-side apply are
+ * modelled.
  */
 import { readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
@@ -12,7 +13,7 @@ export type JsonObject = { [key: string]: Json };
 export const isObject = (value: unknown): value is JsonObject =>
   typeof value === 'object' && value !== null && !Array.isArray(value);
 
-/** A deep copy of plain JSON. A story makes a hundred thousand copies, and `structuredClone` takes ten times as long. */
+/** Deep-copies plain JSON. A scenario makes about 100,000 copies, and `structuredClone` is ten times slower. */
 export const copyJson = <T extends Json>(value: T): T => {
   if (Array.isArray(value)) return value.map(copyJson) as T;
   if (!isObject(value)) return value;
@@ -21,7 +22,7 @@ export const copyJson = <T extends Json>(value: T): T => {
   return copied as T;
 };
 
-/** Makes the whole value immutable. Stops at parts that are frozen already, which are most of a changed object. */
+/** Deep-freezes a value, skipping parts that are already frozen (most of an updated object). */
 export const freezeJson = <T extends Json>(value: T): T => {
   if (typeof value !== 'object' || value === null || Object.isFrozen(value)) return value;
   for (const part of Object.values(value)) freezeJson(part);
@@ -62,7 +63,7 @@ type Definition = {
 
 const anything: Schema = { type: 'object', 'x-kubernetes-preserve-unknown-fields': true };
 
-/** Crossplane adds these fields when it makes a CRD from an XRD. */
+/** Crossplane adds these fields when it generates a CRD from an XRD. */
 const withCrossplaneFields = (schema: Schema): Schema => ({
   ...schema,
   properties: {
@@ -89,7 +90,7 @@ const withCrossplaneFields = (schema: Schema): Schema => ({
   },
 });
 
-/** The schemas of our own kinds. The key is `group/version/plural`. */
+/** The schemas of our own kinds, keyed by `group/version/plural`. */
 export const ownSchemas = (root = path.resolve(import.meta.dirname, '../..')): Map<string, Schema> => {
   const found = new Map<string, Schema>();
   for (const folder of ['runtime/crds', 'xrds']) {
@@ -108,10 +109,13 @@ export const ownSchemas = (root = path.resolve(import.meta.dirname, '../..')): M
   return found;
 };
 
-/** Values without faults, with their schema. Most parts of a written object were checked when they were written before. */
+/**
+ * Values that have already passed validation, with their schema. Most of an updated object was validated by an earlier
+ * write.
+ */
 const sound = new WeakMap<object, Schema>();
 
-/** The value without unknown fields, and with defaults. The object's own `metadata` stays as it is. */
+/** Prunes unknown fields and applies defaults. The top-level `metadata` is left unchanged. */
 export const conform = <T extends Json>(schema: Schema, value: T, root = true): T => {
   if (typeof value !== 'object' || value === null || sound.get(value) === schema) return value;
   if (Array.isArray(value)) {
@@ -137,7 +141,7 @@ export const conform = <T extends Json>(schema: Schema, value: T, root = true): 
 
 const patterns = new Map<string, RegExp>();
 
-/** Compiles each pattern once, because a story checks the same ones thousands of times. */
+/** Caches compiled patterns, because a scenario checks the same ones thousands of times. */
 const patternOf = (source: string): RegExp => {
   const pattern = patterns.get(source) ?? new RegExp(source);
   patterns.set(source, pattern);
@@ -153,7 +157,9 @@ const typeOf = (value: Json): string =>
         ? 'integer'
         : typeof value;
 
-/** The faults of the value, in the words of the API server. It does not check CEL rules; the tests with a real API server do. */
+/**
+ * Returns validation errors, worded like the API server's. CEL rules are left to the tests against a real API server.
+ */
 export const faultsOf = (schema: Schema, value: Json, at = ''): string[] => {
   if (typeof value === 'object' && value !== null && sound.get(value) === schema) return [];
   const type = typeOf(value);
@@ -198,7 +204,7 @@ export const faultsOf = (schema: Schema, value: Json, at = ''): string[] => {
 
 export type ListType = { kind: 'map'; keys: string[] } | { kind: 'set' } | { kind: 'atomic' };
 
-/** Lists of built-in kinds that server-side apply merges by these keys. The place of the list in the object does not matter. */
+/** The server-side apply merge keys of lists in built-in kinds, by field name at any depth. */
 const builtInMaps: Record<string, string[]> = {
   conditions: ['type'],
   containers: ['name'],
@@ -214,7 +220,7 @@ const builtInMaps: Record<string, string[]> = {
   volumes: ['name'],
 };
 
-/** How server-side apply merges the list at this path. The path has the names of the fields, without items of lists. */
+/** How server-side apply merges the list at this path, which consists of field names only (no list items). */
 export const listTypeAt = (schema: Schema | undefined, fields: readonly string[]): ListType => {
   const last = fields.at(-1) ?? '';
   if (fields[0] === 'metadata') {

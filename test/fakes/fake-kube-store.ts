@@ -1,6 +1,7 @@
 /**
- * The fake API server without HTTP: objects, versions, history, finalizers, graceful deletion, garbage collection and namespaces.
- * It throws a `Refusal` with the same status and reason as the answer of a real server.
+ * The fake API server without its HTTP layer: objects, resource versions, history, finalizers, graceful deletion,
+ * garbage collection and namespaces. A rejected request throws a {@link Refusal} with the status and reason that a real
+ * server would return.
  */
 
 import { randomUUID } from 'node:crypto';
@@ -52,7 +53,7 @@ export type Change = {
   resource: Resource;
   type: 'ADDED' | 'MODIFIED' | 'DELETED';
   object: Obj;
-  /** The object before the change. Absent for a new object. */
+  /** The object before the change, or undefined for a new object. */
   before: Obj | undefined;
 };
 
@@ -66,19 +67,19 @@ export type DeleteRequest = {
 };
 
 export type StoreOptions = {
-  /** The clock for timestamps. The default is that of the system. */
+  /** The clock for timestamps. Defaults to the system clock. */
   now?: () => number;
-  /** With `false`, the store does not simulate the controllers for owners, namespaces and volume protection. */
+  /** `false` disables the simulated garbage collector, namespace controller and PVC protection. */
   garbageCollection?: boolean;
-  /** Returns the next UID, so that a run can be repeated. By default UIDs are random. */
+  /** Generates UIDs, for deterministic runs. Defaults to random UIDs. */
   drawUid?: () => string;
-  /** With `false`, only server-side apply records the owners of fields. The store is then three times as fast. */
+  /** With `false`, only server-side apply tracks field ownership, which makes the store three times faster. */
   ownedUpdates?: boolean;
 };
 
 type Entry = { resource: Resource; object: Obj; owners: Owners };
 
-/** Kinds whose status can be written only through its own endpoint. */
+/** Kinds whose status can only be written through the status subresource. */
 const withStatus = new Set([
   'etcdclusters',
   'etcddefragpolicies',
@@ -102,7 +103,7 @@ const PVC_PROTECTION = 'kubernetes.io/pvc-protection';
 
 const ids = new WeakMap<Resource, string>();
 
-/** Remembers the text, because each read and write of the store needs it. */
+/** Returns `group/version/plural`, memoized because every read and write needs it. */
 export const idOf = (resource: Resource): string => {
   const known = ids.get(resource);
   if (known !== undefined) return known;
@@ -114,10 +115,10 @@ export const idOf = (resource: Resource): string => {
 const groupResource = (resource: Resource): string =>
   resource.group === '' ? resource.plural : `${resource.plural}.${resource.group}`;
 
-/** A JSON patch (RFC 6902). A real API server has the same message for all patches that it cannot apply. */
+/** Applies a JSON patch (RFC 6902). A real API server returns the same message for every patch that it cannot apply. */
 const patchJson = (object: JsonObject, operations: readonly JsonPatchOperation[]): JsonObject => {
   try {
-    // The library changes both arguments, so it gets copies. It refuses paths that lead to a prototype.
+    // The library mutates both arguments, so pass copies. It rejects paths that lead to a prototype.
     return jsonpatch.applyPatch(copyJson(object), structuredClone([...operations]), true).newDocument;
   } catch {
     throw new Refusal(422, 'Invalid', 'the server rejected our request due to an error in our request');
@@ -142,28 +143,30 @@ export type Write =
   | { kind: 'replace'; body: JsonObject; manager: string };
 
 export type Store = {
-  /** The version of the newest write. */
+  /** The resource version of the latest write. */
   readonly version: bigint;
   get(key: Key): Obj | undefined;
   list(resource: Resource, namespace?: string): Obj[];
   create(resource: Resource, body: JsonObject, manager: string, dryRun?: boolean): Obj;
-  /** Stands for admission control: `check` sees each object that is created, and may change it or throw a `Refusal`. */
+  /**
+   * Simulates admission control: `check` is called for each new object and may mutate it or throw a {@link Refusal}.
+   */
   admitBy(check: ((object: Obj) => void) | undefined): void;
   write(key: Key, write: Write, subresource?: string): { object: Obj; created: boolean };
   delete(key: Key, request?: DeleteRequest): Obj;
-  /** Creates or replaces the whole object with its status, without any check. */
+  /** Creates or replaces an object, including its status, without validation. */
   put(resource: Resource, body: JsonObject): Obj;
-  /** Removes the object at once, even if it has finalizers. */
+  /** Removes the object immediately, ignoring finalizers. */
   vanish(key: Key): void;
-  /** The changes after `version`, or undefined if the history does not go back so far. */
+  /** The changes after `version`, or undefined if that version has been compacted. */
   since(version: bigint): Change[] | undefined;
-  /** Deletes the history. Watches that begin at an older version get 410. */
+  /** Discards the history, so that watches from an older version get 410 Gone. */
   compact(): void;
   onChange(listen: (change: Change) => void): () => void;
   ownersOf(key: Key): Owners | undefined;
 };
 
-/** The schemas are read only once, because a test process may open thousands of stores. */
+/** Loaded only once, because a test process may create thousands of stores. */
 let schemasOnce: Map<string, Schema> | undefined;
 
 export const fakeKubeStore = (options: StoreOptions = {}): Store => {
@@ -175,7 +178,7 @@ export const fakeKubeStore = (options: StoreOptions = {}): Store => {
     if (options.ownedUpdates !== false) takeFields(...given);
   };
   const entries = new Map<string, Entry>();
-  /** The objects of each kind in the order of a list, until one of them changes. Tests list far more often than they write. */
+  /** Cache of the sorted objects of each kind, invalidated on change. Tests list far more often than they write. */
   const lists = new Map<string, readonly Obj[]>();
   const dead = new Set<string>();
   const listeners = new Set<(change: Change) => void>();
@@ -215,8 +218,8 @@ export const fakeKubeStore = (options: StoreOptions = {}): Store => {
   };
 
   /**
-   * Stores the object. If it equals the present one, there is no new version and no event. What is stored is frozen, because readers
-   * and later versions share it.
+   * Stores the object. A no-op write produces no new version and no event. Stored objects are frozen because readers
+   * and later versions share them.
    */
   const commit = (entry: Entry | undefined, resource: Resource, written: Obj, owners: Owners): Obj => {
     const before = entry?.object;
@@ -252,7 +255,9 @@ export const fakeKubeStore = (options: StoreOptions = {}): Store => {
     return next;
   };
 
-  /** Whether nothing delays the removal of a deleted object: neither a finalizer nor, for a Pod on a node, its kubelet. */
+  /**
+   * Whether a deleted object can be removed: it has no finalizers and is not a scheduled Pod waiting for its kubelet.
+   */
   const releasable = ({ resource, object }: Entry): boolean => {
     if ((object.metadata.finalizers ?? []).length > 0) return false;
     if (resource.plural === 'namespaces') return false;
@@ -342,7 +347,7 @@ export const fakeKubeStore = (options: StoreOptions = {}): Store => {
         `Operation cannot be fulfilled on ${groupResource(key.resource)} "${key.name}": the object has been modified; please apply your changes to the latest version and try again`,
       );
     }
-    // For the status of custom kinds, a real server does not compare the metadata (seen with 1.35.4).
+    // A real server does not compare metadata on status writes to custom resources (observed with 1.35.4).
     if (subresource !== undefined && schemaOf(key.resource) !== undefined) return;
     if (meta.uid !== undefined && meta.uid !== live.metadata.uid) {
       const why = `Invalid value: "${String(meta.uid)}": field is immutable`;
@@ -355,7 +360,7 @@ export const fakeKubeStore = (options: StoreOptions = {}): Store => {
   const notFound = (key: Key): Refusal =>
     new Refusal(404, 'NotFound', `${groupResource(key.resource)} "${key.name}" not found`);
 
-  /** Takes over only those fields that a write through this endpoint may change. */
+  /** Keeps only the changes that a write to this (sub)resource is allowed to make. */
   const restrict = (resource: Resource, live: Obj, next: Obj, subresource: string | undefined): Obj => {
     const { uid, name, creationTimestamp, resourceVersion } = live.metadata;
     if (subresource === 'status') return { ...live, ...present({ status: next.status }) };
@@ -471,7 +476,7 @@ export const fakeKubeStore = (options: StoreOptions = {}): Store => {
     const grace = request.gracePeriodSeconds ?? next.metadata.deletionGracePeriodSeconds ?? (isPod ? 30 : 0);
     next.metadata.deletionGracePeriodSeconds = grace as number;
     if (resource.plural === 'namespaces') next.status = { phase: 'Terminating' };
-    // If nothing delays the deletion, the object is removed at once, and no watch sees it marked as deleted.
+    // If nothing blocks the deletion, the object is removed immediately and watches never see a deletionTimestamp.
     if (releasable({ ...entry, object: next })) {
       remove(entry);
       return next;
@@ -479,7 +484,7 @@ export const fakeKubeStore = (options: StoreOptions = {}): Store => {
     return commit(entry, resource, next, entry.owners);
   };
 
-  /** Does the work of Kubernetes' controllers after a change, until nothing is left to do. */
+  /** Runs the simulated Kubernetes controllers after a change, until they converge. */
   const sweep = (): void => {
     if (options.garbageCollection === false) return;
     for (let changed = true; changed; ) {
@@ -489,7 +494,7 @@ export const fakeKubeStore = (options: StoreOptions = {}): Store => {
         const { resource, object } = entry;
         const { metadata } = object;
         const deleting = metadata.deletionTimestamp !== undefined;
-        // Most writes delete nothing, and this runs after each of them.
+        // Fast path: this runs after every write, and most writes delete nothing.
         if (!deleting && (dead.size === 0 || metadata.ownerReferences === undefined)) continue;
         if (entries.get(place(keyOf(entry))) !== entry) continue;
         if (!deleting) {
@@ -650,7 +655,7 @@ export const fakeKubeStore = (options: StoreOptions = {}): Store => {
     since: (from) => (from < compactedAt ? undefined : history.filter((change) => change.version > from)),
 
     compact: () => {
-      // As in etcd, no watch can begin at the compacted version itself.
+      // As in etcd, a watch cannot start at the compacted version itself.
       version += 1n;
       compactedAt = version;
       history = [];

@@ -1,4 +1,7 @@
-/** Tests of what the contract tests cannot check with a real API server: our own kinds, the simulated controllers, and `state`. */
+/**
+ * Covers what the contract tests cannot check against a real API server: our own kinds, the simulated controllers and
+ * `state`.
+ */
 import assert from 'node:assert/strict';
 import { afterEach, describe, test } from 'node:test';
 import type { EtcdMember } from '../../api/generated/etcdmember.gen.ts';
@@ -29,7 +32,7 @@ describe('the fake API server', () => {
     return fake;
   };
 
-  test('uses the CRDs of our kinds to remove unknown fields and to refuse wrong values', async () => {
+  test('prunes unknown fields and rejects invalid values according to our CRDs', async () => {
     const { kube } = await begin();
     const peer = { secretName: 'peers' };
     const spec = { ...member.spec, tls: { peer: { ...peer, surprise: 1 } } };
@@ -43,7 +46,7 @@ describe('the fake API server', () => {
     await assert.rejects(kube.create(etcdmembers, bare as never), (error) => isKubeError(error, 'Invalid'));
   });
 
-  test('raises the generation only when the spec changes', async () => {
+  test('increments the generation only when the spec changes', async () => {
     const { kube } = await begin();
     const ref = { resource: etcdmembers, ...at('a-0') };
     assert.equal((await kube.create(etcdmembers, member)).metadata.generation, 1);
@@ -63,11 +66,11 @@ describe('the fake API server', () => {
     await kube.apply(etcdmembers, refs('three'), { fieldManager: 'other' });
     const left = await kube.apply(etcdmembers, refs('two'), { fieldManager: 'runtime' });
     assert.deepEqual(left.spec.resourceRefs?.map(({ name }) => name).toSorted(), ['three', 'two']);
-    assert.equal(left.spec.clusterName, 'a', 'a field that no manager applied stays');
+    assert.equal(left.spec.clusterName, 'a', 'a field that no manager applied is kept');
     assert.ok(state.ownersOf(etcdmembers, at('a-0'))?.has('runtime/Apply'));
   });
 
-  test('writes the status of another object with the same name although the UID differs, as the real one does', async () => {
+  test('writes the status of a same-named object despite a UID mismatch, like the real one', async () => {
     const { kube, state } = await begin();
     await kube.create(etcdmembers, member);
     const uid = '00000000-0000-0000-0000-000000000000';
@@ -125,7 +128,7 @@ describe('the fake API server', () => {
       assert.equal(state.get(etcdmembers, at('a-0')), undefined);
     });
 
-    test('keeps an object that has another owner, without the reference to the deleted one', async () => {
+    test('keeps an object that has another owner, and drops the reference to the deleted one', async () => {
       const { state } = await begin();
       const owners = ['a', 'b'].map((name) => {
         const { metadata } = state.put(etcdclusters, { metadata: at(name), spec: {} });
@@ -148,7 +151,7 @@ describe('the fake API server', () => {
       assert.equal(state.get(etcdclusters, at('a')), undefined);
     });
 
-    test('keeps the dependents of an owner that was deleted with Orphan, without the owner reference', async () => {
+    test('keeps the dependents of an owner that was deleted with Orphan, and drops their owner reference', async () => {
       const { state } = await owned();
       state.delete(etcdclusters, at('a'), 'Orphan');
       assert.equal(state.get(etcdclusters, at('a')), undefined);
@@ -156,7 +159,7 @@ describe('the fake API server', () => {
     });
   });
 
-  test('empties a namespace that is being deleted, and waits for finalizers in it', async () => {
+  test('empties a terminating namespace and waits for the finalizers of its objects', async () => {
     const { kube, state } = await begin();
     state.namespace('home');
     state.put(configmaps, { metadata: { name: 'free', namespace: 'home' } });

@@ -1,8 +1,8 @@
 /**
- * A fake API server in this process, which serves real HTTP. For tests of the Kubernetes adapter and of the code above it.
+ * An in-process fake API server that serves real HTTP, for tests of the Kubernetes adapter and the code above it.
  *
- * It behaves like a real API server in all that the runtime depends on: both pass the same contract tests. `inject` causes faults that
- * a real one has only rarely.
+ * It matches a real API server in everything the controller depends on, and both pass the same contract tests. `inject`
+ * triggers faults that are rare on a real one.
  */
 
 import { once } from 'node:events';
@@ -34,7 +34,7 @@ export type ObservedRequest = {
   body: Json | undefined;
 };
 
-/** The requests that a fault affects. An absent field allows any value. */
+/** Selects the requests that a fault affects. An omitted field matches any value. */
 export type FaultMatch = {
   verb?: KubeVerb | 'update';
   plural?: string;
@@ -44,11 +44,14 @@ export type FaultMatch = {
 };
 
 export type Fault = FaultMatch & {
-  /** The number of requests that it affects. The default is 1. */
+  /** The number of requests to affect. Defaults to 1. */
   times?: number;
   /**
-   * `refuse`: the request has no effect, and the answer is `status`. `lose`: it takes effect, but the connection breaks before the
-   * answer. `reset`: it has no effect, and the connection breaks. `hang`: it has no effect, and there is never an answer.
+   * How the request fails:
+   * - `refuse`: no effect, and the server responds with `status`.
+   * - `lose`: it takes effect, but the connection is reset before the response.
+   * - `reset`: no effect, and the connection is reset.
+   * - `hang`: no effect, and the server never responds.
    */
   how?: 'refuse' | 'lose' | 'reset' | 'hang';
   status?: number;
@@ -63,13 +66,13 @@ type Watcher = {
   matches: (object: Obj) => boolean;
   bookmarks: boolean;
   response: ServerResponse;
-  /** The watcher has got all changes up to this version. */
+  /** The version up to which changes have been delivered. */
   sent: bigint;
   frozen: boolean;
 };
 
 export type FakeKubeOptions = StoreOptions & {
-  /** How often watches get a bookmark if they asked for them. By default only `inject.bookmark` sends one. */
+  /** The bookmark interval for watches that allow bookmarks. By default only `inject.bookmark` sends them. */
   bookmarkEveryMs?: number;
   userAgent?: string;
 };
@@ -78,48 +81,51 @@ type NamedIn = { namespace?: string | undefined; name: string };
 
 export type FakeKube = {
   url: string;
-  /** A real client of this server. */
+  /** The real Kubernetes client, connected to this server. */
   kube: Kube;
-  /** Direct access to the objects, without HTTP and without checks. */
+  /** Direct access to the objects, bypassing HTTP and validation. */
   state: {
     readonly version: bigint;
     get<T extends KubeObject>(resource: Resource<T>, at: NamedIn): Stored<T> | undefined;
     list<T extends KubeObject>(resource: Resource<T>, namespace?: string): Stored<T>[];
-    /** Creates or replaces the whole object with its status. */
+    /** Creates or replaces an object, including its status. */
     put<T extends KubeObject>(resource: Resource<T>, object: KubeObject & Record<string, unknown>): Stored<T>;
-    /** Changes an existing object. The function gets a copy, which is then stored. */
+    /** Updates an existing object. `change` mutates a copy, which is then stored. */
     change<T extends KubeObject>(resource: Resource<T>, at: NamedIn, change: (object: Stored<T>) => void): Stored<T>;
     /** Deletes the object as `kubectl delete` does, with finalizers and grace period. */
     delete(resource: Resource, at: NamedIn, propagationPolicy?: 'Background' | 'Foreground' | 'Orphan'): void;
-    /** The kubelet has stopped the Pod. A deleted Pod is then removed. */
+    /** Simulates the kubelet stopping a deleted Pod, which removes the object. */
     podStopped(at: NamedIn): void;
-    /** Removes the object at once, even if it has finalizers. */
+    /** Removes the object immediately, ignoring finalizers. */
     vanish(resource: Resource, at: NamedIn): void;
     namespace(name: string): void;
     /** The fields that each `manager/Apply` or `manager/Update` owns, as JSON paths. */
     ownersOf(resource: Resource, at: NamedIn): Map<string, Set<string>> | undefined;
   };
-  /** All requests so far, including watches and refused requests. */
+  /** All requests so far, including watches and rejected requests. */
   requests: ObservedRequest[];
-  /** All requests that write. */
+  /** All write requests so far. */
   writes(): ObservedRequest[];
   inject: {
-    /** Adds a fault. `met` returns how many requests it has affected, and `remove` takes it back. */
+    /** Injects a fault. `met` returns how many requests it has affected, and `remove` clears it. */
     fault(fault: Fault): { met: () => number; remove: () => void };
-    /** Forgets old resource versions. Watches that resume and lists that continue then get 410. */
+    /** Discards old resource versions, so that resumed watches and continued lists get 410 Gone. */
     compact(): void;
-    /** Sends the error 410 in all open watches. */
+    /** Sends 410 Gone on all open watches. */
     expireWatches(): void;
-    /** Ends all watches without an error, as their timeout does. */
+    /** Closes all watches cleanly, as a timeout does. */
     endWatches(): void;
-    /** Breaks the connections of all watches. */
+    /** Resets the connections of all watches. */
     resetWatches(): void;
-    /** The present watches stay open and never send anything again. New watches work. */
+    /** Keeps the current watches open but never sends on them again. New watches are unaffected. */
     freezeWatches(): void;
     /** Sends a line that is not JSON to all watches. */
     garble(line?: string): void;
     bookmark(): void;
-    /** Watches send nothing until `release`. So the client's caches are old, while its reads return the present state. */
+    /**
+     * Holds back watch events until `release`, so the client's caches go stale while direct reads return the current
+     * state.
+     */
     hold(): void;
     release(): void;
   };
@@ -198,7 +204,7 @@ export const startFakeKube = async (options: FakeKubeOptions = {}): Promise<Fake
     status: 'Failure',
     message: refusal.message,
     reason: refusal.reason,
-    // A real server sends a name only if the object does not exist. Without a name, it does not know the whole path.
+    // A real server only includes a name if the object is missing. A 404 without one means that the path is not served.
     details: { name: /"([^"]+)" not found$/.exec(refusal.message)?.[1], causes: refusal.causes, retryAfterSeconds },
     code: refusal.status,
   });
@@ -225,7 +231,7 @@ export const startFakeKube = async (options: FakeKubeOptions = {}): Promise<Fake
     const was = change.before !== undefined && watcher.matches(change.before);
     const is = change.type !== 'DELETED' && watcher.matches(change.object);
     if (!was && !is) return;
-    // If an object no longer matches the selector, the watch reports it as deleted, in its newest form.
+    // An object that stops matching the selector is reported as deleted, with its latest contents.
     line(watcher, { type: is ? (was ? 'MODIFIED' : 'ADDED') : 'DELETED', object: change.object });
   };
 
@@ -346,7 +352,7 @@ export const startFakeKube = async (options: FakeKubeOptions = {}): Promise<Fake
         return undefined;
       }
       if (observed.verb === 'create') {
-        if (!isObject(body ?? null)) throw new Refusal(400, 'BadRequest', 'the body is no object');
+        if (!isObject(body ?? null)) throw new Refusal(400, 'BadRequest', 'the body is not an object');
         const object = structuredClone(body as JsonObject);
         object.metadata = { ...(object.metadata as JsonObject), ...present({ namespace }) };
         return reply(201, store.create(resource, object, manager, query.get('dryRun') === 'All'));
@@ -436,7 +442,7 @@ export const startFakeKube = async (options: FakeKubeOptions = {}): Promise<Fake
           request.socket.resetAndDestroy();
           return;
         case 'lose': {
-          // The write takes effect, but the client gets no answer.
+          // The write takes effect, but the response is lost.
           try {
             carryOut(observed, target, contentType, response);
           } finally {

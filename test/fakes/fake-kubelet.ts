@@ -1,7 +1,9 @@
 /**
- * Scheduler, volume binder and kubelets of the fake cluster. They place Pods and bind volumes. They start etcd in the fake etcd, from
- * the configuration in a Pod's annotation, restart it when it ends, and write the status of the Pod.
- * Nothing runs by itself. `work` does all that is due at the time of the clock, so a test decides what happens between two steps.
+ * The scheduler, volume binder and kubelets of the fake cluster. They schedule Pods, bind volumes, start a fake etcd
+ * process from the configuration in the Pod's annotation, restart it when it exits, and update the Pod status.
+ *
+ * Nothing runs in the background. `work` does whatever is due on the clock, so the test controls what happens between
+ * two steps.
  */
 import { isDeepStrictEqual } from 'node:util';
 import type {
@@ -35,60 +37,60 @@ import type { Obj, Store } from './fake-kube-store.ts';
 
 type ContainerExit = FakeExit & { readonly reason?: string };
 
-/** Either etcd ends at once, or the kubelet cannot even make its container. */
+/** Either etcd exits immediately, or the kubelet cannot create its container. */
 export type StartFailure = { readonly exit?: ContainerExit; readonly waiting?: ContainerStateWaiting };
 
 export type FakeKubelet = {
-  /** Does all that is due. Returns whether anything has changed. */
+  /** Does all work that is due. Returns whether anything changed. */
   work(): Promise<boolean>;
-  /** Does the next thing for one Pod, which `pick` chooses. For tests in which things happen in a random order. */
+  /** Advances the one Pod that `pick` selects, for tests that randomize the order of events. */
   workOn(pick: (pods: readonly string[]) => string): Promise<boolean>;
-  /** Milliseconds until there is something to do. */
+  /** Milliseconds until work is next due. */
   nextIn(): number | undefined;
-  /** Kills the container, which then starts again. */
+  /** Kills the container, which is then restarted. */
   kill(pod: string): void;
-  /** Stops the container and ends the Pod for good, as an eviction does. */
+  /** Stops the container and marks the Pod as failed, as an eviction does. */
   evict(pod: string): void;
   /**
-   * Makes the node silent: its processes end, or are merely cut off. Kubernetes deletes its Pods after five minutes, but the Pod objects
-   * stay until the node returns or is declared off.
+   * Makes the node unreachable, as if it had crashed or been partitioned. Kubernetes deletes its Pods after five
+   * minutes, but they stay Terminating until the node returns or is marked out of service.
    */
   loseNode(node: string): void;
-  /** The same for Kubernetes, but the processes of the node go on. */
+  /** Like {@link FakeKubelet.loseNode} as far as Kubernetes can see, but the node's processes keep running. */
   loseKubelet(node: string): void;
-  /** The node returns after a restart. */
+  /** Brings the node back, as after a reboot. */
   restoreNode(node: string): void;
-  /** Deletes the Node object of a lost node. Kubernetes removes its Pods after a while. */
+  /** Deletes the Node object of a lost node. Kubernetes garbage-collects its Pods after a delay. */
   dropNode(node: string): void;
-  /** A person declares that a lost node is off. Kubernetes removes its Pods at once. */
+  /** Applies the out-of-service taint to a lost node, so that Kubernetes removes its Pods immediately. */
   declareOff(node: string): void;
-  /** Cordons the node, so that it gets no new Pods. With `back` it gets them again. */
+  /** Cordons the node, or uncordons it with `back`. */
   cordon(node: string, back?: 'back'): void;
-  /** The scheduler finds no node for Pods whose name matches. */
+  /** Makes Pods with a matching name unschedulable. */
   refuse(pattern: RegExp | undefined): void;
-  /** The volumes of Pods whose name matches are not bound. */
+  /** Leaves the volumes of Pods with a matching name unbound. */
   starve(pattern: RegExp | undefined): void;
-  /** Pods whose name matches get a node, but etcd does not start in them yet. */
+  /** Schedules Pods with a matching name but does not start etcd in them yet, as during a slow image pull. */
   pullSlowly(pattern: RegExp | undefined): void;
-  /** Each further start of etcd in Pods whose name matches fails in this way. */
+  /** Makes every further start of etcd in Pods with a matching name fail in this way. */
   failStarts(pattern: RegExp, failure: StartFailure): void;
-  /** Seeding Pods whose name matches do not end. */
+  /** Keeps seed Pods with a matching name from completing. */
   hold(pattern: RegExp | undefined): void;
-  /** Pods that fetch the snapshot at this URI fail with this message. */
+  /** Makes Pods that fetch the snapshot at this URI fail with this message. */
   spoil(uri: string, words: string): void;
   /** From now on, seed Pods report this size for every snapshot. */
   reportSnapshotBytes(bytes: number): void;
   nodeOf(pod: string): string;
   clientURL(pod: string): string;
-  /** The certificate that the member shows at this address, as PEM. */
+  /** The PEM certificate that the member presents at this address. */
   shown(ip: string, port: number): string;
-  /** The name of the disk in the fake etcd that has the Pod's data. */
+  /** The name of the fake etcd disk that holds the Pod's data. */
   diskOf(pod: string): string;
-  /** All starts of etcd in their order, with the `initial-cluster-state` of the configuration. */
+  /** Every start of etcd in order, with its `initial-cluster-state`. */
   readonly starts: readonly { readonly pod: string; readonly state: string; readonly ran: boolean }[];
 };
 
-/** What a kubelet knows about a Pod on its node. */
+/** The kubelet's state for one Pod on its node. */
 type PodRecord = {
   readonly name: string;
   readonly namespace: string;
@@ -101,12 +103,12 @@ type PodRecord = {
   restartAt: number | undefined;
   lastExit: ContainerExit | undefined;
   failure?: StartFailure | undefined;
-  /** Whether the kubelet has noticed that the process ended. */
+  /** Whether the kubelet has observed the process exit. */
   ended: boolean;
   evicted: boolean;
-  /** The last certificate in each volume, as PEM. Undefined until all of them exist. */
+  /** The PEM certificate currently mounted in each volume. Undefined until all Secrets exist. */
   mounted: ReadonlyMap<string, string> | undefined;
-  /** The annotation at the last look for new certificates, and the time of the next look. */
+  /** The certificates annotation at the last Secret sync, and the time of the next sync. */
   lookedFor: string | undefined;
   lookAt: number;
 };
@@ -122,11 +124,11 @@ export type FakeKubeletOptions = {
 type StoreOrder = { readonly source: StoreLocation; readonly opened?: boolean };
 
 const MANAGER = 'kubelet';
-/** A kubelet brings a changed Secret to a Pod within this time. */
+/** The kubelet propagates a Secret update to a Pod within this time. */
 const LOOK_MS = 60_000;
-/** Kubernetes deletes the Pods of an unreachable node after this time, by default. */
+/** The default delay after which Kubernetes deletes the Pods of an unreachable node. */
 const EVICTION_MS = 300_000;
-/** Kubernetes waits for this time whether a deleted Node returns. */
+/** How long Kubernetes waits for a deleted Node to reappear before it removes its Pods. */
 const ORPHAN_MS = 40_000;
 
 export const createFakeKubelet = (options: FakeKubeletOptions): FakeKubelet => {
@@ -165,7 +167,7 @@ export const createFakeKubelet = (options: FakeKubeletOptions): FakeKubelet => {
     const metadata = { ...node(name)?.metadata, name, labels: { 'kubernetes.io/hostname': name } };
     store.put(resources.nodes, { metadata, spec, status: { conditions } } as unknown as Obj);
   };
-  /** The only node that has this volume on its disk. */
+  /** The node that this local volume is pinned to. */
   const pinOf = (volume: Obj | undefined): string | undefined => {
     const name = (volume?.spec as { volumeName?: string } | undefined)?.volumeName;
     const found = name === undefined ? undefined : store.get({ resource: resources.persistentvolumes, name });
@@ -259,7 +261,7 @@ export const createFakeKubelet = (options: FakeKubeletOptions): FakeKubelet => {
       namespace: namespace ?? '',
       node: chosen,
       ip: `10.${64 + ((placed >> 16) & 63)}.${(placed >> 8) & 255}.${placed & 255}`,
-      // Data on a volume exists as long as the volume object. Data in memory exists as long as the Pod object.
+      // Data on a volume lives as long as the PVC, and data in memory as long as the Pod.
       disk: volume?.metadata.uid ?? uid,
       process: undefined,
       starts: 0,
@@ -297,7 +299,7 @@ export const createFakeKubelet = (options: FakeKubeletOptions): FakeKubelet => {
     starts.push({ pod: pod.metadata.name, state, ran: own.process.running });
   };
 
-  /** The kubelet restarts a container at once after its first end, and then with growing pauses. */
+  /** The kubelet restarts a container immediately after its first exit, and then with exponential backoff. */
   const backOffMs = (own: PodRecord): number =>
     own.starts <= 1 ? 0 : Math.min(300_000, 10_000 * 2 ** (own.starts - 2));
 
@@ -339,7 +341,9 @@ export const createFakeKubelet = (options: FakeKubeletOptions): FakeKubelet => {
     };
   };
 
-  /** Which snapshot a seeding Pod has to fetch. In the fake etcd, each stored snapshot is a disk with the name of its location. */
+  /**
+   * The snapshot that a seed Pod has to fetch. The fake etcd stores each snapshot as a disk named after its location.
+   */
   const orderOf = ({ spec }: Stored<Pod>): StoreOrder | undefined => {
     const order = spec?.initContainers
       ?.flatMap(({ env = [] }) => env)
@@ -358,7 +362,10 @@ export const createFakeKubelet = (options: FakeKubeletOptions): FakeKubelet => {
       }),
     );
 
-  /** Mounts Secrets as a kubelet does: all before the first start, changed ones within a minute, or at once when the Pod changes. */
+  /**
+   * Mounts Secrets like a kubelet: all of them before the first start, and updates within a minute, or immediately when
+   * the Pod changes.
+   */
   const mount = (pod: Stored<Pod>, own: PodRecord): boolean => {
     const lookedFor = pod.metadata.annotations?.[ANNOTATIONS.certificates];
     if (own.mounted !== undefined && lookedFor === own.lookedFor && clock.elapsed() < own.lookAt) return true;
@@ -396,7 +403,7 @@ export const createFakeKubelet = (options: FakeKubeletOptions): FakeKubelet => {
     });
   };
 
-  /** Runs all containers of a seeding Pod at once. */
+  /** Runs all containers of a seed Pod in one step. */
   const fill = (pod: Stored<Pod>, own: PodRecord): void => {
     if (own.starts > 0) return;
     if (heldSeeds?.test(own.name) === true) {
@@ -448,7 +455,7 @@ export const createFakeKubelet = (options: FakeKubeletOptions): FakeKubelet => {
     });
   };
 
-  /** Does what the Pod's kubelet has to do. Returns whether there was anything. */
+  /** Syncs one Pod. Returns whether anything changed. */
   const attend = async (pod: Stored<Pod>): Promise<boolean> => {
     const before = changes;
     const { uid, deletionTimestamp, name, namespace } = pod.metadata;
@@ -507,7 +514,7 @@ export const createFakeKubelet = (options: FakeKubeletOptions): FakeKubelet => {
     return changes !== before;
   };
 
-  /** Kills processes whose Pod object was removed by force, as the kubelet's garbage collection does. */
+  /** Kills the processes of force-deleted Pods, as the kubelet's garbage collection does. */
   const reap = (present: ReadonlySet<string>): void => {
     for (const [uid, own] of records) {
       if (present.has(uid)) continue;
@@ -519,11 +526,11 @@ export const createFakeKubelet = (options: FakeKubeletOptions): FakeKubelet => {
   const byName = (pod: string): { own: PodRecord; object: Stored<Pod> } => {
     const object = pods().find(({ metadata }) => metadata.name === pod);
     const own = object === undefined ? undefined : records.get(object.metadata.uid);
-    if (object === undefined || own === undefined) throw new TypeError(`no Pod ${pod} is on any node`);
+    if (object === undefined || own === undefined) throw new TypeError(`Pod ${pod} is not scheduled on any node`);
     return { own, object };
   };
 
-  /** Deletes the Pods of lost nodes when their time has come, as the control plane does. */
+  /** Deletes the Pods of lost nodes once their eviction is due, as the control plane does. */
   const evictDue = (): boolean => {
     const before = changes;
     for (const [away, { at: due, force }] of evictions) {
@@ -638,7 +645,7 @@ export const createFakeKubelet = (options: FakeKubeletOptions): FakeKubelet => {
     shown: (ip, port) => {
       const own = [...records.values()].find((one) => one.ip === ip && one.process?.running === true);
       const pem = own?.mounted?.get(port === PORTS.client ? CLIENT_TLS_VOLUME : PEER_TLS_VOLUME);
-      if (pem === undefined) throw new TypeError(`nothing answers at ${ip}:${port}`);
+      if (pem === undefined) throw new TypeError(`nothing is listening at ${ip}:${port}`);
       return pem;
     },
     diskOf: (pod) => byName(pod).own.disk,
