@@ -241,7 +241,7 @@ export const authScenarios: readonly Scenario[] = [
       await inForce(stage, 'first');
     },
     ends: async (stage) => {
-      const event = stage.announced.find(({ message }) => message.includes('turned off outside the operator'));
+      const event = stage.announced.find(({ message }) => message.includes('disabled outside the operator'));
       assert.equal(event?.type, 'Warning');
     },
   },

@@ -63,7 +63,7 @@ export const defragScenarios: readonly Scenario[] = [
       askForDefrag(stage, 'slow');
       await stage.until(reached('slow', 'Failed'), 'the run has failed');
       assert.deepEqual(outcomes(stage, 'slow'), ['Failed Timeout', 'Skipped RunFailed', 'Skipped RunFailed']);
-      assert.match(messageOf(stage, 'slow'), /demo-\d was not defragmented: .*make another EtcdDefrag$/);
+      assert.match(messageOf(stage, 'slow'), /demo-\d was not defragmented: .*create another EtcdDefrag$/);
       askForDefrag(stage, 'again', { rule: { all: true } });
       await stage.until(reached('again', 'Complete'), 'the next run is complete');
       assert.equal(statusOf(stage, 'again').defragmented, 3);

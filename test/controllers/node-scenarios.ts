@@ -53,7 +53,7 @@ export const nodeScenarios: readonly Scenario[] = [
       await stage.until(() => ready(stage, lost)?.reason === 'NodeLost', 'the lost node is reported');
       assert.match(
         ready(stage, lost)?.message ?? '',
-        new RegExp(`node ${away} has not been ready since .*replaced from`),
+        new RegExp(`node ${away} has not been ready since .*replaced after`),
       );
       await stage.pass(9 * MINUTE);
       assert.equal(

@@ -203,7 +203,7 @@ describe('a recovery', () => {
         const [survivor] = podUIDs(stage);
         rejectPods(stage, (pod) => (refused(pod) ? 'denied by policy' : undefined));
         stage.edit({ recovery: { ...from, clusterID, acceptDataLoss: true } });
-        await stalled(stage, 'RecoveryRefused', /stopped no member.*denied by policy/);
+        await stalled(stage, 'RecoveryRefused', /has not stopped any member.*denied by policy/);
         assert.ok(podUIDs(stage).includes(survivor ?? ''));
         stage.store.admitBy(undefined);
         await recovers(stage, clusterID);
@@ -290,7 +290,7 @@ describe('kubectl etcd plan', () => {
         const { code, said } = await ask(stage, edit);
         assert.equal(code, 4, said);
         assert.match(said, cause);
-        assert.doesNotMatch(said, /restarts on its data/);
+        assert.doesNotMatch(said, /restarts with its existing data/);
       }
       assert.equal((await ask(stage, 'resources.limits.memory=1Gi')).code, 0);
       assert.equal(stage.store.version, version);

@@ -21,7 +21,7 @@ describe('conditions, events and the disruption budget', () => {
     const stage = await bootstrapped();
     assert.deepEqual(eventsOf(stage), ['Normal Bootstrapping', 'Normal Bootstrapping', 'Normal Serving']);
     const [attempt, clusterID, serving] = stage.announced.map(({ message }) => message);
-    assert.match(attempt ?? '', /attempt 1 to form a cluster of 3/);
+    assert.match(attempt ?? '', /attempt 1 to bootstrap a cluster of 3/);
     assert.match(clusterID ?? '', new RegExp(stage.quorum?.status?.clusterID ?? 'none'));
     assert.match(serving ?? '', /demo-0-.*demo-1-.*demo-2-/);
     stage.close();

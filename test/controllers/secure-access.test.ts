@@ -121,7 +121,7 @@ describe('members that reject new TLS connections', () => {
     );
     assert.match(
       onClaim(stage, 'CertificatesValid')?.message ?? '',
-      /Pod demo-0-\w+ fails: tlsv1 alert internal error$/,
+      /Pod demo-0-\w+ fail: tlsv1 alert internal error$/,
     );
     assert.ok(!isReady(stage));
     refuseHandshakes(stage, undefined);

@@ -115,7 +115,7 @@ export const seedingScenarios: readonly Scenario[] = [
         (now) => said(now).includes(`NodeLost: node ${away} has not been ready since`),
         'the lost node is reported',
       );
-      assert.match(said(stage), /begins again on another node from .*Z on, unless the node returns/);
+      assert.match(said(stage), /starts over on another node after .*Z unless the node returns/);
       await stage.until((now) => degraded(now) === 'NodeLost', 'Degraded is set, so an alert would fire', MINUTE / 2);
       stage.kubelet.hold(undefined);
       await stage.settled();
@@ -175,7 +175,7 @@ export const seedingScenarios: readonly Scenario[] = [
       stage.kubelet.loseNode(away);
       stage.kubelet.refuse(undefined);
       await stage.until(
-        (now) => said(now).includes(`NodeLost: node ${away}, on which the new volume is,`),
+        (now) => said(now).includes(`NodeLost: node ${away}, which holds the new volume,`),
         'the lost node is reported',
       );
       await stage.settled();
@@ -244,7 +244,7 @@ export const seedingScenarios: readonly Scenario[] = [
       stage.kubelet.hold(undefined);
       await stage.until(verified, 'the snapshot is verified on another node');
       await stage.until(
-        (now) => restoreSays(now).includes('could not tell whether they have stopped'),
+        (now) => restoreSays(now).includes('could not confirm that they have stopped'),
         'the EtcdRestore reports why it is waiting',
       );
       assert.equal(await stage.read('after'), 'the snapshot', 'the cluster keeps serving in the meantime');
@@ -273,7 +273,7 @@ export const seedingScenarios: readonly Scenario[] = [
       stage.kubelet.loseNode(away);
       stage.kubelet.refuse(undefined);
       await stage.until(restorePhase('Failed'), 'the restore has failed', 3 * MINUTE);
-      assert.match(restoreSays(stage), new RegExp(`^NodeLost: node ${away}.*the cluster keeps its own data`));
+      assert.match(restoreSays(stage), new RegExp(`^NodeLost: node ${away}.*the cluster keeps its current data`));
       await stage.until(
         ({ quorum }) => (quorum?.status?.readyMembers ?? 0) >= 2,
         'the other members are serving',
@@ -302,7 +302,7 @@ export const seedingScenarios: readonly Scenario[] = [
       });
       stage.kubelet.hold(undefined);
       await stage.until(restorePhase('Failed'), 'the restore has failed', 3 * MINUTE);
-      assert.match(restoreSays(stage), /NodeLost: .* may still run/);
+      assert.match(restoreSays(stage), /NodeLost: .* may still be running/);
       await stage.until(
         ({ quorum }) => (quorum?.status?.readyMembers ?? 0) >= 2,
         'the other members are serving',
