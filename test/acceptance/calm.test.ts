@@ -1,4 +1,6 @@
-/** No planned change may wake a person. A watch sees every status that is written, so even a short `Degraded` fails the test. */
+/**
+ * Planned changes must not trigger alerts. A watch sees every status update, so even a brief `Degraded` fails the test.
+ */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setTimeout as pause } from 'node:timers/promises';
@@ -23,7 +25,7 @@ import { bringOwnCertificates, ownTls } from '../e2e/own-certificates.ts';
 import { allKinds, inNamespace, onSameCluster, type Place } from '../e2e/place.ts';
 
 const patience = { deadlineMs: 600_000 };
-/** Much longer than a Pod may wait for a node outside a drain. */
+/** Much longer than a Pod may stay unschedulable outside of a drain. */
 const MAINTENANCE_MS = 15_000;
 
 type Change = (place: Place) => Promise<unknown>;
@@ -47,24 +49,24 @@ const drain: Change = async (place) => {
 const otherCAs: Change = async (place) => {
   const caChange = async () => (await quorumIn(place, 'demo')).status?.caChange;
   await bringOwnCertificates(place, 'demo');
-  await eventually('the change has begun', async () => (await caChange()) ?? notYet('it has no phase'));
-  await eventually('the change is over', async () => assert.equal(await caChange(), undefined), patience);
+  await eventually('the CA rotation has started', async () => (await caChange()) ?? notYet('it has no phase'));
+  await eventually('the CA rotation has finished', async () => assert.equal(await caChange(), undefined), patience);
 };
 
 const changes: readonly (readonly [what: string, phase: string, make: Change])[] = [
   ['an upgrade', 'Updating', editing({ version: VERSION })],
-  ['two more members', 'Growing', editing({ replicas: 5 })],
-  ['two fewer members', 'Shrinking', editing({ replicas: 3 })],
-  ['another option', 'Updating', editing({ options: { snapshotCount: 20_000 } })],
-  ['the drain of a node with a local volume', 'Moving', drain],
-  ['other CAs', 'Updating', otherCAs],
+  ['adding two members', 'Growing', editing({ replicas: 5 })],
+  ['removing two members', 'Shrinking', editing({ replicas: 3 })],
+  ['an option change', 'Updating', editing({ options: { snapshotCount: 20_000 } })],
+  ['draining a node with a local volume', 'Moving', drain],
+  ['a CA rotation', 'Updating', otherCAs],
 ];
 
 test(
   'a cluster is never Degraded or Stalled because of',
   inNamespace('calm', async (place, t) => {
     await bringOwnCertificates(place, 'demo');
-    // By this label, the drain leaves the Pods of other namespaces alone.
+    // The drain selects by this label so that it does not evict Pods in other namespaces.
     const additionalMetadata = { labels: { calm: place.namespace } };
     await place.apply(etcdCluster('demo', { version: OLDER_VERSION, tls: ownTls, additionalMetadata }));
     await ready(place, 'demo', patience);
@@ -90,7 +92,7 @@ test(
 );
 
 test(
-  'Ready of a claim becomes False once for a change of size, and True only at its end',
+  'the Ready condition becomes False once per scaling operation, and True only when it completes',
   inNamespace('steady', async (place) => {
     await place.apply(etcdCluster('demo'));
     await ready(place, 'demo', patience);
@@ -100,7 +102,7 @@ test(
       await ready(place, 'demo', patience);
     }
     await eventually(
-      'the watch has seen both changes, and nothing else',
+      'the watch has seen exactly these transitions',
       () => {
         const all = history.happenings.map(({ object }) => conditionOf(object, 'Ready')?.status);
         const turns = all.filter((status, at) => status !== all[at - 1]);

@@ -1,6 +1,6 @@
 /**
- * `npm run acceptance [-- NAME…]`: checks promises at their full size on the real cluster, which takes too long for `npm test`. Each
- * file of this folder has the cluster for itself.
+ * `npm run acceptance [-- NAME…]`: runs the full-scale tests that take too long for `npm test`. Each file in this
+ * directory has exclusive use of the test cluster.
  */
 import { spawnSync } from 'node:child_process';
 import { globSync } from 'node:fs';
@@ -17,13 +17,13 @@ const all = globSync(`*${ENDING}`, { cwd: import.meta.dirname })
   .toSorted();
 
 const { args } = new Command('acceptance')
-  .description('Runs the long tests on the real cluster, one after the other.')
-  .addArgument(new Argument('[names...]', 'which ones; all when absent').choices(all))
+  .description('Run the long tests against the test cluster, one at a time.')
+  .addArgument(new Argument('[names...]', 'Tests to run (defaults to all)').choices(all))
   .parse();
 
 const results: string[] = [];
 for (const name of args.length === 0 ? all : args) {
-  // The test before may have stopped a node, or installed another operator.
+  // The previous test may have stopped a node or installed a different operator version.
   await installOperator(await connect({ addons: ['cert-manager', 's3'] }));
   const started = performance.now();
   const file = join(import.meta.dirname, `${name}${ENDING}`);

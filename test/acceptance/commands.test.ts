@@ -27,9 +27,9 @@ const FLAGS_ONLY = /(^| )(-f|-k|--from-file|--patch-file|apply|config)\b|aenix\.
 const findUsageError = async (words: readonly string[]): Promise<string | undefined> => {
   const isFragment = words.filter((word) => !word.startsWith('-')).length === 1;
   const onlyFlags = isFragment || FLAGS_ONLY.test(words.join(' '));
-  // The last `--as` counts, so a page must not name another user.
+  // The last `--as` wins, so drop any that the page passes.
   const args = words.filter((word) => !word.startsWith('--as'));
-  // A sentence may end a command at `-f`, which would take `--help` for its file.
+  // An inline command may end with `-f`, which would consume `--help` as its file name.
   const help = args.at(-1) === '-f' ? ['FILE', '--help'] : ['--help'];
   try {
     await cluster.kubectl(['--as=reader-without-permissions', ...args, ...(onlyFlags ? help : [])]);
@@ -40,7 +40,7 @@ const findUsageError = async (words: readonly string[]): Promise<string | undefi
   }
 };
 
-test('a wrong verb, flag, kind or field is found', async () => {
+test('detects a wrong verb, flag, kind or field', async () => {
   for (const wrong of ['gett pods', 'apply -f a --sever-side', 'get etcdclustres', 'explain etcdcluster.spec.size']) {
     assert.ok(await findUsageError(wrong.split(' ')), wrong);
   }
@@ -48,7 +48,7 @@ test('a wrong verb, flag, kind or field is found', async () => {
 
 test('kubectl accepts every command in the docs', async (t) => {
   const commands = new Map<string, { page: string; words: string[] }>();
-  for await (const page of glob(['README.md', 'docs/**/*.md'], { cwd: root, exclude: ['docs/decisions/**'] })) {
+  for await (const page of glob(['README.md', 'docs/**/*.md'], { cwd: root })) {
     for (const words of commandsIn(await readFile(join(root, page), 'utf8')))
       commands.set(words.join(' '), { page, words });
   }

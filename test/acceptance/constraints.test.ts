@@ -1,4 +1,7 @@
-/** Recoveries, restores and volumes under the constraints of real namespaces. Needs the nodes of the local cluster. */
+/**
+ * Tests recovery, restore and volume handling under quotas, affinity rules and namespace copies. Requires the nodes of
+ * the local cluster.
+ */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parse } from 'yaml';
@@ -25,7 +28,7 @@ import { putIn, volumeOf, volumeUsedBy } from '../e2e/volume.ts';
 
 const PATIENCE = { deadlineMs: 240_000 };
 
-const anyMember = async (place: Place) => reachable(await podsOf(place, 'demo'))[0] ?? notYet('no member runs');
+const anyMember = async (place: Place) => reachable(await podsOf(place, 'demo'))[0] ?? notYet('no member is running');
 
 /** Applies the cluster and writes a key. Returns the cluster ID. */
 const running = async (place: Place, spec: Parameters<typeof etcdCluster>[1] = {}): Promise<string> => {
@@ -37,7 +40,7 @@ const running = async (place: Place, spec: Parameters<typeof etcdCluster>[1] = {
 
 const hasKeyUnderNewID = async (place: Place, formerID: string): Promise<void> => {
   await eventually(
-    'the cluster has another ID',
+    'the cluster has a new ID',
     async () => assert.notEqual((await clusterIn(place, 'demo')).status?.clusterID, formerID),
     PATIENCE,
   );
@@ -45,7 +48,7 @@ const hasKeyUnderNewID = async (place: Place, formerID: string): Promise<void> =
   assert.equal(await read(place, await anyMember(place), 'key'), 'kept');
 };
 
-/** Copies the line that the condition offers into the spec. */
+/** Confirms the recovery by copying the suggested line from the condition into the spec. */
 const consent = async (place: Place): Promise<void> => {
   const offer = { words: /recovery: \{/ };
   const { message = '' } = await condition(() => clusterIn(place, 'demo'), 'Available', offer, PATIENCE);
@@ -53,7 +56,7 @@ const consent = async (place: Place): Promise<void> => {
 };
 
 test(
-  'a recovery keeps its survivor while a quota has no room for its volume, and runs under a quota on CPU limits',
+  'a recovery keeps the survivor running while a quota blocks its new volume, and works under a quota on CPU limits',
   inNamespace('quota', async (place) => {
     await place.kubectl(['create', 'quota', 'compute', '--hard=limits.cpu=3,limits.memory=3Gi']);
     const resources = { requests: { cpu: '20m', memory: '64Mi' }, limits: { cpu: '1', memory: '1Gi' } };
@@ -74,7 +77,7 @@ test(
 );
 
 test(
-  'a restore in place creates its volume in the zone that the node affinity requires',
+  'an in-place restore creates its volume in the zone that the node affinity requires',
   inNamespace('affinity', async (place) => {
     const matchExpressions = [{ key: 'topology.kubernetes.io/zone', operator: 'In', values: ['zone-n2'] }];
     const required = { nodeSelectorTerms: [{ matchExpressions }] };
@@ -94,7 +97,7 @@ test(
   }),
 );
 
-/** Restores the volumes as a file system backup tool does: their metadata, and their files. */
+/** Copies the metadata and files of the volumes, as a file-level backup tool would. */
 const copyVolumes = async (from: Place, to: Place): Promise<void> => {
   for (const { metadata, spec } of await volumesOf(from, 'demo')) {
     const { name, labels = {} } = metadata;
@@ -130,7 +133,7 @@ test(
 );
 
 test(
-  'a volume counts as grown only when its capacity has followed',
+  'a volume expansion is complete only when the capacity has increased',
   inNamespace('expansion', async (place, t) => {
     const { provisioner, volumeBindingMode } = JSON.parse(
       await place.kubectl(['get', 'storageclass', 'local-path', '-o', 'json']),
@@ -143,7 +146,7 @@ test(
     await edit(place, 'demo', { storage: { size: '2Gi' } });
     const cluster = () => clusterIn(place, 'demo');
     await condition(cluster, 'Progressing', { status: 'True', reason: 'VolumeGrowing' });
-    // The test cluster has no resizer, so the test reports in its place.
+    // The test cluster has no resizer, so the test updates the PVC status itself.
     const volume = (await podOf(place, 'demo-0')).metadata.name;
     const report = (status: object) =>
       place.kubectl(['patch', 'pvc', volume, '--subresource=status', '--type=merge', '-p', JSON.stringify({ status })]);

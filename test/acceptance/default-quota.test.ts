@@ -1,4 +1,7 @@
-/** With the default quota, a full database refuses writes before its volume is full. A tmpfs is used because it enforces its size. */
+/**
+ * With the default quota, a full database rejects writes before its volume fills up. A tmpfs is used because it
+ * enforces its size.
+ */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { put } from '../e2e/client.ts';
@@ -21,7 +24,8 @@ for (const size of ['200Mi', '1Gi']) {
       const fill = async (): Promise<void> => {
         for (; ; writes += 1) await put(place, member, 'key', String(writes).padEnd(MIB, '.'));
       };
-      // The runtime defragments a file with enough free pages and allows writes again, so fill it until that no longer helps.
+      // The controller defragments a file with enough free pages and re-enables writes, so keep filling it until that
+      // no longer helps.
       const stalled = async (): Promise<void> => {
         await assert.rejects(fill(), /database space exceeded/);
         assert.equal(conditionOf(await clusterIn(place, 'demo'), 'Stalled')?.reason, 'SpaceExhausted');

@@ -1,4 +1,4 @@
-/** Each way to ask for a defragmentation gives space back while a client writes. */
+/** Each way of requesting a defragmentation reclaims space while a client is writing. */
 import assert from 'node:assert/strict';
 import { loadavg } from 'node:os';
 import { type TestContext, test } from 'node:test';
@@ -42,7 +42,7 @@ const givesSpaceBack = async (place: Place, t: TestContext, begin?: () => Promis
   await begin?.();
   await untilRun(place, 3);
   const after = await sizes();
-  t.diagnostic(`files of ${before} MiB have ${after} MiB now; load ${loadavg()[0]?.toFixed(1)}`);
+  t.diagnostic(`the files shrank from ${before} MiB to ${after} MiB; load ${loadavg()[0]?.toFixed(1)}`);
   await place.kubectl(['delete', 'etcddefragpolicies,etcddefrags', '--all']);
   await servedThroughout(writes, t);
   assert.ok(Math.max(...after) < 10);
@@ -59,13 +59,13 @@ test(
     await place.apply(etcdCluster('demo'));
     await ready(place, 'demo', PATIENCE);
     const rule = { all: true };
-    await onSameCluster({ place, t }, 'by hand', (own) =>
+    await onSameCluster({ place, t }, 'on demand', (own) =>
       givesSpaceBack(place, own, () => ask(place, 'EtcdDefrag', { rule })),
     );
-    await onSameCluster({ place, t }, 'by a schedule', (own) =>
+    await onSameCluster({ place, t }, 'on a schedule', (own) =>
       givesSpaceBack(place, own, () => ask(place, 'EtcdDefragPolicy', { schedule, rule })),
     );
-    await onSameCluster({ place, t }, 'above the threshold of the claim, and not below it', async (own) => {
+    await onSameCluster({ place, t }, 'only above the threshold in spec.defragmentation', async (own) => {
       await place.apply(etcdCluster('demo', { defragmentation: { schedule, freeSpaceAbove: '20Mi' } }));
       await untilRun(place, 0);
       await givesSpaceBack(place, own);

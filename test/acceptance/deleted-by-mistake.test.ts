@@ -1,4 +1,7 @@
-/** A person deletes a cluster in use with kubectl, and gets it back as docs/guides/deletion.md says. `npm run gitops` has the same with Git. */
+/**
+ * Deletes a cluster that is in use, and recovers it as described in docs/guides/deletion.md. `npm run gitops` tests the
+ * same scenario with Argo CD.
+ */
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { secondsSince } from '../../scripts/lib/progress.ts';
@@ -21,19 +24,19 @@ const assertAllKeys = async (place: Place): Promise<void> =>
 const claimDeleted = async (place: Place, t: TestContext, cascade: string): Promise<void> => {
   const before = await oneCluster(place, 'demo', MEMBERS);
   await using writes = await writer(place, 'demo');
-  await eventually('the writer has begun', () => assert.ok(writes.sofar().acknowledged > 10));
+  await eventually('the writer has started', () => assert.ok(writes.sofar().acknowledged > 10));
   await place.kubectl(['delete', 'etcdcluster', 'demo', `--cascade=${cascade}`, '--wait=false']);
   await nothingLeft(place, 'demo', patience);
   const started = performance.now();
   await place.apply(etcdCluster('demo', { replicas: MEMBERS }));
   await ready(place, 'demo', patience);
-  t.diagnostic(`back after ${secondsSince(started)}`);
+  t.diagnostic(`recovered after ${secondsSince(started)}`);
   assert.deepEqual(await oneCluster(place, 'demo', MEMBERS), before);
   await assertAllKeys(place);
   assert.deepEqual((await writes.stop()).lost, []);
 };
 
-/** Gives the cluster backups, and returns the key of its first snapshot. */
+/** Enables backups and returns the object key of the first snapshot. */
 const backedUp = async (place: Place, bucket: Bucket): Promise<string> => {
   const backup = { schedule: '0 3 * * *', destination: { s3: bucket.location } };
   await place.apply(bucket.secret('s3'), etcdCluster('demo', { replicas: MEMBERS, backup }));
@@ -47,7 +50,7 @@ const backedUp = async (place: Place, bucket: Bucket): Promise<string> => {
 const namespaceDeleted = async (place: Place, t: TestContext): Promise<void> => {
   const bucket = await bucketIn(place.cluster, 'deleted-by-mistake');
   const key = await backedUp(place, bucket);
-  assert.ok(key.startsWith(`${place.namespace}/demo/`), `a person can find ${key} by namespace and name`);
+  assert.ok(key.startsWith(`${place.namespace}/demo/`), `${key} starts with the namespace and cluster name`);
   await place.kube.delete({ resource: allKinds.namespaces, name: place.namespace });
   await namespaceGone(place, patience.deadlineMs);
   const started = performance.now();
@@ -55,24 +58,24 @@ const namespaceDeleted = async (place: Place, t: TestContext): Promise<void> => 
   const bootstrap = { restore: { source: { s3: { ...bucket.location, key } } } };
   await place.apply(bucket.secret('s3'), etcdCluster('demo', { replicas: MEMBERS, bootstrap }));
   await ready(place, 'demo', patience);
-  t.diagnostic(`back after ${secondsSince(started)}`);
+  t.diagnostic(`recovered after ${secondsSince(started)}`);
   await oneCluster(place, 'demo', MEMBERS);
   await assertAllKeys(place);
 };
 
 test(
-  `a cluster of ${MEMBERS} members comes back with its ${KEYS} keys`,
+  `a deleted cluster of ${MEMBERS} members is recovered with all ${KEYS} keys`,
   inNamespace('mistake', async (place, t) => {
     await place.apply(etcdCluster('demo', { replicas: MEMBERS }));
     await ready(place, 'demo', patience);
     await fill(place, await aMember(place), KEYS);
     const here = { place, t };
     for (const cascade of ['foreground', 'background']) {
-      await onSameCluster(here, `on its volumes, after a deletion in the ${cascade}`, (own) =>
+      await onSameCluster(here, `from its retained volumes, after a ${cascade} deletion`, (own) =>
         claimDeleted(place, own, cascade),
       );
     }
-    await onSameCluster(here, 'from its bucket, after the deletion of its namespace', (own) =>
+    await onSameCluster(here, 'from its bucket, after its namespace was deleted', (own) =>
       namespaceDeleted(place, own),
     );
   }),

@@ -1,4 +1,4 @@
-/** The demo on a cluster of which it knows only a kubeconfig, as with kind. */
+/** Runs the demo against a cluster that it can access only through a kubeconfig, as with kind. */
 import assert from 'node:assert/strict';
 import { copyFile, mkdtempDisposable } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -12,7 +12,10 @@ import { down } from '../cluster/lifecycle.ts';
 import { allKinds, placeIn } from '../e2e/place.ts';
 import { freshCluster, onlyLocal } from './releases.ts';
 
-/** The local nodes cannot reach Docker Hub. So they get Debian's build of the registry, with the port and the folder of the image. */
+/**
+ * The local nodes cannot reach Docker Hub, so this packages Debian's build of the registry with the port and data
+ * directory of the official image.
+ */
 async function writeRegistryImage(archive: string): Promise<void> {
   const program = '/usr/bin/docker-registry';
   const files = [program, ...sharedLibraries(await run(['ldd', program]))].map((path) => ({ path, from: path }));
@@ -28,7 +31,7 @@ async function writeRegistryImage(archive: string): Promise<void> {
   });
 }
 
-test('without a registry, the demo starts one to which no Pod can push', onlyLocal, async (t) => {
+test('the demo starts a registry if none is configured, and Pods cannot push to it', onlyLocal, async (t) => {
   t.after(() => down());
   const place = await freshCluster();
   await using folder = await mkdtempDisposable(join(tmpdir(), 'demo-'));

@@ -1,4 +1,6 @@
-/** Takes a cluster to the newest minor version of etcd and back, with the backup path tested on that version. */
+/**
+ * Upgrades a cluster to the newest minor version of etcd, tests snapshots and restores there, and downgrades it again.
+ */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { EtcdRestore } from '../../api/generated/etcdrestore.gen.ts';
@@ -17,7 +19,7 @@ const [previous = '', newest = ''] = memberEtcdVersions.slice(-2);
 const TIMEOUT = { deadlineMs: 300_000 };
 
 const skip = !cluster.local
-  ? 'the test must reach the Pods from here'
+  ? 'needs direct access to Pod IPs'
   : cluster.s3 === undefined
     ? 'needs an S3 server'
     : false;
@@ -59,7 +61,7 @@ test(
       };
       await place.apply(snapshot);
       const proof = await eventually(
-        `the restore test of ${name} has ended`,
+        `the restore test of ${name} has finished`,
         async () => {
           const { status } = (await place.get(allKinds.etcdsnapshots, name)) ?? notYet('it does not exist');
           return status?.proof?.request === 'once' ? status.proof : notYet(JSON.stringify(status?.conditions));

@@ -1,4 +1,7 @@
-/** The demo with empty caches, those of Go too. Its times depend on the machine, so they are printed and not judged. */
+/**
+ * Runs the demo with empty caches, including those of Go. Timings depend on the machine, so they are printed but not
+ * asserted.
+ */
 import assert from 'node:assert/strict';
 import { mkdtempDisposable, rm } from 'node:fs/promises';
 import { availableParallelism, loadavg, tmpdir } from 'node:os';
@@ -21,7 +24,7 @@ async function firstRun(t: TestContext, downloads: string): Promise<string> {
     GOCACHE: join(cache.path, 'go-build'),
     GOMODCACHE: join(cache.path, 'go-modules'),
   };
-  t.diagnostic(`${availableParallelism()} processors, load before: ${loadavg()[0]?.toFixed(1)}`);
+  t.diagnostic(`${availableParallelism()} CPUs, initial load ${loadavg()[0]?.toFixed(1)}`);
   try {
     const printed = await run([process.execPath, join(root, 'test/cluster/demo.ts')], { env, timeoutMs: 3_600_000 });
     for (const line of printed.match(/^ +(built .*|.*\S {2,}[\d.]+ s)$/gm) ?? []) t.diagnostic(line);
@@ -32,13 +35,13 @@ async function firstRun(t: TestContext, downloads: string): Promise<string> {
   }
 }
 
-test('with a mirror, the first run downloads all programs that are published', onlyLocal, async (t) => {
+test('with a mirror, the first run downloads every published binary', onlyLocal, async (t) => {
   await using mirror = await startMirror(neededBuilds([], []));
   const printed = await firstRun(t, mirror.url);
   assert.match(printed, /downloading \S+kube-apiserver/);
   assert.doesNotMatch(printed, /not downloaded: /);
 });
 
-test('from source, the first run says how far it is', onlyLocal, async (t) => {
+test('when building from source, the first run reports its progress', onlyLocal, async (t) => {
   assert.match(await firstRun(t, 'off'), /\d+ of \d+ packages compiled/);
 });

@@ -1,4 +1,7 @@
-/** Each way of docs/getting-started/installation.md on a cluster that has never seen the operator: install, uninstall with the data kept, install again. */
+/**
+ * Tests each method in docs/getting-started/installation.md on a fresh cluster: install, uninstall while keeping the
+ * data, and reinstall.
+ */
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -17,14 +20,14 @@ import { freshCluster, onlyLocal, patience, publishThisCommit, releaseFolder } f
 
 const page = await readFile(join(root, 'docs/getting-started/installation.md'), 'utf8');
 
-/** Runs the first commands that the page shows after these words. `more` is added to the last one. */
+/** Runs the first command block after the given text on the page, appending `more` to its last command. */
 async function follow({ cluster }: Place, words: string, more = ''): Promise<void> {
   const [, commands] = /```console\n(.*?)```/s.exec(page.split(words)[1] ?? '') ?? [];
   assert.ok(commands, `docs/getting-started/installation.md has commands after "${words}"`);
   await run(['sh', '-ec', `${commands.trimEnd()} ${more}`], { cwd: releaseFolder, env: cluster.env, ...patience });
 }
 
-/** The runbooks lead a person through this. It must keep the values of the installation. */
+/** Follows the reinstallation steps of the runbook, which must preserve the Helm values. */
 async function installsAgainWithHelm(place: Place): Promise<void> {
   await follow(place, '## With Helm', "--set 'runtime.args={--workers=32}'");
   const [saveValues] = await stepsOf('runbooks/operator-down.md', 'Reinstall the operator');
@@ -40,7 +43,7 @@ async function installsAgainWithHelm(place: Place): Promise<void> {
 const check = ({ cluster }: Place, ...args: string[]): Promise<string> =>
   run([process.execPath, join(root, 'kubectl/main.ts'), 'check', ...args], { env: cluster.env });
 
-/** What claims depend on, apart from the name of the Function. */
+/** The XRD and Composition specs, with the name of the Function normalized. */
 async function definitions(place: Place): Promise<unknown> {
   const text = await place.kubectl(['get', 'xrd,compositions', '-o', 'jsonpath-as-json={.items[*].spec}']);
   return JSON.parse(text.replaceAll('etcd-operator-function-etcd', 'function-etcd'));
@@ -56,11 +59,11 @@ async function stopsAndGoesOn(place: Place, install: string, uninstall: string):
     (await place.cluster.kubectl(['-n', systemNamespace, 'get', 'pods']));
   assert.match(await operatorPods(), /function-etcd.*etcd-operator-runtime/s);
   await follow(place, uninstall);
-  await eventually('the operator has ended', async () => assert.equal(await operatorPods(), ''), patience);
+  await eventually('the operator Pods have terminated', async () => assert.equal(await operatorPods(), ''), patience);
   assert.equal(await etcdctl(place, 'demo', 'get', 'greeting'), 'greeting\nhello\n');
 
   await follow(place, install);
-  // Only a function and a runtime that work can add a member.
+  // Adding a member requires both the function and the controller to work.
   await place.apply(etcdCluster('demo', { replicas: 4 }));
   await ready(place, 'demo', patience);
   assert.partialDeepStrictEqual(uidsOf(await podsOf(place, 'demo')), before);
@@ -72,18 +75,18 @@ describe('on a new cluster', onlyLocal, () => {
   let ofFirstWay: unknown;
 
   for (const way of ['With Helm', 'With kubectl', 'As a Crossplane Configuration']) {
-    test(`${way}: a claim becomes healthy, and keeps its Pods and data without the operator`, async (t) => {
+    test(`${way}: an EtcdCluster becomes healthy, and keeps its Pods and data when the operator is uninstalled`, async (t) => {
       const place = await freshCluster();
       await publishThisCommit();
-      assert.match(await check(place, '--before-install'), /you may install the operator/);
+      assert.match(await check(place, '--before-install'), /you have permission to install the operator/);
       const started = performance.now();
       await follow(place, `## ${way}`);
       await follow(place, '## Verifying the installation');
       t.diagnostic(`installed after ${secondsSince(started)}`);
       await place.apply(etcdCluster('demo'));
       await ready(place, 'demo', patience);
-      t.diagnostic(`three members serve after ${secondsSince(started)}`);
-      assert.match(await check(place), /^The operator is installed well.* ok +function /s);
+      t.diagnostic(`three members are serving after ${secondsSince(started)}`);
+      assert.match(await check(place), /^The operator is installed correctly.* ok +function /s);
       ofFirstWay ??= await definitions(place);
       assert.deepEqual(await definitions(place), ofFirstWay);
 
@@ -99,7 +102,7 @@ describe('on a new cluster', onlyLocal, () => {
   }
 });
 
-/** The manifests have the Function, too. Without it, Crossplane has to install it under the same name. */
+/** The manifests also include the Function. If it is deleted, Crossplane must reinstall it under the same name. */
 async function bringsItsFunction(place: Place): Promise<void> {
   const wait = (...args: string[]): Promise<string> => place.kubectl(['wait', ...args, '--timeout=5m'], patience);
   await wait('configurations', '--all', '--for=condition=Healthy');

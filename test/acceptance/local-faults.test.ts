@@ -1,6 +1,6 @@
 /**
- * Tests the faults themselves, on simple Pods without etcd. If a link were not really cut, or a node not really off, all tests that
- * use these faults would pass without proving anything.
+ * Tests the fault injection itself, using simple Pods without etcd. If a link were not really cut or a node not really
+ * stopped, every test that relies on these faults would pass vacuously.
  */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
@@ -12,7 +12,7 @@ const namespace = `faults-${crypto.randomUUID().slice(0, 8)}`;
 let cluster: Cluster;
 let faults: Faults;
 
-/** Runs one Pod on each node. It answers on port 8080, and has one volume on disk and one in memory. */
+/** Runs one Pod per node, which listens on port 8080 and has one disk-backed and one memory-backed volume. */
 const servers = {
   apiVersion: 'apps/v1',
   kind: 'DaemonSet',
@@ -46,7 +46,7 @@ const servers = {
 
 before(async () => {
   cluster = await connect();
-  assert.ok(cluster.faults, 'faults are injected into the local cluster only; unset KUBECONFIG');
+  assert.ok(cluster.faults, 'fault injection requires the local cluster; unset KUBECONFIG');
   faults = cluster.faults;
   await faults.healAll();
   await cluster.kubectl(['create', 'namespace', namespace]);
@@ -76,7 +76,7 @@ async function inPodOn(node: NodeName, ...command: string[]): Promise<string> {
   return cluster.kubectl(['-n', namespace, 'exec', nameOf(await podOn(node)), '--', ...command], { timeoutMs: 20_000 });
 }
 
-/** Whether the Pod on one node gets an answer from the Pod on another. */
+/** Whether the Pod on one node gets a response from the Pod on another. */
 async function reaches(from: NodeName, to: NodeName): Promise<boolean> {
   const address = (await podOn(to)).status?.podIP;
   assert.ok(address, `the Pod on ${to} has no address`);
@@ -97,7 +97,7 @@ async function startedAt(node: NodeName): Promise<unknown> {
   return (await podOn(node)).status?.containerStatuses?.[0]?.state?.running?.startedAt;
 }
 
-test('a cut link separates the Pods of two nodes in both directions, and no others', async () => {
+test('cutting a link partitions only those two nodes, in both directions', async () => {
   assert.equal(await reaches('n1', 'n2'), true);
   await faults.cutLink('n1', 'n2');
   assert.equal(await reaches('n1', 'n2'), false);
@@ -109,26 +109,26 @@ test('a cut link separates the Pods of two nodes in both directions, and no othe
   assert.equal(await reaches('n2', 'n1'), true);
 });
 
-test('a node that is cut off cannot be reached and becomes NotReady, and returns when it is connected again', async () => {
+test('an isolated node is unreachable and becomes NotReady, and recovers when it is reconnected', async () => {
   await faults.cutLink('n3');
   assert.equal(await reaches('n1', 'n3'), false);
-  await eventually('n3 is found NotReady', async () => assert.equal(await isReady('n3'), false));
+  await eventually('n3 is NotReady', async () => assert.equal(await isReady('n3'), false));
   await faults.healLink('n3');
   await eventually('n3 is Ready again', async () => assert.equal(await isReady('n3'), true));
-  await eventually('the Pod on n3 answers again', async () => assert.equal(await reaches('n1', 'n3'), true));
+  await eventually('the Pod on n3 responds again', async () => assert.equal(await reaches('n1', 'n3'), true));
 });
 
-test('a node without kubelet and container runtime still runs its Pods, and keeps them when both start again', async () => {
+test('Pods keep running while the kubelet and container runtime are stopped, and survive their restart', async () => {
   const before = await startedAt('n2');
   await faults.stopNode('n2', 'programs');
   assert.equal(await reaches('n1', 'n2'), true);
   await faults.startNode('n2');
   assert.equal(await isReady('n2'), true);
-  await eventually('the kubelet of n2 knows its Pod again', () => inPodOn('n2', 'true'));
+  await eventually('the kubelet on n2 manages its Pod again', () => inPodOn('n2', 'true'));
   assert.equal(await startedAt('n2'), before);
 });
 
-test('a node that loses power ends its Pods at once and keeps only the data on its disk', async () => {
+test('a power loss kills the Pods of a node immediately, and only data on disk survives', async () => {
   await inPodOn('n2', 'sh', '-c', 'echo kept >/disk/file; echo lost >/memory/file');
   await faults.stopNode('n2', 'power');
   assert.equal(await reaches('n1', 'n2'), false);
@@ -141,9 +141,12 @@ test('a node that loses power ends its Pods at once and keeps only the data on i
   assert.equal((await inPodOn('n2', 'ls', '/memory')).trim(), '');
 });
 
-test('a killed API server does not answer until it is started, and has lost no data', async () => {
+test('a killed API server is unavailable until it is restarted, and loses no data', async () => {
   await faults.stopApiServer();
-  await assert.rejects(cluster.kubectl(['get', 'namespace', namespace], { timeoutMs: 10_000 }), /refused|did not end/);
+  await assert.rejects(
+    cluster.kubectl(['get', 'namespace', namespace], { timeoutMs: 10_000 }),
+    /refused|timed out after/,
+  );
   await faults.startApiServer();
   assert.match(await cluster.kubectl(['get', 'namespace', namespace, '-o', 'name']), new RegExp(namespace));
 });

@@ -1,4 +1,4 @@
-/** Serves the programs of the cache as their projects publish them, for `ETCD_OPERATOR_DOWNLOADS`. */
+/** A mirror for `ETCD_OPERATOR_DOWNLOADS` that serves the cached binaries in the layout of their upstream releases. */
 import { once } from 'node:events';
 import { readFile } from 'node:fs/promises';
 import { createServer } from 'node:http';

@@ -1,4 +1,7 @@
-/** Upgrades the operator from each release while clients write to ten clusters: with kubectl, and with Helm and a rollback. */
+/**
+ * Upgrades the operator from earlier releases while clients write to ten clusters: once with kubectl, and once with
+ * Helm followed by a rollback.
+ */
 import assert from 'node:assert/strict';
 import { after, type TestContext, test } from 'node:test';
 import { setTimeout as pause } from 'node:timers/promises';
@@ -25,14 +28,14 @@ import {
 } from './releases.ts';
 import { tenClusters } from './ten-clusters.ts';
 
-/** Time for the new runtime to begin a restart, if it wanted one. */
+/** Long enough for the new controller to start a rollout, if it were going to. */
 const WATCHED_MS = 30_000;
 const COMPOSED =
   'etcdquorums,etcdmembers,etcdcertificatesets,etcdsnapshotschedules,certificates,services,configmaps,networkpolicies';
 
 type Composed = { kind: string; metadata: Record<string, unknown>; spec?: unknown; data?: unknown };
 
-/** What the function has made. The generation also shows a change that was undone. */
+/** The resources that the function has composed. The generation also reveals a change that was reverted. */
 async function rendering(place: Place): Promise<unknown[]> {
   const text = await place.kubectl(['get', COMPOSED, '-l', 'crossplane.io/composite', '-o', 'json']);
   return (JSON.parse(text) as { items: Composed[] }).items.map(({ kind, metadata, spec, data }) => {
@@ -42,14 +45,14 @@ async function rendering(place: Place): Promise<unknown[]> {
   });
 }
 
-/** A member that restarts gets another Pod, or another container in its Pod. */
+/** Changes whenever a member restarts, because it then gets a new Pod or a new container. */
 const containers = async (place: Place): Promise<string[]> =>
   (await place.list(allKinds.pods, LABELS.member)).map(({ metadata, status }) => {
     const { containerID, restartCount } = status?.containerStatuses?.[0] ?? {};
     return `${metadata.name} ${metadata.uid} ${containerID} ${restartCount} ${status?.phase}`;
   });
 
-/** The images of runtime and function, once no Pod with another image is left and a Pod of the runtime acts. */
+/** Returns the controller and function images once no Pod runs any other image and a controller Pod holds the Lease. */
 async function runningImages(place: Place): Promise<string[]> {
   const system = placeIn(place, systemNamespace);
   const probe = async (): Promise<string[]> => {
@@ -60,20 +63,23 @@ async function runningImages(place: Place): Promise<string[]> {
     );
     const runtime = await system.kubectl(['get', 'deployment', runtimeName, '-o', 'jsonpath={.spec..image}']);
     const named = await place.kubectl(['get', 'function.pkg/function-etcd', '-o', 'jsonpath={.spec.package}']);
-    // Crossplane leaves the tag out if there is a digest.
+    // Crossplane omits the tag if there is a digest.
     const pack = named.replace(/:[^/:]+@/, '@');
     assert.deepEqual(images, [runtime, runtime, pack, pack]);
     const holder = (await system.get(allKinds.leases, runtimeName))?.spec?.holderIdentity;
     assert.ok(
       runtimes.some(({ metadata }) => holder?.startsWith(metadata.name)),
-      `${holder} has the lease`,
+      `the Lease is held by ${holder}`,
     );
     return [runtime, pack];
   };
-  return eventually('only the wanted operator runs', probe, { ...patience, everyMs: 3_000 });
+  return eventually('only the expected operator version is running', probe, { ...patience, everyMs: 3_000 });
 }
 
-/** Crossplane might not call the new function for an hour. After a pause it has to, and `Synced` shows when it has. */
+/**
+ * Crossplane may not call the new function for up to an hour. Pausing and resuming forces a call, and `Synced` shows
+ * when it has happened.
+ */
 async function renderAgain(place: Place, names: readonly string[]): Promise<void> {
   for (const [mark, status] of [
     ['=true', 'False'],
@@ -99,7 +105,10 @@ async function startWriter(place: Place, name: string): Promise<SecureTraffic> {
 
 type Changes = Readonly<Record<string, () => Promise<unknown>>>;
 
-/** Makes each change to the operator while clients write. `look` returns what must stay equal, besides the members' containers. */
+/**
+ * Applies each change to the operator while clients write, and asserts that the member containers and the result of the
+ * last argument stay the same.
+ */
 async function unnoticed(
   { place, t }: { readonly place: Place; readonly t: TestContext },
   names: readonly string[],
@@ -137,7 +146,7 @@ async function unnoticed(
 
 after(() => (onlyLocal.skip === false ? down() : undefined));
 
-test(`ten clusters of ${FIRST_RELEASE} do not notice an upgrade with kubectl`, onlyLocal, async (t) => {
+test(`upgrading from ${FIRST_RELEASE} with kubectl does not disrupt ten clusters`, onlyLocal, async (t) => {
   const place = await freshCluster('cert-manager', 's3');
   await installFirstRelease(place.cluster);
   await runningImages(place);
@@ -165,17 +174,21 @@ test(`ten clusters of ${FIRST_RELEASE} do not notice an upgrade with kubectl`, o
   );
 });
 
-test(`ten clusters of ${RELEASE_BEFORE} do not notice an upgrade with Helm, or its rollback`, onlyLocal, async (t) => {
-  const place = await freshCluster('cert-manager', 's3');
-  const [older, newer] = [await publishReleaseBefore(), await publishThisCommit()];
-  await installChart(place.cluster, older);
-  await runningImages(place);
-  const names = await tenClusters(place);
-  await renderAgain(place, names);
-  assert.ok((await rendering(place)).length > 5 * names.length);
-  const changes = {
-    upgrade: () => installChart(place.cluster, newer),
-    rollback: () => helm(place.cluster, 'rollback', 'etcd-operator'),
-  };
-  await unnoticed({ place, t }, names, changes, () => rendering(place));
-});
+test(
+  `upgrading from ${RELEASE_BEFORE} with Helm and rolling back does not disrupt ten clusters`,
+  onlyLocal,
+  async (t) => {
+    const place = await freshCluster('cert-manager', 's3');
+    const [older, newer] = [await publishReleaseBefore(), await publishThisCommit()];
+    await installChart(place.cluster, older);
+    await runningImages(place);
+    const names = await tenClusters(place);
+    await renderAgain(place, names);
+    assert.ok((await rendering(place)).length > 5 * names.length);
+    const changes = {
+      upgrade: () => installChart(place.cluster, newer),
+      rollback: () => helm(place.cluster, 'rollback', 'etcd-operator'),
+    };
+    await unnoticed({ place, t }, names, changes, () => rendering(place));
+  },
+);

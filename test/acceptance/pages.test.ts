@@ -83,7 +83,7 @@ test(
   'node-failure.md: every node ends up with a member again',
   { skip },
   inNamespace('node-died', async (place, t) => {
-    const faults = cluster.faults ?? assert.fail('the local cluster has faults');
+    const faults = cluster.faults ?? assert.fail('the local cluster supports fault injection');
     const node = await quietNode(connection);
     await place.apply(etcdCluster('demo'));
     await ready(place, 'demo', longWait);
@@ -97,7 +97,7 @@ test(
       await condition(() => clusterIn(place, 'demo'), 'Degraded', { reason: 'NodeLost' }, longWait);
       const output = await follow('Diagnosis');
       t.diagnostic(output);
-      assert.match(output, new RegExp(`node ${node} has not been ready.*replaced from`));
+      assert.match(output, new RegExp(`node ${node} has not been ready.*replaced after`));
       await follow('The node will not come back');
       assert.equal((await clusterIn(place, 'demo')).status?.readyMembers, 3);
       await follow('The member is unschedulable');
@@ -121,7 +121,7 @@ test(
     const [check] = await stepsOf('getting-started/quickstart.md', 'Check the cluster');
     t.diagnostic(await reader.run(`HOME='${reader.folder}' PATH='${dirname(process.execPath)}':$PATH\n${check}`, how));
     const [install] = await stepsOf('getting-started/quickstart.md', 'Install the operator');
-    // The other tests need the operator that is installed.
+    // Use a dry run, because the other tests need the installed operator.
     const printed = await reader.run(`helm() { command helm "$@" --dry-run=server; }\n${install}`, how);
     assert.ok(printed.includes(`package: ${registry}/function-etcd`));
   }),

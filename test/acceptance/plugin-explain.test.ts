@@ -42,14 +42,18 @@ const play = ([name, fault]: readonly [string, Fault]): void => {
       let said = '';
       const explain = async (says: RegExp): Promise<void> => {
         ({ said } = await terminal.run('kubectl etcd explain demo'));
-        assert.ok(says.test(said), `it says:\n${said}`);
+        assert.ok(says.test(said), `it printed:\n${said}`);
       };
       await fault({
         place,
         t,
         terminal,
         explains: (says, patience) =>
-          eventually(`explain says ${says}`, () => explain(says), { ...PATIENCE, everyMs: 4_000, ...patience }),
+          eventually(`the output of explain matches ${says}`, () => explain(says), {
+            ...PATIENCE,
+            everyMs: 4_000,
+            ...patience,
+          }),
       });
       console.log(`=== ${name}\n${said}`);
       t.diagnostic(await hasAlarmed(name, history));

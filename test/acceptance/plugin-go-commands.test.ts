@@ -33,7 +33,7 @@ const fill = (place: Place): Promise<unknown> =>
 const alarmsAndSpace = async ({ type }: Terminal, place: Place): Promise<void> => {
   await fill(place);
   await type('kubectl etcd ctl demo -- alarm list', /NOSPACE/);
-  await type('kubectl etcd ctl demo --write -- alarm disarm', /The operator does this by itself/, 1);
+  await type('kubectl etcd ctl demo --write -- alarm disarm', /The operator does this automatically/, 1);
   await type('kubectl etcd explain demo', /compact --physical/, 4);
   await type('kubectl etcd snapshot take demo full', /is complete/);
   await type('kubectl etcd snapshot download full', /Checksum verified/);
@@ -48,7 +48,7 @@ const alarmsAndSpace = async ({ type }: Terminal, place: Place): Promise<void> =
 
 const members = async ({ type }: Terminal, place: Place): Promise<void> => {
   await type('kubectl etcd replace demo-1 --yes', /demo-1 was replaced/);
-  await type('kubectl etcd lead demo-1', /demo-1 leads, until/);
+  await type('kubectl etcd lead demo-1', /demo-1 is the leader until/);
   assert.equal((await leaderAndFollower(place, 'demo')).leader, 'demo-1');
   await eventually('etcd accepts an unknown member', () =>
     askEtcd(place, '/v3/cluster/member/add', { peerURLs: ['http://elsewhere:2380'], isLearner: true }),
@@ -60,7 +60,7 @@ const members = async ({ type }: Terminal, place: Place): Promise<void> => {
   for (const replicas of [4, 3]) {
     await type(`kubectl scale etcdcluster demo --replicas=${replicas}`, /scaled/);
     await ready(place, 'demo', PATIENCE);
-    await eventually('etcd lists them', () => oneCluster(place, 'demo', replicas));
+    await eventually('etcd lists all members', () => oneCluster(place, 'demo', replicas));
     await type('kubectl etcd ctl demo -- member list', new RegExp(`^(.*, started, .*\n){${replicas}}$`));
   }
 };

@@ -8,7 +8,7 @@ import { securedCluster } from './plugin/secured.ts';
 import { assertInPage, openTerminal, type Terminal } from './plugin/terminal.ts';
 
 const asEditor = async ({ type }: Terminal): Promise<void> => {
-  await type('kubectl etcd status demo', /3 of 3 members, one may fail/);
+  await type('kubectl etcd status demo', /3 of 3 members, one can fail without losing quorum/);
   await type('kubectl etcd ctl demo --write -- put /app/greeting hello', /^OK/);
   await type('kubectl etcd ctl demo -- get /app --prefix', /hello/);
   await type('kubectl etcd snapshot take demo first', /is complete/);
@@ -18,16 +18,16 @@ const asEditor = async ({ type }: Terminal): Promise<void> => {
   await type('kubectl etcd defrag demo now --all', /3 members defragmented/);
   await type('kubectl etcd replace demo-1', /add --yes/, 4);
   await type('kubectl etcd replace demo-1 --yes', /demo-1 was replaced/);
-  await type('kubectl etcd lead demo-1', /demo-1 leads, until/);
+  await type('kubectl etcd lead demo-1', /demo-1 is the leader until/);
 };
 
 const asViewer = async ({ type }: Terminal): Promise<void> => {
-  await type('kubectl etcd status demo', /3 of 3 members, one may fail/);
-  await type('kubectl etcd explain demo', /nothing that you have to do/);
+  await type('kubectl etcd status demo', /3 of 3 members, one can fail without losing quorum/);
+  await type('kubectl etcd explain demo', /^No action is needed\.$/m);
   await type('kubectl etcd timeline demo', /ReplaceMember demo-1/);
   await type('kubectl etcd snapshot list demo', /first +complete.*passed/);
   await type('kubectl etcd space demo', /\/app\//);
-  await type('kubectl etcd certs demo', /ends in/);
+  await type('kubectl etcd certs demo', /earliest certificate expiry is \S+ \(in /);
   await type('kubectl etcd plan demo replicas=5', /demo-4 joins/);
   await type('kubectl etcd report demo', /Not shown/);
   await type('kubectl etcd version', /you lack permission to list pods/);
@@ -40,15 +40,15 @@ const asViewer = async ({ type }: Terminal): Promise<void> => {
 
 const asAdministrator = async ({ type }: Terminal, place: Place): Promise<void> => {
   await type('kubectl etcd version', /runtime +v/);
-  await type('kubectl etcd check', /installed well/);
+  await type('kubectl etcd check', /installed correctly/);
   await type('kubectl etcd policy demo', /FIELD/);
   await type('kubectl etcd certs demo', /cert-manager/);
   await type('kubectl etcd ctl demo --write -- del /app/greeting', /^1/);
-  await type('kubectl etcd restore demo first --yes', /serves the restored data/);
+  await type('kubectl etcd restore demo first --yes', /demo is serving the restored data/);
   await ready(place, 'demo', { deadlineMs: 240_000 });
   await type('kubectl etcd ctl demo -- get /app --prefix', /hello/);
-  await type('kubectl etcd recover demo', /has its quorum/);
-  await type('kubectl etcd report demo', /has \d+ files/);
+  await type('kubectl etcd recover demo', /demo has quorum/);
+  await type('kubectl etcd report demo', /Wrote \S+ \(\d+ files/);
 };
 
 test(

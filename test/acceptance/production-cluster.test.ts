@@ -1,6 +1,6 @@
 /**
- * A cluster as companies run it: an intermediate CA, authentication and backups, with clients that watch. It runs on whichever
- * Kubernetes version the test cluster has.
+ * Tests a typical production setup: an intermediate CA, authentication, backups and clients with open watches. It runs
+ * on whichever Kubernetes version the test cluster has.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -20,7 +20,7 @@ const ANONYMOUS = { ca: 'demo-server-tls', certificate: 'demo-consumer-in-use' }
 const ROOT = { ...ANONYMOUS, rootSecret: 'root' };
 
 test(
-  'becomes Ready, takes writes, keeps eight watches through rollouts, and restores its snapshot',
+  'a production cluster becomes Ready, accepts writes, keeps eight watches across rollouts, and restores a snapshot',
   inNamespace('production', async (place, t) => {
     t.diagnostic(`Kubernetes ${JSON.parse(await place.kubectl(['get', '--raw', '/version'])).gitVersion}`);
     const etcdctl = async (...args: string[]): Promise<string> => {

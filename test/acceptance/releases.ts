@@ -1,4 +1,7 @@
-/** Puts this commit and earlier releases into the registry of a new local cluster, so that tests install them as people do. */
+/**
+ * Publishes this commit and earlier releases to the registry of a fresh local cluster, so that tests can install them
+ * as users do.
+ */
 import { mkdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { run, succeeds } from '../../scripts/lib/command.ts';
@@ -15,18 +18,18 @@ import { down, up } from '../cluster/lifecycle.ts';
 import { registryAddress } from '../cluster/places.ts';
 import { connectAnew, type Place, placeIn } from '../e2e/place.ts';
 
-/** After each release, name its commit here (decision 0062). */
+/** The commit of the previous release. Update it after each release (docs/design/packaging.md#upgrade-tests). */
 export const RELEASE_BEFORE = '2a6264e';
-/** It has no chart. Its members have the oldest Pod template. */
+/** This release has no Helm chart, and its members use the oldest Pod template. */
 export const FIRST_RELEASE = 'eefc313';
 
 const prefix = `${registryAddress}/etcd-operator`;
-/** Has `dist/` as `npm run release` writes it, but only for this machine's processor and without the plugin. */
+/** Contains `dist/` as written by `npm run release`, but only for the host architecture and without the plugin. */
 export const releaseFolder = join(root, 'build/acceptance');
 export const patience = { deadlineMs: 600_000, timeoutMs: 600_000, everyMs: 1_000 };
 export const onlyLocal = { skip: namedKubeconfig(process.env) !== undefined && 'replaces the local cluster' };
 
-/** Replaces the local cluster by one that has never seen the operator. */
+/** Replaces the local cluster with one on which the operator has never been installed. */
 export async function freshCluster(...addons: OptionalAddon[]): Promise<Place> {
   await down();
   await up({ addons });
@@ -43,7 +46,7 @@ async function writeRelease(dist: string): Promise<void> {
   }
 }
 
-/** @returns Helm's arguments for its chart */
+/** @returns the Helm arguments that select this commit's chart */
 export async function publishThisCommit(): Promise<string[]> {
   const dist = join(releaseFolder, 'dist');
   await ensureProgram('skopeo', 'skopeo', toStderr);
@@ -55,11 +58,11 @@ export async function publishThisCommit(): Promise<string[]> {
 
 type Published = { readonly folder: string; readonly runtime: string; readonly functionPackage: string };
 
-/** Builds an earlier release with its own code and libraries. */
+/** Builds an earlier release with its own build scripts and dependencies. */
 async function publishRelease(commit: string): Promise<Published> {
   const folder = await cachedFolder(`release-${commit}`, async (scratch) => {
     if (!(await succeeds(['git', 'cat-file', '-e', `${commit}^{commit}`], { cwd: root }))) {
-      throw new Error(`This clone lacks the release ${commit}. Get it: git fetch --unshallow`);
+      throw new Error(`Release commit ${commit} is missing from this clone. Run: git fetch --unshallow`);
     }
     const archive = join(scratch, 'sources.tar');
     await run(['git', 'archive', '--output', archive, commit], { cwd: root });
@@ -68,7 +71,7 @@ async function publishRelease(commit: string): Promise<Published> {
     return scratch;
   });
   await run([process.execPath, 'scripts/ready.cjs'], { cwd: folder, ...patience });
-  // Its `npm run build` would compile Crossplane's CLI again, and replace ours in the cache.
+  // The old release's `npm run build` would recompile the Crossplane CLI and overwrite the cached one.
   const build = (await import(
     join(folder, 'scripts/release/build.ts')
   )) as typeof import('../../scripts/release/build.ts');
@@ -83,13 +86,13 @@ async function publishRelease(commit: string): Promise<Published> {
   };
 }
 
-/** @returns Helm's arguments for its chart */
+/** @returns the Helm arguments that select the previous release's chart and images */
 export async function publishReleaseBefore(): Promise<string[]> {
   const { folder, runtime, functionPackage } = await publishRelease(RELEASE_BEFORE);
   return [join(folder, 'deploy/chart'), '--set', `runtime.image=${runtime},function.package=${functionPackage}`];
 }
 
-/** Installs it with `kubectl apply`, and waits until the API server accepts EtcdClusters. */
+/** Installs the first release with `kubectl apply` and waits until the API server accepts EtcdClusters. */
 export async function installFirstRelease(cluster: Cluster): Promise<void> {
   const { folder, runtime, functionPackage } = await publishRelease(FIRST_RELEASE);
   const input = (await cluster.kubectl(['kustomize', join(folder, 'deploy')]))

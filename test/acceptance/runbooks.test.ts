@@ -69,7 +69,7 @@ for (const remedy of ['Writes are refused', 'Raise the quota']) {
       await follow('database-full', 'Defragment');
       // With a quota below the size of the data, defragmenting cannot free enough space.
       await place.apply(etcdCluster('demo', { replicas: 1, options: { quotaBackendBytes: 4 * 2 ** 20 } }));
-      await eventually('writes are refused', () => assert.rejects(put('e'), /database space exceeded/), patience);
+      await eventually('writes are rejected', () => assert.rejects(put('e'), /database space exceeded/), patience);
       await until('Stalled', { reason: 'SpaceExhausted' });
       assert.match(await follow('README', 'Diagnose a cluster'), /quotaBackendBytes/);
       await follow('database-full', remedy);
@@ -103,7 +103,7 @@ test(
     await follow('quorum-loss', 'Diagnosis');
     // The first block needs etcdctl and a port-forward on the reader's machine.
     const [, recover = ''] = await stepsOf('runbooks/quorum-loss.md', 'Recover from a survivor or a snapshot');
-    assert.match(await run(recover), /demo has its quorum/);
+    assert.match(await run(recover), /demo has quorum/);
     assert.match(await reader.run('kubectl etcd ctl demo -- get greeting'), /hello/);
   }),
 );

@@ -1,4 +1,4 @@
-/** Builds the site, and reads it in a real browser. Leaves pictures in build/site-pictures. */
+/** Builds the documentation site and tests it in a real browser. Screenshots are saved in build/site-pictures. */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { glob, readFile } from 'node:fs/promises';
@@ -27,7 +27,7 @@ after(async () => {
 });
 await eventually('the site is served', () => fetch(address));
 
-test('every link within the site leads to a page, and to a heading where it names one', async (t) => {
+test('every internal link points to an existing page and anchor', async (t) => {
   const texts = new Map<string, string>();
   for (const page of pages) texts.set(`/${page}`, await readFile(join(built, page), 'utf8'));
   const links = [...texts].flatMap(([page, text]) =>
@@ -46,11 +46,11 @@ test('every link within the site leads to a page, and to a heading where it name
 const screens: Readonly<Record<string, BrowserContextOptions>> = {
   light: { colorScheme: 'light', viewport: { width: 1280, height: 900 } },
   dark: { colorScheme: 'dark', viewport: { width: 1280, height: 900 } },
-  telephone: { viewport: { width: 360, height: 900 } },
+  phone: { viewport: { width: 360, height: 900 } },
 };
 
 for (const [screen, options] of Object.entries(screens)) {
-  test(`${screen}: pages fit the screen, have no barriers, and ask no other server`, async () => {
+  test(`${screen}: pages fit the screen, pass the accessibility checks, and make no third-party requests`, async () => {
     const { page, wrong } = await openIn(browser, address, { ...options, reducedMotion: 'reduce' });
     const found: string[] = [];
     for (const path of [
@@ -70,7 +70,7 @@ for (const [screen, options] of Object.entries(screens)) {
   });
 }
 
-test('the search finds the answer first, and asks no other server', async () => {
+test('search ranks the relevant page first and makes no third-party requests', async () => {
   const { page, wrong } = await openIn(browser, address, {});
   await page.waitForLoadState('networkidle');
   await page.getByRole('button', { name: 'Search' }).click();

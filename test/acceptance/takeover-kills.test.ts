@@ -1,4 +1,4 @@
-/** The runtime is killed at random moments of a takeover, and a person goes back from each of its phases. */
+/** Kills the controller at random points of a takeover, and rolls the takeover back from each phase. */
 import assert from 'node:assert/strict';
 import { mkdtempDisposable } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -27,14 +27,15 @@ const MAX_LIFE_MS = 20_000;
 const underKills =
   (runtime: HostRuntime, { cluster }: Place, t: TestContext) =>
   async (phase: string, body: () => Promise<unknown>): Promise<void> => {
-    // On a busy machine, a life that included the start could always end before the runtime acts.
+    // The lifetime is counted from the end of startup, because on a busy machine the controller might otherwise always
+    // be killed before it acts.
     const hasStarted = async () =>
       assert.equal((await wholeRuntimeLog(cluster)).match(/caches synced/g)?.length, runtime.starts());
     const life = (longestMs: number) =>
-      eventually('the runtime has started', hasStarted, PATIENCE).then(() => pause(random() * longestMs, false));
+      eventually('the controller has started', hasStarted, PATIENCE).then(() => pause(random() * longestMs, false));
     const before = runtime.starts();
     const done = body().then(() => true);
-    // The first life is short, so that short phases have a kill, too.
+    // The first lifetime is short so that short phases also get a kill.
     for (let ms = 2_000; !(await Promise.race([done, life(ms)])); ms = MAX_LIFE_MS) await runtime.kill();
     await life(0);
     t.diagnostic(`${phase}: ${runtime.starts() - before} kills`);
@@ -65,31 +66,31 @@ const play = async (place: Place, clusterID: string, phase: ReturnType<typeof un
   await phase('a learner joins', async () => {
     await consent();
     await eventually(
-      'etcd lists it',
+      'etcd lists the learner',
       async () => assert.ok((await listed(place)).some(({ isLearner }) => isLearner)),
       PATIENCE,
     );
   });
-  await phase('back from the learner', () => goBack(place));
-  await phase('all join', joinAll);
-  await phase('back from six voters', () => goBack(place));
-  await phase('all join again', joinAll);
+  await phase('rollback with a learner', () => goBack(place));
+  await phase('all new members join', joinAll);
+  await phase('rollback with six voters', () => goBack(place));
+  await phase('all new members join again', joinAll);
   await leadToNewMembers(place, 'mydb-client');
-  await phase('old members leave', async () => {
+  await phase('old members are removed', async () => {
     await edit(place, 'prod', { keepOldMembers: null });
     await eventually(
-      'one has left',
+      'an old member has been removed',
       async () => assert.notEqual((await quorumIn(place, 'prod')).status?.takingOver?.oldMembers.length, 3),
       PATIENCE,
     );
   });
-  await phase('too late to go back', async () => {
+  await phase('too late to roll back', async () => {
     await edit(place, 'prod', { clusterID: null });
     await eventually(
-      'the claim says so, unless all have left',
+      'the EtcdCluster reports that it is too late, unless all old members are already removed',
       async () => {
         const now = await clusterIn(place, 'prod');
-        if (now.status?.oldMembers !== 0) assert.match(said(now, 'Stalled'), /can only be finished/);
+        if (now.status?.oldMembers !== 0) assert.match(said(now, 'Stalled'), /cannot be undone/);
       },
       PATIENCE,
     );
@@ -100,7 +101,7 @@ const play = async (place: Place, clusterID: string, phase: ReturnType<typeof un
 };
 
 test(
-  'a takeover with kills and ways back ends with one cluster that has every key',
+  'a takeover interrupted by kills and rollbacks results in one cluster with every key',
   inNamespace('takeover-kills', async (place, t) => {
     const { cluster } = place;
     await oldCluster(place, 'mydb', OLDER_VERSION);

@@ -1,4 +1,7 @@
-/** Each claim here consents to a takeover that would ruin the old cluster or get stuck. The runtime refuses it and changes nothing. */
+/**
+ * Each EtcdCluster here confirms a takeover that would break the old cluster or get stuck. The controller must block it
+ * without changing anything.
+ */
 import assert from 'node:assert/strict';
 import { describe, type TestContext, test } from 'node:test';
 import type { EtcdClusterSpec } from '../../api/generated/etcdcluster.gen.ts';
@@ -27,7 +30,7 @@ type Trap = { readonly spec: Partial<EtcdClusterSpec>; readonly way?: Way; reado
 const refused = async (place: Place, t: TestContext, { spec, way, meanwhile }: Trap, why: RegExp): Promise<void> => {
   await using open = await membersBehind(place, 'mydb');
   const list = () =>
-    eventually('the old cluster answers', () =>
+    eventually('the old cluster responds', () =>
       asking(endpointAt(open.members()[0]?.ip ?? notYet('no member'), way), (client) =>
         client.memberList({ linearizable: true }),
       ),
@@ -42,13 +45,13 @@ const refused = async (place: Place, t: TestContext, { spec, way, meanwhile }: T
     const stalled = said(await clusterIn(place, 'prod'), 'Stalled');
     return stalled.includes('TakeoverBlocked') && why.test(stalled) ? stalled : notYet(stalled);
   };
-  t.diagnostic(await eventually('the takeover is refused', isRefused, { deadlineMs: 180_000, everyMs: 2_000 }));
+  t.diagnostic(await eventually('the takeover is blocked', isRefused, { deadlineMs: 180_000, everyMs: 2_000 }));
   assert.equal((await quorumIn(place, 'prod')).status?.takingOver, undefined);
   assert.deepEqual(await podsOf(place, 'prod'), []);
   assert.deepEqual(await list(), before);
 };
 
-describe('a takeover is refused', () => {
+describe('a takeover is blocked', () => {
   for (const version of ['3.4.23', '3.5.12']) {
     const skip =
       version === '3.4.23' &&
@@ -67,7 +70,7 @@ describe('a takeover is refused', () => {
   }
 
   test(
-    'with a name that does not resolve, and with https against http',
+    'if a peer name does not resolve, or if only the new members use peer TLS',
     inNamespace('trap-names', async (place, t) => {
       await applySecrets(place);
       await oldCluster(place, 'mydb', OLDER_VERSION, { replicas: 1, domain: 'gone' });
@@ -77,13 +80,13 @@ describe('a takeover is refused', () => {
   );
 
   test(
-    'with JWT, with the wrong CA, and without root',
+    'with JWT tokens, with the wrong CA, and without root access',
     inNamespace('trap-ca', async (place, t) => {
       const trap = {
         spec: await bitnamiCluster(place, 1, 'jwt,priv-key=/old/tls.key,sign-method=ES256'),
         way: AS_ROOT,
       };
-      await refused(place, t, trap, /give out JWT/);
+      await refused(place, t, trap, /issue JWTs/);
       const other = authority('other');
       await place.apply(
         tlsSecret(
@@ -92,14 +95,14 @@ describe('a takeover is refused', () => {
           other.certificate + ca.certificate,
         ),
       );
-      await refused(place, t, trap, /refuses the certificate of spec.tls.peer/);
+      await refused(place, t, trap, /rejects the certificate of spec.tls.peer/);
       await place.apply(passwordSecret('wrong'));
       await refused(place, t, trap, /only root may add members/);
     }),
   );
 
   test(
-    'with auto-TLS that the claim does not name, and while the old operator runs',
+    'if the spec does not declare auto-TLS, and while the old operator is running',
     inNamespace('trap-operator', async (place, t) => {
       const spec = await aenixCluster(place, 1);
       await refused(
@@ -108,10 +111,15 @@ describe('a takeover is refused', () => {
         { spec: { ...spec, takeover: { service: HEADLESS } }, way: AS_ROOT },
         /SELF_SIGNED.*peerAutoTLS/,
       );
-      await refused(place, t, { spec, way: AS_ROOT, meanwhile: () => startPredecessor(place) }, /operator still runs/);
+      await refused(
+        place,
+        t,
+        { spec, way: AS_ROOT, meanwhile: () => startPredecessor(place) },
+        /operator is still running/,
+      );
       await edit(place, 'prod', { clusterID: null, operatorNamespace: 'elsewhere' });
       await eventually(
-        'the Lease of a stranger no longer counts',
+        'the Lease of an unrelated operator is ignored',
         async () => {
           await startPredecessor(place);
           assert.match(said(await clusterIn(place, 'prod'), 'Stalled'), /can be taken over/);

@@ -1,6 +1,6 @@
 /**
- * Four kinds of clusters are taken over while an application writes and watches. ETCD_OPERATOR_TAKEOVER_MB sets the size of their data.
- * The limit for the application's longest wait needs a machine that does nothing else.
+ * Takes over four kinds of clusters while an application writes and watches. ETCD_OPERATOR_TAKEOVER_MB sets the data
+ * size. The limit on the longest write gap requires an otherwise idle machine.
  */
 import assert from 'node:assert/strict';
 import { describe, type TestContext, test } from 'node:test';
@@ -36,26 +36,26 @@ const takeOver = async (
     t.diagnostic(`${what} after ${secondsSince(began)}; longest gap so far ${app.sofar().longestGapMs} ms`);
     began = performance.now();
   };
-  tell('nothing was changed');
+  tell('the checks passed');
   await edit(place, 'prod', { clusterID, keepOldMembers: true });
   await condition(() => clusterIn(place, 'prod'), 'Ready', { status: 'True' }, PATIENCE);
   tell('new members have joined');
   await moveClients?.();
   await edit(place, 'prod', { keepOldMembers: null });
   await oldMembersLeft(place, 'prod', 0);
-  tell('old members have left');
+  tell('old members have been removed');
   await place.kubectl(['delete', 'statefulset', 'mydb', '--ignore-not-found']);
-  await eventually('all members check their peers', () => checkPeersAgain(place), PATIENCE);
+  await eventually('all members verify their peers', () => checkPeersAgain(place), PATIENCE);
   await ready(place, 'prod', PATIENCE);
   tell('the cluster is ready');
   const { failed, longestGapMs } = await app.verify(t, { clusterID, members: /^prod-\d-/ });
-  const skip = isBusy && 'the machine is too busy to judge times';
-  await t.test('at most one write fails, and none waits for a second', { skip }, () => {
+  const skip = isBusy && 'the machine is too busy for reliable timings';
+  await t.test('at most one write fails, and the longest gap is under a second', { skip }, () => {
     assert.ok(failed <= 1 && longestGapMs < 1_000, `${failed} failed, and the longest gap was ${longestGapMs} ms`);
   });
 };
 
-/** As docs/guides/migration.md says. */
+/** Keeps the DNS names of the old Pods working, as described in docs/guides/migration.md. */
 const keepNamesOfPods = async (place: Place): Promise<void> => {
   const address = (await place.get(allKinds.services, 'prod-client'))?.spec?.clusterIP;
   await place.apply({
@@ -75,13 +75,13 @@ const keepNamesOfPods = async (place: Place): Promise<void> => {
   for (const i of [0, 1, 2]) {
     const url = `https://mydb-${i}.${HEADLESS}.${place.namespace}.svc.cluster.local:2379`;
     const get = ['etcdctl', `--endpoints=${url}`, ...files, '--user=root:secret', 'get', 'fill/0', '--keys-only'];
-    assert.match(await eventually(`${url} answers`, () => place.kubectl(['exec', pod, '--', ...get])), /fill/);
+    assert.match(await eventually(`${url} responds`, () => place.kubectl(['exec', pod, '--', ...get])), /fill/);
   }
 };
 
 describe('a cluster is taken over', () => {
   test(
-    'from the Go operator',
+    'from cozystack/etcd-operator',
     inNamespace('from-go', async (place, t) => {
       const names = await claimOfGoOperator(place, etcdCluster('prod', { storage }));
       try {
@@ -96,7 +96,7 @@ describe('a cluster is taken over', () => {
   );
 
   test(
-    'from etcd.aenix.io, with auto-TLS and root by certificate',
+    'from etcd.aenix.io, with auto-TLS and certificate authentication for root',
     inNamespace('from-aenix', async (place, t) => {
       const spec = await aenixCluster(place);
       await using app = await application(place, 'mydb', AS_ROOT);
@@ -107,7 +107,7 @@ describe('a cluster is taken over', () => {
   );
 
   test(
-    "from Bitnami's shape, after a snapshot, and the names of its Pods stay",
+    'from a Bitnami-style StatefulSet, taking a snapshot first and keeping the DNS names of its Pods',
     inNamespace('from-bitnami', async (place, t) => {
       const spec = await bitnamiCluster(place);
       const bucket = await bucketIn(place.cluster, place.namespace);
@@ -118,7 +118,7 @@ describe('a cluster is taken over', () => {
       const first = (await place.list(allKinds.etcdsnapshots)).find(({ metadata }) =>
         metadata.name.startsWith('prod-takeover-'),
       );
-      assert.equal(first?.status?.etcdVersion, OLDER_VERSION, 'an old member has given the snapshot');
+      assert.equal(first?.status?.etcdVersion, OLDER_VERSION, 'the snapshot was taken from an old member');
       await keepNamesOfPods(place);
     }),
   );
@@ -138,7 +138,7 @@ describe('a cluster is taken over', () => {
       );
       await takeOver(place, t, app, async () => {
         await leadToNewMembers(place, 'mydb-client');
-        await eventually('the Service leads to new members', async () =>
+        await eventually('the Service routes to the new members', async () =>
           assert.equal((await openPods(place, 'mydb')).filter((name) => name.startsWith('prod-')).length, 3),
         );
         await place.kubectl(['delete', 'endpointslice', 'mydb-client']);

@@ -1,4 +1,4 @@
-/** Ten clusters that together use each step of the Composition and each kind of member. */
+/** Ten clusters that together cover every Composition step and every kind of member. */
 import assert from 'node:assert/strict';
 import type { EtcdCluster } from '../../api/generated/etcdcluster.gen.ts';
 import type { EtcdSnapshot } from '../../api/generated/etcdsnapshot.gen.ts';
@@ -14,7 +14,7 @@ import { allKinds, type Place } from '../e2e/place.ts';
 import { patience } from './releases.ts';
 
 const issuer = { name: 'clients' };
-// etcd takes the name in a certificate for the user, so the writer needs no password.
+// etcd uses the certificate's common name as the user, so the writer needs no password.
 const asRoot = { serverIssuerRef: issuer, operatorClientIssuerRef: issuer, consumer: { commonName: 'root' } };
 const password = {
   apiVersion: 'v1',
@@ -26,7 +26,7 @@ const password = {
 
 const networkPolicy = { clients: [{ podSelector: { matchLabels: { app: 'shop' } } }] };
 
-/** Most have one member, since all share one machine. */
+/** Most have a single member because they all share one machine. */
 const claims = ({ location }: Bucket, hasNetworkPolicy: boolean): EtcdCluster[] => [
   etcdCluster('plain'),
   etcdCluster('in-memory', { storage: inMemory }),
@@ -68,7 +68,7 @@ async function restoredClaim(place: Place, { location, keyOf }: Bucket): Promise
   return etcdCluster('restored', { replicas: 1, bootstrap: { restore: { source: { s3: { ...location, key } } } } });
 }
 
-/** Makes the clusters, and returns their names when all serve. The first release has no `spec.networkPolicy`. */
+/** Creates the clusters and returns their names once all are ready. The first release has no `spec.networkPolicy`. */
 export async function tenClusters(place: Place, { hasNetworkPolicy = true } = {}): Promise<string[]> {
   const bucket = await bucketIn(place.cluster, 'upgrade');
   const ca = authority('own');
@@ -90,7 +90,7 @@ export async function tenClusters(place: Place, { hasNetworkPolicy = true } = {}
   const names = (await place.list(allKinds.etcdclusters)).map(({ metadata }) => metadata.name);
   for (const name of names) await ready(place, name, patience);
   const asks = async (): Promise<boolean> =>
-    (await clusterIn(place, 'passwords')).status?.authEnabled || notYet('it does not');
-  await eventually('etcd asks for passwords', asks, patience);
+    (await clusterIn(place, 'passwords')).status?.authEnabled || notYet('it is still disabled');
+  await eventually('authentication is enabled', asks, patience);
   return names;
 }

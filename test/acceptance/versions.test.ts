@@ -1,4 +1,7 @@
-/** The versions in the support table of docs/getting-started/installation.md that `npm test` does not run. These tests need only an API server. */
+/**
+ * Covers the supported versions in docs/getting-started/installation.md that `npm test` does not. These tests need only
+ * an API server.
+ */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { helmVersions, kubernetesVersions, versions } from '../../scripts/lib/versions.ts';
@@ -34,7 +37,7 @@ for (const version of kubernetesVersions.slice(1, -1)) {
   });
 }
 
-test('Helm 3.17 installs and upgrades, but is refused where it would keep the XRD of another installation', async () => {
+test('Helm 3.17 can install and upgrade, but the chart fails if it would leave the XRD of an existing installation unchanged', async () => {
   await using server = await startApiServer();
   await prepareCrossplane(server);
   const helm = await helmOfVersion('3.17.3');

@@ -1,4 +1,7 @@
-/** A commit drops the file of a claim by mistake, and Argo CD deletes the cluster. Reverting the commit brings all data back. */
+/**
+ * A commit accidentally removes an EtcdCluster manifest, and Argo CD deletes the cluster. Reverting the commit restores
+ * all data.
+ */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setTimeout as pause } from 'node:timers/promises';
@@ -13,10 +16,10 @@ import { openRepository } from './repository.ts';
 
 const NAMESPACE = 'try-accident';
 const KEYS = 100_000;
-/** Time in which a person notices the mistake. */
+/** How long it takes the user to notice the mistake. */
 const NOTICED_MS = 60_000;
 
-test('a cluster whose file was removed from Git comes back with every key when the commit is reverted', async (t) => {
+test('a cluster whose manifest was removed from Git is recovered with every key when the commit is reverted', async (t) => {
   const place = placeIn(await connected(), NAMESPACE);
   const clear = async (): Promise<void> => {
     await place.kube.delete({ resource: resources.namespaces, name: NAMESPACE });
@@ -40,16 +43,16 @@ test('a cluster whose file was removed from Git comes back with every key when t
 
     let started = performance.now();
     await repository.synced(await repository.commit({ 'demo.yaml': undefined }, 'Clean up'));
-    await eventually('the claim is gone', async () => {
-      if ((await place.get(allKinds.etcdclusters, 'demo')) !== undefined) notYet('it is still there');
+    await eventually('the EtcdCluster is deleted', async () => {
+      if ((await place.get(allKinds.etcdclusters, 'demo')) !== undefined) notYet('it still exists');
     });
-    t.diagnostic(`the commit without the file deleted the cluster after ${since(started)}`);
+    t.diagnostic(`removing the manifest deleted the cluster after ${since(started)}`);
     await pause(NOTICED_MS);
 
     started = performance.now();
     await repository.synced(await repository.revert());
     await ready(place, 'demo', { deadlineMs: 180_000 });
-    t.diagnostic(`the reverted commit had the cluster back after ${since(started)}`);
+    t.diagnostic(`the revert recovered the cluster after ${since(started)}`);
     assert.deepEqual(await oneCluster(place, 'demo', 5), before);
     assert.deepEqual(uidsOf(await volumesOf(place, 'demo')), volumes);
     const [again] = reachable(await podsOf(place, 'demo'));

@@ -1,6 +1,6 @@
 /**
- * `npm run gitops`: plays the life of a claim in a git repository, on the local cluster with the real Argo CD. It builds and starts
- * what is missing. The first build of Argo CD takes ten minutes.
+ * `npm run gitops`: tests the lifecycle of an EtcdCluster managed from Git, on the local cluster with a real Argo CD.
+ * It builds and starts whatever is missing. The first build of Argo CD takes ten minutes.
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -24,12 +24,12 @@ async function timed<T>(what: string, work: () => Promise<T>): Promise<T> {
 
 async function start(): Promise<void> {
   const cluster = await connect({ addons: ['argocd'] });
-  // The add-on may have been installed from other sources.
+  // The add-on may have been installed from a different checkout.
   await installHealthChecks();
   if (!(await hasOperator(cluster))) await installOperator(cluster);
 }
 
-/** An operator that runs is used as it is, so `npm run cluster -- install` decides which one is tested. */
+/** An installed operator is reused, so `npm run cluster -- install` determines which version is tested. */
 async function hasOperator({ kubectl }: Cluster): Promise<boolean> {
   const deployment = ['-n', systemNamespace, 'get', `deployment/${runtimeName}`];
   return (await kubectl([...deployment, '--ignore-not-found', '--output=name'])) !== '';
@@ -44,13 +44,11 @@ async function play(): Promise<number> {
 
 const named = namedKubeconfig(process.env);
 if (named !== undefined) {
-  console.error(
-    `KUBECONFIG names another cluster (${named}), which cannot read repositories of this machine; unset it.`,
-  );
+  console.error(`KUBECONFIG points to another cluster (${named}), which cannot read local Git repositories; unset it.`);
   process.exit(1);
 }
 try {
-  await timed('build of Argo CD', () => ensureBuilds([builds.argocd]));
+  await timed('Argo CD build', () => ensureBuilds([builds.argocd]));
   await timed('start', start);
   process.exitCode = await timed('test', play);
 } catch (error) {

@@ -1,4 +1,6 @@
-/** The life of a claim in a git repository. Each step is a commit, and Argo CD shows what became of it. */
+/**
+ * Tests the lifecycle of an EtcdCluster managed from Git. Each step is a commit, whose result is checked in Argo CD.
+ */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { stringify } from 'yaml';
@@ -11,14 +13,14 @@ import { connected, explained, namespaceGone, type Place, placeIn } from '../e2e
 import { signalEtcd } from '../e2e/volume.ts';
 import { openRepository, type Repository } from './repository.ts';
 
-/** A fixed name, so that you can watch the claim: `kubectl get etcdclusters -n try-gitops --watch`. */
+/** A fixed name, so that you can watch the cluster: `kubectl get etcdclusters -n try-gitops --watch`. */
 const NAMESPACE = 'try-gitops';
 
-test('a claim lives by commits alone, and Argo CD shows the health of each step', async (t) => {
+test('an EtcdCluster can be managed with commits alone, and Argo CD shows its health at each step', async (t) => {
   const place = placeIn(await connected(), NAMESPACE);
   await cleared(place);
   await place.kube.create(resources.namespaces, { metadata: { name: NAMESPACE } });
-  const repository = await openRepository(place, 'life-of-a-claim');
+  const repository = await openRepository(place, 'lifecycle');
   try {
     await explained(
       place,
@@ -35,7 +37,7 @@ const cleared = async (place: Place): Promise<void> => {
   await namespaceGone(place, 120_000);
 };
 
-/** The health in Argo CD, and what the claim's status says about its members and their version. */
+/** The expected health in Argo CD, and the member count and version in the EtcdCluster's status. */
 type Wanted = { readonly health: string; readonly is: string };
 
 const healthy = (members: number, version = VERSION): Wanted => ({
@@ -48,14 +50,17 @@ const life = async (place: Place, repository: Repository, tell: (line: string) =
     repository.commit({ 'demo.yaml': stringify(etcdCluster('demo', spec)) }, message);
   let was: Wanted = { health: 'Healthy', is: 'absent' };
 
-  /** Commits a claim, waits for what is wanted, and checks the healths on the way. Returns the message of the last one. */
+  /**
+   * Commits a spec, waits for the expected state, and checks the intermediate health statuses. Returns the last health
+   * message.
+   */
   const step = async (message: string, spec: Partial<EtcdClusterSpec>, wanted: Wanted): Promise<string> => {
     const began = performance.now();
     await repository.synced(await commit(message, spec));
     const { healths, last } = await reached(place, repository, wanted);
     const shown = `${message}: ${healths.join(', ')}`;
     tell(`${shown}, after ${((performance.now() - began) / 1000).toFixed(1)} s`);
-    // Argo CD may show the health from before the commit until it has read the claim again.
+    // Argo CD may show the previous health until it has read the EtcdCluster again.
     const [first = '', ...others] = healths;
     assert.ok([was.health, 'Progressing', wanted.health].includes(first), shown);
     assert.ok(
@@ -68,19 +73,19 @@ const life = async (place: Place, repository: Repository, tell: (line: string) =
   };
 
   await step('Create a cluster of one member', { replicas: 1, version: OLDER_VERSION }, healthy(1, OLDER_VERSION));
-  await step('Grow it to three', { version: OLDER_VERSION }, healthy(3, OLDER_VERSION));
+  await step('Scale up to three members', { version: OLDER_VERSION }, healthy(3, OLDER_VERSION));
   await step(`Upgrade it to ${VERSION}`, {}, healthy(3));
   const before = await oneCluster(place, 'demo', 3);
 
-  const refusal = await repository.refused(await commit('Ask for thirty members', { replicas: 30 }));
+  const refusal = await repository.refused(await commit('Request thirty members', { replicas: 30 }));
   assert.match(refusal, /spec\.replicas must be 0 to 9/);
-  assert.equal((await repository.observed()).health, 'Healthy', 'the claim that runs has not changed');
+  assert.equal((await repository.observed()).health, 'Healthy', 'the running cluster is unchanged');
 
   const unreachable = { ...healthy(3), health: 'Degraded' };
-  const why = await step('Ask for a version that cannot be reached', { version: '3.4.0' }, unreachable);
-  assert.match(why, /minor versions go down one at a time; set version to 3\.5\.x or stay at 3\.6\.x/);
+  const why = await step('Request an unsupported downgrade', { version: '3.4.0' }, unreachable);
+  assert.match(why, /minor versions must be downgraded one at a time; set version to 3\.5\.x or stay at 3\.6\.x/);
   await step('Correct the version', {}, healthy(3));
-  assert.deepEqual(await oneCluster(place, 'demo', 3), before, 'no refused commit has changed the cluster');
+  assert.deepEqual(await oneCluster(place, 'demo', 3), before, 'the rejected commits did not change the cluster');
 
   await step('Pause it', { replicas: 0 }, { health: 'Suspended', is: `0/0 ${VERSION}` });
   await step('Resume it', {}, healthy(3));
@@ -94,25 +99,25 @@ const life = async (place: Place, repository: Repository, tell: (line: string) =
     return health === 'Degraded' ? message : notYet(`${health}`);
   });
   tell(`two of three members hang: ${outage}`);
-  assert.match(outage, /1 of 3 voters answer, 2 are needed/);
+  assert.match(outage, /1 of 3 voters respond, 2 are needed/);
   // The kubelet may have restarted one by now.
   for (const { metadata } of hanging) await signalEtcd(metadata, 'SIGCONT').catch(() => undefined);
   await reached(place, repository, healthy(3));
 
-  await repository.synced(await repository.commit({ 'demo.yaml': undefined }, 'Remove its file by mistake'));
+  await repository.synced(await repository.commit({ 'demo.yaml': undefined }, 'Remove the manifest by mistake'));
   await claimGone(place);
   await repository.synced(await repository.revert());
   await reached(place, repository, healthy(3));
   assert.deepEqual(
     idsOf(await oneCluster(place, 'demo', 3)),
     idsOf(before),
-    'the reverted commit brings the cluster back',
+    'reverting the commit recovers the cluster',
   );
 
-  await step('Let its data end with it', { storage: { size: '1Gi', retainFor: '0h' } }, healthy(3));
-  await repository.synced(await repository.commit({ 'demo.yaml': undefined }, 'Remove it for good'));
+  await step('Disable volume retention', { storage: { size: '1Gi', retainFor: '0h' } }, healthy(3));
+  await repository.synced(await repository.commit({ 'demo.yaml': undefined }, 'Remove the cluster permanently'));
   await claimGone(place);
-  await eventually('its volumes are gone', async () => {
+  await eventually('its volumes are deleted', async () => {
     const left = await place.list(resources.persistentvolumeclaims, '');
     if (left.length > 0) notYet(left.map(({ metadata }) => metadata.name).join(', '));
   });
@@ -120,16 +125,16 @@ const life = async (place: Place, repository: Repository, tell: (line: string) =
 
 const claimGone = (place: Place): Promise<void> =>
   eventually(
-    'the claim is gone',
+    'the EtcdCluster is deleted',
     async () => {
-      if ((await place.get(resources.etcdclusters, 'demo')) !== undefined) notYet('it is still there');
+      if ((await place.get(resources.etcdclusters, 'demo')) !== undefined) notYet('it still exists');
     },
     { deadlineMs: 180_000 },
   );
 
 const idsOf = ({ clusterID, members }: Identity): string[] => [clusterID, ...[...members.values()].toSorted()];
 
-/** Waits until the claim is as wanted. Returns the healths that Argo CD has shown one after another, and the message of the last. */
+/** Waits for the expected state. Returns the sequence of health statuses that Argo CD showed, and the last message. */
 const reached = async (
   place: Place,
   repository: Repository,

@@ -1,4 +1,7 @@
-/** A git repository on this machine, and an Application of Argo CD that applies it. So a test can change the cluster by commits alone. */
+/**
+ * A local Git repository and an Argo CD Application that syncs it, so that a test can change the cluster with commits
+ * alone.
+ */
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
@@ -36,40 +39,42 @@ const applications: Resource<Application> = {
   namespaced: true,
 };
 
-/** What Argo CD says about the Application. */
+/** The state of the Application as reported by Argo CD. */
 export type Seen = {
   /** The commit with which Argo CD last compared the cluster. */
   readonly commit: string | undefined;
   readonly sync: string | undefined;
   readonly health: string | undefined;
-  /** Why the health is so: the messages of the objects that have this health. */
+  /** The health messages of the resources whose status equals that of the Application. */
   readonly message: string;
 };
 
 export type Repository = {
-  /** Writes these files and pushes them as one commit. A file without text is removed. Returns the ID of the commit. */
+  /**
+   * Writes the files and pushes them as one commit, removing those whose content is undefined. Returns the commit ID.
+   */
   commit(files: Readonly<Record<string, string | undefined>>, message: string): Promise<string>;
-  /** Undoes the last commit by a new one. Returns the ID of the new one. */
+  /** Reverts the last commit and returns the ID of the revert commit. */
   revert(): Promise<string>;
   observed(): Promise<Seen>;
-  /** Waits until Argo CD says that the cluster is as this commit asks. */
+  /** Waits until Argo CD reports that it has synced this commit. */
   synced(commit: string, patience?: Patience): Promise<Seen>;
-  /** Waits until Argo CD says that it could not apply this commit. Returns the messages. */
+  /** Waits until Argo CD reports that it failed to sync this commit, and returns its messages. */
   refused(commit: string, patience?: Patience): Promise<string>;
-  /** Deletes the repository and the Application. The objects in the cluster stay. */
+  /** Deletes the repository and the Application, but not the objects in the cluster. */
   remove(): Promise<void>;
 };
 
-/** Makes an empty repository, and an Application of this name that applies it to the namespace of `place`. */
+/** Creates an empty repository and an Application with this name that syncs it to the test namespace. */
 export const openRepository = async (place: Place, name: string): Promise<Repository> => {
   const files = await gitFolder(name);
-  // An Application of a killed run may still have the name.
+  // An Application with this name may be left over from an interrupted run.
   const options = { fieldManager: 'test', force: true };
   await place.kube.apply(applications, applicationOf(name, files.url, place.namespace), options);
 
   const ref = { resource: applications, namespace: argocdNamespace, name };
   const read = async (): Promise<Status> => (await place.kube.get(ref))?.status ?? {};
-  /** Argo CD would otherwise notice a commit only when it next asks the repository. */
+  /** Without a refresh, Argo CD would notice the commit only at its next poll. */
   const refresh = async (commit: string): Promise<string> => {
     await place.kube.mergePatch(ref, { metadata: { annotations: { 'argocd.argoproj.io/refresh': 'normal' } } });
     return commit;
@@ -91,7 +96,7 @@ export const openRepository = async (place: Place, name: string): Promise<Reposi
 
 type GitFolder = Pick<Repository, 'commit' | 'revert' | 'remove'> & { readonly url: string };
 
-/** A bare repository, and beside it the files of its branch `main`. */
+/** Creates a bare repository and a working copy of its `main` branch. */
 const gitFolder = async (name: string): Promise<GitFolder> => {
   const folder = await mkdtemp(join(tmpdir(), `${name}-`));
   const [bare, work] = [join(folder, 'repository.git'), join(folder, 'work')];
@@ -102,7 +107,7 @@ const gitFolder = async (name: string): Promise<GitFolder> => {
   await git(folder, 'init', '--quiet', '--bare', '--initial-branch=main', bare);
   await git(folder, 'clone', '--quiet', bare, work);
   // Argo CD finds no branch in an empty repository.
-  await git(work, 'commit', '--quiet', '--allow-empty', '--message=Begin');
+  await git(work, 'commit', '--quiet', '--allow-empty', '--message=Initial commit');
   await push();
   return {
     url: `file://${bare}`,
@@ -120,7 +125,7 @@ const gitFolder = async (name: string): Promise<GitFolder> => {
   };
 };
 
-// The settings of the person who runs the test do not count: they may ask for signed commits.
+// Ignore the user's Git configuration, which may require signed commits.
 const git = (folder: string, ...args: readonly string[]): Promise<string> =>
   run(['git', '-c', 'user.name=Test', '-c', 'user.email=test@example.com', ...args], {
     cwd: folder,
@@ -144,7 +149,7 @@ const applicationOf = (name: string, repoURL: string, namespace: string): Applic
     syncPolicy: {
       // Without allowEmpty, Argo CD does not apply a commit that removes the last object.
       automated: { prune: true, selfHeal: true, allowEmpty: true },
-      // By default Argo CD repeats a refused commit for five minutes, and applies no newer one before that.
+      // By default, Argo CD retries a failed sync for five minutes and applies no newer commit in the meantime.
       retry: { limit: 5, refresh: true, backoff: { duration: '2s', maxDuration: '5s' } },
     },
   },
@@ -166,12 +171,12 @@ const syncedTo = (commit: string, status: Status): Seen => {
 
 const refusedAt = (commit: string, status: Status): string => {
   const { phase, finishedAt, syncResult } = status.operationState ?? {};
-  // After a failed attempt the phase is still Running, until the last one has failed.
+  // The phase stays Running after a failed attempt, until the last retry has failed.
   const failed = finishedAt !== undefined && phase !== 'Succeeded' && syncResult?.revision === commit;
   return failed ? told(status) : notYet(told(status));
 };
 
-/** All that Argo CD says about a sync. */
+/** Formats everything that Argo CD reports about a sync. */
 const told = ({ sync, health, conditions = [], operationState }: Status): string =>
   [
     `${sync?.status} at ${sync?.revision}, ${health?.status}`,

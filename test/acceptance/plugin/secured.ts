@@ -1,4 +1,4 @@
-/** A cluster with mutual TLS, passwords, and encrypted snapshots in a bucket. */
+/** A cluster with mutual TLS, password authentication and encrypted snapshots. */
 import { randomBytes } from 'node:crypto';
 import type { Secret } from 'kubernetes-types/core/v1.js';
 import { bucketIn } from '../../e2e/bucket.ts';
@@ -14,7 +14,7 @@ const secret = (name: string, type: string, stringData: Record<string, string>):
   stringData,
 });
 
-/** Makes the cluster `demo`. Returns its secrets, which no command may print. */
+/** Creates the cluster `demo` and returns its secrets, which no command may print. */
 export const securedCluster = async (place: Place): Promise<readonly string[]> => {
   const bucket = await bucketIn(place.cluster, 'backups');
   const password = randomBytes(8).toString('hex');

@@ -1,4 +1,4 @@
-/** An application that has data in etcd, and writes and watches through its Service all the time. */
+/** A simulated application that stores data in etcd and continuously writes and watches through its Service. */
 import assert from 'node:assert/strict';
 import { randomBytes, randomInt } from 'node:crypto';
 import { availableParallelism, loadavg } from 'node:os';
@@ -18,12 +18,15 @@ const KEYS = Math.max(450, MEGABYTES * 4);
 const AT_ONCE = 16;
 const SLOW = { deadlineMs: 60_000 };
 
-/** Whether other programs use the machine. It is decided before the tests begin, since they cause such a load themselves. */
+/**
+ * Whether the machine is loaded by other processes. Evaluated before the tests start, because they generate load
+ * themselves.
+ */
 export const isBusy = (loadavg()[0] ?? 0) > 3 * availableParallelism();
 
 /**
- * A leader that hands over drops the writes that others pass on to it, without an answer. The writer then waits for so long. On a busy
- * machine, the short time would not suffice to connect.
+ * The timeout of each write attempt. During a leadership transfer, etcd drops forwarded writes without responding, so
+ * the writer waits this long. On a busy machine, the shorter timeout would not be enough to connect.
  */
 const tryMs = isBusy ? 2_000 : 600;
 
@@ -50,7 +53,7 @@ const fill = async (client: EtcdMemberClient): Promise<void> => {
   await Promise.all(Array.from({ length: AT_ONCE }, write));
 };
 
-/** Notes the revision of each event. If its member ends, it goes on at another one, as the libraries of etcd do. */
+/** Records the revision of each event. If its member stops, it resumes on another one, as etcd client libraries do. */
 const watcher = (
   anyMember: () => EtcdEndpoint,
   from: number,
@@ -73,7 +76,8 @@ const watcher = (
     wire.close();
   };
   const run = async (): Promise<void> => {
-    for (; !stopped; await pause(100)) await eventually('the watch has a member', atOneMember).catch(() => undefined);
+    for (; !stopped; await pause(100))
+      await eventually('the watch is connected to a member', atOneMember).catch(() => undefined);
   };
   const running = run();
   const stop = (): Promise<void> => {
@@ -86,11 +90,14 @@ const watcher = (
 
 export type Application = AsyncDisposable & {
   sofar(): SecurelyWritten;
-  /** Ends the writes. Fails unless the cluster has these members and every key, and the watcher has seen each write once. */
+  /**
+   * Stops writing, then asserts that the cluster has these members and every key, and that the watcher saw each write
+   * exactly once.
+   */
   verify(t: TestContext, cluster: { readonly clusterID: string; readonly members: RegExp }): Promise<SecurelyWritten>;
 };
 
-/** Returns the revision. */
+/** Asserts that all members have the same data, and returns its revision. */
 const sameEverywhere = async (
   endpoints: readonly EtcdEndpoint[],
   { clusterID, members }: Parameters<Application['verify']>[1],
@@ -111,13 +118,13 @@ const sameEverywhere = async (
   return Number(answers[0]?.revision);
 };
 
-/** It uses the Service `<cluster>-client`. */
+/** Starts the application, which connects through the Service `<cluster>-client`. */
 export const application = async (place: Place, cluster: string, way: Way): Promise<Application> => {
   await using made = new AsyncDisposableStack();
   const open = made.use(await membersBehind(place, cluster));
   const all = (): EtcdEndpoint[] => open.members().map(({ ip }) => endpointAt(ip, way));
-  const any = (): EtcdEndpoint => all()[randomInt(all().length || 1)] ?? notYet('the Service leads nowhere');
-  await asking(await eventually('a member serves', any), fill);
+  const any = (): EtcdEndpoint => all()[randomInt(all().length || 1)] ?? notYet('the Service has no endpoints');
+  await asking(await eventually('a member is serving', any), fill);
   const { revision, dbSize } = await eventually('a member has all keys', () =>
     asking(any(), (client) => client.get('fill/0').then(() => client.status())),
   );

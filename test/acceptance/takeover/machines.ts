@@ -1,4 +1,4 @@
-/** etcd outside of Kubernetes: processes of this machine, each with an address of its own in the network of the nodes. */
+/** Runs etcd outside of Kubernetes, as host processes that each have their own address in the node network. */
 import { spawn } from 'node:child_process';
 import { randomInt } from 'node:crypto';
 import { once } from 'node:events';
@@ -11,7 +11,7 @@ import { serverIdentity } from '../../e2e/own-secrets.ts';
 import { allKinds, type Place } from '../../e2e/place.ts';
 import { ca } from './shapes.ts';
 
-/** A Service without a selector, and the addresses to which it leads. */
+/** A Service without a selector, and its EndpointSlice. */
 const serviceTo = (name: string, ips: readonly string[]): KubeObject[] =>
   [
     { apiVersion: 'v1', kind: 'Service', metadata: { name }, spec: { ports: [{ port: PORTS.client }] } },
@@ -25,7 +25,7 @@ const serviceTo = (name: string, ips: readonly string[]): KubeObject[] =>
     },
   ] as unknown as KubeObject[];
 
-/** Old members have to resolve the names of new ones, which end in `.svc`. */
+/** The old members must be able to resolve the names of the new ones, which end in `.svc`. */
 const resolvConf = async ({ kube }: Place): Promise<string> => {
   const { items } = await kube.list(allKinds.pods, { namespace: 'kube-system', labelSelector: 'k8s-app=kube-dns' });
   return `${items.map(({ status }) => `nameserver ${status?.podIP}\n`).join('')}search cluster.local\noptions ndots:5\n`;
@@ -40,7 +40,7 @@ const flagsOf = (ip: string, all: readonly string[]): string[] => [
   '--key-file=tls.key',
 ];
 
-/** Starts the members, with TLS for clients. The Services `mydb` and `mydb-client` lead to them. */
+/** Starts the members with client TLS, behind the Services `mydb` and `mydb-client`. */
 export const machines = async (
   place: Place,
   version: string,
@@ -63,7 +63,7 @@ export const machines = async (
   for (const ip of ips) {
     await run(['ip', 'addr', 'add', `${ip}/32`, 'dev', bridge]);
     made.defer(async () => void (await run(['ip', 'addr', 'del', `${ip}/32`, 'dev', bridge])));
-    // Only this process sees the other file.
+    // A separate mount namespace limits the replaced resolv.conf to this process.
     const inOwnMounts = ['--mount', 'sh', '-c', 'mount --bind resolv.conf /etc/resolv.conf && exec "$@"', 'sh'];
     const etcd = spawn('unshare', [...inOwnMounts, binary, ...flagsOf(ip, ips), ...flags], {
       cwd: bench.directory,

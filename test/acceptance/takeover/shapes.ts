@@ -1,4 +1,7 @@
-/** Old clusters with TLS and users, as the operator of etcd.aenix.io and Bitnami's chart configure them. All run etcd's own image. */
+/**
+ * Existing clusters with TLS and authentication, configured as by the etcd.aenix.io operator and the Bitnami chart. All
+ * use the upstream etcd image.
+ */
 import type { Secret } from 'kubernetes-types/core/v1.js';
 import type { EtcdClusterSpec } from '../../../api/generated/etcdcluster.gen.ts';
 import type { EtcdTls } from '../../../runtime/ports/etcd.ts';
@@ -16,7 +19,7 @@ import {
 import type { Place } from '../../e2e/place.ts';
 
 export const HEADLESS = 'mydb-headless';
-/** With a short log, new members need a snapshot. For that, the old leader has to connect to them. */
+/** A short log forces new members to catch up from a Raft snapshot, for which the old leader has to connect to them. */
 export const SHORT_LOG = ['--snapshot-count=200', '--experimental-snapshot-catchup-entries=200'];
 export const ca = authority('old');
 const root = clientIdentity(ca, { commonName: 'root' });
@@ -36,7 +39,7 @@ export const passwordSecret = (password: string): Secret => ({
   stringData: { password },
 });
 
-/** The certificate of the old members has no name of the new ones. */
+/** The certificate of the old members covers none of the new members' names. */
 export const applySecrets = ({ apply, namespace }: Place): Promise<void> => {
   const of = { cluster: 'prod', namespace };
   const old = `*.${HEADLESS}.${namespace}.svc`;
@@ -89,7 +92,7 @@ const tlsWith = (client: string) => ({
   peer: { secretRef: { name: 'peer' } },
 });
 
-/** Auto-TLS between members, and a root without a password. Returns what the claim needs. */
+/** Creates a cluster with peer auto-TLS and a passwordless root user. Returns the spec for taking it over. */
 export const aenixCluster = async (place: Place, replicas = 3): Promise<Partial<EtcdClusterSpec>> => {
   const labels = { 'app.kubernetes.io/managed-by': 'etcd-operator' };
   const domain = `${HEADLESS}.${place.namespace}.svc`;
@@ -101,7 +104,7 @@ export const aenixCluster = async (place: Place, replicas = 3): Promise<Partial<
   };
 };
 
-/** Full names, a CA between members, and a password. Returns what the claim needs. */
+/** Creates a cluster with fully qualified names, a peer CA and a root password. Returns the spec for taking it over. */
 export const bitnamiCluster = async (
   place: Place,
   replicas = 3,

@@ -1,4 +1,4 @@
-/** The faults of docs/runbooks/data-corruption.md. */
+/** Injects the faults described in docs/runbooks/data-corruption.md. */
 import assert from 'node:assert/strict';
 import { setTimeout as pause } from 'node:timers/promises';
 import { LABELS, ROLE_VOTER } from '../../../../api/names.ts';
@@ -32,7 +32,7 @@ import {
   withFollower,
 } from './scene.ts';
 
-/** Ends the etcd of a member, and changes its data before the next start. */
+/** Kills a member's etcd and modifies its data before it restarts. */
 const harm = async (place: Place, member: string, change: (volume: Volume) => Promise<unknown>): Promise<void> => {
   const volume = await volumeOf(place, member);
   await killAfter({ name: volume.incarnation }, () => change(volume));
@@ -45,17 +45,17 @@ const putInstead = (copy: string) => async (volume: Volume) => {
   await putIn(volume, copy);
 };
 
-/** Copies the data of a member beside its volume. Its etcd starts again. */
+/** Copies a member's data to a directory next to its volume, which restarts its etcd. */
 const copyData = async (place: Place, member: string): Promise<string> => {
   const copy = `${(await volumeOf(place, member)).path}.copy`;
   await harm(place, member, (volume) => copyOf(volume, copy));
   return copy;
 };
 
-/** Gives a member the data of another cluster, which has this version. */
+/** Replaces a member's data with that of another cluster running the given version. */
 export const exchangeData = async (place: Place, member: string, version: string): Promise<void> => {
   await form(place, { replicas: 1, version }, 'other');
-  // etcd writes the version of the cluster into its database a moment after its start.
+  // etcd writes the cluster version to its database shortly after it starts.
   await pause(5_000);
   await harm(place, member, putInstead(await copyData(place, 'other-0')));
 };
@@ -65,7 +65,7 @@ const markOf = (member: string): string => `this-value-is-damaged-on-${member}`;
 const writeMark = async (place: Place, member: string): Promise<unknown> =>
   put(place, await addressOf(place, member), member, markOf(member));
 
-/** Changes a value in the file under the running etcd. It waits until etcd has written the value there. */
+/** Corrupts a value in the database file while etcd is running, after waiting for etcd to write it. */
 const falsifyMark = async (place: Place, member: string): Promise<void> => {
   const { data } = await volumeOf(place, member);
   await eventually(`${member} has stored its value`, () => falsify(data, markOf(member)));
@@ -79,7 +79,7 @@ const raiseAlarm = async (place: Place, member: string): Promise<void> => {
 
 const restarted = (place: Place, member: string, count: number): Promise<void> =>
   eventually(
-    `${member} has restarted and serves`,
+    `${member} has restarted and is serving`,
     async () => {
       const { metadata, status } = await podOf(place, member);
       const [etcd] = status?.containerStatuses ?? [];
@@ -90,7 +90,7 @@ const restarted = (place: Place, member: string, count: number): Promise<void> =
   );
 
 export const ofData: Faults = {
-  // The first one, since the operator pauses for five minutes between its repairs.
+  // Listed first because it takes longest: the operator waits five minutes between repairs.
   'A repair does not help': async ({ place, explains }) => {
     const { member } = await withFollower(place);
     for (let repairs = 0; repairs < MAX_REPAIRS; repairs += 1) {
@@ -105,16 +105,16 @@ export const ofData: Faults = {
   },
   'A volume is wiped': async ({ place, explains }) => {
     await harm(place, (await withFollower(place)).member, takeAway);
-    await explains(/VolumeEmpty.*this should pass by itself/s);
+    await explains(/VolumeEmpty.*this should resolve automatically/s);
   },
   'The data files are damaged': async ({ place, explains }) => {
     await harm(place, (await withFollower(place)).member, damage);
-    await explains(/DataCorrupt.*this should pass by itself/s);
+    await explains(/DataCorrupt.*this should resolve automatically/s);
   },
   'Most members have damaged files': async ({ place, explains }) => {
     await form(place);
     await Promise.all(['demo-1', 'demo-2'].map((member) => harm(place, member, damage)));
-    await explains(/The last resort/);
+    await explains(/Last resort, with data loss/);
     await explains(RECOVER);
   },
   'All data is lost': async ({ place, explains }) => {
@@ -158,7 +158,7 @@ export const ofData: Faults = {
     await explains(new RegExp(`kubectl etcd replace ${member}.*kubectl etcd retry ${member}`, 's'));
   },
   'A volume is an older copy': async ({ place, explains }) => {
-    // Among other members it would catch up, or end with an error. Alone, it serves its old data without a complaint.
+    // With other members it would catch up or exit with an error, but a single member silently serves its old data.
     await form(place, { replicas: 1 });
     const copy = await copyData(place, 'demo-0');
     await restarted(place, 'demo-0', 1);
@@ -168,16 +168,18 @@ export const ofData: Faults = {
     await harm(place, 'demo-0', async () => undefined);
     await restarted(place, 'demo-0', 2);
     await harm(place, 'demo-0', putInstead(copy));
-    await explains(/^(?!.*(get nodes|delete that EtcdMember)).*RevisionTooLow.*return\s+to\s+a\s+snapshot/s);
+    await explains(
+      /^(?!.*(get nodes|delete that EtcdMember)).*RevisionTooLow.*is\s+lost,\s+recover\s+from\s+a\s+snapshot/s,
+    );
     const { clusterID } = (await quorumIn(place, 'demo')).status ?? {};
-    await explains(/The last resort/);
+    await explains(/Last resort, with data loss/);
     await edit(place, 'demo', { recovery: { snapshot: 'nightly', clusterID, acceptDataLoss: true } });
     await ready(place, 'demo');
     assert.equal(await read(place, await addressOf(place, 'demo-0'), 'demo-0'), markOf('demo-0'));
   },
 };
 
-/** These are over after a few seconds. */
+/** Faults that last only a few seconds. */
 export const briefOfData: Faults = {
   'A volume is deleted': async ({ place, explains }) => {
     const { pod } = await withFollower(place);
@@ -190,10 +192,10 @@ export const briefOfData: Faults = {
     await falsifyMark(place, member);
     await raiseAlarm(place, member);
     await explains(PASSES, AT_ONCE);
-    // A second try of the repair would begin only after a minute.
+    // A second repair attempt would start only after a minute.
     const isRepaired = async () =>
       assert.equal(await read(place, await addressOf(place, member), member), markOf(member));
-    await eventually('the first repair has helped', isRepaired, { deadlineMs: 45_000 });
+    await eventually('the first repair has succeeded', isRepaired, { deadlineMs: 45_000 });
     await ready(place, 'demo');
   },
 };

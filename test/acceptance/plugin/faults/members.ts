@@ -1,4 +1,4 @@
-/** The faults of docs/runbooks/unexpected-members.md. */
+/** Injects the faults described in docs/runbooks/unexpected-members.md. */
 import { LABELS, PORTS } from '../../../../api/names.ts';
 import type { KubeObject } from '../../../../runtime/ports/kube.ts';
 import { fillLog, put } from '../../../e2e/client.ts';
@@ -8,7 +8,7 @@ import { askMember, oneCluster } from '../../../e2e/identity.ts';
 import type { Place } from '../../../e2e/place.ts';
 import { addressOf, type Faults, form, NOTHING, PATIENCE } from './scene.ts';
 
-/** etcd adds no member until all others have been connected for five seconds. */
+/** Retries because etcd rejects a new member until all others have been connected for five seconds. */
 const addByHand = async (place: Place, host: string): Promise<unknown> => {
   const pod = await addressOf(place, 'demo-0');
   const member = { peerURLs: [`http://${host}:${PORTS.peer}`], isLearner: true };
@@ -43,6 +43,6 @@ export const ofMembers: Faults = {
       spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } },
     } as KubeObject);
     await place.apply(etcdCluster('demo'));
-    await explains(/docs\/takeover.md/);
+    await explains(/docs\/guides\/migration\.md/);
   },
 };

@@ -1,4 +1,6 @@
-/** The faults of docs/runbooks/node-failure.md. Each needs exclusive use of the Kubernetes cluster. */
+/**
+ * Injects the faults described in docs/runbooks/node-failure.md. Each needs exclusive use of the Kubernetes cluster.
+ */
 import { edit, ready } from '../../../e2e/etcd-cluster.ts';
 import { eventually } from '../../../e2e/eventually.ts';
 import { type Outage, prepareOutage } from './outage.ts';
@@ -14,7 +16,7 @@ import {
   reports,
 } from './scene.ts';
 
-/** Three members serve, and one of them is on the node of the outage. */
+/** Sets up three serving members, one of them on the node that will fail. */
 const withMemberOnNode =
   (fault: (context: FaultContext, outage: Outage, pod: string) => Promise<void>): Fault =>
   async (context) => {
@@ -46,21 +48,21 @@ export const ofNodes: Faults = {
       await begin();
       await reports(place, memberOf(pod), 'NodeLost');
       await place.cluster.kubectl(['delete', 'node', node]);
-      await explains(/^(?!.*delete node).*this should pass by itself/s, AT_ONCE);
+      await explains(/^(?!.*delete node).*this should resolve automatically/s, AT_ONCE);
     },
   ),
   'No node for the volume is ready': withMemberOnNode(async ({ place, explains }, { node, begin }, pod) => {
     await begin();
     await reports(place, memberOf(pod), 'NodeLost');
     await place.kubectl(['delete', 'pod', pod, '--force', '--grace-period=0']);
-    await explains(new RegExp(`on\\s+which\\s+its\\s+volume\\s+is.*describe node ${node}`, 's'));
+    await explains(new RegExp(`which\\s+holds\\s+its\\s+volume.*describe node ${node}`, 's'));
   }),
   'A learner loses its node': async ({ place, explains }) => {
     await using outage = await prepareOutage(place);
     await outage.repel(() => form(place, { replicas: 1 }));
     await outage.attract(async () => {
       await edit(place, 'demo', { replicas: 2 });
-      await eventually('the learner has the node', outage.pod, AT_ONCE);
+      await eventually('the learner is scheduled on the node', outage.pod, AT_ONCE);
       await outage.begin();
     });
     await explains(new RegExp(`NodeLost.*delete node ${outage.node}`, 's'));
@@ -72,7 +74,7 @@ export const ofNodes: Faults = {
     await using second = await prepareOutage(place, first.node);
     await form(place);
     await Promise.all([first.begin(), second.begin()]);
-    await explains(/The last resort/);
+    await explains(/Last resort, with data loss/);
     await explains(RECOVER);
   },
   'A cluster is deleted while a node is down': withMemberOnNode(async ({ place, explains }, { node, begin }, pod) => {

@@ -1,4 +1,4 @@
-/** Nodes that a fault takes away. They have no Pods of the system, and are back when the fault is over. */
+/** Simulates the outage of a node that runs no system Pods. The node is restarted on disposal. */
 import assert from 'node:assert/strict';
 import type { NodeName } from '../../../cluster/cluster.ts';
 import { nodeNames } from '../../../cluster/places.ts';
@@ -10,9 +10,9 @@ export type Outage = AsyncDisposable & {
   readonly node: NodeName;
   begin(loss?: 'programs' | 'power'): Promise<void>;
   end(): Promise<void>;
-  /** While `body` runs, new Pods get only this node. */
+  /** While `body` runs, new Pods are scheduled only on this node. */
   attract(body: () => Promise<unknown>): Promise<void>;
-  /** While `body` runs, new Pods get only other nodes. */
+  /** While `body` runs, new Pods are scheduled only on other nodes. */
   repel(body: () => Promise<unknown>): Promise<void>;
   /** The Pod of the cluster `demo` on this node. */
   pod(): Promise<string>;

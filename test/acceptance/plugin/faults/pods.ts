@@ -1,4 +1,4 @@
-/** The faults of docs/runbooks/pod-not-running.md. */
+/** Injects the faults described in docs/runbooks/pod-not-running.md. */
 import { spawn } from 'node:child_process';
 import type { EtcdClusterSpec } from '../../../../api/generated/etcdcluster.gen.ts';
 import type { EtcdPolicy } from '../../../../api/generated/etcdpolicy.gen.ts';
@@ -22,7 +22,7 @@ const afterEdit =
 
 type Operation = NonNullable<EtcdPolicy['spec']['patches']>[number]['operations'][number];
 
-/** A policy changes the Pods of the members. When it no longer does, the cluster has to become ready again. */
+/** Breaks the member Pods with a policy patch. Once the patch is removed, the cluster must become ready again. */
 const afterPatch =
   (operation: Operation, says: RegExp, spec: Partial<EtcdClusterSpec> = {}): Fault =>
   async ({ place, t, explains }) => {
@@ -54,9 +54,12 @@ export const ofPods: Faults = {
     t.after(() => strace.kill('SIGKILL'));
     await explains(/NotAnswering.*slow fdatasync/s);
   },
-  'The image cannot be pulled': afterEdit({ version: '3.6.99' }, new RegExp(`return\\s+to\\s+version\\s+${VERSION}`)),
+  'The image cannot be pulled': afterEdit(
+    { version: '3.6.99' },
+    new RegExp(`revert\\s+to\\s+the\\s+running\\s+version\\s+${VERSION}`),
+  ),
   'The container cannot be created': afterPatch(
-    // The container runtime refuses a group without a user.
+    // The container runtime rejects a group without a user.
     { op: 'remove', path: '/spec/template/spec/securityContext/runAsUser' },
     /ContainerNotCreated.*FailedCreatePodSandBox/s,
   ),
@@ -72,7 +75,7 @@ export const ofPods: Faults = {
       },
     },
     /OtherContainerFails.*"tuning".*kubectl etcd policy demo/s,
-    // The harder case: the rollout replaces these members, so the fault interrupts a change of members.
+    // The harder case: a rollout replaces memory-backed members, so the fault interrupts a membership change.
     { storage: inMemory },
   ),
   'etcd rejects its configuration': afterEdit(
@@ -90,7 +93,7 @@ export const ofPods: Faults = {
   },
 };
 
-/** These are over after a few seconds. */
+/** Faults that last only a few seconds. */
 export const briefOfPods: Faults = {
   'A Pod is evicted': async ({ place, explains }) => {
     await endPod(place, (await withFollower(place)).pod);

@@ -1,4 +1,4 @@
-/** The faults of docs/runbooks/restore-failing.md. */
+/** Injects the faults described in docs/runbooks/restore-failing.md. */
 import type { EtcdRestore } from '../../../../api/generated/etcdrestore.gen.ts';
 import { API_VERSION } from '../../../../api/names.ts';
 import { isSeedPod } from '../../../../runtime/core/restore/seeding.ts';
@@ -28,13 +28,13 @@ const restoreInPlace = async (place: Place, source: Source): Promise<void> => {
   await place.apply(restore);
 };
 
-/** Waits until the Pod that fills the volume has a node. */
+/** Waits until the seed Pod is scheduled. */
 const fillingPod = (place: Place): Promise<{ readonly name: string }> =>
   eventually(
-    'a volume is being filled',
+    'the seed Pod is scheduled',
     async () =>
       (await podsOf(place, 'demo')).find(({ metadata, spec }) => isSeedPod(metadata) && spec?.nodeName !== undefined)
-        ?.metadata ?? notYet('no such Pod has a node'),
+        ?.metadata ?? notYet('no seed Pod has a node'),
     AT_ONCE,
   );
 
@@ -46,12 +46,12 @@ export const ofRestores: Faults = {
   },
 };
 
-/** These have to hit a step of a few seconds, and most of them take a node or the runtime away. */
+/** Faults that must hit a step lasting a few seconds. Most of them stop a node or the controller. */
 export const briefOfRestores: Faults = {
   'The seed Pod is terminated': async ({ place, explains }) => {
     await restoreIntoNewCluster(place, await snapshotOfAnother(place));
     await endPod(place, await fillingPod(place));
-    await explains(/SeedingFailed.*this should pass by itself/s);
+    await explains(/SeedingFailed.*this should resolve automatically/s);
   },
   'The operator restarts during a restore': async ({ place, explains }) => {
     await form(place);
@@ -69,7 +69,7 @@ export const briefOfRestores: Faults = {
       await fillingPod(place);
       await outage.begin();
     });
-    await explains(/begins\s+again\s+on\s+another\s+node/);
+    await explains(/starts\s+over\s+on\s+another\s+node/);
   },
   'The node fails after the volume is restored': async ({ place, explains }) => {
     await using outage = await prepareOutage(place);
@@ -84,7 +84,7 @@ export const briefOfRestores: Faults = {
       await eventually('the restored member starts', starts, { ...AT_ONCE, ...PATIENCE });
       await outage.begin();
     });
-    await explains(/^demo serves clients.*EtcdRestore "back" has failed/s);
+    await explains(/^demo is serving clients.*EtcdRestore "back" has failed/s);
   },
   "A member's node fails during a restore": async ({ place, explains }) => {
     await using outage = await prepareOutage(place);

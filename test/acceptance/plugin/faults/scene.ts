@@ -1,4 +1,7 @@
-/** What the faults share: a cluster `demo` in a namespace of its own, and a person who asks `kubectl etcd explain` about it. */
+/**
+ * Shared setup for the faults: a cluster named `demo` in its own namespace, and a terminal for running `kubectl etcd
+ * explain`.
+ */
 import assert from 'node:assert/strict';
 import type { TestContext } from 'node:test';
 import type { EtcdClusterSpec } from '../../../../api/generated/etcdcluster.gen.ts';
@@ -17,7 +20,7 @@ export type FaultContext = {
   readonly place: Place;
   readonly t: TestContext;
   readonly terminal: Terminal;
-  /** Runs `explain` until it prints this. */
+  /** Runs `explain` until its output matches. */
   explains(says: RegExp, patience?: Patience): Promise<void>;
 };
 
@@ -26,12 +29,13 @@ export type Fault = (context: FaultContext) => Promise<void>;
 /** Faults, keyed by their headings in docs/runbooks. */
 export type Faults = Readonly<Record<string, Fault>>;
 
-export const NOTHING = /There is nothing that you have to do/;
-export const PASSES = /this should pass by itself/;
+/** Anchored because the descriptions of several reasons contain the same sentence. */
+export const NOTHING = /^No action is needed\.$/m;
+export const PASSES = /this should resolve automatically/;
 export const RECOVER = /kubectl etcd recover demo/;
 
 export const PATIENCE = { deadlineMs: 240_000 };
-/** For a state that is over after a few seconds. */
+/** Polls fast enough to catch a state that lasts only a few seconds. */
 export const AT_ONCE = { deadlineMs: 30_000, everyMs: 20 };
 
 export const form = async (place: Place, spec: Partial<EtcdClusterSpec> = {}, name = 'demo'): Promise<void> => {
@@ -39,7 +43,7 @@ export const form = async (place: Place, spec: Partial<EtcdClusterSpec> = {}, na
   await ready(place, name, PATIENCE);
 };
 
-/** Forms the cluster. Returns the names of a follower and of its Pod. */
+/** Bootstraps the cluster and returns the names of a follower and its Pod. */
 export const withFollower = async (
   place: Place,
   spec: Partial<EtcdClusterSpec> = {},
@@ -55,13 +59,15 @@ export const addressOf = async (place: Place, member: string): Promise<{ name: s
 export const reports = (place: Place, member: string, reason: Reason): Promise<unknown> =>
   condition(() => memberIn(place, member), 'Ready', { reason }, PATIENCE);
 
-/** Lets the kubelet end a Pod for good, as it does in an eviction. The Pod stays, with the phase `Failed`. */
+/**
+ * Causes the kubelet to terminate a Pod permanently, as in a node-pressure eviction. The Pod remains in phase `Failed`.
+ */
 export const endPod = (place: Place, { name }: { readonly name: string }): Promise<unknown> =>
   place.kubectl(['patch', 'pod', name, '--type=merge', '-p', '{"spec":{"activeDeadlineSeconds":1}}']);
 
 export type Source = { readonly s3: Bucket['location'] & { readonly key: string } };
 
-/** Stores the snapshot `nightly` of a cluster. Returns its place as the source of a restore. */
+/** Takes a snapshot named `nightly` and returns its location as a restore source. */
 export const storeSnapshot = async (place: Place, cluster = 'demo'): Promise<Source> => {
   const bucket = await bucketIn(place.cluster, place.namespace);
   const snapshot: EtcdSnapshot = {

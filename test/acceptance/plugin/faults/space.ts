@@ -1,4 +1,4 @@
-/** The faults of docs/runbooks/database-full.md. */
+/** Injects the faults described in docs/runbooks/database-full.md. */
 import assert from 'node:assert/strict';
 import { join, relative } from 'node:path';
 import { run } from '../../../../scripts/lib/command.ts';
@@ -21,7 +21,7 @@ const write = async (place: Place, mebibytes: number): Promise<void> => {
     await askMember(place, pod, '/v3/kv/put', { key: btoa(`big/${n}`), value }, 20_000);
 };
 
-/** Volumes of the local cluster are folders without a limit. This moves one into a file system, and fills that. */
+/** Volumes of the local cluster are directories without a size limit, so this moves one onto a tmpfs and fills that. */
 const FILL_VOLUME = `cp -a "$1" "$1.copy" && mount -t tmpfs -o size=200m,mode=777 tmpfs "$1" && cp -a "$1.copy/." "$1" &&
   rm -r "$1.copy" "$1"/*/member/wal/*.tmp && ! cat /dev/zero >"$1/filler"`;
 
