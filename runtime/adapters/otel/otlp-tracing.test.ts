@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { afterEach, beforeEach, describe, it } from 'node:test';
 import { type OtlpReceiver, picture, startOtlpReceiver } from '../../../test/otlp/receiver.ts';
+import type { OtlpSettings } from './otlp-tracing.ts';
 import { tracingFromEnv, tracingWanted } from './tracing-from-env.ts';
 
 const traceId = '4bf92f3577b34da6a3ce929d0e0e4736';
@@ -25,7 +26,7 @@ describe('traces over OTLP', () => {
   let receiver: OtlpReceiver;
   const before = { ...process.env };
   const troubles: string[] = [];
-  const settings = {
+  const settings: OtlpSettings = {
     version: '1.2.3',
     resource: { 'service.name': 'etcd-operator-runtime', 'service.instance.id': 'pod-a' },
     onTrouble: (message: string) => void troubles.push(message),
