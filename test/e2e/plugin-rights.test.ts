@@ -38,7 +38,7 @@ test(
       });
       assert.deepEqual(
         told.notShown.map(({ why }) => why),
-        ['you lack the right to list etcdpolicies'],
+        ['you lack permission to list etcdpolicies'],
       );
       assert.equal(told.fields.find(({ field }) => field === 'version')?.value, etcdCluster('demo').spec.version);
     });

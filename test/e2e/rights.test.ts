@@ -10,7 +10,7 @@ import { runtimeMetrics } from './runtime.ts';
 
 const account = `system:serviceaccount:${systemNamespace}:${runtimeName}`;
 
-const REFUSED = /denied request: the runtime writes Secrets only if/;
+const REFUSED = /denied request: the controller may write only Secrets that are named/;
 
 type Where = { readonly namespace: string; readonly name?: string };
 
@@ -90,7 +90,7 @@ describe('the account of the runtime', () => {
       await place.apply(etcdCluster('demo', { replicas: 0 }));
       for (const change of [{ spec: { replicas: 1 } }, { metadata: { finalizers: ['theirs'] } }]) {
         const patch = ['patch', 'etcdcluster', 'demo', '--type=merge', '-p', JSON.stringify(change), `--as=${account}`];
-        assert.match(await refusal(place.kubectl(patch)), /the runtime may write only its finalizer/);
+        assert.match(await refusal(place.kubectl(patch)), /the controller may write only its finalizer/);
       }
     }),
   );

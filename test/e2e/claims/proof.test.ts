@@ -177,7 +177,7 @@ describe('backups of a claim', { skip: cluster.s3 === undefined ? 'needs an S3 s
       });
       const good = await proofOf(place, `${NAME}-good`, 'at once');
       assert.deepEqual([good.result, good.keys], ['Passed', '5'], good.message);
-      assert.match(await health(place, 'True', 'BackupFresh'), new RegExp(`${NAME}-good was proven at`));
+      assert.match(await health(place, 'True', 'BackupFresh'), new RegExp(`${NAME}-good passed a restore test at`));
     }),
   );
 });

@@ -16,7 +16,7 @@ import { variant } from '../variants.ts';
 /** Claims that the API server must refuse, and a part of the message that explains what to do. */
 const REFUSED: readonly (readonly [string, EtcdCluster, RegExp])[] = [
   ['a name of 56 characters', etcdCluster('a'.repeat(56)), /metadata\.name.*55/s],
-  ['a name that begins with a digit', etcdCluster('3etcd'), /must begin with a letter/],
+  ['a name that begins with a digit', etcdCluster('3etcd'), /must start with a letter/],
   ['replicas below zero', etcdCluster('demo', { replicas: -1 }), /spec\.replicas/],
   ['a hundred replicas', etcdCluster('demo', { replicas: 100 }), /spec\.replicas/],
   ['memory with zero replicas', etcdCluster('demo', { replicas: 0, storage: inMemory }), /spec\.replicas.*Memory/s],

@@ -120,7 +120,7 @@ describe('an EtcdSnapshot', { skip: cluster.s3 === undefined ? 'needs an S3 serv
       const refused = await refusal(
         place.kubectl(['patch', 'etcdsnapshot/again', '--type=merge', '-p', '{"spec":{"clusterRef":{"name":"x"}}}']),
       );
-      assert.match(refused, /the spec of a snapshot cannot change/);
+      assert.match(refused, /the spec of an EtcdSnapshot is immutable/);
 
       // A schedule takes the first snapshot at once. After a second one with its label, retention deletes the first.
       const schedule: EtcdSnapshotSchedule = {

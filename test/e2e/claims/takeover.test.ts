@@ -92,7 +92,7 @@ describe('a cluster that ran before', () => {
         await edit(place, 'prod', {});
         const blocked = { status: 'True', reason: 'TakeoverBlocked' } as const;
         const { message } = await condition(() => clusterIn(place, 'prod'), 'Stalled', blocked, PATIENCE);
-        assert.match(message ?? '', /older etcd operator still runs in namespace .*scale its Deployment to zero/);
+        assert.match(message ?? '', /older etcd operator is still running in namespace .*scale its Deployment to zero/);
         await place.kubectl(['delete', 'lease', '1b04a718.etcd.aenix.io']);
         const clusterID = await foundID(place, 'prod');
         await edit(place, 'prod', { clusterID });

@@ -51,7 +51,7 @@ describe('a node without power', { skip: cluster.faults === undefined ? 'needs t
         await faults.stopNode(away, 'power');
         const said = await condition(() => memberIn(place, lost), 'Ready', { status: 'False', reason: 'NodeLost' });
         t.diagnostic(`${lost}: ${said.message}`);
-        assert.match(said.message ?? '', new RegExp(`node ${away} has not been ready since .* is replaced from`));
+        assert.match(said.message ?? '', new RegExp(`node ${away} has not been ready since .* is replaced after`));
         assert.equal((await memberIn(place, lost)).status?.memberID, voter, 'no member is replaced yet');
         await faults.startNode(away);
         await ready(place, 'vol');

@@ -239,7 +239,7 @@ test(
     // the claim has none: the runtime asks for the password and continues with it.
     await without(() => asked(place, password, (client) => client.authDisable()));
     await inForce(place, password, undefined);
-    assert.match(await place.kubectl(['get', 'events', '-o', 'json']), /turned off outside the operator/);
+    assert.match(await place.kubectl(['get', 'events', '-o', 'json']), /disabled outside the operator/);
     await edit(place, 'demo', { auth: { enabled: false } });
     await recorded(place, 'demo', false);
     await asked(place, undefined, (client) => client.get('a'));

@@ -29,7 +29,10 @@ test(
 
       await place.kubectl(['delete', 'etcdpolicies', '--all']);
       const missing = await condition(() => clusterIn(place, 'demo'), 'PolicyCompliant', { reason: 'PolicyMissing' });
-      assert.match(missing.message ?? '', new RegExp(`keeps what it got from these policies: ${place.namespace}`));
+      assert.match(
+        missing.message ?? '',
+        new RegExp(`keeps the values that it received from these policies: ${place.namespace}`),
+      );
       await place.apply(etcdCluster('demo', { replicas: 1, additionalMetadata: { labels: { edited: 'true' } } }));
       await ready(place, 'demo');
       assert.deepEqual(uidsOf(await podsOf(place, 'demo')), uidsOf(pods), 'no member restarted');

@@ -106,7 +106,7 @@ describe('data and space', { skip, concurrency: true }, () => {
       const short = await condition(
         () => clusterIn(place, 'demo'),
         'Degraded',
-        { status: 'True', reason: 'OutOfMemory', words: /the limit is 10Mi now/ },
+        { status: 'True', reason: 'OutOfMemory', words: /the current limit is 10Mi/ },
         { deadlineMs: 90_000 },
       );
       t.diagnostic(`EtcdCluster: Degraded ${short.reason}: ${short.message}`);

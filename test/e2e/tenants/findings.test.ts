@@ -62,7 +62,7 @@ test(
       [
         'take over the etcd cluster of another team in the namespace',
         ['apply', '-f', '-'],
-        /you need the right to delete Pods in this namespace/,
+        /you need permission to delete Pods in this namespace/,
         JSON.stringify(etcdCluster('theirs', { takeover: { service: 'theirs' } })),
       ],
       [
