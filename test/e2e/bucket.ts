@@ -1,4 +1,4 @@
-/** A bucket on the S3 server of the test cluster. Pods of a namespace use it, and the test reads it as well. */
+/** A bucket on the test cluster's S3 server, used by the Pods of a namespace and read by the test. */
 import { CreateBucketCommand, S3Client } from '@aws-sdk/client-s3';
 import type { Secret } from 'kubernetes-types/core/v1.js';
 import { createS3Store } from '../../runtime/adapters/s3/s3-store.ts';
@@ -8,17 +8,17 @@ import type { Cluster } from '../cluster/cluster.ts';
 
 export type Bucket = {
   readonly name: string;
-  /** Makes a Secret with the right key, or with a given wrong one. */
+  /** Builds a credentials Secret. Pass `secretKey` to get one with a wrong key. */
   secret(name: string, secretKey?: string): Secret;
-  /** The location for a claim or a snapshot. The credentials are in the Secret `s3`. */
+  /** The location to use in an EtcdCluster or EtcdSnapshot. It refers to the credentials in the Secret `s3`. */
   readonly location: NonNullable<StoreFields['s3']>;
-  /** Opens the store from this process, and not from a Pod. The caller closes it. */
+  /** Opens the store from the test process. The caller must close it. */
   open(): SnapshotStore;
-  /** The key of the object that this URI of a status names. */
+  /** The object key for a URI from a status. */
   keyOf(uri: string | undefined): string;
 };
 
-/** Makes the bucket if it does not exist. */
+/** Creates the bucket if it does not exist. */
 export const bucketIn = async ({ s3 }: Pick<Cluster, 's3'>, name: string): Promise<Bucket> => {
   if (s3 === undefined) throw new Error('this cluster has no S3 server');
   const { endpoint, hostEndpoint, accessKey, secretKey: key, region } = s3;

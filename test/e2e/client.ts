@@ -1,4 +1,4 @@
-/** Clients of an etcd cluster: one that writes all the time, as an application does, and etcdctl in a Pod. */
+/** etcd clients for tests: a continuous writer that simulates an application, and etcdctl in a Pod. */
 
 import assert from 'node:assert/strict';
 import type { TestContext } from 'node:test';
@@ -11,10 +11,10 @@ import { follow } from './history.ts';
 import { askMember, selfOf } from './identity.ts';
 import { allKinds, type Place } from './place.ts';
 
-/** Knows from a watch whether the client Service sends clients to a Pod at this moment. */
+/** Tracks which Pods are currently ready endpoints of the client Service. */
 export type OpenPods = AsyncDisposable & {
   isOpen(pod: string): boolean;
-  /** When the Service first stopped sending clients to the Pod, by `performance.now()`. */
+  /** When the Pod first stopped being a ready endpoint, as a `performance.now()` value. */
   closedAt(pod: string): number | undefined;
 };
 
@@ -42,17 +42,20 @@ export const watchOpenPods = async (place: Place, name: string): Promise<OpenPod
 };
 
 export type Spy = AsyncDisposable & {
-  /** The times, by `performance.now()`, at which a client could have got another cluster's data through the Service. */
+  /** The `performance.now()` times at which a client could have read another cluster's data through the Service. */
   readonly servedAt: readonly number[];
-  /** The number of all answers from another cluster's data. Those that no client could get do no harm, but prove that the spy worked. */
+  /**
+   * The total number of responses with another cluster's data. Those that no client could reach are harmless, but show
+   * that the probe works.
+   */
   readonly foreign: () => number;
-  /** See {@link OpenPods}. Another watch may learn of the closing earlier, so its time must not be compared with `servedAt`. */
+  /** See {@link OpenPods}. Another watch may see the change earlier, so do not compare its times with `servedAt`. */
   readonly closedAt: OpenPods['closedAt'];
 };
 
 /**
- * Asks one Pod for its cluster ID again and again. An answer counts as served if the Service sent clients to the Pod both before and
- * after the request.
+ * Polls one Pod for its cluster ID. A response counts as served if the Pod was a ready endpoint both before and after
+ * the request.
  */
 export const spyOn = async (
   place: Place,
@@ -110,7 +113,7 @@ export const read = async (
   return value === undefined ? undefined : Buffer.from(value, 'base64').toString();
 };
 
-/** The answer to a watch that continues from `revision`, as an informer does after its connection broke. */
+/** The response to a watch that resumes from `revision`, as an informer does after losing its connection. */
 export const watchFrom = async (pod: { ip: string }, revision: bigint): Promise<string> => {
   const answer = await fetch(`http://${pod.ip}:${PORTS.client}/v3/watch`, {
     method: 'POST',
@@ -125,7 +128,7 @@ export const watchFrom = async (pod: { ip: string }, revision: bigint): Promise<
   return said;
 };
 
-/** The most changes that etcd accepts in one transaction. */
+/** etcd's maximum number of operations per transaction. */
 const IN_ONE_GO = 128;
 
 /** Writes the keys `fill/0` to `fill/<count - 1>`. */
@@ -138,18 +141,18 @@ export const fill = async (place: Place, pod: { name: string; ip: string }, coun
   }
 };
 
-/** etcd sends a snapshot instead of more than 5,000 entries. */
+/** etcd sends a snapshot to a member that is more than 5,000 entries behind. */
 const ENTRIES = 7_000;
 const AT_ONCE = 50;
 
-/** Writes so much that a new member gets the data as a snapshot. */
+/** Writes enough entries that a new member receives a Raft snapshot. */
 export const fillLog = async (write: (key: string) => Promise<unknown>): Promise<void> => {
   for (let n = 0; n < ENTRIES; n += AT_ONCE) {
     await Promise.all(Array.from({ length: AT_ONCE }, (_, i) => write(`filled/${i}`)));
   }
 };
 
-/** How many keys begin with `prefix`. */
+/** Counts the keys with this prefix. */
 export const countKeys = async (place: Place, pod: { name: string; ip: string }, prefix: string): Promise<number> => {
   const end = `${prefix.slice(0, -1)}${String.fromCharCode(prefix.charCodeAt(prefix.length - 1) + 1)}`;
   const range = { key: text(prefix), range_end: text(end), count_only: true };
@@ -157,7 +160,7 @@ export const countKeys = async (place: Place, pod: { name: string; ip: string },
   return Number(count ?? 0);
 };
 
-/** All keys with their values and revisions, read with a quorum. Tests compare them before and after a fault. */
+/** A linearizable read of all keys with their values and revisions, for comparing the data before and after a fault. */
 export const everything = async (
   place: Place,
   pod: { name: string; ip: string },
@@ -185,13 +188,13 @@ export type Acknowledged = { readonly key: string; readonly pod: string };
 
 export type Writer = AsyncDisposable & {
   sofar(): Written;
-  /** Ends the writer, and reads all acknowledged writes back with a quorum. */
+  /** Stops the writer and checks all acknowledged writes with a linearizable read. */
   stop(): Promise<Written & { readonly lost: readonly Acknowledged[] }>;
 };
 
 export type MembersBehind = AsyncDisposable & { members(): readonly { name: string; ip: string }[] };
 
-/** The Pods to which kube-proxy would send a client at each moment, from a watch of the client Service. */
+/** Tracks the client Service's ready endpoints, to which kube-proxy would route a client. */
 export const membersBehind = async (place: Place, name: string): Promise<MembersBehind> => {
   let open: { name: string; ip: string }[] = [];
   const endpoints = new Map<string, { name: string; ip: string }[]>();
@@ -212,10 +215,7 @@ export const membersBehind = async (place: Place, name: string): Promise<Members
   return { members: () => open, [Symbol.asyncDispose]: slices.stop };
 };
 
-/**
- * Writes every few milliseconds, with a short deadline. Each write goes to a Pod to which kube-proxy would send a client at that
- * moment.
- */
+/** Writes every few milliseconds with a short deadline, each time to a current ready endpoint of the client Service. */
 export const writer = async (place: Place, name: string, everyMs = 100, deadlineMs = 1_000): Promise<Writer> => {
   const open = await membersBehind(place, name);
 
@@ -234,7 +234,7 @@ export const writer = async (place: Place, name: string, everyMs = 100, deadline
       const pod = pods[n % Math.max(1, pods.length)];
       const key = `written/${n}`;
       try {
-        if (pod === undefined) throw new Error('the client Service has no Pod');
+        if (pod === undefined) throw new Error('the client Service has no ready endpoint');
         await askMember(place, pod, '/v3/kv/put', { key: text(key), value: text(String(n)) }, deadlineMs);
         acknowledged.push({ key, pod: pod.name });
         gap();
@@ -263,7 +263,7 @@ export const writer = async (place: Place, name: string, everyMs = 100, deadline
       const [pod] = open.members();
       await end();
       const result = sofar();
-      if (pod === undefined) throw new Error(`the client Service of ${name} has no Pod to read from`);
+      if (pod === undefined) throw new Error(`the client Service of ${name} has no ready endpoint to read from`);
       const { kvs = [] } = await askMember<{ kvs?: { key: string }[] }>(
         place,
         pod,
@@ -277,7 +277,10 @@ export const writer = async (place: Place, name: string, everyMs = 100, deadline
   };
 };
 
-/** Runs etcdctl in a Pod that connects to the client Service by name, as an application does. The restricted standard allows this Pod. */
+/**
+ * Runs etcdctl in a Pod that connects to the client Service by name, like an application. The Pod meets the restricted
+ * Pod Security Standard.
+ */
 export const etcdctl = async (place: Place, cluster: string, ...args: readonly string[]): Promise<string> => {
   const name = `etcdctl-${Math.random().toString(36).slice(2, 8)}`;
   const pod: Pod = {
@@ -306,7 +309,7 @@ export const etcdctl = async (place: Place, cluster: string, ...args: readonly s
   };
   await place.apply(pod);
   const phase = await eventually(
-    `etcdctl ${args.join(' ')} ends`,
+    `etcdctl ${args.join(' ')} has exited`,
     async () => {
       const found = await place.get(allKinds.pods, name);
       const now = found?.status?.phase;
@@ -319,12 +322,12 @@ export const etcdctl = async (place: Place, cluster: string, ...args: readonly s
   return printed;
 };
 
-/** Clients wait shorter than this when one member is gone, also if it was the leader. */
+/** The longest acceptable outage when one member is lost, even the leader. */
 const SERVES_WITHIN_MS = 5_000;
 
 /**
- * Ends the writer. Fails if etcd lost a write that it had acknowledged, or if clients waited too long.
- * @param mayLose tells which lost writes are no failure
+ * Stops the writer, and fails if etcd lost an acknowledged write or clients waited too long.
+ * @param mayLose selects the writes whose loss is acceptable
  */
 export const servedThroughout = async (
   writes: Writer,

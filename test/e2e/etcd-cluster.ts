@@ -1,4 +1,4 @@
-/** EtcdCluster claims for tests, and functions that wait for their state. */
+/** Builds EtcdClusters for tests and waits for their state. */
 import type { PersistentVolumeClaim, Pod } from 'kubernetes-types/core/v1.js';
 import type { EtcdCluster, EtcdClusterCondition, EtcdClusterSpec } from '../../api/generated/etcdcluster.gen.ts';
 import type { EtcdMember } from '../../api/generated/etcdmember.gen.ts';
@@ -21,13 +21,13 @@ export const etcdCluster = (name: string, spec: Partial<EtcdClusterSpec> = {}): 
     replicas: 3,
     version: VERSION,
     storage: { size: '1Gi' },
-    // Low requests, because nine and more members share two processors.
+    // Low requests, because nine or more members share two CPUs.
     resources: { requests: { cpu: '20m', memory: '64Mi' } },
     ...spec,
   },
 });
 
-/** etcd reserves two log files of 64 MB. With less room than this, its first write sometimes fails. */
+/** etcd preallocates two WAL files of 64 MB. With a smaller size, its first write sometimes fails. */
 export const inMemory = { medium: 'Memory', size: '256Mi' } as const;
 
 const members = allKinds.etcdmembers as Resource<EtcdMember>;
@@ -36,17 +36,17 @@ const quorums = allKinds.etcdquorums as Resource<EtcdQuorum>;
 export const clusterSelector = (name: string): string => `${LABELS.cluster}=${name}`;
 
 export const clusterIn = async (place: Place, name: string): Promise<Stored<EtcdCluster>> =>
-  (await place.get(allKinds.etcdclusters, name)) ?? notYet(`there is no EtcdCluster ${name}`);
+  (await place.get(allKinds.etcdclusters, name)) ?? notYet(`EtcdCluster ${name} not found`);
 
-/** Merges `spec` into the claim. A field that is `null` is removed. */
+/** Merge-patches the EtcdCluster's spec. A `null` field is removed. */
 export const edit = (place: Place, name: string, spec: object): Promise<string> =>
   place.kubectl(['patch', 'etcdcluster', name, '--type=merge', '-p', JSON.stringify({ spec })]);
 
 export const quorumIn = async (place: Place, name: string): Promise<Stored<EtcdQuorum>> =>
-  (await place.get(quorums, name)) ?? notYet(`there is no EtcdQuorum ${name}`);
+  (await place.get(quorums, name)) ?? notYet(`EtcdQuorum ${name} not found`);
 
 export const memberIn = async (place: Place, name: string): Promise<Stored<EtcdMember>> =>
-  (await place.get(members, name)) ?? notYet(`there is no EtcdMember ${name}`);
+  (await place.get(members, name)) ?? notYet(`EtcdMember ${name} not found`);
 
 export const membersOf = async (place: Place, name: string): Promise<Stored<EtcdMember>[]> =>
   (await place.list(members)).filter(({ spec }) => spec.clusterName === name);
@@ -59,7 +59,7 @@ export const podsOf = (place: Place, name: string): Promise<Stored<Pod>[]> =>
 export const volumesOf = (place: Place, name: string): Promise<Stored<PersistentVolumeClaim>[]> =>
   place.list(allKinds.persistentvolumeclaims, clusterSelector(name));
 
-/** The Pod of the present incarnation of a slot. */
+/** The Pod of a slot's current incarnation. */
 export const podOf = async (place: Place, member: string): Promise<Stored<Pod>> => {
   const pods = await place.list(allKinds.pods, `${LABELS.member}=${member},${NO_PLACEHOLDER}`);
   return pods.find(({ metadata }) => metadata.deletionTimestamp === undefined) ?? notYet(`member ${member} has no Pod`);
@@ -68,7 +68,7 @@ export const podOf = async (place: Place, member: string): Promise<Stored<Pod>> 
 export const uidsOf = (objects: readonly Stored<Pod | PersistentVolumeClaim>[]): string[] =>
   objects.map(({ metadata }) => metadata.uid).toSorted();
 
-/** The names of the ready Pods behind the client Service, to which kube-proxy sends clients. */
+/** The names of the Pods that are ready endpoints of the client Service. */
 export const openPods = async (place: Place, name: string): Promise<string[]> => {
   const slices = await place.list(allKinds.endpointslices, `kubernetes.io/service-name=${clientServiceName(name)}`);
   return slices
@@ -89,7 +89,7 @@ export const said = (object: Conditioned, type: string): string => {
     : `${type}=${condition.status} ${condition.reason}: ${condition.message ?? ''}`;
 };
 
-/** Waits until the claim is Ready in its present generation, and clients can reach as many Pods as it asks for. */
+/** Waits until the EtcdCluster is Ready at its current generation and all replicas are ready endpoints. */
 export const ready = (place: Place, name: string, patience: Patience = {}): Promise<Stored<EtcdCluster>> =>
   eventually(
     `EtcdCluster ${place.namespace}/${name} is ready`,
@@ -102,13 +102,13 @@ export const ready = (place: Place, name: string, patience: Patience = {}): Prom
       if (conditionOf(found, 'Ready')?.status !== 'True')
         notYet(`${said(found, 'Ready')}, ${said(found, 'Progressing')}`);
       const open = await openPods(place, name);
-      if (open.length !== spec.replicas) notYet(`${open.length} of ${spec.replicas} Pods are open to clients`);
+      if (open.length !== spec.replicas) notYet(`${open.length} of ${spec.replicas} Pods are ready endpoints`);
       return found;
     },
     { deadlineMs: 90_000, ...patience },
   );
 
-/** Waits for a condition of claim, quorum or member. `words` must be in its message. */
+/** Waits for a condition of an EtcdCluster, EtcdQuorum or EtcdMember, optionally matching its reason and message. */
 export const condition = (
   what: () => Promise<Conditioned>,
   type: string,
@@ -134,7 +134,7 @@ export const condition = (
     patience,
   );
 
-/** All objects that belong to a claim of this name. Volumes that were kept have another label and do not count. */
+/** All objects that belong to the EtcdCluster with this name, except retained volumes, which have a different label. */
 export const leftovers = async (place: Place, name: string): Promise<string[]> => {
   const labelled = await Promise.all(
     [
@@ -162,10 +162,10 @@ export const leftovers = async (place: Place, name: string): Promise<string[]> =
 
 export const nothingLeft = (place: Place, name: string, patience: Patience = {}): Promise<void> =>
   eventually(
-    `nothing is left of ${place.namespace}/${name}`,
+    `all objects of ${place.namespace}/${name} are deleted`,
     async () => {
       const left = await leftovers(place, name);
-      if (left.length > 0) notYet(`there is ${left.join(', ')}`);
+      if (left.length > 0) notYet(`remaining: ${left.join(', ')}`);
     },
     patience,
   );

@@ -1,14 +1,14 @@
-/** Waits for changes for which a cluster needs some time. */
+/** Polling helpers for asynchronous changes in the cluster. */
 import { setTimeout as pause } from 'node:timers/promises';
 
 export type Patience = {
-  /** The wait fails after this time in milliseconds. The default is a minute. */
+  /** Timeout in milliseconds. Defaults to one minute. */
   readonly deadlineMs?: number;
-  /** The pause between two probes. By default it doubles after three seconds, because probes take processor time from the cluster. */
+  /** Polling interval. By default it doubles after three seconds, because polling takes CPU time from the cluster. */
   readonly everyMs?: number;
 };
 
-/** A probe throws this to describe the present state. If the wait fails, its message has the last description. */
+/** Thrown by a probe to describe the current state. The timeout error includes the last description. */
 export class NotYet extends Error {
   override readonly name = 'NotYet';
 }
@@ -18,8 +18,8 @@ export const notYet = (why: string): never => {
 };
 
 /**
- * Calls `probe` until it returns without an error, and returns its result. The message of a failed wait has the last error.
- * @throws after the deadline, with `what` and the last reason
+ * Calls `probe` until it succeeds, and returns its result.
+ * @throws after the deadline, with `what` and the last error
  */
 export const eventually = async <T>(what: string, probe: () => Promise<T> | T, patience: Patience = {}): Promise<T> => {
   const { deadlineMs = 60_000, everyMs } = patience;
@@ -31,14 +31,17 @@ export const eventually = async <T>(what: string, probe: () => Promise<T> | T, p
     } catch (error) {
       if (performance.now() > giveUp) {
         const why = error instanceof Error ? error.message : String(error);
-        throw new Error(`not so after ${Math.round(deadlineMs / 1000)} s: ${what}; at last: ${why}`, { cause: error });
+        throw new Error(
+          `timed out after ${Math.round(deadlineMs / 1000)} s waiting until ${what}; last error: ${why}`,
+          { cause: error },
+        );
       }
     }
     await pause(everyMs ?? (performance.now() - began < 3_000 ? 250 : 500));
   }
 };
 
-/** Checks for the whole time that `check` does not throw. */
+/** Calls `check` repeatedly for `ms` milliseconds, and fails if it ever throws. */
 export const throughout = async (ms: number, check: () => Promise<void> | void, everyMs = 200): Promise<void> => {
   const end = performance.now() + ms;
   do {

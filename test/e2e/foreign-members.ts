@@ -1,6 +1,6 @@
 /**
- * Makes a cluster as the Go operator of this API leaves it when it is stopped. Each member has an EtcdMember, a Pod and a volume, with
- * that operator's names, labels, owners and finalizer. The options of etcd are simpler here.
+ * Creates a cluster as a stopped cozystack/etcd-operator leaves it. Each member has an EtcdMember, a Pod and a volume
+ * with that operator's names, labels, owners and finalizer. The etcd flags are simplified.
  */
 
 import { API_VERSION, GROUP, LABELS, PORTS, ROLE_VOTER } from '../../api/names.ts';
@@ -58,7 +58,7 @@ const etcdOf = (cluster: string, namespace: string, member: string): string[] =>
   ];
 };
 
-/** Makes the members for an existing claim. Returns the names of the Pods. */
+/** Creates the members for an existing EtcdCluster, and returns the Pod names. */
 export const foreignMembers = async (place: Place, cluster: string, owner: Owner): Promise<readonly string[]> => {
   const names = TOKENS.map((token) => `${cluster}-${token}`);
   await place.apply(service(cluster, owner, true), service(cluster, owner, false));
@@ -68,7 +68,7 @@ export const foreignMembers = async (place: Place, cluster: string, owner: Owner
       apiVersion: API_VERSION,
       kind: 'EtcdMember',
       metadata: { name, labels, finalizers: [FINALIZER], ownerReferences: ownedBy(owner) },
-      // Our definition of EtcdMember has replaced that of the other operator, and requires these fields in new objects.
+      // Our EtcdMember CRD has replaced the other operator's, and requires these fields in new objects.
       spec: {
         clusterName: cluster,
         version: VERSION,
@@ -76,7 +76,8 @@ export const foreignMembers = async (place: Place, cluster: string, owner: Owner
         template: { metadata: {}, spec: {} },
       },
     };
-    // The other operator made it before ours was installed. Now our guard lets only Crossplane make one.
+    // The other operator would have created it before ours was installed. Our admission policy now lets only Crossplane
+    // create one.
     await place.kubectl(['apply', `--as=${OPERATOR_ACCOUNTS[0]}`, '-f', '-'], { input: JSON.stringify(slot) });
     const member = await place.get(allKinds.etcdmembers, name);
     const ownerReferences = ownedBy({ kind: 'EtcdMember', name, uid: member?.metadata.uid ?? '' });
@@ -115,7 +116,7 @@ export const foreignMembers = async (place: Place, cluster: string, owner: Owner
   return names;
 };
 
-/** Removes the finalizers, as the other operator would do when a member ends. */
+/** Removes the finalizers, as the other operator would when a member is deleted. */
 export const letGo = async (place: Place, names: readonly string[]): Promise<void> => {
   for (const name of names) {
     await place.kubectl(['patch', 'etcdmember', name, '--type=merge', '-p', '{"metadata":{"finalizers":null}}']);

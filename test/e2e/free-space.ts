@@ -1,4 +1,4 @@
-/** Free pages in the database files of the cluster `demo`. */
+/** Creates and measures free pages in the database files of the cluster `demo`. */
 import assert from 'node:assert/strict';
 import type { EtcdDefragMember } from '../../api/generated/etcddefrag.gen.ts';
 import { put } from './client.ts';

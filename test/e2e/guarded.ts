@@ -1,6 +1,6 @@
 /**
- * Clusters with mutual TLS, TLS between members, and passwords. The certificates are in Secrets. The test itself connects as root, with
- * a certificate that has another name, so this process must reach the Pods.
+ * Clusters with mutual client TLS, peer TLS and authentication, using certificates from Secrets. The test logs in as
+ * root with a certificate for a different name, so this process needs direct access to the Pods.
  */
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
@@ -19,7 +19,7 @@ const clients = authority('clients');
 const peers = authority('peers');
 const bearer = clientIdentity(clients);
 
-/** The Secret `root` with the password. All these clusters refer to it. */
+/** The Secret `root`, which holds the password for all of these clusters. */
 export const rootSecret = (password: string): KubeObject =>
   ({
     apiVersion: 'v1',
@@ -29,7 +29,7 @@ export const rootSecret = (password: string): KubeObject =>
     stringData: { username: 'root', password },
   }) as KubeObject;
 
-/** A Secret with a new random key for the encryption of snapshots. */
+/** A Secret with a new random snapshot encryption key. */
 export const keySecret = (name: string): KubeObject =>
   ({
     apiVersion: 'v1',
@@ -51,7 +51,7 @@ export const guards = (name: string): NonNullable<EtcdClusterSpec['tls']> => ({
   peer: { secretRef: { name: `${name}-peer` } },
 });
 
-/** The Secrets that {@link guards} names. */
+/** The Secrets that {@link guards} refers to. */
 export const certificatesOf = ({ namespace }: Place, name: string): KubeObject[] => {
   const of = { cluster: name, namespace };
   return [
@@ -70,17 +70,19 @@ export const heldBy = async (client: EtcdMemberClient, key: string): Promise<str
 type PodAt = { readonly name: string; readonly ip: string };
 
 export type Guarded = {
-  /** Calls one member as root. By default that is a member behind the client Service. */
+  /** Calls one member as root, by default a ready one. */
   asRoot<T>(password: string, call: (client: EtcdMemberClient) => Promise<T>, pod?: PodAt): Promise<T>;
-  /** Checks that all members report the same cluster, member list and data, as {@link oneCluster} does without TLS. */
+  /**
+   * Asserts that all members report the same cluster, member list and revision, as {@link oneCluster} does without TLS.
+   */
   one(
     password: string,
     size: number,
     patience?: Patience,
   ): Promise<{ readonly clusterID: string; readonly members: readonly string[]; readonly revision: bigint }>;
-  /** Waits until all members serve and require passwords. */
+  /** Waits until all members are ready and require authentication. */
   asks(): Promise<void>;
-  /** Waits until etcd accepts this password of root, and refuses the others. */
+  /** Waits until etcd accepts this root password and rejects the others. */
   takes(password: string, ...others: readonly string[]): Promise<void>;
 };
 
@@ -113,7 +115,7 @@ export const guarded = (place: Place, name: string, patience: Patience): Guarded
     }
   };
 
-  /** A login costs a member much computing. On a busy machine it may take longer than the deadline of the call. */
+  /** Retries on timeouts, because password hashing is expensive and can exceed the deadline on a busy machine. */
   const asRoot: Guarded['asRoot'] = async (password, call, given) => {
     for (let tries = 1; ; tries++) {
       try {
@@ -148,12 +150,16 @@ export const guarded = (place: Place, name: string, patience: Patience): Guarded
           for (const { status, list: other } of selves) {
             assert.equal(status.clusterId, first.clusterId, 'one cluster ID');
             assert.equal(status.leaderId, first.leaderId, 'one leader');
-            assert.deepEqual(other, list, 'one list');
+            assert.deepEqual(other, list, 'one member list');
           }
           const members = selves.map(({ status }) => status.memberId).toSorted();
           assert.deepEqual(list.members.map(({ id }) => id).toSorted(), members, 'etcd lists no other member');
-          assert.equal((await quorumIn(place, name)).status?.clusterID, first.clusterId, 'cluster ID in the quorum');
-          // No client writes meanwhile, so a member with a lower revision will soon have the same one.
+          assert.equal(
+            (await quorumIn(place, name)).status?.clusterID,
+            first.clusterId,
+            'cluster ID in the EtcdQuorum',
+          );
+          // No client is writing, so a lagging member soon catches up.
           for (const { status } of selves) assert.equal(status.revision, first.revision, 'one revision');
           return { clusterID: first.clusterId, members, revision: first.revision };
         },
@@ -162,7 +168,7 @@ export const guarded = (place: Place, name: string, patience: Patience): Guarded
     asks: async () => {
       await ready(place, name, patience);
       await eventually(
-        `${name} asks for passwords`,
+        `${name} requires authentication`,
         async () => {
           const { authEnabled } = (await quorumIn(place, name)).status ?? {};
           if (authEnabled !== true) notYet(`authEnabled is ${authEnabled}`);
@@ -172,15 +178,15 @@ export const guarded = (place: Place, name: string, patience: Patience): Guarded
     },
     takes: (password, ...others) =>
       eventually(
-        "root's password is the right one",
+        'only the expected root password is accepted',
         async () => {
           await asRoot(password, (client) => client.get('a'));
           for (const other of others) {
             const answer = await asRoot(other, (client) => client.get('a')).then(
-              () => 'let in',
+              () => 'accepted',
               (error: unknown) => (error instanceof EtcdError ? error.reason : String(error)),
             );
-            if (answer !== 'InvalidAuth') notYet(`another one: ${answer}`);
+            if (answer !== 'InvalidAuth') notYet(`another password: ${answer}`);
           }
         },
         patience,

@@ -1,16 +1,16 @@
-/** Records all changes of some objects during a test. Polling could miss changes between two reads. */
+/** Records every change to a set of objects with a watch, because polling could miss changes. */
 import { isKubeError, type Kube, type KubeObject, type Resource, type Stored } from '../../runtime/ports/kube.ts';
 
 export type Happening<T extends KubeObject> = {
   readonly type: 'PRESENT' | 'ADDED' | 'MODIFIED' | 'DELETED';
   readonly object: Stored<T>;
-  /** Milliseconds since the history began. */
+  /** Milliseconds since the recording started. */
   readonly atMs: number;
 };
 
 export type History<T extends KubeObject> = AsyncDisposable & {
   readonly happenings: readonly Happening<T>[];
-  /** How often the watch had to begin again. Changes in between are lost, so a test that must see all of them requires 0. */
+  /** How often the watch had to relist. Changes in between are lost, so a test that needs all of them must assert 0. */
   readonly gaps: () => number;
   stop(): Promise<void>;
 };

@@ -1,4 +1,4 @@
-/** Asks each member for its cluster and its member list. Only if all answers are equal, the members form one cluster. */
+/** Queries each member for its cluster ID and member list. The members form one cluster only if all responses agree. */
 import assert from 'node:assert/strict';
 import { request } from 'node:https';
 import { setTimeout as pause } from 'node:timers/promises';
@@ -12,7 +12,7 @@ import type { Place } from './place.ts';
 
 const DEADLINE_MS = 3_000;
 
-/** Calls etcd's JSON gateway. This process reaches only the Pods of the local cluster. In another one, the call goes through the API server. */
+/** Calls etcd's JSON gateway: directly on the local cluster, and through the API server's proxy on any other. */
 export const askMember = async <T>(
   place: Place,
   pod: { readonly name: string; readonly ip: string },
@@ -65,14 +65,14 @@ const askThroughApiServer = async <T>(
   }
 };
 
-/** The gateway returns IDs as decimal text. etcdctl and our API have them in hexadecimal. */
+/** The gateway returns IDs in decimal, whereas etcdctl and our API use hexadecimal. */
 const hex = (decimal: string | undefined): string => BigInt(decimal ?? '0').toString(16);
 
 export type Self = {
   readonly pod: string;
   readonly clusterID: string;
   readonly memberID: string;
-  /** `0` while the member knows no leader. */
+  /** `0` while the member has no leader. */
   readonly leaderID: string;
   readonly revision: bigint;
   readonly version: string;
@@ -100,7 +100,7 @@ export const selfOf = async (
   };
 };
 
-/** The member list that this member returns, confirmed by a quorum. */
+/** The linearizable member list from this member. */
 export const listOf = async (
   place: Place,
   pod: { name: string; ip: string },
@@ -126,12 +126,13 @@ export const reachable = (pods: readonly Stored<Pod>[]): { name: string; ip: str
 export type Identity = { readonly clusterID: string; readonly members: ReadonlyMap<string, string> };
 
 /**
- * Checks that all Pods form one cluster: `size` voters with one cluster ID and the same member list. The claim and the EtcdQuorum must
- * have the same cluster ID.
- * @returns the cluster ID, and the member ID of each Pod by its name
+ * Asserts that all Pods form one cluster of `size` voters with the same cluster ID and member list, and that the
+ * EtcdCluster and EtcdQuorum report that ID.
+ * @returns the cluster ID, and the member IDs by Pod name
  */
 export const oneCluster = (place: Place, name: string, size: number, patience: Patience = {}): Promise<Identity> =>
-  // Tries again, because a member that has just become ready may have an old list for a moment. Two clusters never pass this check.
+  // Retries, because a member that has just become ready may briefly have a stale list. Two clusters never pass this
+  // check.
   eventually(
     `${name} is one cluster of ${size}`,
     async () => {
@@ -146,29 +147,29 @@ export const oneCluster = (place: Place, name: string, size: number, patience: P
       assert.deepEqual(
         lists[0]?.map(({ id }) => id),
         selves.map(({ memberID }) => memberID).toSorted(),
-        'etcd lists exactly the members that run',
+        'etcd lists exactly the running members',
       );
       assert.equal(lists[0]?.filter(({ isLearner }) => isLearner).length, 0, 'learners');
       assert.ok(
         selves.every(({ leaderID }) => leaderID !== '0' && leaderID === selves[0]?.leaderID),
-        'one leader for all',
+        'all members have the same leader',
       );
-      assert.equal((await clusterIn(place, name)).status?.clusterID, clusterID, 'cluster ID in the claim');
-      assert.equal((await quorumIn(place, name)).status?.clusterID, clusterID, 'cluster ID in the quorum');
+      assert.equal((await clusterIn(place, name)).status?.clusterID, clusterID, 'cluster ID in the EtcdCluster');
+      assert.equal((await quorumIn(place, name)).status?.clusterID, clusterID, 'cluster ID in the EtcdQuorum');
       return { clusterID, members: new Map(selves.map(({ pod, memberID }) => [pod, memberID])) };
     },
     { deadlineMs: 20_000, everyMs: 300, ...patience },
   );
 
 export type MembershipSeen = AsyncDisposable & {
-  /** The number of answers, so that a test can prove that it really watched. */
+  /** The number of successful samples, so that a test can show that it observed something. */
   looks(): number;
   mostLearners(): number;
-  /** All cluster IDs that members have answered with. */
+  /** All cluster IDs that members have reported. */
   clusterIDs(): readonly string[];
 };
 
-/** Asks all Pods of the cluster for their cluster ID and member list, again and again. */
+/** Polls all Pods of the cluster for their cluster ID and member list. */
 export const watchMembership = (place: Place, name: string): MembershipSeen => {
   const clusterIDs = new Set<string>();
   let looks = 0;
@@ -183,7 +184,7 @@ export const watchMembership = (place: Place, name: string): MembershipSeen => {
   const run = async (): Promise<void> => {
     while (!stopped) {
       const pods = reachable(await podsOf(place, name).catch(() => []));
-      // A member that starts, ends or is a learner does not answer, so ignore its error.
+      // Ignore errors, because learners and members that are starting or stopping do not respond.
       await Promise.all(pods.map((pod) => look(pod).catch(() => undefined)));
       await pause(150);
     }
@@ -200,7 +201,7 @@ export const watchMembership = (place: Place, name: string): MembershipSeen => {
   };
 };
 
-/** The names of the EtcdMembers of the leader and of one follower. */
+/** The EtcdMember names of the leader and of one follower. */
 export const leaderAndFollower = async (place: Place, name: string): Promise<{ leader: string; follower: string }> => {
   const pods = await podsOf(place, name);
   const selves = await Promise.all(reachable(pods).map((pod) => selfOf(place, pod)));
@@ -208,7 +209,7 @@ export const leaderAndFollower = async (place: Place, name: string): Promise<{ l
   const leader = slot(selves.find(({ memberID, leaderID }) => memberID === leaderID)?.pod);
   const follower = slot(selves.find(({ memberID, leaderID }) => memberID !== leaderID)?.pod);
   return {
-    leader: leader ?? notYet('nobody says that it leads'),
-    follower: follower ?? notYet('nobody says that it follows'),
+    leader: leader ?? notYet('no member is the leader'),
+    follower: follower ?? notYet('no member is a follower'),
   };
 };

@@ -1,4 +1,4 @@
-/** Issuers of cert-manager for tests. */
+/** cert-manager issuers for tests. */
 import type { EtcdClusterSpec } from '../../api/generated/etcdcluster.gen.ts';
 import type { KubeObject } from '../../runtime/ports/kube.ts';
 import { intermediateAuthority, tlsSecret } from './own-secrets.ts';
@@ -27,7 +27,9 @@ export const issuers = (name: string): KubeObject[] =>
     },
   ] as unknown as KubeObject[];
 
-/** An issuer with an intermediate CA. cert-manager does not know the root, so it writes only the intermediate CA into `ca.crt`. */
+/**
+ * An issuer with an intermediate CA. cert-manager does not have the root, so `ca.crt` contains only the intermediate.
+ */
 export const intermediateIssuer = (name: string): KubeObject[] =>
   [
     tlsSecret(`${name}-ca`, intermediateAuthority(name), undefined),
@@ -39,7 +41,7 @@ export const intermediateIssuer = (name: string): KubeObject[] =>
     },
   ] as unknown as KubeObject[];
 
-/** The TLS settings of a claim for which these issuers sign the certificates, including one for an application. */
+/** A `spec.tls` whose certificates, including one for an application, are signed by these issuers. */
 export const issuedBy = (clients: string, peers: string): NonNullable<EtcdClusterSpec['tls']> => ({
   client: {
     certManager: {

@@ -1,4 +1,4 @@
-/** The random numbers and the number of rounds for tests with random kills. `npm run soak -- kills` sets both. */
+/** The random seed and the number of rounds for tests with random kills. `npm run soak -- kills` sets both. */
 import { randomFrom } from '../random.ts';
 
 const seed = Number(process.env.ETCD_OPERATOR_KILL_SEED ?? Date.now() % 1e6);

@@ -1,7 +1,9 @@
 import type { Pod } from 'kubernetes-types/core/v1.js';
 import type { Place } from './place.ts';
 
-/** Kills Pods without a grace period. The API server removes them before the kubelet has ended them. Returns the number of Pods. */
+/**
+ * Force-deletes Pods, which removes them from the API before the kubelet has stopped them. Returns the number of Pods.
+ */
 export const killPods = async (place: Place, pods: readonly Pod[]): Promise<number> => {
   const names = pods.flatMap(({ metadata }) => metadata?.name ?? []);
   if (names.length === 0) return 0;

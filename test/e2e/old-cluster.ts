@@ -1,14 +1,17 @@
-/** Makes an etcd cluster as people write one by hand: a StatefulSet with a headless Service for the members and one for the clients. */
+/**
+ * Creates a typical hand-written etcd cluster: a StatefulSet with a headless Service for peers and a Service for
+ * clients.
+ */
 import type { StatefulSet } from 'kubernetes-types/apps/v1.js';
 import type { PodSpec, Service } from 'kubernetes-types/core/v1.js';
 import { PORTS, type Scheme } from '../../api/names.ts';
 import { type Place, restrictedContainer, restrictedPod } from './place.ts';
 
-/** How charts and other operators differ from that. */
+/** Variations that charts and other operators use. */
 export type Shape = {
   readonly replicas?: number;
   readonly headless?: string;
-  /** What follows the name of the Pod in URLs. The default is the name of the headless Service. */
+  /** The domain after the Pod name in URLs. Defaults to the name of the headless Service. */
   readonly domain?: string;
   readonly clients?: Scheme;
   readonly peers?: Scheme;
@@ -45,7 +48,7 @@ const podOf = (name: string, version: string, { secrets = [], ...shape }: Shape)
       image: `quay.io/coreos/etcd:v${version}`,
       command: commandOf(name, shape),
       env: [{ name: 'NAME', valueFrom: { fieldRef: { fieldPath: 'metadata.name' } } }],
-      // As much as new members have. Without it, a busy machine gives old members almost no time.
+      // The same request as new members have. Without it, old members are starved of CPU on a busy machine.
       resources: { requests: { cpu: '100m' } },
       readinessProbe: { httpGet: { path: '/health', port: PORTS.metrics }, periodSeconds: 1 },
       securityContext: restrictedContainer,

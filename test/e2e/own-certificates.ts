@@ -1,4 +1,4 @@
-/** A cluster with mutual TLS whose Secrets a person writes. */
+/** A cluster with mutual TLS from user-provided Secrets. */
 import { randomBytes } from 'node:crypto';
 import type { Identity } from '../../functions/server/certificates.fixture.ts';
 import {
@@ -16,7 +16,10 @@ export const ownTls = {
   peer: { secretRef: { name: 'own-peer' } },
 } as const;
 
-/** Each CA has another name, as the documentation asks. Clients with OpenSSL cannot distinguish two CAs with the same name. */
+/**
+ * Gives each CA a unique name, as the docs recommend, because OpenSSL clients cannot distinguish two CAs with the same
+ * name.
+ */
 export const anotherAuthority = (name: string): ReturnType<typeof authority> =>
   authority(`${name}-${randomBytes(3).toString('hex')}`);
 
@@ -31,7 +34,10 @@ export const bringOwnCertificates = (place: Place, cluster: string): Promise<voi
   );
 };
 
-/** Writes the Secrets of {@link ownTls} with intermediate CAs. `ca.crt` lacks the root, and `tls.crt` lacks a newline in its middle. */
+/**
+ * Writes the Secrets of {@link ownTls} with intermediate CAs. `ca.crt` lacks the root, and `tls.crt` has no newline
+ * between its certificates.
+ */
 export const bringIntermediateCertificates = (place: Place, cluster: string): Promise<void> => {
   const of = { cluster, namespace: place.namespace };
   const [clients, peers] = [intermediateAuthority('clients'), intermediateAuthority('peers')];

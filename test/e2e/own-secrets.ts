@@ -1,4 +1,4 @@
-/** Right and wrong TLS Secrets, as a user would make them. */
+/** Valid and invalid user-provided TLS Secrets. */
 import type { Secret } from 'kubernetes-types/core/v1.js';
 import { clientServiceName, peerServiceName } from '../../api/names.ts';
 import {
@@ -13,7 +13,7 @@ const DAY = 24 * 3_600_000;
 
 export const authority = (subject: string): Authority => issue({ subject, authority: true, notAfter: 3650 * DAY });
 
-/** A CA whose root is kept offline, so that no Secret has it. */
+/** A CA whose root is kept offline and appears in no Secret. */
 export const intermediateAuthority = (subject: string): Authority =>
   issue({ subject, issuer: authority(`root of ${subject}`), authority: true, notAfter: 3650 * DAY });
 

@@ -1,4 +1,4 @@
-/** An S3 server for a single test, with a volume. The test may kill it without disturbing other tests. */
+/** A dedicated S3 server with a volume, which a test can kill without affecting other tests. */
 import { CreateBucketCommand, ListMultipartUploadsCommand, S3Client } from '@aws-sdk/client-s3';
 import type { Secret } from 'kubernetes-types/core/v1.js';
 import { createS3Store, type S3Destination } from '../../runtime/adapters/s3/s3-store.ts';
@@ -15,14 +15,14 @@ const PORT = 7070;
 const BUCKET = 'snapshots';
 
 export type OwnStore = {
-  /** The location for a claim or a snapshot. The credentials are in the Secret `s3`. */
+  /** The location to use in an EtcdCluster or EtcdSnapshot. It refers to the credentials in the Secret `s3`. */
   readonly location: NonNullable<StoreFields['s3']>;
   readonly destination: S3Destination;
-  /** Opens the store from this process, and not from a Pod. The caller closes it. */
+  /** Opens the store from the test process. The caller must close it. */
   open(): SnapshotStore;
   /** The keys of uploads that were neither completed nor aborted. */
   uploads(): Promise<readonly string[]>;
-  /** Kills the server's Pod at once. A new Pod then has the same objects. */
+  /** Force-deletes the server's Pod. Its replacement serves the same objects. */
   kill(): Promise<void>;
   serves(): Promise<void>;
 };
@@ -86,7 +86,7 @@ const objects = (secret: Secret): readonly KubeObject[] => [
   } as KubeObject,
 ];
 
-/** @param reachable a URL with the address of any node, under which this machine reaches it */
+/** @param reachable a URL whose host is a node address that this machine can reach */
 export const ownStore = async (place: Place, reachable: string): Promise<OwnStore> => {
   const credentials = { accessKeyId: 'access', secretAccessKey: 'only-for-tests' };
   await place.apply(
@@ -106,14 +106,14 @@ export const ownStore = async (place: Place, reachable: string): Promise<OwnStor
   const admin = new S3Client({ endpoint, region, credentials, forcePathStyle: true });
   const serves = (): Promise<void> =>
     eventually(
-      'the S3 server serves',
+      'the S3 server is ready',
       async () => {
         await admin.send(new ListMultipartUploadsCommand({ Bucket: BUCKET }));
       },
       { deadlineMs: 120_000 },
     );
   await eventually(
-    'the bucket is made',
+    'the bucket is created',
     async () => {
       await admin.send(new CreateBucketCommand({ Bucket: BUCKET })).catch((error: Error) => {
         if (!error.name.startsWith('BucketAlready')) throw error;

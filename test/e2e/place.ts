@@ -1,4 +1,4 @@
-/** The cluster and the namespace of a test. Each test has its own namespace, with the restricted Pod security standard. */
+/** Gives each test its own namespace, which enforces the restricted Pod Security Standard. */
 
 import { randomBytes } from 'node:crypto';
 import type { TestContext } from 'node:test';
@@ -21,7 +21,7 @@ import { runtimeLog } from './runtime.ts';
 /** All kinds that tests read. */
 export const allKinds = resources;
 
-/** What the restricted standard asks of a Pod and of its containers. */
+/** The Pod and container security contexts that the restricted standard requires. */
 export const restrictedPod = {
   runAsNonRoot: true,
   runAsUser: 65_532,
@@ -59,10 +59,10 @@ export const connectAnew = async (): Promise<Connection> => {
   return { cluster, kube };
 };
 
-/** The label of the tests' namespaces. After a killed run it distinguishes them from those of a user. */
+/** Labels test namespaces, so that they can be told apart from a user's after an aborted run. */
 export const MARK = 'etcd-operator-e2e';
 
-/** With another prefix, a runtime that was started with `--clusters` can manage only these tests. */
+/** A custom prefix lets a controller started with `--clusters` manage only these tests. */
 const namespacePrefix = process.env.ETCD_OPERATOR_E2E_PREFIX ?? 'e2e-';
 
 const openPlace = async (topic: string): Promise<Place> => {
@@ -84,7 +84,7 @@ export const placeIn = ({ cluster, kube }: Connection, namespace: string): Place
     kube,
     namespace,
     kubectl,
-    // Applies with kubectl as users do, so that a refusal has the same message.
+    // Use kubectl, so that rejections have the same message that users see.
     apply: async (...objects) => {
       const input = objects.map((object) => JSON.stringify(object)).join('\n');
       await afterRestart(() => kubectl(['apply', '-f', '-'], { input }));
@@ -95,10 +95,13 @@ export const placeIn = ({ cluster, kube }: Connection, namespace: string): Place
   };
 };
 
-/** For some seconds after its start, the API server refuses all claims, because it does not know the kind EtcdPolicy yet. */
+/**
+ * For a few seconds after it starts, the API server rejects all EtcdClusters because it has not discovered the
+ * EtcdPolicy kind yet.
+ */
 const STARTS_WITHIN_MS = 60_000;
 
-/** A test before this one may have restarted the API server. */
+/** Retries while the API server is starting, since an earlier test may have restarted it. */
 const afterRestart = async (apply: () => Promise<unknown>): Promise<void> => {
   const deadline = performance.now() + STARTS_WITHIN_MS;
   for (;;) {
@@ -115,8 +118,8 @@ const afterRestart = async (apply: () => Promise<unknown>): Promise<void> => {
 };
 
 /**
- * Runs a test in a new namespace, and deletes the namespace in any case. So if the test fails, the state of the cluster is added to the
- * error message.
+ * Runs a test in a new namespace. The namespace is always deleted afterwards, so on failure the cluster state is
+ * appended to the error message.
  */
 export const inNamespace =
   (topic: string, body: (place: Place, t: TestContext) => Promise<void>) =>
@@ -130,8 +133,8 @@ export const inNamespace =
   };
 
 /**
- * One of several tests that use the same cluster, one after the other. A new cluster for each of them would take most of their time.
- * Each leaves the cluster as healthy as it found it.
+ * Runs a subtest on a shared cluster, because creating one per test would dominate the run time. Each subtest must
+ * leave the cluster healthy.
  */
 export const onSameCluster = (
   { place, t }: { readonly place: Place; readonly t: TestContext },
@@ -139,7 +142,7 @@ export const onSameCluster = (
   body: (t: TestContext) => Promise<void>,
 ): Promise<void> => t.test(what, (own) => explained(place, body(own)));
 
-/** Adds the state of the cluster to the error message of `running`, if it fails. */
+/** Appends the cluster state to the error message if `running` fails. */
 export const explained = async (place: Place, running: Promise<void>): Promise<void> => {
   try {
     await running;
@@ -151,7 +154,7 @@ export const explained = async (place: Place, running: Promise<void>): Promise<v
 
 export const namespaceGone = (place: Place, deadlineMs = 60_000): Promise<void> =>
   eventually(
-    `namespace ${place.namespace} is gone`,
+    `namespace ${place.namespace} is deleted`,
     async () => {
       const namespace = await place.kube.get({ resource: resources.namespaces, name: place.namespace });
       if (namespace !== undefined) notYet(JSON.stringify(namespace.status?.conditions?.map(({ message }) => message)));
@@ -180,7 +183,7 @@ const whatThereIs = async (place: Place): Promise<string> => {
   return [...answers, ...(await lastWordsOfMembers(place)), `# runtime, about ${place.namespace}\n${log}`].join('\n\n');
 };
 
-/** The last log lines of Pods that are not ready, from the present and from the previous container. */
+/** The last log lines of Pods that are not ready, from the current and the previous container. */
 const lastWordsOfMembers = async (place: Place): Promise<string[]> => {
   const pods = await place.list(allKinds.pods).catch(() => []);
   const late = pods.filter(({ status }) => status?.conditions?.find(({ type }) => type === 'Ready')?.status !== 'True');
@@ -197,7 +200,7 @@ const lastWordsOfMembers = async (place: Place): Promise<string[]> => {
   );
 };
 
-/** Returns the message with which the API server refuses a command. Throws if it does not refuse it. */
+/** Returns the message with which the API server rejects a command, and throws if the command succeeds. */
 export const refusal = async (command: Promise<unknown>): Promise<string> => {
   try {
     await command;
@@ -206,5 +209,5 @@ export const refusal = async (command: Promise<unknown>): Promise<string> => {
     if (isKubeError(error)) return error.message;
     throw error;
   }
-  throw new Error('the API server took what it should refuse');
+  throw new Error('the API server accepted a request that it should reject');
 };

@@ -1,10 +1,10 @@
-/** EtcdPolicies for tests. They belong to no namespace, so the test has to delete them. */
+/** EtcdPolicies for tests. They are cluster-scoped, so the test must delete them. */
 import type { EtcdPolicy } from '../../api/generated/etcdpolicy.gen.ts';
 import { API_VERSION } from '../../api/names.ts';
 import type { KubeObject } from '../../runtime/ports/kube.ts';
 import type { Place } from './place.ts';
 
-/** Applies a policy for this namespace alone, since other tests run beside this one. */
+/** Applies a policy that matches only this namespace, since other tests run concurrently. */
 export const applyPolicy = (place: Place, spec: Partial<EtcdPolicy['spec']>): Promise<void> =>
   place.apply({
     apiVersion: API_VERSION,

@@ -1,4 +1,4 @@
-/** Finds a node that a test may stop without stopping Pods of the system. */
+/** Prepares a node that a test can stop without affecting system Pods. */
 import type { Node } from 'kubernetes-types/core/v1.js';
 import { resources } from '../../runtime/ports/kube.ts';
 import { systemNamespace } from '../../scripts/release/names.ts';
@@ -9,9 +9,9 @@ import type { Connection } from './place.ts';
 const SYSTEM = ['kube-system', 'crossplane-system', systemNamespace];
 
 /**
- * Moves DNS, the runtime, Crossplane and the function off one node, and returns this node. If the function were lost
- * with its node, each call of Crossplane would hang for two minutes on the old connection.
- * @param beside nodes that are quiet already, and have to stay so
+ * Moves DNS, the controller, Crossplane and the function off one node, and returns that node. If the function were lost
+ * with its node, every call from Crossplane would hang for two minutes on the stale connection.
+ * @param beside nodes that have no system Pods and must stay that way
  */
 export const quietNode = async ({ cluster, kube }: Connection, ...beside: readonly NodeName[]): Promise<NodeName> => {
   const nodes = async () => (await kube.list(resources.nodes)).items;
@@ -28,7 +28,7 @@ export const quietNode = async ({ cluster, kube }: Connection, ...beside: readon
       await kube.delete({ resource: resources.pods, namespace: metadata.namespace ?? '', name: metadata.name });
     }
     await eventually(
-      `the system runs without ${node}`,
+      `all system Pods are ready on nodes other than ${node}`,
       async () => {
         const late = (await system()).filter(
           ({ spec, status }) =>
@@ -46,7 +46,7 @@ export const quietNode = async ({ cluster, kube }: Connection, ...beside: readon
 
 export const nodeIsBack = ({ kube }: Connection, name: string): Promise<void> =>
   eventually(
-    `node ${name} is back`,
+    `node ${name} is ready again`,
     async () => {
       const node: Node | undefined = await kube.get({ resource: resources.nodes, name });
       const ready = node?.status?.conditions?.find(({ type }) => type === 'Ready')?.status;

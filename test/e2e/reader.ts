@@ -1,4 +1,4 @@
-/** Runs the commands of a page of docs/ as a reader would: in a shell that has kubectl and `kubectl etcd`. */
+/** Runs the commands from a page in docs/, in a shell that has kubectl and `kubectl etcd`. */
 import assert from 'node:assert/strict';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -9,21 +9,21 @@ import { bundlePlugin, pluginName } from '../../scripts/release/plugin.ts';
 import type { Place } from './place.ts';
 
 export type Following = {
-  /** What the reader writes for the words in capitals, such as NAME. */
+  /** Values for the uppercase placeholders, such as NAME. */
   readonly names?: Readonly<Record<string, string>>;
-  /** Where the reader is. The default is `folder`. */
+  /** The working directory. Defaults to the runner's temporary directory. */
   readonly cwd?: string;
 };
 
 export type Reader = AsyncDisposable & {
   readonly folder: string;
-  /** Returns what the script printed. Throws at the first command that fails. */
+  /** Returns the script's output. Throws at the first command that fails. */
   run(script: string, how?: Following): Promise<string>;
   /** Runs all `sh` blocks below a heading. */
   follow(page: string, heading: string, how?: Following): Promise<string>;
 };
 
-/** The `sh` blocks below a heading, also those in the items of a list. */
+/** The `sh` blocks below a heading, including those nested in list items. */
 export const stepsOf = async (page: string, heading: string): Promise<[string, ...string[]]> => {
   const sections = (await readFile(join(root, 'docs', page), 'utf8')).split(/^## /m);
   const section = sections.find((text) => text.startsWith(`${heading}\n`)) ?? '';
@@ -34,7 +34,10 @@ export const stepsOf = async (page: string, heading: string): Promise<[string, .
   return [first, ...more];
 };
 
-/** The reader agrees when the plugin asks. Commands that only read fail with code 1: higher codes describe the cluster. */
+/**
+ * A wrapper that confirms the plugin's prompts. Read-only commands fail only with exit code 1, since higher codes
+ * describe the cluster.
+ */
 const asReader = (plugin: string): string => `#!/bin/sh
 plugin() { '${process.execPath}' '${plugin}' "$@"; }
 case "$*" in
@@ -44,10 +47,10 @@ case "$*" in
 esac
 `;
 
-/** Longer than any wait that a page asks for. */
+/** Longer than any wait in the docs. */
 const TIMEOUT_MS = 660_000;
 
-/** A reader whose present namespace is that of `place`. */
+/** Creates a runner whose current namespace is the test's. */
 export const readerIn = async (place: Place): Promise<Reader> => {
   const folder = await mkdtemp(join(tmpdir(), 'reader-'));
   const kubeconfig = join(folder, 'kubeconfig');
@@ -58,7 +61,7 @@ export const readerIn = async (place: Place): Promise<Reader> => {
   const env = { ...place.cluster.env, KUBECONFIG: kubeconfig, PATH: [folder, place.cluster.env.PATH].join(delimiter) };
   const inShell: Reader['run'] = (script, { names = {}, cwd = folder } = {}) => {
     const filled = script.replaceAll(/\b[A-Z]+\b/g, (word) => names[word] ?? word);
-    // The error of a failed command has only the error output, and the plugin explains a refusal on the other one.
+    // The error of a failed command includes only stderr, but the plugin explains refusals on stdout, so copy it there.
     const input = `{\n${filled}\n} < /dev/null | tee >(cat >&2)`;
     return run(['bash', '-eo', 'pipefail', '-c', input], { cwd, env, timeoutMs: TIMEOUT_MS });
   };

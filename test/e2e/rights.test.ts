@@ -1,4 +1,4 @@
-/** Checks at a real API server which rights the manifests in deploy/ give. */
+/** Checks the permissions that the manifests in deploy/ grant, against a real API server. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { OLD_OPERATOR_LEASES } from '../../runtime/core/takeover/old-operators.ts';
@@ -29,13 +29,13 @@ const may = async (
     ]);
     return true;
   } catch (error) {
-    // kubectl answers "no" with exit code 1 and no error.
+    // kubectl reports "no" with exit code 1 and no error message.
     if (error instanceof CommandFailed && error.exitCode === 1 && !/error/i.test(error.stderr)) return false;
     throw error;
   }
 };
 
-/** All requests of the running runtimes since they started, as `verb resource`, from their metrics. */
+/** All requests that the running controllers have sent, as `verb resource`, from their metrics. */
 const asked = async (cluster: Cluster): Promise<string[]> => {
   const observed = new Set<string>();
   for (const metrics of (await runtimeMetrics(cluster)).values()) {
@@ -45,14 +45,15 @@ const asked = async (cluster: Cluster): Promise<string[]> => {
   return [...observed].sort();
 };
 
-describe('the account of the runtime', () => {
-  test('has the rights for all requests that the runtime has sent', async () => {
+describe("the controller's ServiceAccount", () => {
+  test('has permission for all requests that the controller has sent', async () => {
     const { cluster } = await connected();
     const all = await asked(cluster);
-    assert.ok(all.includes('watch pods'), `the runtime is at work: ${all.join(', ')}`);
+    assert.ok(all.includes('watch pods'), `the controller is running: ${all.join(', ')}`);
     for (const one of all) {
       const [verb = '', resource = ''] = one.split(' ');
-      // The right for Leases holds in one namespace, and except for `create` only for one name. Those of older operators may be listed.
+      // The Lease permission is limited to one namespace and, except for `create`, to one name. Older operators' Leases
+      // may be listed.
       const [old = ''] = OLD_OPERATOR_LEASES;
       const name = verb === 'list' ? old : runtimeName;
       const lease = { namespace: systemNamespace, ...(verb === 'create' ? {} : { name }) };
@@ -60,7 +61,7 @@ describe('the account of the runtime', () => {
     }
   });
 
-  test('has no rights with which an attacker of the runtime could take over the cluster', async () => {
+  test('has no permissions that would let a compromised controller take over the Kubernetes cluster', async () => {
     const { cluster } = await connected();
     for (const [verb, resource] of [
       ['get', 'secrets'],
@@ -83,7 +84,8 @@ describe('the account of the runtime', () => {
     }
   });
 
-  // Admission policies limit what the runtime may write into EtcdClusters and Secrets, and `can-i` does not check policies.
+  // Admission policies restrict the controller's writes to EtcdClusters and Secrets, and `can-i` does not evaluate
+  // them.
   test(
     'cannot change an EtcdCluster, except for its finalizer',
     inNamespace('claims', async (place) => {
@@ -96,7 +98,7 @@ describe('the account of the runtime', () => {
   );
 
   test(
-    'cannot make a Secret that is not of its own type',
+    'cannot create a Secret that is not of its own type',
     inNamespace('secrets', async (place) => {
       const create = ['create', 'secret', 'generic', 'somebodys', `--as=${account}`];
       assert.match(await refusal(place.kubectl(create)), REFUSED);

@@ -1,4 +1,7 @@
-/** The runtime under test. It is the Deployment in the cluster, or for some tests a process on this machine that can be killed at any moment. */
+/**
+ * The controller under test: the in-cluster Deployment or, for some tests, a host process that can be killed at any
+ * time.
+ */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -9,12 +12,12 @@ import type { Cluster } from '../cluster/cluster.ts';
 
 const LOG_LINES = 40;
 
-/** The log file of a runtime that a person has started. */
+/** The log file of a manually started controller. */
 const ownLog = (): string | undefined => process.env.ETCD_OPERATOR_E2E_RUNTIME_LOG;
-/** The command that starts and stops this runtime. It gets `start` or `stop` as its last argument. */
+/** The command that starts and stops that controller. It receives `start` or `stop` as its last argument. */
 const ownControl = (): string | undefined => process.env.ETCD_OPERATOR_E2E_RUNTIME_CONTROL;
 
-/** The last lines of the runtime's log about this namespace. */
+/** The controller's last log lines about this namespace. */
 export const runtimeLog = async (cluster: Cluster, namespace: string): Promise<string> => {
   const file = hostRuntimeLog ?? ownLog();
   try {
@@ -49,7 +52,7 @@ const scaleRuntime = async (cluster: Cluster, replicas: number): Promise<void> =
   }
 };
 
-/** The complete logs of the runtimes that run at present. */
+/** The complete logs of the currently running controllers. */
 export const wholeRuntimeLog = async (cluster: Cluster): Promise<string> => {
   const file = hostRuntimeLog ?? ownLog();
   return file === undefined
@@ -60,7 +63,7 @@ export const wholeRuntimeLog = async (cluster: Cluster): Promise<string> => {
     : readFile(file, 'utf8');
 };
 
-/** The metrics of each runtime Pod, by its name. */
+/** The metrics of each controller Pod, by Pod name. */
 export const runtimeMetrics = async (cluster: Cluster): Promise<ReadonlyMap<string, string>> => {
   const names = await cluster.kubectl([
     ...['-n', systemNamespace, 'get', 'pods', '-l', `app.kubernetes.io/name=${runtimeName}`],
@@ -73,7 +76,7 @@ export const runtimeMetrics = async (cluster: Cluster): Promise<ReadonlyMap<stri
   return new Map(await Promise.all(names.trim().split(/\s+/).map(read)));
 };
 
-/** Stops the runtime, runs `body`, and starts the runtime again. */
+/** Stops the controller, runs `body`, and starts the controller again. */
 export const withoutRuntime = async (cluster: Cluster, body: () => Promise<void>): Promise<void> => {
   const [program, ...first] = ownControl()?.split(' ') ?? [];
   if (program !== undefined) {
@@ -96,7 +99,7 @@ export const withoutRuntime = async (cluster: Cluster, body: () => Promise<void>
   }
 };
 
-/** Writes a kubeconfig with the rights of the runtime's own account. */
+/** Writes a kubeconfig for the controller's ServiceAccount. */
 export const runtimeKubeconfig = async (cluster: Cluster, folder: string): Promise<string> => {
   const token = await cluster.kubectl(['-n', systemNamespace, 'create', 'token', runtimeName, '--duration=1h']);
   const config = parse(await readFile(cluster.kubeconfigPath, 'utf8')) as { users: { name: string; user: unknown }[] };
@@ -106,7 +109,7 @@ export const runtimeKubeconfig = async (cluster: Cluster, folder: string): Promi
   return file;
 };
 
-/** The image for the Jobs and seeding Pods. A runtime on this machine has no Pod from which it could read it. */
+/** The image for Jobs and seed Pods. A controller on the host has no Pod of its own to read it from. */
 export const agentImage = async (cluster: Cluster): Promise<string> => {
   const own = process.env.ETCD_OPERATOR_E2E_AGENT_IMAGE;
   if (own !== undefined) return own;
@@ -115,7 +118,7 @@ export const agentImage = async (cluster: Cluster): Promise<string> => {
 };
 
 export type HostRuntime = {
-  /** Kills the process with SIGKILL, and starts a new one at once. */
+  /** Kills the process with SIGKILL and immediately starts a new one. */
   kill(): Promise<void>;
   /** How often the process was started. */
   starts(): number;
@@ -123,15 +126,15 @@ export type HostRuntime = {
 };
 
 /**
- * Starts the runtime as a process of this machine, with the rights of the one in the cluster. Call it only within
- * {@link withoutRuntime}, because otherwise both would act on the same clusters.
+ * Starts the controller as a host process with the same permissions as the in-cluster one. Call it only within
+ * {@link withoutRuntime}, or both would act on the same clusters.
  */
 export const hostRuntime = async (
   cluster: Cluster,
   options: {
     readonly logFile: string;
     readonly kubeconfig: string;
-    /** The clusters that it manages, as `namespace/name`. The default is all clusters. */
+    /** The clusters that it manages, as `namespace/name`. Defaults to all clusters. */
     readonly clusters?: string;
     readonly agentImage?: string;
     readonly env?: Readonly<Record<string, string>>;
@@ -159,7 +162,7 @@ export const hostRuntime = async (
           ...(options.agentImage === undefined ? [] : ['--agent-image', options.agentImage]),
         ],
       ],
-      // The name stays the same after a restart, like that of a container in its Pod.
+      // The name is stable across restarts, as it is for a container in a Pod.
       {
         env: { ...cluster.env, KUBECONFIG: options.kubeconfig, POD_NAME: 'e2e-host', ...options.env },
         stdio: ['ignore', log, log],

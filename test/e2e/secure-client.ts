@@ -1,4 +1,6 @@
-/** Runs etcdctl as an application with certificates connects: in a Pod, by the name of the client Service, with files from Secrets. */
+/**
+ * Runs etcdctl like an application that uses TLS: in a Pod, through the client Service, with certificates from Secrets.
+ */
 import type { Pod, Volume, VolumeMount } from 'kubernetes-types/core/v1.js';
 import { clientServiceName, PORTS } from '../../api/names.ts';
 import { VERSION } from './etcd-cluster.ts';
@@ -6,11 +8,11 @@ import { eventually, notYet } from './eventually.ts';
 import { allKinds, type Place } from './place.ts';
 
 export type Flags = {
-  /** The Secret whose `ca.crt` signs the certificates of the members. Without it, the client does not use TLS. */
+  /** The Secret whose `ca.crt` signed the members' certificates. Without it, the client connects in plaintext. */
   readonly ca?: string | undefined;
   /** The Secret with the client's own certificate. */
   readonly certificate?: string | undefined;
-  /** The Secret with root's `password`. etcdctl gets it through its environment, and not as an argument. */
+  /** The Secret with root's `password`, which etcdctl receives in its environment rather than as an argument. */
   readonly rootSecret?: string | undefined;
 };
 
@@ -73,7 +75,7 @@ export const etcdctlPod = (place: Place, cluster: string, name: string, flags: F
   };
 };
 
-/** Returns the output of etcdctl, with errors. `ok` is true if it succeeded. */
+/** Returns etcdctl's output, including errors, and whether it succeeded. */
 export const secureEtcdctl = async (
   place: Place,
   cluster: string,
@@ -83,7 +85,7 @@ export const secureEtcdctl = async (
   const name = `etcdctl-${Math.random().toString(36).slice(2, 8)}`;
   await place.apply(etcdctlPod(place, cluster, name, flags, args));
   const phase = await eventually(
-    `etcdctl ${args.join(' ')} ends`,
+    `etcdctl ${args.join(' ')} has exited`,
     async () => {
       const now = (await place.get(allKinds.pods, name))?.status?.phase;
       return now === 'Succeeded' || now === 'Failed' ? now : notYet(`its Pod is ${now}`);

@@ -1,4 +1,4 @@
-/** gRPC clients with or without TLS. They write like applications while certificates are renewed and while TLS is turned on. */
+/** gRPC clients, with or without TLS, that generate write load while certificates are renewed or TLS is enabled. */
 
 import { createHash, X509Certificate } from 'node:crypto';
 import { setTimeout as pause } from 'node:timers/promises';
@@ -13,17 +13,20 @@ import { membersBehind, type Written } from './client.ts';
 import { eventually, notYet } from './eventually.ts';
 import { allKinds, type Place } from './place.ts';
 
-/** How a client connects: with these certificates, or without TLS if it is `undefined`. */
+/** How a client connects: with these certificates, or in plaintext if `undefined`. */
 export type Way = EtcdTls | undefined;
 
 export type SecureTraffic = AsyncDisposable & {
   sofar(): SecurelyWritten;
-  /** Ends the traffic, and reads all acknowledged writes back with a quorum. */
+  /** Stops the traffic and checks all acknowledged writes with linearizable reads. */
   stop(): Promise<SecurelyWritten & { readonly lost: readonly string[] }>;
 };
 
 export type SecurelyWritten = Written & {
-  /** The number of failed tries for each reason. A request may need several, because clients of etcd try the next member if one is away. */
+  /**
+   * The number of failed attempts by reason. A request may need several, because etcd clients fail over to the next
+   * member.
+   */
   readonly triesFailed: Readonly<Record<string, number>>;
   readonly longestRequestMs: number;
   /** The number of successful requests without and with TLS. */
@@ -31,29 +34,30 @@ export type SecurelyWritten = Written & {
 };
 
 export type SecureOptions = {
-  /** Returns the ways to connect, in the order in which the client tries them. Called again for each try. */
+  /** Returns the transports in the order that the client tries them. Called again for each attempt. */
   readonly ways: () => Promise<readonly Way[]>;
   readonly everyMs: number;
-  /** Whether each request uses a new connection. Then each one has a new handshake with the present certificates. */
+  /** Whether each request uses a new connection, and therefore a new handshake with the current certificates. */
   readonly fresh: boolean;
-  /** The beginning of all keys. Two writers of one cluster need different ones. */
+  /** The key prefix, which must be unique among the writers of a cluster. */
   readonly prefix: string;
-  /** The longest time for a request with all its tries. After that it counts as failed. */
+  /** The timeout for a request, including all of its attempts. */
   readonly patienceMs?: number;
-  /** The longest time for one try. */
+  /** The timeout for one attempt. */
   readonly tryMs?: number;
 };
 
 const READ_BACK_MS = 20_000;
-/** How many keys are read back at the same time. */
+/** How many keys are read back concurrently. */
 const AT_ONCE = 32;
 
-/** The name under which applications connect. It must be in the certificates of the members. */
+/** The host name that applications connect to. It must be in the members' certificates. */
 const calledAs = (place: Place, cluster: string): string => `${clientServiceName(cluster)}.${place.namespace}.svc`;
 
 /**
- * Writes keys and reads them back. Each request goes to a member behind the client Service, first in the way that worked there last.
- * If that fails, the client tries the other ways and the other members, until `patienceMs` have passed.
+ * Writes keys and reads them back. Each request goes to a ready endpoint of the client Service, starting with the
+ * transport that last worked there. On failure, the client tries the other transports and members until the request
+ * times out.
  */
 export const secureTraffic = async (
   place: Place,
@@ -79,7 +83,7 @@ export const secureTraffic = async (
     return createMemberClient({ url, ...present({ tls: way }) });
   };
 
-  /** Tries one member in one way. After an error it closes the client, because gRPC would wait before it connects again. */
+  /** Tries one member with one transport. Closes the client after an error to avoid gRPC's reconnect backoff. */
   const attempt = async (ip: string, way: Way, key: string): Promise<void> => {
     const name = `${schemeOf(way)} ${ip}`;
     const client = (fresh ? undefined : kept.get(name)) ?? dial(ip, way);
@@ -114,10 +118,10 @@ export const secureTraffic = async (
         } catch (error) {
           const reason = error instanceof EtcdError ? error.reason : 'Error';
           triesFailed[reason] = (triesFailed[reason] ?? 0) + 1;
-          lastError = `${member?.name} by ${schemeOf(way)}: ${error instanceof Error ? error.message : String(error)}`;
+          lastError = `${member?.name} over ${schemeOf(way)}: ${error instanceof Error ? error.message : String(error)}`;
         }
       }
-      if (performance.now() > giveUp) throw new Error(lastError ?? 'the client Service has no Pod');
+      if (performance.now() > giveUp) throw new Error(lastError ?? 'the client Service has no ready endpoint');
       await pause(20);
     }
   };
@@ -145,9 +149,9 @@ export const secureTraffic = async (
 
   /** Whether etcd still has the key. This read does not count as a request, so it has a longer deadline. */
   const isThere = (key: string, now: readonly Way[]): Promise<boolean> =>
-    eventually(`${key} is looked for`, async () => {
+    eventually(`${key} can be read`, async () => {
       const [member] = open.members();
-      if (member === undefined) return notYet('the client Service has no Pod');
+      if (member === undefined) return notYet('the client Service has no ready endpoint');
       const way =
         now[
           Math.max(
@@ -203,9 +207,11 @@ export const secureTraffic = async (
 };
 
 const secretOf = async (place: Place, name: string): Promise<Secret> =>
-  (await place.get(allKinds.secrets, name)) ?? notYet(`there is no Secret ${name}`);
+  (await place.get(allKinds.secrets, name)) ?? notYet(`Secret ${name} not found`);
 
-/** Reads the CA from the ConfigMap and the client's certificate from its Secret, as docs/guides/clients.md tells applications. */
+/**
+ * Reads the CA from the ConfigMap and the client certificate from its Secret, as described in docs/guides/clients.md.
+ */
 export const wayOf = async (place: Place, cluster: string, certificate?: string): Promise<EtcdTls> => {
   const connection = await place.get(allKinds.configmaps, connectionName(cluster));
   const ca = connection?.data?.[TLS_FILES.ca] ?? notYet(`${connectionName(cluster)} has no ${TLS_FILES.ca}`);
@@ -219,7 +225,7 @@ export const wayOf = async (place: Place, cluster: string, certificate?: string)
   };
 };
 
-/** The SHA-256 of the certificate that the server at this address shows at present. This does not verify the certificate. */
+/** The SHA-256 of the certificate that the server at this address currently presents, without verifying it. */
 export const shownAt = (ip: string, port: number): Promise<string> =>
   new Promise((resolve, reject) => {
     const socket = tlsConnect({ host: ip, port, rejectUnauthorized: false, timeout: 5_000 });
@@ -228,7 +234,7 @@ export const shownAt = (ip: string, port: number): Promise<string> =>
       socket.destroy();
       resolve(createHash('sha256').update(raw).digest('hex'));
     });
-    socket.once('timeout', () => socket.destroy(new Error(`${ip}:${port} did not shake hands within 5 s`)));
+    socket.once('timeout', () => socket.destroy(new Error(`the TLS handshake with ${ip}:${port} timed out after 5 s`)));
     socket.once('error', reject);
   });
 

@@ -7,7 +7,7 @@ import { eventually, notYet } from './eventually.ts';
 import { foreignMembers } from './foreign-members.ts';
 import type { Place } from './place.ts';
 
-/** On a busy machine, each member that joins or leaves takes half a minute. */
+/** On a busy machine, adding or removing each member takes half a minute. */
 export const PATIENCE = { deadlineMs: 600_000 };
 
 export const edit = (place: Place, name: string, takeover: object | null): Promise<string> =>
@@ -16,13 +16,16 @@ export const edit = (place: Place, name: string, takeover: object | null): Promi
 export const untilAsked = (place: Place, name: string): ReturnType<typeof condition> =>
   condition(() => clusterIn(place, name), 'Stalled', { status: 'True', reason: 'TakeoverConsent' }, PATIENCE);
 
-/** The ID that the runtime found, as it asks for the consent. */
+/** The cluster ID that the controller discovered, from the message that requests confirmation. */
 export const foundID = async (place: Place, name: string): Promise<string> => {
   const asked = await untilAsked(place, name);
   return /clusterID to "([0-9a-f]+)"/.exec(asked.message ?? '')?.[1] ?? '';
 };
 
-/** Renews the Lease of the Go operator's predecessor, as if that still ran. It acts only on clusters whose Services have its label. */
+/**
+ * Renews the Lease of cozystack/etcd-operator's predecessor as if it were still running. That operator acts only on
+ * clusters whose Services have its label.
+ */
 export const startPredecessor = (place: Place): Promise<void> =>
   place.apply({
     apiVersion: 'coordination.k8s.io/v1',
@@ -47,7 +50,10 @@ export const leadToNewMembers = (place: Place, service: string): Promise<string>
   return place.kubectl(['patch', 'service', service, '-p', JSON.stringify({ spec: { selector } })]);
 };
 
-/** Applies the claim `prod`, paused for Crossplane, with ready members of the Go operator. Returns their names. */
+/**
+ * Applies the EtcdCluster `prod`, paused for Crossplane, with ready members of cozystack/etcd-operator. Returns their
+ * names.
+ */
 export const claimOfGoOperator = async (place: Place, prod: EtcdCluster): Promise<readonly string[]> => {
   await place.apply({ ...prod, metadata: { ...prod.metadata, annotations: { 'crossplane.io/paused': 'true' } } });
   const { metadata } = await clusterIn(place, 'prod');

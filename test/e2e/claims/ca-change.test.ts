@@ -1,4 +1,7 @@
-/** Changes of CA while clients write. All certificates change at once, but members get them in an order in which no client is refused. */
+/**
+ * CA rotation under write load. All certificates change at once, but members must receive them in an order that never
+ * rejects a client.
+ */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import type { EndpointSliceList } from 'kubernetes-types/discovery/v1.js';
@@ -19,7 +22,7 @@ import { variant } from '../variants.ts';
 const NAME = 'demo';
 const quorums = allKinds.etcdquorums as Resource<EtcdQuorum>;
 
-/** A busy machine answers within this time. A wrong order of certificates would refuse clients for minutes. */
+/** Long enough for a busy machine. Delivering certificates in the wrong order would reject clients for minutes. */
 const patienceMs = 30_000;
 
 type Way = {
@@ -28,7 +31,7 @@ type Way = {
   readonly bring: (place: Place, isSecond: boolean) => Promise<void>;
   /** The Secret with the client's own certificate. */
   readonly client: string;
-  /** The most Pods that may be made: the first three, and three for each round of restarts. */
+  /** Maximum number of Pods created: the initial three, plus three per rolling restart. */
   readonly pods: number;
 };
 
@@ -39,7 +42,9 @@ const own: Way = {
   pods: 9,
 };
 
-/** Replaces the CAs of the issuers, and asks cert-manager to renew all certificates. It would renew them later in any case. */
+/**
+ * Replaces the issuers' CAs and triggers a renewal of all certificates, which cert-manager would otherwise do later.
+ */
 const issued: Way = {
   tls: issuedBy('clients', 'peers'),
   bring: async (place, isSecond) => {
@@ -52,7 +57,7 @@ const issued: Way = {
         spec: { ca: { secretName: `${name}-ca` } },
       } as KubeObject);
     }
-    const condition = { type: 'Issuing', status: 'True', reason: 'ManuallyTriggered', message: 'the CA was exchanged' };
+    const condition = { type: 'Issuing', status: 'True', reason: 'ManuallyTriggered', message: 'the CA was replaced' };
     const lastTransitionTime = new Date().toISOString().replace(/\.\d+/, '');
     for (const name of (await place.kubectl(['get', 'certificates', '-o', 'name'])).split('\n').filter(Boolean)) {
       const { status } = JSON.parse(await place.kubectl(['get', name, '-o', 'json'])) as {
@@ -67,16 +72,16 @@ const issued: Way = {
     }
   },
   client: inUseName(NAME, 'consumer'),
-  // cert-manager issues one certificate after the other, and a round of restarts may begin between two of them.
+  // cert-manager issues the certificates one by one, so an extra rolling restart may start between two of them.
   pods: 12,
 };
 
 const identities = async (place: Place): Promise<string[]> =>
   (await membersOf(place, NAME)).map(({ status }) => `${status?.incarnation} ${status?.memberID}`).toSorted();
 
-/** Tries again after an error, because a busy machine sometimes breaks off a handshake. */
+/** Retries on errors, because handshakes are sometimes aborted on a busy machine. */
 const shown = (place: Place): Promise<string[]> =>
-  eventually('every member shows its certificates', () => shownNow(place), { everyMs: 1_000 });
+  eventually('every member presents its certificates', () => shownNow(place), { everyMs: 1_000 });
 
 const shownNow = async (place: Place): Promise<string[]> => {
   const pods = await podsOf(place, NAME);
@@ -86,7 +91,7 @@ const shownNow = async (place: Place): Promise<string[]> => {
   return [...new Set(all)].toSorted();
 };
 
-/** The UIDs of the Pods to which the client Service sends clients. */
+/** The UIDs of the client Service's ready endpoints. */
 const readyEndpoints = async (place: Place): Promise<string[]> => {
   const selector = `kubernetes.io/service-name=${clientServiceName(NAME)}`;
   const { items } = JSON.parse(
@@ -134,12 +139,12 @@ const exchange = ({ tls, bring, client, pods }: Way) =>
 
     await bring(place, true);
     await eventually(
-      'the change has begun',
-      async () => (await quorumIn(place, NAME)).status?.caChange ?? notYet('no phase is told'),
+      'the CA rotation has started',
+      async () => (await quorumIn(place, NAME)).status?.caChange ?? notYet('no phase is reported'),
       { deadlineMs: 60_000 },
     );
     await eventually(
-      'the change is over',
+      'the CA rotation has finished',
       async () => {
         const { status } = await quorumIn(place, NAME);
         const now = await clusterIn(place, NAME);
@@ -156,25 +161,25 @@ const exchange = ({ tls, bring, client, pods }: Way) =>
       assert.equal(failed, 0, lastError);
       assert.deepEqual(lost, []);
     }
-    assert.ok(made.size >= 9 && made.size <= pods, `${made.size} Pods were made`);
+    assert.ok(made.size >= 9 && made.size <= pods, `${made.size} Pods were created`);
     assert.equal((await quorumIn(place, NAME)).status?.clusterID, before.clusterID);
     assert.deepEqual(await identities(place), before.identities);
     const after = await shown(place);
     assert.deepEqual(
       after.filter((one) => before.shown.includes(one)),
       [],
-      'nobody shows a former certificate',
+      'no member presents an old certificate',
     );
     assert.deepEqual(
       ['TrustingBoth', 'Delivering', 'DroppingOld'].filter((phase) => !phases.includes(phase)),
       [],
     );
 
-    // The runtime can verify a restarted member only on a new connection. Otherwise the member stays out of the client Service.
+    // Verifying a restarted member needs a new connection, and an unverified member stays out of the client Service.
     const [restarted] = await podsOf(place, NAME);
     await place.kubectl(['delete', 'pod', restarted?.metadata.name ?? '']);
     await eventually(
-      'the client Service has the restarted member again',
+      'the restarted member is back in the client Service',
       async () => {
         const endpoints = await readyEndpoints(place);
         if (endpoints.length < 3 || endpoints.includes(restarted?.metadata.uid ?? '')) notYet(endpoints.join());
@@ -184,10 +189,10 @@ const exchange = ({ tls, bring, client, pods }: Way) =>
     await ready(place, NAME);
   });
 
-describe('a change of CA while clients write', { concurrency: 2 }, () => {
-  test('takes two rounds of restarts and refuses no client when a person replaces all Secrets at once', exchange(own));
+describe('CA rotation under write load', { concurrency: 2 }, () => {
+  test('takes two rolling restarts and rejects no client when the user replaces all Secrets at once', exchange(own));
   variant(
-    'takes at most three rounds of restarts and refuses no client when the issuers of cert-manager get other CAs',
+    "takes at most three rolling restarts and rejects no client when the CAs of cert-manager's issuers change",
     exchange(issued),
   );
 });

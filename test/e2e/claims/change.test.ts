@@ -1,4 +1,4 @@
-/** Changes of a running cluster: lost members, versions and options. Changes of its size are in scale.test.ts. */
+/** Changes to a running cluster: lost members, versions and options. Scaling is covered by scale.test.ts. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { LABELS, peerURL } from '../../../api/names.ts';
@@ -38,16 +38,16 @@ describe('a running cluster', () => {
       const here = { place, t };
       await onSameCluster(
         here,
-        'starts a deleted Pod again on its volume with the same identity, even that of the leader',
+        "recreates a deleted Pod, even the leader's, with the same volume and identity",
         async (t) => {
           const before = await oneCluster(place, 'demo', 3);
           const { leader } = await leaderAndFollower(place, 'demo');
           const old = await podOf(place, leader);
           await using writes = await writer(place, 'demo');
           await place.kubectl(['delete', 'pod', old.metadata.name, '--wait=false']);
-          await eventually('it is another Pod of the same name', async () => {
+          await eventually('the Pod is recreated under the same name', async () => {
             const now = await podOf(place, leader);
-            if (now.metadata.uid === old.metadata.uid) notYet('it is the old one');
+            if (now.metadata.uid === old.metadata.uid) notYet('still the old Pod');
             assert.equal(now.metadata.name, old.metadata.name);
           });
           await ready(place, 'demo');
@@ -66,8 +66,8 @@ describe('a running cluster', () => {
           await using writes = await writer(place, 'demo');
 
           await place.kubectl(['delete', 'etcdmember', follower, '--wait=false']);
-          await eventually('the slot is a new object', async () => {
-            if ((await memberIn(place, follower)).metadata.uid === uid) notYet('it is the old one');
+          await eventually('the EtcdMember is recreated', async () => {
+            if ((await memberIn(place, follower)).metadata.uid === uid) notYet('still the old EtcdMember');
           });
           await ready(place, 'demo', { deadlineMs: 120_000 });
           const after = await oneCluster(place, 'demo', 3);
@@ -77,15 +77,15 @@ describe('a running cluster', () => {
             ![...after.members.values()].includes(before.members.get(old) ?? ''),
             'the new member has a new ID',
           );
-          await eventually('the old volume is gone', async () => {
-            if ((await place.get(allKinds.persistentvolumeclaims, old)) !== undefined) notYet('it is there');
+          await eventually('the old volume is deleted', async () => {
+            if ((await place.get(allKinds.persistentvolumeclaims, old)) !== undefined) notYet('it still exists');
           });
           await servedThroughout(writes, t);
         },
       );
       await onSameCluster(
         here,
-        'stops a rollout at the first member if the image does not exist, keeps serving, and returns to the old version',
+        'stops a rollout at the first member if the image does not exist, keeps serving, and rolls back',
         async (t) => {
           const before = await oneCluster(place, 'demo', 3);
           await using writes = await writer(place, 'demo');
@@ -98,7 +98,7 @@ describe('a running cluster', () => {
           t.diagnostic(`Degraded=True ImagePullFailed: ${message}`);
           await throughout(5_000, async () => {
             const open = await openPods(place, 'demo');
-            assert.ok(open.length >= 2, `open to clients: ${open.join(', ')}`);
+            assert.ok(open.length >= 2, `ready endpoints: ${open.join(', ')}`);
           });
           assert.equal(conditionOf(await clusterIn(place, 'demo'), 'Available')?.status, 'True');
           await place.apply(etcdCluster('demo'));
@@ -109,7 +109,7 @@ describe('a running cluster', () => {
       );
       await onSameCluster(
         here,
-        'gives new options and resources to all members, even during a rollout, and restarts none for a label or another spelling',
+        'applies new options and resources to all members, even mid-rollout, and restarts none for a label or an equivalent quantity',
         async (t) => {
           const resources = { requests: { cpu: '20m', memory: '64Mi' }, limits: { memory: '512Mi' } };
           const before = uidsOf(await podsOf(place, 'demo'));
@@ -120,9 +120,9 @@ describe('a running cluster', () => {
             snapshotCount: 5_000,
           } as const;
           await place.apply(etcdCluster('demo', { resources, options: { ...options, snapshotCount: 4_000 } }));
-          await eventually('the first member has another Pod', async () => {
+          await eventually('the first member has a new Pod', async () => {
             const now = uidsOf(await podsOf(place, 'demo'));
-            if (before.every((uid) => now.includes(uid))) notYet('no member has');
+            if (before.every((uid) => now.includes(uid))) notYet('no Pod has been recreated');
           });
           const more = { ...resources, limits: { memory: '640Mi' } };
           await place.apply(etcdCluster('demo', { resources: more, options }));
@@ -130,7 +130,7 @@ describe('a running cluster', () => {
           const pods = await podsOf(place, 'demo');
           for (const { metadata, spec } of pods) {
             assert.deepEqual(spec?.containers[0]?.resources, more, metadata.name);
-            // etcd logs the options with which it starts.
+            // etcd logs its options at startup.
             const log = await place.kubectl(['logs', metadata.name]);
             const said = log.split('\n').find((line) => line.includes('starting an etcd server'));
             for (const word of [
@@ -157,43 +157,43 @@ describe('a running cluster', () => {
               await place.get(allKinds.poddisruptionbudgets, 'demo'),
             ];
             const wrong = named.filter((object) => object?.metadata?.labels?.team !== wanted);
-            if (wrong.length > 0) notYet(`${wrong.length} of ${named.length} do not say so`);
+            if (wrong.length > 0) notYet(`${wrong.length} of ${named.length} objects do not match`);
           };
-          await eventually('the label is on everything', () => labelled('a'));
+          await eventually('all objects have the label', () => labelled('a'));
           await place.apply(etcdCluster('demo', { resources: more, options }));
-          await eventually('the label is gone again', () => labelled(undefined));
+          await eventually('the label is removed', () => labelled(undefined));
           await ready(place, 'demo');
           assert.deepEqual(
             uidsOf(await podsOf(place, 'demo')),
             uidsOf(pods),
-            'a new label or another spelling of a value restarted a member',
+            'a new label or an equivalent quantity restarted a member',
           );
-          t.diagnostic(`${(await clusterIn(place, 'demo')).status?.leader} leads`);
+          t.diagnostic(`leader: ${(await clusterIn(place, 'demo')).status?.leader}`);
         },
       );
     }),
   );
 
   variant(
-    'removes a listed member that has no objects, and asks a person about one with a foreign name',
+    'removes an etcd member that has no objects, but reports one with a foreign name for manual action',
     inNamespace('stranger', async (place) => {
       await place.apply(etcdCluster('demo', { replicas: 1, storage: inMemory }));
       await ready(place, 'demo');
       const add = async (url: string): Promise<string> => {
         const said = await etcdctl(place, 'demo', 'member', 'add', 'by-hand', '--learner', `--peer-urls=${url}`);
-        // etcdctl fills the ID up to sixteen characters with spaces.
+        // etcdctl pads the ID with spaces to sixteen characters.
         const id = /Member +([0-9a-f]+) added as learner/.exec(said)?.[1];
         assert.ok(id, said);
         return id;
       };
-      // Each call of etcdctl needs a Pod, so it is not used to wait.
+      // Every etcdctl call needs a Pod, which is too slow for polling.
       const listed = async (): Promise<string[]> => {
         const [pod] = reachable(await podsOf(place, 'demo'));
         return pod === undefined ? notYet('no Pod has an address') : (await listOf(place, pod)).map(({ id }) => id);
       };
       const orphan = await add(peerURL('demo', place.namespace, 'demo-7-abcde'));
-      await eventually('it is off the list', async () => {
-        if ((await listed()).includes(orphan)) notYet('it is listed');
+      await eventually('the member is removed from the member list', async () => {
+        if ((await listed()).includes(orphan)) notYet('it is still listed');
       });
       const strange = await add('http://elsewhere.example:2380');
       const words = new RegExp(`${strange}.*No other member is added or replaced`);
@@ -203,7 +203,7 @@ describe('a running cluster', () => {
   );
 
   variant(
-    'with data in memory has no volumes, its budget protects unhealthy members, and a member whose Pod was deleted is replaced',
+    'with in-memory storage has no volumes, protects unhealthy members from eviction, and replaces a member whose Pod was deleted',
     inNamespace('memory-pod', async (place, t) => {
       await place.apply(etcdCluster('quick', { storage: inMemory }));
       await ready(place, 'quick');
@@ -211,15 +211,15 @@ describe('a running cluster', () => {
       assert.deepEqual(await volumesOf(place, 'quick'), []);
       const budget = await place.get(allKinds.poddisruptionbudgets, 'quick');
       assert.equal(budget?.spec?.minAvailable, 2);
-      // The data of an unhealthy member is on no disk.
+      // Evicting an unhealthy member would lose its data.
       assert.equal(budget?.spec?.unhealthyPodEvictionPolicy, 'IfHealthyBudget');
       const { follower } = await leaderAndFollower(place, 'quick');
       const old = (await podOf(place, follower)).metadata.name;
       await using writes = await writer(place, 'quick');
       await place.kubectl(['delete', 'pod', old, '--wait=false']);
-      await eventually('it is out of the list', async () => {
+      await eventually('the member is removed from the member list', async () => {
         const after = await oneCluster(place, 'quick', 3);
-        if (after.members.has(old)) notYet('it is in it');
+        if (after.members.has(old)) notYet('it is still listed');
         assert.equal(after.clusterID, before.clusterID);
       });
       await ready(place, 'quick');
@@ -228,7 +228,7 @@ describe('a running cluster', () => {
   );
 
   test(
-    "changes to a new minor version one member at a time while clients write, and returns with etcd's downgrade",
+    'upgrades to a new minor version one member at a time under write load, and downgrades again',
     inNamespace('upgrade', async (place, t) => {
       await place.apply(etcdCluster('demo', { version: OLDER_VERSION }));
       await ready(place, 'demo');
@@ -241,13 +241,13 @@ describe('a running cluster', () => {
         });
         await using writes = await writer(place, 'demo', 20);
         const foretold = await forecast(place, etcdCluster('demo', { version }));
-        assert.deepEqual(order, [], 'the forecast has restarted a member');
+        assert.deepEqual(order, [], 'the dry run restarted a member');
         await place.apply(etcdCluster('demo', { version }));
         await eventually(
-          `all run ${version}`,
+          `all members run ${version}`,
           async () => {
             const { status } = await clusterIn(place, 'demo');
-            if (status?.version !== version) notYet(`they run ${status?.version}`);
+            if (status?.version !== version) notYet(`the version is ${status?.version}`);
           },
           { deadlineMs: 180_000 },
         );
@@ -256,14 +256,22 @@ describe('a running cluster', () => {
         const written = await writes.stop();
         t.diagnostic(`${version}, in order ${order.join(', ')}: ${JSON.stringify(written)}`);
         assert.equal(order.length, 3, 'each member restarts once');
-        assert.deepEqual(order, restartsIn(foretold), 'the members restart as foretold');
-        assert.equal(order.at(-1), leader, 'the leader is the last');
+        assert.deepEqual(order, restartsIn(foretold), 'the members restart in the predicted order');
+        assert.equal(order.at(-1), leader, 'the leader restarts last');
         assert.deepEqual(written.lost, []);
         assert.ok(written.longestGapMs < 3_000, `clients waited ${written.longestGapMs} ms`);
       };
       const refused = { name: CommandFailed.name, exitCode: 2 };
-      await assert.rejects(forecast(place, etcdCluster('demo', { version: '4.0.0' })), refused, 'by the operator');
-      await assert.rejects(forecast(place, etcdCluster('demo', { storage: inMemory })), refused, 'by the API server');
+      await assert.rejects(
+        forecast(place, etcdCluster('demo', { version: '4.0.0' })),
+        refused,
+        'rejected by the operator',
+      );
+      await assert.rejects(
+        forecast(place, etcdCluster('demo', { storage: inMemory })),
+        refused,
+        'rejected by the API server',
+      );
       await to(VERSION);
       await to(OLDER_VERSION);
     }),

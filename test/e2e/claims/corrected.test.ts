@@ -1,6 +1,6 @@
 /**
- * Claims that cannot start as they were written. One edit corrects each of them, and no person deletes anything. `refused.test.ts` has
- * the same for a version without an image, for a nodeSelector that fits no node, and for options that etcd refuses.
+ * Specs that cannot start as written. A single edit must fix each of them, without deleting anything. Missing images,
+ * nodeSelectors that match no node and options that etcd rejects are covered by the tests of invalid specs.
  */
 import { describe, test } from 'node:test';
 import type { EtcdClusterSpec } from '../../../api/generated/etcdcluster.gen.ts';
@@ -20,9 +20,9 @@ type Correction = {
   readonly wrong: Spec;
   readonly right: Spec;
   readonly reasons: readonly Reason[];
-  /** A part of the message that names the mistake. */
+  /** The part of the message that identifies the mistake. */
   readonly words: RegExp;
-  /** What has to exist before the claim. */
+  /** Creates what must exist before the EtcdCluster. */
   readonly given?: (place: Place) => Promise<unknown>;
 };
 
@@ -41,7 +41,7 @@ const corrections: readonly Correction[] = [
   },
   {
     topic: 'size',
-    what: 'a size that the quota of the namespace does not allow',
+    what: "a size that exceeds the namespace's quota",
     wrong: { storage: { size: '900Gi' } },
     right: fits,
     reasons: ['PodRefused'],
@@ -50,7 +50,7 @@ const corrections: readonly Correction[] = [
   },
   {
     topic: 'medium',
-    what: 'memory where a volume is right',
+    what: 'in-memory storage instead of a volume',
     wrong: { storage: inMemory, ...nowhere },
     right: fits,
     reasons: ['Unschedulable'],
@@ -74,7 +74,7 @@ const corrections: readonly Correction[] = [
   },
   {
     topic: 'secret',
-    what: 'a Secret with certificates that does not exist',
+    what: 'a certificate Secret that does not exist',
     wrong: { tls: { peer: { secretRef: { name: 'none-such' } } } },
     right: {},
     reasons: ['SecretMissing'],
@@ -99,7 +99,7 @@ const corrections: readonly Correction[] = [
   },
 ];
 
-describe('one edit brings a cluster up when its claim named', { concurrency: true }, () => {
+describe('one edit starts a cluster whose spec had', { concurrency: true }, () => {
   for (const { topic, what, wrong, right, reasons, words, given } of cases(
     corrections.slice(0, 2),
     corrections.slice(2),
@@ -118,9 +118,9 @@ describe('one edit brings a cluster up when its claim named', { concurrency: tru
         await place.apply(etcdCluster('demo', { replicas: 1, ...right }));
         await ready(place, 'demo', { deadlineMs: 120_000 });
         await oneCluster(place, 'demo', 1);
-        await eventually('only the volume of the right claim is left', async () => {
+        await eventually('only the volume for the corrected spec remains', async () => {
           const sizes = (await volumesOf(place, 'demo')).map(({ spec }) => spec?.resources?.requests?.storage);
-          if (sizes.join() !== '1Gi') notYet(`the volumes have ${sizes.join()}`);
+          if (sizes.join() !== '1Gi') notYet(`volume sizes: ${sizes.join()}`);
         });
       }),
     );

@@ -1,4 +1,4 @@
-/** An EtcdDefrag gives the space of deleted keys back, one member after the other, while clients write. */
+/** An EtcdDefrag reclaims the space of deleted keys, one member at a time, under write load. */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { describe, test } from 'node:test';
@@ -17,7 +17,7 @@ const EVERY_MINUTE = JSON.stringify({ spec: { schedule: '* * * * *' } });
 
 describe('an EtcdDefrag', () => {
   test(
-    'gives the space of deleted keys back, never at two members at once, and no acknowledged write is lost',
+    'reclaims the space of deleted keys one member at a time without losing an acknowledged write',
     inNamespace('defrag', async (place, t) => {
       await place.apply(etcdCluster('demo'));
       await ready(place, 'demo');
@@ -33,10 +33,10 @@ describe('an EtcdDefrag', () => {
         spec: { clusterRef: { name: 'demo' }, rule: { freeSpaceAbove: '10Mi' } },
       };
       await place.apply(defrag);
-      const ended = await eventually('the run has ended', async () => {
-        const found = (await place.get(allKinds.etcddefrags, 'after-a-deletion')) ?? notYet('there is none');
+      const ended = await eventually('the EtcdDefrag has finished', async () => {
+        const found = (await place.get(allKinds.etcddefrags, 'after-a-deletion')) ?? notYet('not found');
         const { phase } = found.status ?? {};
-        return phase === 'Complete' || phase === 'Failed' ? found : notYet(`it is ${phase}`);
+        return phase === 'Complete' || phase === 'Failed' ? found : notYet(`the phase is ${phase}`);
       });
       const { status } = ended;
       t.diagnostic(`${status?.phase}: ${conditionOf(ended, 'Ready')?.message}`);
@@ -52,26 +52,30 @@ describe('an EtcdDefrag', () => {
       const atWork = history.happenings.map(({ object }) => (object.status?.members ?? []).filter(isAtWork).length);
       assert.equal(Math.max(...atWork), 1, 'one member at a time');
       assert.deepEqual(written.lost, []);
-      assert.deepEqual(await oneCluster(place, 'demo', 3), before, 'every member is the same as before');
+      assert.deepEqual(await oneCluster(place, 'demo', 3), before, 'all members keep their identity');
 
-      // The examples are for a cluster of this name.
-      await onSameCluster({ place, t }, 'is made at each time of an EtcdDefragPolicy, and of the claim', async () => {
-        for (const file of ['defrag.yaml', 'defrag-schedule.yaml']) {
-          await place.kubectl(['apply', '-f', join(root, 'examples', file)]);
-        }
-        await place.kubectl(['patch', 'etcddefragpolicy', 'weekly', '--type=merge', '-p', EVERY_MINUTE]);
-        await place.apply(etcdCluster('demo', { defragmentation: { schedule: '* * * * *' } }));
-        await eventually(
-          'a run of each schedule has ended',
-          async () => {
-            for (const name of ['weekly', 'demo-of-claim']) {
-              const { status } = (await place.get(allKinds.etcddefragpolicies, name)) ?? notYet(`${name} is not there`);
-              if (status?.lastSuccessfulTime === undefined) notYet(JSON.stringify(status));
-            }
-          },
-          { deadlineMs: 120_000, everyMs: 2_000 },
-        );
-      });
+      // The examples refer to a cluster with this name.
+      await onSameCluster(
+        { place, t },
+        'is created on the schedule of an EtcdDefragPolicy and of the EtcdCluster',
+        async () => {
+          for (const file of ['defrag.yaml', 'defrag-schedule.yaml']) {
+            await place.kubectl(['apply', '-f', join(root, 'examples', file)]);
+          }
+          await place.kubectl(['patch', 'etcddefragpolicy', 'weekly', '--type=merge', '-p', EVERY_MINUTE]);
+          await place.apply(etcdCluster('demo', { defragmentation: { schedule: '* * * * *' } }));
+          await eventually(
+            'each schedule has completed a run',
+            async () => {
+              for (const name of ['weekly', 'demo-of-claim']) {
+                const { status } = (await place.get(allKinds.etcddefragpolicies, name)) ?? notYet(`${name} not found`);
+                if (status?.lastSuccessfulTime === undefined) notYet(JSON.stringify(status));
+              }
+            },
+            { deadlineMs: 120_000, everyMs: 2_000 },
+          );
+        },
+      );
     }),
   );
 });

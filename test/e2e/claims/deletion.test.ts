@@ -1,6 +1,6 @@
 /**
- * All ways to delete a claim. None may leave objects that should be gone, and none may hang. Clusters have three members where their number
- * can matter, as for the disruption budget, and one elsewhere.
+ * Every way of deleting an EtcdCluster. None may leak objects or hang. Clusters have three members where the count can
+ * matter, as for the PodDisruptionBudget, and one member otherwise.
  */
 import assert from 'node:assert/strict';
 import { describe, type TestContext, test } from 'node:test';
@@ -28,18 +28,18 @@ import { variant } from '../variants.ts';
 const remove = (place: Place, name: string, cascade: 'background' | 'foreground' | 'orphan'): Promise<string> =>
   place.kubectl(['delete', 'etcdcluster', name, `--cascade=${cascade}`, '--wait=false']);
 
-/** The volumes are deleted together with the claim. */
+/** Deletes the volumes together with the EtcdCluster. */
 const gone = { storage: { size: '1Gi', retainFor: '0h' } };
 
 const claimGone = (place: Place): Promise<void> =>
-  eventually('the claim is gone', async () => {
-    if ((await place.get(allKinds.etcdclusters, 'demo')) !== undefined) notYet('it is still there');
+  eventually('the EtcdCluster is deleted', async () => {
+    if ((await place.get(allKinds.etcdclusters, 'demo')) !== undefined) notYet('it still exists');
   });
 
 const retained = (place: Place): Promise<Stored<PersistentVolumeClaim>[]> =>
   place.list(allKinds.persistentvolumeclaims, `${LABELS.retained}=demo`);
 
-/** Waits until Crossplane no longer changes the claim. */
+/** Waits until Crossplane stops updating the EtcdCluster. */
 const quiet = async (place: Place, name: string): Promise<void> => {
   let last = '';
   let since = 0;
@@ -47,11 +47,11 @@ const quiet = async (place: Place, name: string): Promise<void> => {
     const { resourceVersion } = (await clusterIn(place, name)).metadata;
     if (resourceVersion !== last) since = performance.now();
     last = resourceVersion;
-    if (performance.now() - since < 4_000) notYet('it changes');
+    if (performance.now() - since < 4_000) notYet('it is still changing');
   });
 };
 
-/** Waits until the first Pods exist. The cluster has not formed yet at this moment. */
+/** Waits until the first Pods exist, at which point the cluster is still bootstrapping. */
 const halfway = (place: Place, name: string): Promise<void> =>
   eventually(
     `${name} has its first Pods`,
@@ -61,27 +61,27 @@ const halfway = (place: Place, name: string): Promise<void> =>
     { everyMs: 30 },
   );
 
-/** The end of tests that need their cluster no longer. Its volumes have to go with it. */
+/** A final subtest for tests that no longer need their cluster. The cluster must not retain its volumes. */
 const leavesNothing = (
   here: { readonly place: Place; readonly t: TestContext },
   cascade: 'background' | 'foreground',
 ): Promise<void> =>
   onSameCluster(
     here,
-    `the claim leaves no members, Pods, volumes, budget or Services after a deletion in the ${cascade}`,
+    `${cascade} deletion leaves no members, Pods, volumes, PodDisruptionBudget or Services`,
     async () => {
       await remove(here.place, 'demo', cascade);
       await nothingLeft(here.place, 'demo');
     },
   );
 
-describe('a deleted claim', () => {
+describe('a deleted EtcdCluster', () => {
   for (const { cascade, replicas } of [
     { cascade: 'background', replicas: 1 },
     { cascade: 'foreground', replicas: 3 },
   ] as const) {
     test(
-      `leaves no objects after a deletion in the ${cascade} while the cluster forms`,
+      `leaves no objects after ${cascade} deletion during bootstrap`,
       inNamespace(`half-${cascade.slice(0, 4)}`, async (place) => {
         await place.apply(etcdCluster('demo', { ...gone, replicas }));
         await halfway(place, 'demo');
@@ -92,7 +92,7 @@ describe('a deleted claim', () => {
   }
 
   variant(
-    'does not delay the deletion of its namespace while the cluster forms',
+    'does not delay the deletion of its namespace during bootstrap',
     inNamespace('half-ns', async (place) => {
       await place.apply(etcdCluster('demo', { replicas: 1 }));
       await halfway(place, 'demo');
@@ -102,14 +102,14 @@ describe('a deleted claim', () => {
   );
 
   variant(
-    'becomes a new cluster without old objects if its volumes do not stay and it is applied again at once',
+    'becomes a new cluster without old objects if its volumes are not retained and it is reapplied immediately',
     inNamespace('again', async (place, t) => {
       await place.apply(etcdCluster('demo', { ...gone, replicas: 1 }));
       await ready(place, 'demo');
       const before = await oneCluster(place, 'demo', 1);
       const old = uidsOf([...(await podsOf(place, 'demo')), ...(await volumesOf(place, 'demo'))]);
       await remove(place, 'demo', 'background');
-      // A new claim can have the name as soon as the old one is gone. The old members may still be ending then.
+      // The name is free as soon as the old EtcdCluster is gone, even though the old members may still be terminating.
       await claimGone(place);
       await place.apply(etcdCluster('demo', { ...gone, replicas: 1 }));
       await ready(place, 'demo', { deadlineMs: 120_000 });
@@ -119,14 +119,14 @@ describe('a deleted claim', () => {
       assert.deepEqual(
         now.filter((uid) => old.includes(uid)),
         [],
-        'Pods and volumes of the old cluster in the new one',
+        'the new cluster reuses Pods or volumes of the old one',
       );
       await leavesNothing({ place, t }, 'foreground');
     }),
   );
 
   test(
-    'comes back as the same cluster with every key when it is applied again, at once or later',
+    'resumes as the same cluster with all keys when it is reapplied, immediately or later',
     inNamespace('return', async (place, t) => {
       await place.apply(etcdCluster('demo'));
       await ready(place, 'demo');
@@ -140,9 +140,7 @@ describe('a deleted claim', () => {
         const started = performance.now();
         await place.apply(etcdCluster('demo'));
         await ready(place, 'demo', { deadlineMs: 120_000 });
-        t.diagnostic(
-          `after a deletion in the ${cascade}, it was back in ${Math.round(performance.now() - started)} ms`,
-        );
+        t.diagnostic(`resumed in ${Math.round(performance.now() - started)} ms after ${cascade} deletion`);
         assert.deepEqual(await oneCluster(place, 'demo', 3), before);
         assert.deepEqual(uidsOf(await volumesOf(place, 'demo')), volumes);
       }
@@ -154,7 +152,7 @@ describe('a deleted claim', () => {
   );
 
   test(
-    'leaves volumes with the time at which the runtime deletes them, and a person can change that time',
+    'labels its retained volumes with an expiry time that the user can change',
     inNamespace('until', async (place) => {
       await place.apply(etcdCluster('demo', { replicas: 1, storage: { size: '1Gi', retainFor: '2h' } }));
       await ready(place, 'demo');
@@ -167,52 +165,55 @@ describe('a deleted claim', () => {
       const hours = (Date.parse(until.replace('.', ':')) - Date.now()) / 3_600_000;
       assert.ok(hours > 1.9 && hours < 2.1, `${until} is in two hours`);
       await place.kubectl(['label', 'pvc', '--all', '--overwrite', `${LABELS.retainedUntil}=2026-01-01`]);
-      await eventually('the volume is gone', async () => {
-        if ((await retained(place)).length > 0) notYet('it is still there');
+      await eventually('the volume is deleted', async () => {
+        if ((await retained(place)).length > 0) notYet('it still exists');
       });
     }),
   );
 });
 
-describe('an orphaned claim', () => {
+describe('an orphaned cluster', () => {
   test(
-    'becomes the same cluster when it is applied again, with the same ID, members and Pods',
+    'is adopted with the same ID, members and Pods when the EtcdCluster is reapplied',
     inNamespace('orphan', async (place) => {
       await place.apply(etcdCluster('demo'));
       const first = await ready(place, 'demo');
       const before = await oneCluster(place, 'demo', 3);
       const pods = uidsOf(await podsOf(place, 'demo'));
 
-      // A running reconcile of Crossplane would write the owner references back that the garbage collector has just removed.
-      // Kubernetes would then delete the objects with the claim.
+      // An in-flight Crossplane reconcile would restore the owner references that the garbage collector has just
+      // removed, and Kubernetes would then delete the objects with the EtcdCluster.
       await quiet(place, 'demo');
       await remove(place, 'demo', 'orphan');
       await claimGone(place);
-      await eventually('nothing is owned by the old claim any more', async () => {
+      await eventually('the old EtcdCluster no longer owns any Pod', async () => {
         const owned = (await podsOf(place, 'demo')).filter(({ metadata }) => metadata.ownerReferences !== undefined);
-        if (owned.length > 0) notYet(`${owned.map(({ metadata }) => metadata.name).join(', ')} are`);
+        if (owned.length > 0) notYet(`${owned.map(({ metadata }) => metadata.name).join(', ')} still have owners`);
       });
-      assert.deepEqual(uidsOf(await podsOf(place, 'demo')), pods, 'the orphaned cluster runs on');
+      assert.deepEqual(uidsOf(await podsOf(place, 'demo')), pods, 'the orphaned cluster keeps running');
 
       await place.apply(etcdCluster('demo'));
       const second = await ready(place, 'demo');
       assert.notEqual(second.metadata.uid, first.metadata.uid);
       assert.deepEqual(await oneCluster(place, 'demo', 3), before);
       assert.deepEqual(uidsOf(await podsOf(place, 'demo')), pods);
-      await eventually('the new claim controls Pods, budget, members and quorum', async () => {
-        const budget = await place.list(allKinds.poddisruptionbudgets, clusterSelector('demo'));
-        const objects = [
-          ...(await podsOf(place, 'demo')),
-          ...budget,
-          ...(await membersOf(place, 'demo')),
-          await quorumIn(place, 'demo'),
-        ];
-        for (const { kind, metadata } of objects) {
-          const controller = metadata.ownerReferences?.find((reference) => reference.controller === true);
-          if (controller?.uid !== second.metadata.uid)
-            notYet(`${kind} ${metadata.name} is controlled by ${controller?.uid}`);
-        }
-      });
+      await eventually(
+        'the new EtcdCluster controls the Pods, PodDisruptionBudget, EtcdMembers and EtcdQuorum',
+        async () => {
+          const budget = await place.list(allKinds.poddisruptionbudgets, clusterSelector('demo'));
+          const objects = [
+            ...(await podsOf(place, 'demo')),
+            ...budget,
+            ...(await membersOf(place, 'demo')),
+            await quorumIn(place, 'demo'),
+          ];
+          for (const { kind, metadata } of objects) {
+            const controller = metadata.ownerReferences?.find((reference) => reference.controller === true);
+            if (controller?.uid !== second.metadata.uid)
+              notYet(`${kind} ${metadata.name} is controlled by ${controller?.uid}`);
+          }
+        },
+      );
 
       await remove(place, 'demo', 'background');
       await nothingLeft(place, 'demo');
@@ -220,14 +221,14 @@ describe('an orphaned claim', () => {
   );
 
   variant(
-    'loses no data while Crossplane reconciles it, and becomes the same cluster when it is applied again',
+    'loses no data if it is orphaned during a Crossplane reconcile, and resumes as the same cluster when reapplied',
     inNamespace('orphan-busy', async (place) => {
       await place.apply(etcdCluster('demo', { replicas: 1 }));
       await ready(place, 'demo');
       const before = await oneCluster(place, 'demo', 1);
       const volumes = uidsOf(await volumesOf(place, 'demo'));
-      // A running reconcile of Crossplane writes the owner references back that the garbage collector removes. So Kubernetes
-      // deletes the members with the claim, although a person asked to keep them.
+      // An in-flight Crossplane reconcile restores the owner references that the garbage collector removes, so
+      // Kubernetes deletes the members with the EtcdCluster even though the user wanted to keep them.
       await place.kube.mergePatch(
         { resource: allKinds.etcdclusters, namespace: place.namespace, name: 'demo' },
         { spec: { progressDeadlineSeconds: 601 } },
@@ -237,7 +238,7 @@ describe('an orphaned claim', () => {
         { propagationPolicy: 'Orphan' },
       );
       await claimGone(place);
-      // Gives the garbage collector time to delete more, which it must not do.
+      // Give the garbage collector time to delete the volumes, which it must not do.
       await throughout(8_000, async () => {
         const kept = uidsOf(await volumesOf(place, 'demo'));
         assert.deepEqual(kept, volumes, 'volumes');
@@ -251,7 +252,7 @@ describe('an orphaned claim', () => {
   );
 
   variant(
-    'becomes one cluster if it is orphaned while the cluster forms and then applied again',
+    'becomes a single cluster if it is orphaned during bootstrap and then reapplied',
     inNamespace('half-orph', async (place) => {
       await place.apply(etcdCluster('demo'));
       await halfway(place, 'demo');
@@ -266,9 +267,9 @@ describe('an orphaned claim', () => {
   );
 });
 
-describe('an EtcdQuorum that a person deletes', () => {
+describe('a deleted EtcdQuorum', () => {
   variant(
-    'comes back with the same cluster ID, and no new cluster is formed',
+    'is recreated with the same cluster ID, without bootstrapping a new cluster',
     inNamespace('quorum', async (place, t) => {
       await place.apply(etcdCluster('demo', { replicas: 1 }));
       await ready(place, 'demo');
@@ -276,11 +277,11 @@ describe('an EtcdQuorum that a person deletes', () => {
       const pods = uidsOf(await podsOf(place, 'demo'));
       const { metadata: gone } = await quorumIn(place, 'demo');
       await place.kubectl(['delete', 'etcdquorum', 'demo', '--wait=false']);
-      await eventually('another EtcdQuorum says the same', async () => {
+      await eventually('a new EtcdQuorum reports the same cluster', async () => {
         const { metadata, status } = await quorumIn(place, 'demo');
-        if (metadata.uid === gone.uid) notYet('it is still the old one');
-        if (status?.clusterID !== before.clusterID) notYet(`it knows cluster ID ${status?.clusterID}`);
-        if (status?.phase !== 'Running') notYet(`it is ${status?.phase}`);
+        if (metadata.uid === gone.uid) notYet('still the old EtcdQuorum');
+        if (status?.clusterID !== before.clusterID) notYet(`the cluster ID is ${status?.clusterID}`);
+        if (status?.phase !== 'Running') notYet(`the phase is ${status?.phase}`);
       });
       await ready(place, 'demo');
       assert.deepEqual(await oneCluster(place, 'demo', 1), before);
@@ -295,14 +296,14 @@ describe('an EtcdQuorum that a person deletes', () => {
   );
 
   variant(
-    'comes back if the cluster has not formed yet, and one cluster forms',
+    'is recreated during bootstrap, which results in a single cluster',
     inNamespace('quorum-half', async (place, t) => {
       await place.apply(etcdCluster('demo', gone));
       await halfway(place, 'demo');
       await place.kubectl(['delete', 'etcdquorum', 'demo', '--wait=false']);
       await ready(place, 'demo', { deadlineMs: 120_000 });
       await oneCluster(place, 'demo', 3);
-      await eventually('three Pods and three volumes are there', async () => {
+      await eventually('three Pods and three volumes exist', async () => {
         const there = [(await podsOf(place, 'demo')).length, (await volumesOf(place, 'demo')).length];
         if (there.join() !== '3,3') notYet(`there are ${there.join(' and ')}`);
       });

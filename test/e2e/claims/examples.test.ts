@@ -1,4 +1,4 @@
-/** People copy the manifests of examples/, so each of them has to work as it is. This file tests those without TLS. */
+/** Users copy the manifests in examples/, so each must work unmodified. This file covers those without TLS. */
 import assert from 'node:assert/strict';
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -13,14 +13,14 @@ import { cases } from '../variants.ts';
 
 const folder = join(import.meta.dirname, '../../../examples');
 /**
- * Leaves out manifests with TLS, because the checks below connect without it; tls-examples.test.ts has them. Manifests that act on
- * an existing cluster have tests of their own.
+ * Excludes manifests with TLS, because the checks below connect in plaintext (see tls-examples.test.ts). Manifests that
+ * act on an existing cluster have their own tests.
  */
 const files = (await readdir(folder))
   .filter((name) => name.endsWith('.yaml') && !/^(tls|restore|defrag)\b/.test(name))
   .sort();
 
-/** Together they have most settings of the others. */
+/** Together these cover most settings of the other examples. */
 const FULLEST = ['from-the-go-operator.yaml', 'full.yaml'];
 
 const objectsIn = async (file: string) =>
@@ -35,7 +35,7 @@ describe('examples/', () => {
     files.filter((file) => !FULLEST.includes(file)),
   )) {
     test(
-      `${file} becomes a cluster that serves, with the given settings in each Pod`,
+      `${file} results in a working cluster whose Pods have the configured settings`,
       inNamespace('example', async (place) => {
         const { metadata, spec } = await claimOf(file);
         await place.kubectl(['apply', '-f', join(folder, file)]);

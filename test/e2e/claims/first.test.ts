@@ -1,4 +1,4 @@
-/** The main task: a claim becomes a cluster that serves, and all commands that a person uses show it. */
+/** The basic use case: an EtcdCluster results in a working cluster that the standard commands display correctly. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { clientServiceName, LABELS, PORTS } from '../../../api/names.ts';
@@ -7,7 +7,7 @@ import { clusterIn, etcdCluster, openPods, podsOf, ready, volumesOf } from '../e
 import { oneCluster } from '../identity.ts';
 import { allKinds, inNamespace, onSameCluster, type Place } from '../place.ts';
 
-/** Checks the commands with which a person looks at the cluster. */
+/** Checks the output of the commands that users inspect a cluster with. */
 const isShown = async (place: Place): Promise<void> => {
   const pods = (await podsOf(place, 'demo')).map(({ metadata }) => metadata.name).toSorted();
 
@@ -39,7 +39,7 @@ const isShown = async (place: Place): Promise<void> => {
     ...['NAME', 'MEMBERS', 'VERSION', 'LEADER', 'PHASE', 'SYNCED', 'READY', 'COMPOSITION', 'AGE'],
   ]);
   assert.match(line, /^demo\s+3\/3\s+3\.6\.16\s+demo-[012]\s+Running\s+True\s+True\s/);
-  assert.match(await place.kubectl(['get', 'etcd', 'demo', '--no-headers']), /^demo\s/, 'by its short name');
+  assert.match(await place.kubectl(['get', 'etcd', 'demo', '--no-headers']), /^demo\s/, 'the short name works');
 
   await place.kubectl(['scale', 'etcdcluster/demo', '--replicas=3']);
   const scale = JSON.parse(
@@ -54,13 +54,13 @@ const isShown = async (place: Place): Promise<void> => {
   assert.equal(scale.status.replicas, 3);
   const selected = await place.list(allKinds.pods, scale.status.selector);
   assert.deepEqual(selected.map(({ metadata }) => metadata.name).toSorted(), pods);
-  // The texts of all fields are checked in test/schema/definitions.test.ts.
+  // The descriptions of all fields are checked in test/schema/definitions.test.ts.
   assert.match(await place.kubectl(['explain', 'etcdcluster.spec.version']), /DESCRIPTION:\s+(?!<empty>)\S/);
 };
 
-describe('a claim', () => {
+describe('an EtcdCluster', () => {
   test(
-    'becomes a cluster of three in a namespace with the restricted Pod security standard, and serves through its Service',
+    'starts three members under the restricted Pod Security Standard and serves clients through its Service',
     inNamespace('first', async (place, t) => {
       await place.apply(etcdCluster('demo'));
       const found = await ready(place, 'demo');
@@ -73,7 +73,7 @@ describe('a claim', () => {
       assert.deepEqual(
         await openPods(place, 'demo'),
         pods.map(({ metadata }) => metadata.name).toSorted(),
-        'behind the client Service stand the voters',
+        'the voters are the endpoints of the client Service',
       );
       for (const { metadata, spec } of pods) {
         assert.equal(metadata.labels?.[LABELS.role], 'voter');
@@ -83,7 +83,7 @@ describe('a claim', () => {
       }
       assert.equal(new Set(pods.map(({ spec }) => spec?.nodeName)).size, 3, 'each member runs on its own node');
       for (const { metadata, spec } of await volumesOf(place, 'demo')) {
-        assert.equal(metadata.ownerReferences, undefined, 'only the runtime may delete a volume');
+        assert.equal(metadata.ownerReferences, undefined, 'only the controller may delete a volume');
         assert.equal(spec?.resources?.requests?.storage, '1Gi');
       }
 

@@ -1,4 +1,7 @@
-/** Another operator made a cluster, and its claim now belongs to ours. The old members must keep serving, with no new cluster beside them. */
+/**
+ * This operator inherits an EtcdCluster whose members another operator created. They must keep serving, and no second
+ * cluster may be bootstrapped next to them.
+ */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { describe, test } from 'node:test';
@@ -28,10 +31,10 @@ const PAUSED = 'crossplane.io/paused';
 const patch = (place: Place, body: object, ...more: string[]): Promise<string> =>
   place.kubectl(['patch', 'etcdcluster', 'prod', '--type=merge', '-p', JSON.stringify(body), ...more]);
 
-/** Checks that only the other operator's Pods and volumes exist. Returns their UIDs. */
+/** Asserts that only the other operator's Pods and volumes exist, and returns their UIDs. */
 const untouched = async (place: Place): Promise<string[]> => {
   const [pods, volumes] = [await podsOf(place, 'prod'), await volumesOf(place, 'prod')];
-  assert.deepEqual([pods.length, volumes.length], [3, 3], 'Pods and volumes with the label of the cluster');
+  assert.deepEqual([pods.length, volumes.length], [3, 3], 'Pods and volumes with the cluster label');
   assert.ok([...pods, ...volumes].every(({ metadata }) => metadata.deletionTimestamp === undefined));
   return uidsOf([...pods, ...volumes]);
 };
@@ -43,14 +46,14 @@ const isRecognised = async (place: Place): Promise<void> => {
     words: /Pods prod-bq7zk, prod-n4dwp, prod-x7k2p/,
   } as const;
   await condition(() => clusterIn(place, 'prod'), 'Stalled', wanted, { deadlineMs: 60_000 });
-  // Members of the other operator may serve clients.
+  // The other operator's members may be serving clients.
   await condition(() => clusterIn(place, 'prod'), 'Available', { status: 'Unknown' });
 };
 
-describe('members that another operator made', () => {
+describe('members created by another operator', () => {
   for (const recorded of cases([true], [false])) {
     test(
-      `keep serving under a claim ${recorded ? 'that has their cluster ID' : 'without a status'}, even if it is deleted and applied again`,
+      `keep serving under an EtcdCluster ${recorded ? 'that has their cluster ID' : 'without a status'}, even if it is deleted and reapplied`,
       inNamespace(recorded ? 'foreign-id' : 'foreign', async (place, t) => {
         const prod = etcdCluster('prod');
         await place.apply({ ...prod, metadata: { ...prod.metadata, annotations: { [PAUSED]: 'true' } } });
@@ -71,7 +74,7 @@ describe('members that another operator made', () => {
           }
           const before = await untouched(place);
 
-          // From here on, our functions reconcile the claim.
+          // From here on, our functions reconcile the EtcdCluster.
           await patch(place, { metadata: { annotations: { [PAUSED]: null } } });
           await isRecognised(place);
           t.diagnostic(conditionOf(await clusterIn(place, 'prod'), 'Stalled')?.message ?? '');
@@ -80,7 +83,7 @@ describe('members that another operator made', () => {
           assert.match(await etcdctl(place, 'prod', 'get', 'order'), /from before/);
 
           if (recorded) {
-            // The documentation tells people to move the data in this way.
+            // This is the documented way to migrate the data.
             await place.kubectl(['apply', '-f', EXAMPLE]);
             await ready(place, 'orders', { deadlineMs: 180_000 });
             assert.match(await etcdctl(place, 'orders', 'get', 'order'), /from before/);
@@ -99,15 +102,15 @@ describe('members that another operator made', () => {
           assert.deepEqual(await untouched(place), before);
           assert.match(await etcdctl(place, 'prod', 'get', 'order'), /from before/);
 
-          // With this annotation, a person allows the deletion of the other operator's members.
+          // This annotation allows deleting the other operator's members.
           await place.kubectl(['annotate', 'etcdcluster', 'prod', `${ANNOTATIONS.deleteForeign}=`]);
           await place.kubectl(['delete', 'etcdcluster', 'prod', '--wait=false']);
         } finally {
           await letGo(place, names);
         }
         await place.kubectl(['delete', 'etcdmembers', ...names, '--ignore-not-found']);
-        await eventually('their Pods are gone', async () => {
-          if ((await podsOf(place, 'prod')).length > 0) notYet('they are there');
+        await eventually('their Pods are deleted', async () => {
+          if ((await podsOf(place, 'prod')).length > 0) notYet('they still exist');
         });
         await nothingLeft(place, 'prod');
       }),

@@ -1,4 +1,4 @@
-/** Only Crossplane may call the function, with its client certificate. This test uses the real Pods and the real Secrets. */
+/** Only Crossplane's client certificate may call the function. This test uses the real Pods and Secrets. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { Client, credentials, Metadata, type ServiceError, status } from '@grpc/grpc-js';
@@ -13,7 +13,7 @@ import { functionName } from '../../../scripts/release/names.ts';
 import { connected } from '../place.ts';
 
 const { cluster, kube } = await connected();
-const skip = cluster.local ? false : 'Pods of another cluster cannot be dialled from here';
+const skip = cluster.local ? false : 'needs direct access to the Pods of the local cluster';
 
 const SYSTEM = 'crossplane-system';
 const SERVICE = `${functionName}.${SYSTEM}`;
@@ -42,8 +42,8 @@ const call = async (address: string, ca: string, identity: Identity | undefined)
       Buffer.from(ca),
       identity === undefined ? null : Buffer.from(identity.key),
       identity === undefined ? null : Buffer.from(identity.certificate),
-      // All certificates of Crossplane have the same subject as their CA, so Node takes them for self-signed. This test is only
-      // about the server's check, so the client accepts any certificate.
+      // Crossplane's certificates have the same subject as their CA, so Node treats them as self-signed. Only the
+      // server's verification is under test, so the client accepts any certificate.
       { rejectUnauthorized: false },
     ),
     { 'grpc.enable_retries': 0, 'grpc.ssl_target_name_override': SERVICE },
@@ -67,8 +67,8 @@ const call = async (address: string, ca: string, identity: Identity | undefined)
 
 const refused = (error: ServiceError): boolean => error.code === status.UNAVAILABLE;
 
-describe('a call of the function', { skip }, () => {
-  test('is answered by each Pod with the certificate of the real Crossplane, and by none without or with a foreign one', async () => {
+describe('the function', { skip }, () => {
+  test("accepts Crossplane's client certificate on every Pod, and rejects a missing or foreign one", async () => {
     const {
       'ca.crt': ca = '',
       'tls.crt': certificate = '',

@@ -1,4 +1,7 @@
-/** Runs the commands of docs/guides/migrating-away.md, since people who leave have no operator that would repair a mistake. */
+/**
+ * Runs the commands in docs/guides/migrating-away.md, since users who follow it have no operator left to repair a
+ * mistake.
+ */
 import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -16,7 +19,7 @@ const controllers = async (place: Place): Promise<string[]> =>
 
 describe('docs/guides/migrating-away.md', () => {
   test(
-    'a cluster goes on without the operator and comes back, with the same Pods and without a lost write',
+    'a cluster is detached from the operator and reattached with the same Pods and no lost writes',
     inNamespace('leaving', async (place, t) => {
       await using reader = await readerIn(place);
       await writeFile(join(reader.folder, 'claim.yaml'), stringify(etcdCluster('demo')));
@@ -35,7 +38,7 @@ describe('docs/guides/migrating-away.md', () => {
 
       const [lost] = pods;
       await place.kubectl(['delete', 'pod', lost?.metadata.name ?? '']);
-      await eventually('another Pod serves in its place', async () => {
+      await eventually('a replacement Pod is serving', async () => {
         const open = await openPods(place, 'demo');
         if (open.length !== 3 || open.includes(lost?.metadata.name ?? '')) notYet(open.join());
       });

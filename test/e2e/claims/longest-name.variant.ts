@@ -1,4 +1,4 @@
-/** A cluster with the longest name that is allowed, also in all the objects that are made only for its backups. */
+/** The longest allowed cluster name must also work for the objects that are created only for backups. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import type { PersistentVolumeClaim } from 'kubernetes-types/core/v1.js';
@@ -15,7 +15,7 @@ const named = (start: string): string => start.padEnd(MAX_CLUSTER_NAME_LENGTH, '
 
 describe('a cluster with the longest name', () => {
   test(
-    'serves, is backed up by its schedule and before its deletion, and another one begins with the proven snapshot',
+    'serves clients, is backed up on schedule and before deletion, and its tested snapshot seeds another cluster',
     inNamespace('longest', async (place) => {
       const [first, second] = [named('first'), named('second')];
       const store: PersistentVolumeClaim = {
@@ -33,7 +33,7 @@ describe('a cluster with the longest name', () => {
       await ready(place, first);
 
       const uri = await eventually(
-        'the first snapshot is proven',
+        'the first snapshot has passed its restore test',
         async () => {
           const [snapshot] = await place.list(allKinds.etcdsnapshots, `${SCHEDULE_LABEL}=${first}`);
           const proven = snapshot === undefined ? undefined : conditionOf(snapshot, 'Proven');
@@ -47,9 +47,9 @@ describe('a cluster with the longest name', () => {
       await ready(place, second);
       await oneCluster(place, second, 1);
 
-      // Its volume no longer stays, so a last snapshot has to be stored before its member ends.
+      // The volume is no longer retained, so a final snapshot must be stored before the member stops.
       await place.apply(etcdCluster(first, { replicas: 1, backup, storage: { size: '1Gi', retainFor: '0h' } }));
-      await eventually('the claim waits for a last snapshot', async () => {
+      await eventually('the EtcdCluster has the last-snapshot finalizer', async () => {
         const { finalizers = [] } = (await clusterIn(place, first)).metadata;
         if (!finalizers.includes(LAST_SNAPSHOT_FINALIZER)) notYet(finalizers.join(', '));
       });

@@ -1,4 +1,4 @@
-/** A real Prometheus finds the operator and the members, and each query of our dashboards returns something. */
+/** A real Prometheus discovers the operator and the members, and every dashboard query returns data. */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -19,7 +19,7 @@ import { connected, inNamespace } from '../place.ts';
 
 const { cluster } = await connected();
 const skip = !cluster.local
-  ? 'Prometheus must reach the Pods from here'
+  ? 'Prometheus needs direct access to the Pods'
   : cluster.s3 === undefined
     ? 'needs an S3 server'
     : false;
@@ -31,7 +31,7 @@ type Prometheus = AsyncDisposable & {
   count(query: string): Promise<number>;
 };
 
-/** A target as Prometheus finds it in Kubernetes: a port of a Pod, with what its labels say. */
+/** The targets that Kubernetes service discovery would produce: one per container port, with the Pod's meta labels. */
 const targetsIn = (pods: readonly Pod[]): object[] =>
   pods.flatMap(({ metadata, spec, status }) =>
     (spec?.containers ?? []).flatMap(({ ports }) =>
@@ -56,8 +56,8 @@ const targetsIn = (pods: readonly Pod[]): object[] =>
   );
 
 /**
- * Starts Prometheus with the jobs that we recommend. It asks more often. And Debian's Prometheus cannot ask Kubernetes for Pods, so it
- * reads the same targets from a file.
+ * Starts Prometheus with the recommended scrape jobs and a shorter interval. Debian's build lacks Kubernetes service
+ * discovery, so it reads the same targets from a file.
  */
 const prometheus = async (pods: readonly Pod[]): Promise<Prometheus> => {
   await ensureProgram('prometheus', 'prometheus', () => undefined);
@@ -85,7 +85,7 @@ const prometheus = async (pods: readonly Pod[]): Promise<Prometheus> => {
   const ended = once(child, 'exit');
   return {
     count: async (query) => {
-      if (child.exitCode !== null) throw new Error(`Prometheus ended with ${child.exitCode}`);
+      if (child.exitCode !== null) throw new Error(`Prometheus exited with code ${child.exitCode}`);
       const answer = await fetch(`http://${address}/api/v1/query?${new URLSearchParams({ query })}`);
       const { data, error } = (await answer.json()) as { data?: { result: unknown[] }; error?: string };
       assert.ok(data, `${query}: ${error}`);
@@ -104,7 +104,7 @@ type Dashboard = {
 };
 
 test(
-  'every query of the dashboards returns something for a cluster with TLS and backups',
+  'every dashboard query returns data for a cluster with TLS and backups',
   { skip },
   inNamespace('monitoring', async (place, t) => {
     const bucket = await bucketIn(cluster, 'e2e-monitoring');
@@ -127,7 +127,7 @@ test(
     }
     t.diagnostic(`${queries.length} queries`);
     await eventually(
-      'all queries return something',
+      'all queries return data',
       async () => {
         const counts = await Promise.all(
           queries.map(async (each) => ({ ...each, series: await server.count(each.query) })),

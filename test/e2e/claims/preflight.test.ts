@@ -1,4 +1,7 @@
-/** The real admission plugins answer the dry run with which the operator checks a new Pod before it deletes the old one. */
+/**
+ * Before deleting a Pod, the operator checks its replacement with a dry run. This test runs that against the real
+ * admission plugins.
+ */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { KubeObject } from '../../../runtime/ports/kube.ts';
@@ -15,7 +18,7 @@ const withMemory = (memory: string, more = {}) =>
   });
 
 test(
-  'an only member keeps running while its new Pod could not start, and restarts within a quota that has no headroom',
+  'a single member keeps running while its new Pod could not start, and restarts within a quota that has no headroom',
   inNamespace('preflight', async (place) => {
     await place.apply(withMemory('256Mi'));
     await ready(place, 'demo');

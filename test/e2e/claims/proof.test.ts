@@ -1,4 +1,4 @@
-/** Backups and their proofs: the claim of examples/backup.yaml, and a stored snapshot in which one bit changes. */
+/** Backups and restore tests, using examples/backup.yaml and a stored snapshot with one flipped bit. */
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -27,20 +27,20 @@ const THEIRS = { deadlineMs: 300_000 };
 
 const proofOf = (place: Place, name: string, request: string) =>
   eventually(
-    `the proof of ${name} that ${request} asked for has ended`,
+    `restore test "${request}" of ${name} has finished`,
     async () => {
-      const { status } = (await place.get(allKinds.etcdsnapshots, name)) ?? notYet('the snapshot is not there');
+      const { status } = (await place.get(allKinds.etcdsnapshots, name)) ?? notYet('snapshot not found');
       const proven = status?.conditions?.find(({ type }) => type === 'Proven');
       if (status?.proof?.request !== request) notYet(`${proven?.reason}: ${proven?.message}`);
-      return status?.proof ?? notYet('no proof');
+      return status?.proof ?? notYet('no restore test is reported');
     },
     THEIRS,
   );
 
-/** Waits for a state of BackupHealthy in the claim, where its owner reads it. */
+/** Waits for the BackupHealthy condition on the EtcdCluster, which is where users read it. */
 const health = (place: Place, status: string, reason: string): Promise<string> =>
   eventually(
-    `the claim's BackupHealthy is ${status} for ${reason}`,
+    `BackupHealthy is ${status} with reason ${reason}`,
     async () => {
       const etcdCluster = await place.get(allKinds.etcdclusters, NAME);
       const condition = etcdCluster?.status?.conditions?.find(({ type }) => type === 'BackupHealthy');
@@ -50,7 +50,7 @@ const health = (place: Place, status: string, reason: string): Promise<string> =
     THEIRS,
   );
 
-/** Changes one bit of the stored object, but not its manifest. */
+/** Flips one bit in the stored object and leaves its manifest unchanged. */
 const flipBit = async (bucket: Bucket, snapshot: Stored<EtcdSnapshot>): Promise<void> => {
   const store = bucket.open();
   const key = bucket.keyOf(snapshot.status?.artifact?.uri);
@@ -64,13 +64,13 @@ const flipBit = async (bucket: Bucket, snapshot: Stored<EtcdSnapshot>): Promise<
   store.close();
 };
 
-/** The claim of the example, with the test's store instead of the placeholder. */
+/** The example's EtcdCluster, with the placeholder replaced by the test's store. */
 const exampleIn = async (bucket: Bucket): Promise<EtcdCluster> => {
   const documents = parseAllDocuments(await readFile(example, 'utf8')).map(
     (document) => document.toJS() as EtcdCluster,
   );
   const etcdCluster = documents.find(({ kind }) => kind === 'EtcdCluster');
-  assert.ok(etcdCluster?.spec.backup?.proof !== undefined, 'the example asks for proofs');
+  assert.ok(etcdCluster?.spec.backup?.proof !== undefined, 'the example enables restore tests');
   return {
     ...etcdCluster,
     spec: { ...etcdCluster.spec, backup: { ...etcdCluster.spec.backup, destination: { s3: bucket.location } } },
@@ -90,9 +90,9 @@ const traces = async (place: Place, snapshot: string): Promise<string[]> => {
   return [...jobs, ...pods, ...volumes].map(({ metadata }) => metadata.name).filter((name) => name.startsWith(job));
 };
 
-describe('backups of a claim', { skip: cluster.s3 === undefined ? 'needs an S3 server' : false }, () => {
+describe('scheduled backups', { skip: cluster.s3 === undefined ? 'needs an S3 server' : false }, () => {
   test(
-    'begin within a minute, are proven by restoring them, and report a changed bit',
+    'start within a minute, pass a restore test, and report a flipped bit',
     inNamespace('proof', async (place, t) => {
       const bucket = await bucketIn(cluster, 'e2e-proofs');
       await place.apply(bucket.secret('s3'), await exampleIn(bucket));
@@ -104,24 +104,24 @@ describe('backups of a claim', { skip: cluster.s3 === undefined ? 'needs an S3 s
         async () => {
           const [made] = await snapshotsOf(place);
           if (made?.status?.phase !== 'Complete') notYet(JSON.stringify(made?.status));
-          return made ?? notYet('there is none');
+          return made ?? notYet('no snapshot exists');
         },
         THEIRS,
       );
       const after = Date.parse(first.status?.completionTime ?? '') - served;
-      t.diagnostic(`the first verified snapshot is there ${after} ms after the cluster serves`);
+      t.diagnostic(`the first verified snapshot was stored ${after} ms after the cluster became available`);
       assert.ok(after < 60_000, `${after} ms`);
 
-      // The Pod of the proof runs etcd, but no Service may send clients to it, and it needs no access to Kubernetes.
+      // The restore test Pod runs etcd, but no Service may route clients to it, and it needs no Kubernetes API access.
       const name = first.metadata.name;
       const pod = await eventually(
-        'the Pod of the proof has begun',
+        'the restore test Pod exists',
         async () => {
           const pods = await place.list(allKinds.pods, `${SNAPSHOT_LABEL}=${name}`);
           const found: Stored<Pod> | undefined = pods.find(({ metadata }) =>
             metadata.name.startsWith(proofJobName(name)),
           );
-          return found ?? notYet('it is not there');
+          return found ?? notYet('not found');
         },
         THEIRS,
       );
@@ -136,10 +136,10 @@ describe('backups of a claim', { skip: cluster.s3 === undefined ? 'needs an S3 s
       const passed = await proofOf(place, name, 'schedule');
       assert.deepEqual([passed.result, passed.reason], ['Passed', 'ProofPassed'], passed.message);
       assert.deepEqual(passed.compared, ['sha256', 'revision', 'keys', 'hashKv']);
-      t.diagnostic(`proven in ${Date.parse(passed.time) - Date.parse(passed.startTime ?? '')} ms`);
+      t.diagnostic(`the restore test took ${Date.parse(passed.time) - Date.parse(passed.startTime ?? '')} ms`);
       await health(place, 'True', 'BackupFresh');
       await eventually(
-        'nothing is left of the proof',
+        "the restore test's objects are cleaned up",
         async () => {
           const left = await traces(place, name);
           if (left.length > 0) notYet(left.join(', '));
@@ -160,9 +160,9 @@ describe('backups of a claim', { skip: cluster.s3 === undefined ? 'needs an S3 s
         assert.ok(events.includes(reason), events);
       const backups = (await place.get(allKinds.etcdclusters, NAME))?.status?.backups;
       assert.equal(backups?.lastProofResult, 'Failed', JSON.stringify(backups));
-      assert.equal(backups?.lastProvenTime, passed.time, 'the time of the last passed proof stays');
+      assert.equal(backups?.lastProvenTime, passed.time, 'the time of the last passed restore test is kept');
 
-      // A good snapshot follows. It gets some keys, because the first one may have none.
+      // Take a good snapshot next. Write some keys first, because the first snapshot may have been empty.
       const [member] = reachable([await podOf(place, `${NAME}-0`)]);
       assert.ok(member !== undefined);
       for (let key = 0; key < 5; key += 1) await put(place, member, `key-${key}`, 'value');

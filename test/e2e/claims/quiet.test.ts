@@ -1,6 +1,6 @@
 /**
- * Changes of a cluster while no client writes. Its log is so long that new members get a snapshot instead of it, and such a member
- * answers only after the next entry. In other tests a client writes all the time, and its entries hide this.
+ * Changes to an idle cluster. Its Raft log is so long that new members receive a snapshot instead, and such a member
+ * responds only after the next log entry. The constant writes in other tests hide this.
  */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
@@ -36,16 +36,16 @@ const completed = async (
     `${name} is complete`,
     async () => {
       const { status } =
-        (await place.get(allKinds[kind] as Resource<EtcdSnapshot | EtcdRestore>, name)) ?? notYet('it is not there');
+        (await place.get(allKinds[kind] as Resource<EtcdSnapshot | EtcdRestore>, name)) ?? notYet('not found');
       if (status?.phase !== 'Complete') notYet(JSON.stringify(status?.conditions));
     },
     PATIENCE,
   );
 };
 
-describe('a cluster without writes of clients', () => {
+describe('an idle cluster', () => {
   test(
-    'grows, and replaces a member whose volume is lost',
+    'scales up and replaces a member whose volume is lost',
     inNamespace('quiet', async (place, t) => {
       const timed = async (what: string, change: () => Promise<unknown>, size: number): Promise<void> => {
         const began = performance.now();
@@ -65,8 +65,8 @@ describe('a cluster without writes of clients', () => {
       const destroy = async (): Promise<void> => {
         await place.kubectl(['delete', 'pvc', lost, '--wait=false']);
         await place.kubectl(['delete', 'pod', lost]);
-        await eventually('another member stands in its place', async () => {
-          if ((await podOf(place, follower)).metadata.name === lost) notYet('it is the old one');
+        await eventually('the member is replaced', async () => {
+          if ((await podOf(place, follower)).metadata.name === lost) notYet('still the old member');
         });
       };
       await timed('volume destroyed, member replaced', destroy, 3);
@@ -75,8 +75,8 @@ describe('a cluster without writes of clients', () => {
   );
 
   variant(
-    'can be upgraded, get another CA, be restored, paused and resumed, with TLS and passwords',
-    { skip: cluster.local && cluster.s3 !== undefined ? false : 'needs an S3 server, and Pods that can be reached' },
+    'with TLS and authentication can be upgraded, rotate its CA, and be restored, paused and resumed',
+    { skip: cluster.local && cluster.s3 !== undefined ? false : 'needs an S3 server and direct access to the Pods' },
     inNamespace('quiet-guarded', async (place, t) => {
       const demo = guarded(place, 'demo', PATIENCE);
       const timed = async (what: string, change: () => Promise<unknown>): Promise<void> => {
@@ -103,7 +103,7 @@ describe('a cluster without writes of clients', () => {
       await timed('3.5 → 3.6', async () => {
         await edit(place, { version: VERSION });
         await eventually(
-          'all run it',
+          'all members run the new version',
           async () => {
             const { version } = (await clusterIn(place, 'demo')).status ?? {};
             if (version !== VERSION) notYet(`${version} runs`);
@@ -111,13 +111,21 @@ describe('a cluster without writes of clients', () => {
           PATIENCE,
         );
       });
-      await timed('another CA among members', async () => {
+      await timed('peer CA rotated', async () => {
         const ca = authority(`peers-${Math.random().toString(36).slice(2, 8)}`);
         const identity = peerIdentity(ca, { cluster: 'demo', namespace: place.namespace });
         await place.apply(tlsSecret('demo-peer', identity, ca.certificate));
         const phase = async (): Promise<string | undefined> => (await clusterIn(place, 'demo')).status?.caChange;
-        await eventually('it has begun', async () => (await phase()) ?? notYet('no phase is told'), PATIENCE);
-        await eventually('it is over', async () => ((await phase()) === undefined ? true : notYet('')), PATIENCE);
+        await eventually(
+          'the CA rotation has started',
+          async () => (await phase()) ?? notYet('no phase is reported'),
+          PATIENCE,
+        );
+        await eventually(
+          'the CA rotation has finished',
+          async () => ((await phase()) === undefined ? true : notYet('')),
+          PATIENCE,
+        );
       });
 
       const clusterRef = { name: 'demo' };
@@ -139,8 +147,8 @@ describe('a cluster without writes of clients', () => {
       );
       await timed('paused and resumed', async () => {
         await edit(place, { replicas: 0 });
-        await eventually('it is paused', async () => {
-          if ((await podsOf(place, 'demo')).length > 0) notYet('Pods are there');
+        await eventually('the cluster is paused', async () => {
+          if ((await podsOf(place, 'demo')).length > 0) notYet('Pods still exist');
         });
         await edit(place, { replicas: 3 });
       });

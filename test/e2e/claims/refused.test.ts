@@ -1,6 +1,6 @@
 /**
- * Wrong claims. The API server refuses mistakes that the claim alone shows. For other mistakes a condition gives the reason and the
- * remedy, and the cluster starts as soon as a person corrects the claim.
+ * Invalid specs. The API server rejects mistakes that are evident from the spec alone. For the others, a condition
+ * reports the cause and the remedy, and the cluster starts as soon as the spec is corrected.
  */
 
 import assert from 'node:assert/strict';
@@ -13,27 +13,31 @@ import { oneCluster } from '../identity.ts';
 import { allKinds, inNamespace, type Place, refusal } from '../place.ts';
 import { variant } from '../variants.ts';
 
-/** Claims that the API server must refuse, and a part of the message that explains what to do. */
+/** EtcdClusters that the API server must reject, each with the part of the message that explains the fix. */
 const REFUSED: readonly (readonly [string, EtcdCluster, RegExp])[] = [
   ['a name of 56 characters', etcdCluster('a'.repeat(56)), /metadata\.name.*55/s],
-  ['a name that begins with a digit', etcdCluster('3etcd'), /must start with a letter/],
-  ['replicas below zero', etcdCluster('demo', { replicas: -1 }), /spec\.replicas/],
+  ['a name that starts with a digit', etcdCluster('3etcd'), /must start with a letter/],
+  ['negative replicas', etcdCluster('demo', { replicas: -1 }), /spec\.replicas/],
   ['a hundred replicas', etcdCluster('demo', { replicas: 100 }), /spec\.replicas/],
-  ['memory with zero replicas', etcdCluster('demo', { replicas: 0, storage: inMemory }), /spec\.replicas.*Memory/s],
-  ['a version with a v', etcdCluster('demo', { version: 'v3.6.16' }), /spec\.version/],
-  ['a version of two numbers', etcdCluster('demo', { version: '3.6' }), /spec\.version/],
-  ['a medium that does not exist', etcdCluster('demo', { storage: { medium: 'Disk' as 'Memory' } }), /medium/],
+  [
+    'in-memory storage with zero replicas',
+    etcdCluster('demo', { replicas: 0, storage: inMemory }),
+    /spec\.replicas.*Memory/s,
+  ],
+  ['a version with a leading v', etcdCluster('demo', { version: 'v3.6.16' }), /spec\.version/],
+  ['a version without a patch number', etcdCluster('demo', { version: '3.6' }), /spec\.version/],
+  ['an unknown medium', etcdCluster('demo', { storage: { medium: 'Disk' as 'Memory' } }), /medium/],
   ['a size of zero', etcdCluster('demo', { storage: { size: '0' } }), /spec\.storage\.size.*> 0/s],
 ];
 
-describe('the API server refuses', () => {
+describe('the API server rejects', () => {
   test(
-    'an impossible claim, with a message that explains how to correct it',
+    'an invalid EtcdCluster with a message that explains how to correct it',
     inNamespace('refused', async (place) => {
       for (const [what, wrong, words] of REFUSED) {
         assert.match(await refusal(place.apply(wrong)), words, what);
       }
-      assert.deepEqual(await place.list(allKinds.etcdclusters), [], 'no claim was created');
+      assert.deepEqual(await place.list(allKinds.etcdclusters), [], 'no EtcdCluster was created');
     }),
   );
 
@@ -57,7 +61,10 @@ describe('the API server refuses', () => {
   );
 });
 
-/** Applies a claim that cannot start, waits until the claim reports the reason, applies the right claim, and waits for the cluster. */
+/**
+ * Applies a spec that cannot start, waits for the reason to be reported, then applies the corrected spec and waits for
+ * the cluster.
+ */
 const recovers = async (
   place: Place,
   wrong: EtcdCluster,
@@ -94,7 +101,7 @@ describe('a condition reports the cause, and the cluster starts after the cause 
   );
 
   variant(
-    'no node fits the members',
+    'no node matches the members',
     inNamespace('unsched', (place, t) =>
       recovers(
         place,
@@ -107,11 +114,11 @@ describe('a condition reports the cause, and the cluster starts after the cause 
   );
 
   variant(
-    "etcd refuses the options, with etcd's own last log line",
+    "etcd rejects the options, quoting etcd's last log line",
     inNamespace('options', (place, t) =>
       recovers(
         place,
-        // The schema accepts this duration, but etcd cannot read such a large one.
+        // The schema accepts this duration, but it is too large for etcd to parse.
         etcdCluster('demo', {
           replicas: 1,
           options: { autoCompactionMode: 'periodic', autoCompactionRetention: '9999999999999h' },
@@ -127,7 +134,7 @@ describe('a condition reports the cause, and the cluster starts after the cause 
   );
 
   variant(
-    'the runtime has no configuration for the version',
+    'the operator does not support the version',
     inNamespace('version', (place, t) =>
       recovers(
         place,
@@ -140,7 +147,7 @@ describe('a condition reports the cause, and the cluster starts after the cause 
   );
 
   variant(
-    'a quota of the namespace refuses the Pods',
+    'a ResourceQuota rejects the Pods',
     inNamespace('quota', async (place, t) => {
       await place.kubectl(['create', 'quota', 'narrow', '--hard=pods=1']);
       await place.apply(etcdCluster('demo'));

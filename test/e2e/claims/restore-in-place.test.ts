@@ -1,7 +1,8 @@
 /**
- * Restores encrypted snapshots into a running cluster with mutual TLS and passwords. A damaged snapshot is refused, and for a missing
- * key the runtime waits; the cluster serves meanwhile. If the restored volume is lost after clients were cut off, the cluster returns
- * to its old data. A good snapshot replaces the data, even one from before an upgrade and a change of root's password.
+ * Restores encrypted snapshots into a running cluster with mutual TLS and authentication. The controller rejects a
+ * damaged snapshot and waits for a missing key, while the cluster keeps serving. If the restored volume is lost after
+ * clients were cut off, the cluster rolls back to its old data. A good snapshot replaces the data, even if it predates
+ * an upgrade and a root password change.
  */
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
@@ -33,7 +34,7 @@ import { allKinds, connected, inNamespace, type Place } from '../place.ts';
 const { cluster } = await connected();
 const EXAMPLE = join(import.meta.dirname, '../../../examples/restore-in-place.yaml');
 const PATIENCE = { deadlineMs: 300_000 };
-const [THEN, NOW] = ['the password of then', 'the password of now'];
+const [THEN, NOW] = ['the old password', 'the new password'];
 
 const restoreOf = (name: string, clusterID: string, source: EtcdRestore['spec']['source']): EtcdRestore => ({
   apiVersion: API_VERSION,
@@ -43,7 +44,7 @@ const restoreOf = (name: string, clusterID: string, source: EtcdRestore['spec'][
 });
 
 const statusOf = async (place: Place, name: string): Promise<NonNullable<EtcdRestore['status']>> =>
-  ((await place.get(allKinds.etcdrestores, name)) ?? notYet(`EtcdRestore ${name} is not there`)).status ?? {};
+  ((await place.get(allKinds.etcdrestores, name)) ?? notYet(`EtcdRestore ${name} not found`)).status ?? {};
 
 const inPhase = (
   place: Place,
@@ -72,14 +73,14 @@ const taken = async (place: Place, name: string, destination: EtcdSnapshot['spec
   return eventually<EtcdSnapshotStatus>(
     `snapshot ${name} is complete`,
     async () => {
-      const { status } = (await place.get(allKinds.etcdsnapshots, name)) ?? notYet('it is not there');
+      const { status } = (await place.get(allKinds.etcdsnapshots, name)) ?? notYet('not found');
       return status?.phase === 'Complete' ? status : notYet(JSON.stringify(status?.conditions));
     },
     PATIENCE,
   );
 };
 
-/** Adds a finalizer to the Pod, so that it stays after its deletion. The returned function removes the finalizer. */
+/** Adds a finalizer that blocks the Pod's deletion, and returns a function that removes it. */
 const hold = async (place: Place, pod: string): Promise<() => Promise<unknown>> => {
   const held = (finalizers: string[] | null): Promise<string> =>
     place.kubectl(['patch', 'pod', pod, '--type=merge', '-p', JSON.stringify({ metadata: { finalizers } })]);
@@ -88,14 +89,14 @@ const hold = async (place: Place, pod: string): Promise<() => Promise<unknown>> 
 };
 
 const skip = !cluster.local
-  ? 'the test must reach the Pods from here'
+  ? 'needs direct access to the Pods'
   : cluster.s3 === undefined
     ? 'needs an S3 server'
     : false;
 
 describe('an EtcdRestore', { skip }, () => {
   test(
-    'replaces the data of a cluster with TLS and passwords, but never with a damaged or unreadable snapshot',
+    'replaces the data of a cluster with TLS and authentication, but never with a damaged or unreadable snapshot',
     inNamespace('in-place', async (place, t) => {
       const bucket = await bucketIn(cluster, 'e2e-restore-in-place');
       const encryption = { keySecretRef: { name: 'keys' } };
@@ -115,7 +116,7 @@ describe('an EtcdRestore', { skip }, () => {
       await place.kubectl(['patch', 'etcdcluster', 'demo', '--type=merge', '-p', upgrade]);
       await place.apply(rootSecret(NOW));
       await eventually(
-        'it is upgraded',
+        'the cluster is upgraded',
         async () => {
           const images = (await podsOf(place, 'demo')).map(({ spec }) => spec?.containers[0]?.image ?? '');
           if (images.length !== 3 || !images.every((image) => image.endsWith(`v${VERSION}`))) notYet(images.join());
@@ -131,7 +132,8 @@ describe('an EtcdRestore', { skip }, () => {
       const before = await demo.one(NOW, 3);
       const { clusterID } = before;
 
-      // One bit of the snapshot changes, and the cluster keeps serving. The key stays the same, because the encryption covers it too.
+      // With one flipped bit in the snapshot, the cluster keeps serving. The file name must not change, because the
+      // encryption authenticates it too.
       const objects = bucket.open();
       const key = bucket.keyOf(then.artifact?.uri);
       const bytes = Buffer.concat(await Array.fromAsync(objects.read(key)));
@@ -150,7 +152,7 @@ describe('an EtcdRestore', { skip }, () => {
       t.diagnostic(`altered: ${said?.reason}: ${said?.message}`);
       assert.equal(said?.reason, 'SnapshotDamaged');
 
-      // The encryption key is missing. The runtime reports that, waits, and continues when the key is back.
+      // The encryption key is missing. The controller reports this and continues once the key is back.
       await place.kubectl(['delete', 'secret', 'keys']);
       await place.apply(restoreOf('undone', clusterID, { snapshotRef: { name: 'after-the-upgrade' } }));
       const waiting = await inPhase(place, 'undone', 'Verifying', 'SnapshotKeyUnusable');
@@ -158,11 +160,12 @@ describe('an EtcdRestore', { skip }, () => {
       assert.deepEqual((await demo.one(NOW, 3)).members, before.members, 'no member was changed');
       const letGo = await hold(place, (await podOf(place, 'demo-2')).metadata.name);
       await place.apply(secretOfKeys);
-      // Deleting this Pod saves time: the runtime would try again after half a minute in any case.
+      // Deleting the seed Pod skips the controller's retry delay of half a minute.
       const { target = '', incarnation = '' } = (await quorumIn(place, 'demo')).status?.restoring ?? {};
       const restored = incarnationName(target, incarnation);
       await place.kubectl(['delete', 'pod', `${restored}-seed`, '--wait=false', '--ignore-not-found']);
-      // Clients are cut off, the members are being stopped, and then the restored volume is lost. The cluster returns to its old data.
+      // The restored volume is lost while clients are cut off and the members are stopping, so the cluster rolls back
+      // to its old data.
       const switching = await inPhase(place, 'undone', 'Switching');
       assert.equal(switching.verified?.revision, after.revision);
       assert.ok(switching.verified?.hash !== undefined, "etcd's own hash was compared with the manifest's");
@@ -172,24 +175,30 @@ describe('an EtcdRestore', { skip }, () => {
       t.diagnostic(`undone: ${undone.conditions?.[0]?.message}`);
       await ready(place, 'demo', PATIENCE);
       const own = await demo.one(NOW, 3);
-      assert.deepEqual([own.clusterID, own.members], [clusterID, before.members], 'the same members, on their data');
+      assert.deepEqual(
+        [own.clusterID, own.members],
+        [clusterID, before.members],
+        'the same members with their old data',
+      );
       assert.equal(await demo.asRoot(NOW, (root) => heldBy(root, 'later')), 'a mistake');
 
       const { revision } = own;
       const old = (await volumesOf(place, 'demo')).map(({ metadata }) => metadata.name).toSorted();
-      assert.equal(old.length, 3, 'the volume that the restore made is gone');
+      assert.equal(old.length, 3, "the restore's volume is deleted");
       const started = performance.now();
-      // The example as people copy it, with the cluster ID that they have to fill in.
+      // The example as users copy it, with the cluster ID filled in.
       const example = parse(await readFile(EXAMPLE, 'utf8')) as EtcdRestore;
       const asked: EtcdRestore = { ...example, spec: { ...example.spec, clusterID } };
       await place.apply(asked);
       const complete = await inPhase(place, 'back', 'Complete');
       t.diagnostic(`complete ${Math.round(performance.now() - started)} ms after it was applied`);
       const outage = Date.parse(complete.servedAt ?? '') - Date.parse(complete.stoppedAt ?? '');
-      t.diagnostic(`from the last member's end to the restored one's answer: ${outage} ms; lost: ${complete.lost}`);
+      t.diagnostic(
+        `outage from the last member stopping to the restored one responding: ${outage} ms; lost: ${complete.lost}`,
+      );
       await ready(place, 'demo', PATIENCE);
 
-      // The restored data has root's old password. The runtime changes it to that of the Secret.
+      // The restored data has the old root password, which the controller changes to the one in the Secret.
       await demo.takes(NOW, THEN);
       const now = await demo.one(NOW, 3);
       assert.notEqual(now.clusterID, clusterID);
@@ -215,26 +224,26 @@ describe('an EtcdRestore', { skip }, () => {
         complete.lost,
         `revisions ${BigInt(then.revision ?? '0') + 1n} to ${revision} of cluster ${clusterID}`,
       );
-      assert.ok(now.revision > revision + 999_999_999n, 'no revision is given a second time');
+      assert.ok(now.revision > revision + 999_999_999n, 'no revision is reused');
       await assert.rejects(
         demo.asRoot(NOW, (root) => root.countKeys(revision)),
         (error) => error instanceof EtcdError && error.reason === 'Compacted',
-        'who goes on from before is told',
+        'reading an old revision fails as compacted',
       );
       await condition(() => clusterIn(place, 'demo'), 'Accepted', { status: 'True' });
 
-      // The replaced volumes exist as long as the EtcdRestore.
+      // The replaced volumes are kept until the EtcdRestore is deleted.
       assert.deepEqual(complete.before?.volumes, old);
       await place.kubectl(['delete', 'etcdrestores.etcd-operator.cozystack.io', 'back']);
       await eventually(
-        'the replaced volumes are gone',
+        'the replaced volumes are deleted',
         async () => {
           const names = (await volumesOf(place, 'demo')).map(({ metadata }) => metadata.name).toSorted();
           assert.deepEqual(names, pods.map(({ name }) => name).toSorted());
         },
         PATIENCE,
       );
-      // A GitOps tool would apply the EtcdRestore again. Its consent names the former cluster, so the runtime refuses it.
+      // A GitOps tool would reapply the EtcdRestore. It confirms the previous cluster ID, so the controller refuses it.
       await place.apply(restoreOf('back', clusterID, { snapshotRef: { name: 'before-the-upgrade' } }));
       const again = await inPhase(place, 'back', 'Failed');
       assert.equal(again.conditions?.[0]?.reason, 'RestoreRefused');

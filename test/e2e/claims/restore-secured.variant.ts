@@ -1,6 +1,6 @@
 /**
- * Restores an encrypted snapshot of a cluster with the older minor version, mutual TLS and passwords. The new claims have other sizes.
- * Some of them have passwords, and one does not.
+ * Restores an encrypted snapshot of a cluster with the older minor version, mutual TLS and authentication into new
+ * clusters of different sizes, one of which has no `spec.auth`.
  */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
@@ -20,7 +20,7 @@ const PATIENCE = { deadlineMs: 300_000 };
 
 const issued = issuedBy('clients', 'peers');
 
-/** Applies a claim together with its certificates. */
+/** Applies an EtcdCluster together with its certificates. */
 const apply = (place: Place, name: string, spec: Partial<EtcdClusterSpec>): Promise<void> =>
   place.apply(...certificatesOf(place, name), etcdCluster(name, { tls: guards(name), ...spec }));
 
@@ -34,16 +34,16 @@ const asRoot = (place: Place, name: string, ...args: readonly string[]): ReturnT
 
 const authIsOn = (place: Place, name: string): Promise<unknown> =>
   eventually(
-    `${name} asks for passwords`,
-    async () => (await quorumIn(place, name)).status?.authEnabled === true || notYet('it does not'),
+    `${name} requires authentication`,
+    async () => (await quorumIn(place, name)).status?.authEnabled === true || notYet('authentication is disabled'),
     PATIENCE,
   );
 
-describe('a claim that begins with a snapshot of a cluster with passwords and mutual TLS', {
+describe('a cluster restored from a snapshot of a cluster with authentication and mutual TLS', {
   skip: cluster.s3 === undefined ? 'needs an S3 server' : false,
 }, () => {
   test(
-    'has the keys and users of the snapshot, and reports missing passwords in the claim and a wrong encryption key',
+    "has the snapshot's keys and users, and reports a missing spec.auth and a wrong encryption key",
     inNamespace('restore-secured', async (place, t) => {
       const bucket = await bucketIn(cluster, 'e2e-restore-secured');
       const encryption = { keySecretRef: { name: 'keys' } };
@@ -75,7 +75,7 @@ describe('a claim that begins with a snapshot of a cluster with passwords and mu
       const taken = await eventually(
         'the snapshot is complete',
         async () => {
-          const { status } = (await place.get(allKinds.etcdsnapshots, 'guarded')) ?? notYet('it is not there');
+          const { status } = (await place.get(allKinds.etcdsnapshots, 'guarded')) ?? notYet('not found');
           return status?.phase === 'Complete' ? status : notYet(JSON.stringify(status?.conditions));
         },
         PATIENCE,
@@ -85,7 +85,7 @@ describe('a claim that begins with a snapshot of a cluster with passwords and mu
       const objects = bucket.open();
       const stored = Buffer.concat(await Array.fromAsync(objects.read(key)));
       objects.close();
-      assert.equal(stored.indexOf('value-1'), -1, 'the stored object does not show the data');
+      assert.equal(stored.indexOf('value-1'), -1, 'the stored object contains no plaintext');
       await place.kubectl(['delete', 'etcdcluster/source', '--wait=false']);
 
       const from = (keys: string): Partial<EtcdClusterSpec> => ({
@@ -93,7 +93,7 @@ describe('a claim that begins with a snapshot of a cluster with passwords and mu
           restore: { source: { s3: { ...bucket.location, key }, encryption: { keySecretRef: { name: keys } } } },
         },
       });
-      // cert-manager issues the certificates of this cluster while the runtime fills its volume.
+      // cert-manager issues this cluster's certificates while the controller seeds its volume.
       await place.apply(etcdCluster('three', { auth, tls: issued, ...from('keys') }));
       await apply(place, 'silent', { replicas: 1, ...from('keys') });
       await apply(place, 'wrong', { replicas: 1, auth, ...from('other-keys') });
@@ -117,11 +117,7 @@ describe('a claim that begins with a snapshot of a cluster with passwords and mu
       const bare = await secureEtcdctl(place, 'three', certificates('three'), 'get', 'key-0');
       assert.ok(!bare.ok, 'a client without a password cannot read');
       const old = await asRoot(place, 'three', 'get', 'key-0', '--rev', taken.revision ?? '1');
-      assert.match(
-        old.text,
-        /compacted/,
-        'a client that asks for a revision from before the restore learns that it is compacted',
-      );
+      assert.match(old.text, /compacted/, 'reading a revision from before the restore fails as compacted');
       const { restored } = (await quorumIn(place, 'three')).status ?? {};
       assert.ok(BigInt(restored?.revisionAfter ?? '0') > BigInt(taken.revision ?? '0'), JSON.stringify(restored));
 

@@ -1,4 +1,4 @@
-/** A claim that begins with a snapshot. The cluster has all its data, at revisions that no client has seen before. */
+/** A cluster bootstrapped from a snapshot has all of its data, at revisions that no client has seen before. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import type { EtcdSnapshot } from '../../../api/generated/etcdsnapshot.gen.ts';
@@ -23,11 +23,11 @@ import { allKinds, connected, inNamespace } from '../place.ts';
 
 const { cluster } = await connected();
 
-describe('a claim with spec.bootstrap.restore', {
+describe('a cluster with spec.bootstrap.restore', {
   skip: cluster.s3 === undefined ? 'needs an S3 server' : false,
 }, () => {
   test(
-    'has every key of the snapshot on every member, and refuses a snapshot in which one bit was changed',
+    'has every key of the snapshot on every member, and rejects a snapshot with a flipped bit',
     inNamespace('restore', async (place, t) => {
       const bucket = await bucketIn(cluster, 'e2e-restore');
       const s3 = bucket.location;
@@ -46,7 +46,7 @@ describe('a claim with spec.bootstrap.restore', {
       for (const key of keys) await put(place, member, key, `value of ${key}`);
       await place.apply(snapshot);
       const taken = await eventually('the snapshot is complete', async () => {
-        const { status } = (await place.get(allKinds.etcdsnapshots, 'last')) ?? notYet('it is not there');
+        const { status } = (await place.get(allKinds.etcdsnapshots, 'last')) ?? notYet('not found');
         return status?.phase === 'Complete' ? status : notYet(JSON.stringify(status?.conditions));
       });
       const key = bucket.keyOf(taken.artifact?.uri);
@@ -94,11 +94,11 @@ describe('a claim with spec.bootstrap.restore', {
           revision: taken.revision,
         }),
         /compacted/,
-        'a client that asks for a revision from before the restore learns that it is compacted',
+        'reading a revision from before the restore fails as compacted',
       );
 
       assert.equal((await podsOf(place, 'altered')).filter(({ status }) => status?.phase === 'Running').length, 0);
-      assert.ok((await volumesOf(place, 'altered')).length <= 1, 'the runtime has begun with one member only');
+      assert.ok((await volumesOf(place, 'altered')).length <= 1, 'at most one volume was created');
       assert.ok((await membersOf(place, 'altered')).every(({ status }) => status?.memberID === undefined));
     }),
   );

@@ -1,4 +1,4 @@
-/** Changes of a cluster's size by people and autoscalers: up, down, to zero and back. It must stay the same cluster. */
+/** Scaling by users and autoscalers: up, down, to zero and back. The cluster must keep its identity. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { ANNOTATIONS, API_VERSION } from '../../../api/names.ts';
@@ -27,7 +27,7 @@ const scale = (place: Place, name: string, replicas: number): Promise<string> =>
 
 type Scale = { spec: { replicas: number }; status: { replicas: number; selector?: string } };
 
-/** The data that a HorizontalPodAutoscaler reads before it changes the size. */
+/** The scale subresource, as a HorizontalPodAutoscaler reads it. */
 const scaleOf = async (place: Place, name: string): Promise<Scale> =>
   JSON.parse(
     await place.kubectl([
@@ -46,9 +46,9 @@ const dataOf = async (place: Place, name: string): ReturnType<typeof everything>
 
 const seconds = (since: number): string => `${((performance.now() - since) / 1000).toFixed(1)} s`;
 
-describe('the size of a cluster', () => {
+describe('a cluster', () => {
   test(
-    'goes up and down while clients write, then to 0 and back, and stays one cluster with all its data',
+    'scales up and down under write load, then to zero and back, keeping its identity and data',
     inNamespace('scale', async (place, t) => {
       await place.apply(etcdCluster('demo', { replicas: 1 }), etcdCluster('later', { replicas: 0 }));
       await ready(place, 'demo');
@@ -69,34 +69,41 @@ describe('the size of a cluster', () => {
           const after = await oneCluster(place, 'demo', size);
           const { longestGapMs } = writes.sofar();
           t.diagnostic(
-            `${from} → ${size}: ${took}; longest time without a write so far ${longestGapMs} ms; ` +
+            `${from} → ${size}: ${took}; longest write gap so far ${longestGapMs} ms; ` +
               `breaker: ${breaker.tokens()} tokens taken, at least ${breaker.least()} of ${BREAKER_TOKENS} left, ` +
               `${breaker.opened() ? 'opened' : 'closed'}`,
           );
           assert.equal(after.clusterID, clusterID);
           assertSameMembers(before, after);
-          await eventually(`all that is there is ${size} of each, and a majority is protected`, async () => {
-            const parts = [await membersOf(place, 'demo'), await podsOf(place, 'demo'), await volumesOf(place, 'demo')];
-            if (parts.some(({ length }) => length !== size)) notYet(parts.map(({ length }) => length).join(', '));
-            const budget = await place.get(allKinds.poddisruptionbudgets, 'demo');
-            const protectedPods = size === 1 ? undefined : Math.floor(size / 2) + 1;
-            if (budget?.spec?.minAvailable !== protectedPods) notYet(`minAvailable is ${budget?.spec?.minAvailable}`);
-          });
+          await eventually(
+            `there are ${size} members, Pods and volumes, and the PodDisruptionBudget protects a majority`,
+            async () => {
+              const parts = [
+                await membersOf(place, 'demo'),
+                await podsOf(place, 'demo'),
+                await volumesOf(place, 'demo'),
+              ];
+              if (parts.some(({ length }) => length !== size)) notYet(parts.map(({ length }) => length).join(', '));
+              const budget = await place.get(allKinds.poddisruptionbudgets, 'demo');
+              const protectedPods = size === 1 ? undefined : Math.floor(size / 2) + 1;
+              if (budget?.spec?.minAvailable !== protectedPods) notYet(`minAvailable is ${budget?.spec?.minAvailable}`);
+            },
+          );
           if (size === 5) {
             const notes = (await volumesOf(place, 'demo')).map(({ metadata }) => metadata.annotations);
             assert.ok(
               notes.some((note) => note?.[ANNOTATIONS.madeEarly] === 'used'),
-              'a volume was made early',
+              'a volume was provisioned early',
             );
           }
           before = after;
         }
         const written = await writes.stop();
-        t.diagnostic(`writes: ${JSON.stringify(written)}; ${membership.looks()} looks at the members`);
+        t.diagnostic(`writes: ${JSON.stringify(written)}; ${membership.looks()} membership samples`);
         assert.deepEqual(written.lost, []);
         assert.ok(written.longestGapMs < 3_000, `clients waited ${written.longestGapMs} ms`);
-        assert.equal(membership.mostLearners(), 1, 'learners that etcd listed at a time');
-        assert.deepEqual(membership.clusterIDs(), [clusterID], 'cluster IDs that members answered with');
+        assert.equal(membership.mostLearners(), 1, 'maximum number of concurrent learners');
+        assert.deepEqual(membership.clusterIDs(), [clusterID], 'cluster IDs reported by the members');
         const recorded = records.happenings
           .filter(({ object }) => object.metadata.name === 'demo')
           .map(({ object }) => (object as Awaited<ReturnType<typeof quorumIn>>).status);
@@ -107,7 +114,7 @@ describe('the size of a cluster', () => {
       await t.test('read by an autoscaler', async () => {
         const { spec, status } = await scaleOf(place, 'demo');
         assert.deepEqual([spec.replicas, status.replicas], [3, 3]);
-        assert.ok(status.selector, 'without a selector an autoscaler does nothing');
+        assert.ok(status.selector, 'an autoscaler requires a selector');
         const selected = await place.list(allKinds.pods, status.selector);
         assert.deepEqual(namesOf(selected), [...before.members.keys()].toSorted());
       });
@@ -117,11 +124,11 @@ describe('the size of a cluster', () => {
         const data = await dataOf(place, 'demo');
         const stopping = performance.now();
         await scale(place, 'demo', 0);
-        await eventually('it is paused', async () => {
+        await eventually('the cluster is paused', async () => {
           const { status } = await clusterIn(place, 'demo');
-          if (status?.phase !== 'Paused') notYet(`it is ${status?.phase}`);
+          if (status?.phase !== 'Paused') notYet(`the phase is ${status?.phase}`);
           const pods = await podsOf(place, 'demo');
-          if (pods.length > 0) notYet(`${pods.length} Pods are there`);
+          if (pods.length > 0) notYet(`${pods.length} Pods still exist`);
         });
         t.diagnostic(`3 → 0: ${seconds(stopping)}`);
         assert.deepEqual(uidsOf(await volumesOf(place, 'demo')), volumes);
@@ -139,7 +146,7 @@ describe('the size of a cluster', () => {
       await t.test('up from zero for the first time', async () => {
         const { status } = await clusterIn(place, 'later');
         assert.equal(status?.phase, 'Paused');
-        assert.equal(status?.clusterID, undefined, 'no other cluster was formed');
+        assert.equal(status?.clusterID, undefined, 'the cluster has not been bootstrapped');
         const running = (await leftovers(place, 'later')).filter((name) => /^(Pod|PersistentVolumeClaim) /.test(name));
         assert.deepEqual(running, []);
         await scale(place, 'later', 1);
@@ -150,7 +157,7 @@ describe('the size of a cluster', () => {
   );
 });
 
-/** Checks that members that stay keep their names and member IDs, and that no more members changed than necessary. */
+/** Asserts that the remaining members keep their names and IDs, and that no more members changed than necessary. */
 const assertSameMembers = (before: Identity, after: Identity): void => {
   const shared = [...after.members.keys()].filter((pod) => before.members.has(pod));
   assert.equal(

@@ -25,9 +25,9 @@ const snapshot = (name: string, destination: EtcdSnapshotSpec['destination'], of
 
 const ended = (place: Place, name: string): Promise<NonNullable<EtcdSnapshot['status']>> =>
   eventually(
-    `snapshot ${name} has come to an end`,
+    `snapshot ${name} has finished`,
     async () => {
-      const { status } = (await place.get(allKinds.etcdsnapshots, name)) ?? notYet('it is not there');
+      const { status } = (await place.get(allKinds.etcdsnapshots, name)) ?? notYet('not found');
       const ready = status?.conditions?.find(({ type }) => type === 'Ready');
       if (status?.phase !== 'Complete' && status?.phase !== 'Failed') {
         notYet(`${status?.phase}: ${ready?.reason} ${ready?.message}`);
@@ -38,15 +38,15 @@ const ended = (place: Place, name: string): Promise<NonNullable<EtcdSnapshot['st
   );
 
 const waits = (place: Place, name: string, reason: string): Promise<void> =>
-  eventually(`snapshot ${name} waits for ${reason}`, async () => {
-    const { status } = (await place.get(allKinds.etcdsnapshots, name)) ?? notYet('it is not there');
+  eventually(`snapshot ${name} is pending with reason ${reason}`, async () => {
+    const { status } = (await place.get(allKinds.etcdsnapshots, name)) ?? notYet('not found');
     const ready = status?.conditions?.find(({ type }) => type === 'Ready');
     if (status?.phase !== 'Pending' || ready?.reason !== reason) notYet(`${status?.phase} ${ready?.reason}`);
   });
 
-/** Names of the snapshots that the schedule has made. */
+/** Waits for the schedule to create `count` snapshots, and returns their names. */
 const scheduled = (place: Place, count: number): Promise<string[]> =>
-  eventually(`the schedule has made ${count}`, async () => {
+  eventually(`the schedule has created ${count} snapshots`, async () => {
     const made = await place.list(allKinds.etcdsnapshots, `${SCHEDULE_LABEL}=nightly`);
     if (made.length < count) notYet(`${made.length}`);
     return made.map(({ metadata }) => metadata.name);
@@ -54,7 +54,7 @@ const scheduled = (place: Place, count: number): Promise<string[]> =>
 
 describe('an EtcdSnapshot', { skip: cluster.s3 === undefined ? 'needs an S3 server' : false }, () => {
   test(
-    'copies data from a follower to a bucket or a volume, with a manifest, or reports why it failed or waits',
+    'copies data from a follower to a bucket or a volume, with a manifest, or reports why it failed or is pending',
     inNamespace('snapshot', async (place, t) => {
       const bucket = await bucketIn(cluster, 'e2e-snapshots');
       const to = (change: object = {}): EtcdSnapshotSpec['destination'] => ({
@@ -108,11 +108,11 @@ describe('an EtcdSnapshot', { skip: cluster.s3 === undefined ? 'needs an S3 serv
       ] as const) {
         const { phase, conditions } = await ended(place, name);
         assert.deepEqual([phase, conditions?.[0]?.reason], ['Failed', reason], name);
-        assert.ok(!JSON.stringify(conditions).includes('not-the-key'), 'the conditions have no secret');
+        assert.ok(!JSON.stringify(conditions).includes('not-the-key'), 'the conditions do not contain the secret key');
       }
       await waits(place, 'nobody', 'ClusterNotFound');
-      await eventually('a Secret that is missing is named', async () => {
-        const { status } = (await place.get(allKinds.etcdsnapshots, 'no-secret')) ?? notYet('it is not there');
+      await eventually('the condition names the missing Secret', async () => {
+        const { status } = (await place.get(allKinds.etcdsnapshots, 'no-secret')) ?? notYet('not found');
         const { reason, message } = status?.conditions?.[0] ?? notYet('no condition');
         if (reason !== 'SnapshotJobWaiting' || !message?.includes('absent')) notYet(`${reason}: ${message}`);
       });
@@ -122,7 +122,8 @@ describe('an EtcdSnapshot', { skip: cluster.s3 === undefined ? 'needs an S3 serv
       );
       assert.match(refused, /the spec of an EtcdSnapshot is immutable/);
 
-      // A schedule takes the first snapshot at once. After a second one with its label, retention deletes the first.
+      // A schedule takes its first snapshot immediately. Retention deletes it once a second one has the schedule's
+      // label.
       const schedule: EtcdSnapshotSchedule = {
         apiVersion: API_VERSION,
         kind: 'EtcdSnapshotSchedule',
@@ -139,8 +140,8 @@ describe('an EtcdSnapshot', { skip: cluster.s3 === undefined ? 'needs an S3 serv
       const [first] = await scheduled(place, 1);
       assert.ok(first !== undefined);
       const { artifact } = await ended(place, first);
-      await eventually('the schedule knows that there is a good backup', async () => {
-        const { status } = (await place.get(allKinds.etcdsnapshotschedules, 'nightly')) ?? notYet('it is not there');
+      await eventually('the schedule reports a healthy backup', async () => {
+        const { status } = (await place.get(allKinds.etcdsnapshotschedules, 'nightly')) ?? notYet('not found');
         const healthy = status?.conditions?.find(({ type }) => type === 'BackupHealthy');
         if (healthy?.status !== 'True') notYet(JSON.stringify(status));
       });
@@ -149,12 +150,12 @@ describe('an EtcdSnapshot', { skip: cluster.s3 === undefined ? 'needs an S3 serv
       const { retention } = await ended(place, 'nightly-2');
       assert.deepEqual(retention?.removed, [first]);
       assert.equal(retention?.count, 1);
-      await eventually('the record of what was removed is gone', async () => {
-        if ((await place.get(allKinds.etcdsnapshots, first)) !== undefined) notYet('it is still there');
+      await eventually('the pruned EtcdSnapshot is deleted', async () => {
+        if ((await place.get(allKinds.etcdsnapshots, first)) !== undefined) notYet('it still exists');
       });
       const left = bucket.open();
       assert.equal(await left.find(bucket.keyOf(artifact?.uri)), undefined);
-      assert.ok((await left.find(key)) !== undefined, 'retention keeps the snapshot that a person asked for');
+      assert.ok((await left.find(key)) !== undefined, 'retention keeps the on-demand snapshot');
       left.close();
 
       const slices = await place.list(

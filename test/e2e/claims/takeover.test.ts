@@ -1,4 +1,4 @@
-/** Clusters that ran before this operator was there are taken over while clients write: no write is lost, and the way back is open. */
+/** Takes over existing clusters under write load. No write may be lost, and the takeover must be reversible. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { ANNOTATIONS } from '../../../api/names.ts';
@@ -23,9 +23,9 @@ import { variant } from '../variants.ts';
 
 const KEYS = 20_000;
 
-describe('a cluster that ran before', () => {
+describe('an existing cluster', () => {
   test(
-    'as a StatefulSet is taken over with all its data, given back, and taken over again',
+    'in a StatefulSet is taken over with all its data, handed back, and taken over again',
     inNamespace('takeover', async (place, t) => {
       await oldCluster(place, 'mydb', OLDER_VERSION);
       const [first] = await place.list(allKinds.pods, 'app=mydb');
@@ -55,15 +55,15 @@ describe('a cluster that ran before', () => {
       await edit(place, 'prod', { service: 'mydb', clusterID: null, keepOldMembers: null });
       await untilAsked(place, 'prod');
       assert.equal((await podsOf(place, 'prod')).filter(({ metadata }) => !metadata.deletionTimestamp).length, 0);
-      t.diagnostic(`they left again in ${Math.round(performance.now() - began)} ms`);
+      t.diagnostic(`the new members were removed in ${Math.round(performance.now() - began)} ms`);
 
       await joined();
-      // The clients keep the name of their Service, and it leads them to the new members.
+      // Clients keep using their Service, which now routes to the new members.
       await leadToNewMembers(place, 'mydb-client');
       began = performance.now();
       await edit(place, 'prod', { keepOldMembers: null });
       await oldMembersLeft(place, 'prod', 0);
-      t.diagnostic(`3 old members left in ${Math.round(performance.now() - began)} ms`);
+      t.diagnostic(`3 old members were removed in ${Math.round(performance.now() - began)} ms`);
       await place.kubectl(['delete', 'statefulset', 'mydb']);
 
       await servedThroughout(writes, t);
@@ -75,7 +75,7 @@ describe('a cluster that ran before', () => {
   );
 
   variant(
-    'with the Go operator of this API is taken over under the same names',
+    'of cozystack/etcd-operator is taken over under the same names',
     inNamespace('takeover-go', async (place, t) => {
       const names = await claimOfGoOperator(place, etcdCluster('prod'));
       try {

@@ -1,4 +1,4 @@
-/** People copy the manifests of examples/ with TLS, and the commands of docs/ for them. Both have to work as they are. */
+/** Users copy the TLS manifests in examples/ and the related commands in docs/, so both must work unmodified. */
 import assert from 'node:assert/strict';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -21,21 +21,21 @@ const shown = async (file: string, after: string, language: string): Promise<str
   const text = await readFile(join(root, 'docs/guides', file), 'utf8');
   const [, rest = ''] = text.split(after);
   const [, block] = new RegExp(`\`\`\`${language}\n(.*?)\`\`\``, 's').exec(rest) ?? [];
-  assert.ok(block, `docs/guides/${file} shows ${language} after "${after}"`);
+  assert.ok(block, `docs/guides/${file} has a ${language} block after "${after}"`);
   return block;
 };
 
 const ended = (place: Place, pod: string): Promise<string> =>
   eventually(
-    `Pod ${pod} ends`,
+    `Pod ${pod} has terminated`,
     async () => {
       const phase = (await place.get(allKinds.pods, pod))?.status?.phase;
-      return phase === 'Succeeded' || phase === 'Failed' ? phase : notYet(`it is ${phase}`);
+      return phase === 'Succeeded' || phase === 'Failed' ? phase : notYet(`the phase is ${phase}`);
     },
     { deadlineMs: 120_000 },
   );
 
-/** The Pod of docs/guides/clients.md. If `anonymous` is true, it has no certificate. */
+/** The client Pod from docs/guides/clients.md, without its certificate if `anonymous` is true. */
 const clientOf = async (anonymous: boolean): Promise<string> => {
   const pod = await shown('clients.md', '# Connecting clients', 'yaml');
   if (!anonymous) return pod;
@@ -47,7 +47,7 @@ const clientOf = async (anonymous: boolean): Promise<string> => {
 
 const asksForPasswords = (place: Place, name: string): Promise<void> =>
   eventually(
-    `${name} asks for passwords`,
+    `${name} requires authentication`,
     async () => {
       const { authEnabled } = (await clusterIn(place, name)).status ?? {};
       if (authEnabled !== true) notYet(`authEnabled is ${authEnabled}`);
@@ -55,7 +55,7 @@ const asksForPasswords = (place: Place, name: string): Promise<void> =>
     { deadlineMs: 180_000 },
   );
 
-/** Runs a script of the docs on this machine. It reaches the Pods by IP addresses, which are in no certificate. */
+/** Runs a script from the docs on the host. It skips server verification, because Pod IPs are in no certificate. */
 const asRoot = async (place: Place, name: string, script: string): Promise<void> => {
   const [pod] = await podsOf(place, name);
   const scratch = await mkdtemp(join(tmpdir(), 'as-root-'));
@@ -91,7 +91,7 @@ const rootSecret = (name: string, password: string): KubeObject =>
 
 describe('examples/ with TLS', () => {
   test(
-    'tls-cert-manager.yaml: applications connect with the data of status.connection, but only with a certificate, and no private key outlives the cluster',
+    'tls-cert-manager.yaml: applications connect using status.connection, but only with a certificate, and no private key outlives the cluster',
     inNamespace('tls-issued', async (place) => {
       await place.kubectl(['apply', '-f', join(root, 'examples/tls-cert-manager.yaml')]);
       await ready(place, 'secured', { deadlineMs: 240_000 });
@@ -108,7 +108,8 @@ describe('examples/ with TLS', () => {
       assert.equal(phase, 'Succeeded', await place.kubectl(['logs', 'etcdctl']));
       assert.equal(refused, 'Failed', await place.kubectl(['logs', 'anonymous']));
 
-      // With passwords, the same Pod may do nothing until a person adds its user as docs/guides/clients.md describes.
+      // With authentication enabled, the same Pod is denied until its user is added as described in
+      // docs/guides/clients.md.
       await place.apply(rootSecret('demo-root', 'sesame'));
       const auth = { enabled: true, rootCredentialsSecretRef: { name: 'demo-root' } };
       await place.kubectl([
@@ -129,14 +130,14 @@ describe('examples/ with TLS', () => {
         assert.equal(phaseOfKnown, 'Succeeded', await place.kubectl(['logs', 'known']));
       }
 
-      // All objects must go, even the private keys, which cert-manager itself would not delete.
+      // Everything must be deleted, including the private keys, which cert-manager itself would leave behind.
       await place.kubectl(['delete', 'etcdcluster', 'secured', '--wait=false']);
       await nothingLeft(place, 'secured');
     }),
   );
 
   variant(
-    "tls-auth.yaml: etcd requires root's password, which is in the Secret",
+    'tls-auth.yaml: etcd requires the root password from the Secret',
     inNamespace('tls-auth', async (place) => {
       await place.kubectl(['apply', '-f', join(root, 'examples/tls-auth.yaml')]);
       await ready(place, 'guests');
@@ -153,10 +154,10 @@ describe('examples/ with TLS', () => {
   );
 
   variant(
-    'tls-own-secrets.yaml: the Secrets from the script in docs/guides/tls.md work, even if they are made after the claim',
+    'tls-own-secrets.yaml: the Secrets from the script in docs/guides/tls.md work, even if they are created after the EtcdCluster',
     inNamespace('tls-own', async (place) => {
       await place.kubectl(['apply', '-f', join(root, 'examples/tls-own-secrets.yaml')]);
-      const waiting = await eventually('the claim says what it waits for', async () => {
+      const waiting = await eventually('the EtcdCluster reports what it is waiting for', async () => {
         const condition = conditionOf(await clusterIn(place, 'own'), 'CertificatesValid');
         return condition?.status === 'False' ? condition : notYet(`CertificatesValid is ${condition?.status}`);
       });

@@ -1,4 +1,4 @@
-/** TLS: each mode that a claim can ask for, wrong Secrets, and renewed certificates. */
+/** Every TLS mode, invalid Secrets, and certificate renewal. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { PORTS } from '../../../api/names.ts';
@@ -14,7 +14,7 @@ import { type Flags, secureEtcdctl } from '../secure-client.ts';
 import { secureTraffic, type Way } from '../secure-traffic.ts';
 import { variant } from '../variants.ts';
 
-/** Room for data in memory, because a new member reserves 64 MiB for its log. */
+/** Large enough for a new member, which preallocates 64 MiB for its WAL. */
 const roomy = { medium: 'Memory', size: '256Mi' } as const;
 
 const MODES = ['off', 'own', 'cm'] as const;
@@ -64,14 +64,15 @@ const flagsOf = (mode: Mode, cluster: string, mutual: boolean): Flags => {
 
 describe('TLS', () => {
   variant(
-    'each of nine combinations of client and peer TLS forms a cluster that serves etcdctl, and mutual TLS refuses a client without a certificate',
+    'all nine combinations of client and peer TLS serve etcdctl, and mutual TLS rejects a client without a certificate',
     inNamespace('tls', async (place) => {
       await place.apply(...issuers('clients'), ...issuers('peers'));
       const combinations = MODES.flatMap((client) => MODES.map((peer) => ({ client, peer })));
       await Promise.all(
         combinations.map(async ({ client, peer }) => {
           const name = `c-${client}-p-${peer}`;
-          // Three members and mutual TLS only if client and peer TLS are of the same kind. For the other combinations one member is enough.
+          // Use three members and mutual TLS only if client and peer TLS have the same mode. One member is enough for
+          // the other combinations.
           const replicas = client === peer && client !== 'off' ? 3 : 1;
           const mutual = replicas === 3;
           await bring(place, name);
@@ -99,7 +100,7 @@ describe('TLS', () => {
   );
 
   variant(
-    'each wrong Secret has its own reason, no Pod starts with it, and the right Secret starts the cluster',
+    'each invalid Secret has its own reason and starts no Pod, and a valid Secret starts the cluster',
     inNamespace('tls-wrong', async (place) => {
       const of = { cluster: 'demo', namespace: place.namespace };
       const good = serverIdentity(clients, of);
@@ -135,7 +136,7 @@ describe('TLS', () => {
         ],
       ];
       for (const [reason, secret] of cases) {
-        // The type of a Secret cannot change, so delete it first.
+        // A Secret's type is immutable, so delete it first.
         await place.kubectl(['delete', 'secret', 'demo-own-server', '--ignore-not-found']);
         if (secret !== undefined) await place.apply(secret);
         await condition(
@@ -148,7 +149,7 @@ describe('TLS', () => {
       }
       await place.kubectl(['delete', 'secret', 'demo-own-server']);
       await place.apply(tlsSecret('demo-own-server', good, clients.certificate));
-      await eventually('a Pod is made', async () => (await podsOf(place, 'demo')).length > 0 || notYet('no Pod'), {
+      await eventually('a Pod is created', async () => (await podsOf(place, 'demo')).length > 0 || notYet('no Pod'), {
         deadlineMs: 5_000,
       });
       await ready(place, 'demo', { deadlineMs: 240_000 });
@@ -156,7 +157,7 @@ describe('TLS', () => {
   );
 
   test(
-    'members and runtime use a renewed certificate without a restart',
+    'the members and the controller use a renewed certificate without a restart',
     inNamespace('tls-renew', async (place) => {
       await bring(place, 'demo');
       await place.apply(
@@ -178,7 +179,7 @@ describe('TLS', () => {
         tlsSecret('demo-own-client', clientIdentity(clients, longer), clients.certificate),
         tlsSecret('demo-own-peer', peerIdentity(peers, of, longer), peers.certificate),
       );
-      await eventually('the new end is told', async () => {
+      await eventually('the new expiry time is reported', async () => {
         const now = (await quorumIn(place, 'demo')).status?.certificatesExpireAt;
         if (now === expiry) notYet(String(now));
       });
@@ -191,14 +192,14 @@ describe('TLS', () => {
         assert.equal(
           pod?.status?.containerStatuses?.[0]?.restartCount,
           restarts,
-          'no Pod was made anew, no container restarted',
+          'no Pod was recreated and no container restarted',
         );
       }
     }),
   );
 
   test(
-    'one edit changes a cluster to TLS while clients write: members stay the same, and a client that tries both ways always succeeds',
+    'one edit enables TLS under write load: the members stay the same, and a client that tries both schemes always succeeds',
     inNamespace('tls-on', async (place) => {
       await bring(place, 'demo');
       await place.apply(etcdCluster('demo', {}));
@@ -224,7 +225,7 @@ describe('TLS', () => {
         }
       };
       await eventually(
-        'every member is listed by https',
+        'every member has an https peer URL',
         async () => {
           const urls = await urlsOfMembers();
           if (urls.length < 3 || !urls.every((url) => url.startsWith('https:'))) notYet(urls.join(', '));

@@ -1,7 +1,8 @@
 /**
- * Members with wrong data. With its locked configuration, etcd refuses an empty disk, but it runs on another cluster's data without an
- * error. So the runtime checks the identity of each start before clients can connect. If only the container restarts, the Service
- * stops sending clients as soon as the Pod is not ready. The tests change the volumes on the disks of the nodes.
+ * Members with the wrong data. With its locked configuration etcd refuses to start on an empty disk, but it runs on
+ * another cluster's data without an error, so the controller verifies the identity after every start before clients can
+ * connect. If only the container restarts, the Service stops routing to the Pod as soon as it is not ready. The tests
+ * modify the volumes on the nodes' disks.
  */
 import assert from 'node:assert/strict';
 import { mkdtemp, rm } from 'node:fs/promises';
@@ -39,7 +40,7 @@ const endpointHistory = (place: Place, name: string): Promise<History<EndpointSl
     labelSelector: `kubernetes.io/service-name=${clientServiceName(name)}`,
   });
 
-/** Whether `pod` was open to clients in any state of the Service at or after the moment `fromMs`. */
+/** Whether `pod` was a ready endpoint of the Service at any time from `fromMs` on. */
 const wasOpen = (history: History<EndpointSlice>, pod: string, fromMs: number): boolean =>
   history.happenings.some(
     ({ object, atMs }) =>
@@ -49,7 +50,7 @@ const wasOpen = (history: History<EndpointSlice>, pod: string, fromMs: number): 
       ),
   );
 
-/** When the Service first stopped sending clients to the Pod, in milliseconds since the history began. */
+/** When the Pod first stopped being a ready endpoint, in milliseconds since the recording started. */
 const closedAt = (history: History<EndpointSlice>, pod: string): number | undefined => {
   let open = false;
   for (const { object, atMs } of history.happenings) {
@@ -65,12 +66,12 @@ const closedAt = (history: History<EndpointSlice>, pod: string): number | undefi
 const isReady = async (place: Place, member: string): Promise<boolean> =>
   conditionOf(await memberIn(place, member), 'Ready')?.status === 'True';
 
-/** Copies the data of a paused cluster. The same member must not run twice. */
+/** Pauses a cluster and copies its data, so that the same member never runs twice. */
 const dataOf = async (place: Place, name: string, folder: string): Promise<{ copy: string; incarnation: string }> => {
   const volume = await volumeOf(place, `${name}-0`);
   await place.kubectl(['scale', `etcdcluster/${name}`, '--replicas=0']);
   await eventually('the other cluster is paused', async () => {
-    if ((await place.get(allKinds.pods, volume.incarnation)) !== undefined) notYet('its Pod is there');
+    if ((await place.get(allKinds.pods, volume.incarnation)) !== undefined) notYet('its Pod still exists');
   });
   const copy = join(folder, 'data');
   await copyOf(volume, copy);
@@ -89,9 +90,9 @@ type Scene = {
 };
 
 /**
- * Takes a follower while a client writes. Afterwards the cluster has to be the same as before, no write may be lost, and clients may not
- * have waited long.
- * @param mayLoseOwn whether writes may be lost that this Pod acknowledged
+ * Runs `body` against a follower under write load. Afterwards the cluster must be unchanged, with no lost writes and no
+ * long outage.
+ * @param mayLoseOwn whether writes acknowledged by the follower's Pod may be lost
  */
 const withFollower = async (
   { place, t }: { readonly place: Place; readonly t: TestContext },
@@ -110,13 +111,14 @@ const withFollower = async (
   assert.deepEqual(await oneCluster(place, 'demo', 3), before);
   await servedThroughout(writes, t, ({ pod }) => mayLoseOwn && pod === victim.metadata.name);
   await history.stop();
-  assert.equal(history.gaps(), 0, 'the watch of the Service saw everything');
+  assert.equal(history.gaps(), 0, 'the EndpointSlice watch missed no events');
 };
 
-/** The Pod was closed to clients, and never opened again. */
+/** Asserts that the Pod was removed from the ready endpoints and never added back. */
 const staysClosed = ({ history, victim }: Scene): void => {
-  const closed = closedAt(history, victim.metadata.name) ?? assert.fail('it was never closed to clients');
-  assert.ok(!wasOpen(history, victim.metadata.name, closed + 1), 'the Pod was open to clients again');
+  const closed =
+    closedAt(history, victim.metadata.name) ?? assert.fail('the Pod was never removed from the ready endpoints');
+  assert.ok(!wasOpen(history, victim.metadata.name, closed + 1), 'the Pod became a ready endpoint again');
 };
 
 const emptiedBeforeRestart = async (setup: Scene): Promise<void> => {
@@ -137,7 +139,7 @@ const emptiedBeforeRestart = async (setup: Scene): Promise<void> => {
   staysClosed(setup);
   assert.equal((await openPods(place, 'demo')).length, 2);
   assert.equal((await volumesOf(place, 'demo')).length, 3, 'its volume is kept');
-  // No change in Kubernetes is necessary: the next start of the container finds the data.
+  // Nothing has to change in Kubernetes, because the container finds the data on its next restart.
   await putBack(volume, aside);
 };
 
@@ -182,16 +184,22 @@ const foreignData = async (setup: Scene, how: How, other: { copy: string; cluste
   t.diagnostic(`EtcdCluster: Stalled ${stalled.reason}: ${stalled.message}`);
   await eventually('its Pod is stopped', async () => {
     const pod = await place.get(allKinds.pods, victim.metadata.name);
-    if (pod !== undefined && pod.metadata.deletionTimestamp === undefined) notYet('it runs');
+    if (pod !== undefined && pod.metadata.deletionTimestamp === undefined) notYet('it is still running');
   });
-  t.diagnostic(`it answered with foreign data ${spy.foreign()} times, to clients ${spy.servedAt.length} times`);
+  t.diagnostic(
+    `it responded with foreign data ${spy.foreign()} times, ${spy.servedAt.length} of them as a ready endpoint`,
+  );
   assert.deepEqual(
     spy.servedAt.filter((at) => how === 'pod' || at > (spy.closedAt(victim.metadata.name) ?? 0)),
     [],
-    'answers from foreign data through the client Service',
+    'responses with foreign data through the client Service',
   );
   staysClosed(setup);
-  assert.equal(conditionOf(await clusterIn(place, 'demo'), 'Available')?.status, 'True', 'the others serve');
+  assert.equal(
+    conditionOf(await clusterIn(place, 'demo'), 'Available')?.status,
+    'True',
+    'the other members keep serving',
+  );
   assert.equal((await volumesOf(place, 'demo')).length, 3, 'its volume is kept');
   for (const pod of await openPods(place, 'demo')) {
     const [open] = reachable([(await place.get(allKinds.pods, pod)) ?? notYet(`${pod} is gone`)]);
@@ -200,18 +208,15 @@ const foreignData = async (setup: Scene, how: How, other: { copy: string; cluste
   }
 
   await putBack(volume, aside);
-  assert.ok(
-    !(await isReady(place, follower)),
-    'the runtime starts no Pod before a person asks for it with the retry annotation',
-  );
+  assert.ok(!(await isReady(place, follower)), 'the controller starts no Pod until the retry annotation is set');
   await place.kubectl(['annotate', 'etcdmember', follower, `${ANNOTATIONS.retry}=true`]);
   await ready(place, 'demo', { deadlineMs: 120_000 });
   assert.equal(
     (await memberIn(place, follower)).metadata.annotations?.[ANNOTATIONS.retry],
     undefined,
-    'the runtime removes the retry annotation',
+    'the controller removes the retry annotation',
   );
-  // Crossplane writes Ready apart from the other conditions, so these can be older for a moment.
+  // Crossplane writes Ready separately from the other conditions, so they can lag briefly.
   await condition(() => clusterIn(place, 'demo'), 'Stalled', { status: 'False' });
 };
 
@@ -233,7 +238,7 @@ test(
   inNamespace('volume', async (place, t) => {
     await Promise.all([place.apply(etcdCluster('demo')), place.apply(etcdCluster('other', { replicas: 1 }))]);
     await Promise.all([ready(place, 'demo'), ready(place, 'other')]);
-    // The data of a cluster of one can start alone, so only the operator keeps it from serving.
+    // The data of a single-member cluster can start on its own, so only the operator prevents it from serving.
     const [address = { name: '', ip: '' }] = reachable([await podOf(place, 'other-0')]);
     await put(place, address, 'secret-of-other', 'foreign');
     const { clusterID } = await selfOf(place, address);
@@ -241,10 +246,12 @@ test(
     try {
       const other = { ...(await dataOf(place, 'other', folder)), clusterID };
       const here = { place, t };
-      await onSameCluster(here, 'never serves if it was emptied before its container restarts, and says so', (own) =>
-        withFollower({ place, t: own }, emptiedBeforeRestart),
+      await onSameCluster(
+        here,
+        'reports VolumeEmpty and never serves if the volume was emptied before a container restart',
+        (own) => withFollower({ place, t: own }, emptiedBeforeRestart),
       );
-      await onSameCluster(here, 'never serves if it was emptied before its Pod was made again', (own) =>
+      await onSameCluster(here, 'never serves if the volume was emptied before its Pod was recreated', (own) =>
         withFollower({ place, t: own }, emptiedBeforeNewPod),
       );
       await onSameCluster(
@@ -252,8 +259,9 @@ test(
         'is stopped before it serves clients if its new Pod finds the data of another cluster',
         (own) => withFollower({ place, t: own }, (setup) => foreignData(setup, 'pod', other)),
       );
-      // Kubelet and API server need some time until the Service knows that a container ended. The next start can be faster
-      // (decision 2). In that time only the Pod itself could refuse clients, and it loses what they write.
+      // A container can restart faster than the kubelet and API server remove it from the Service (see
+      // docs/design/bootstrap.md#identity-verification-after-a-restart). During that window only the Pod itself could
+      // reject clients, and the writes that it accepts are lost.
       await onSameCluster(here, 'is stopped if its restarted container finds the data of another cluster', (own) =>
         withFollower({ place, t: own }, (setup) => foreignData(setup, 'container', other), true),
       );

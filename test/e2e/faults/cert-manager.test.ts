@@ -1,4 +1,4 @@
-/** cert-manager is stopped, then uninstalled with its definitions and all their objects, and then installed again. */
+/** cert-manager is stopped, then uninstalled with its CRDs and all their objects, and then reinstalled. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { certificateSecretName, LABELS } from '../../../api/names.ts';
@@ -28,7 +28,7 @@ type Stored = {
   metadata: { namespace?: string; name: string; labels?: object; annotations?: object; ownerReferences?: unknown };
 };
 
-/** All objects of cert-manager's kinds that people made. Crossplane makes those of our clusters again. */
+/** All user-created cert-manager objects. Crossplane recreates those that belong to our clusters. */
 const madeByPeople = async (): Promise<string> => {
   const { items } = JSON.parse(await adminKubectl(['get', KINDS, '-A', '-o', 'json'])) as { items: Stored[] };
   return JSON.stringify({
@@ -55,7 +55,7 @@ const uninstalled = async (): Promise<void> => {
 const installed = async (made: string): Promise<void> => {
   await applyAddon('cert-manager');
   await scaled(1);
-  // Other tests may have deleted their namespaces meanwhile. kubectl then still applies all other objects.
+  // Other tests may have deleted their namespaces in the meantime. kubectl still applies the remaining objects.
   await adminKubectl(['apply', '-f', '-'], made).catch((error: unknown) => {
     if (!/NotFound|not found|being terminated/.test(String(error))) throw error;
   });
@@ -73,14 +73,14 @@ const identity = async (place: Place): Promise<object> => ({
 
 const waits = async (place: Place, name: string, reason: 'CertificateNotIssued' | 'CertManagerNotInstalled') => {
   const wanted = { status: 'False', reason, words: /cert-manager/ } as const;
-  // If a definition is deleted during a request of Crossplane, Crossplane waits for two minutes for its objects.
+  // If a CRD is deleted while Crossplane is requesting its objects, the request hangs for two minutes.
   await condition(() => clusterIn(place, name), 'CertificatesValid', wanted, { deadlineMs: 300_000 });
   assert.deepEqual(await podsOf(place, name), [], `no Pod of ${name} starts without certificates`);
 };
 
-describe('without cert-manager', { skip: !cluster.local && "the cluster is somebody else's" }, () => {
+describe('without cert-manager', { skip: !cluster.local && 'needs the local cluster' }, () => {
   test(
-    'running clusters serve and grow, and new ones report that they wait for cert-manager and form when it is back',
+    'running clusters serve and scale up, and new ones report that they are waiting and bootstrap once it is back',
     inNamespace('no-cm', async (place, t) => {
       await place.apply(...issuers('clients'), ...issuers('members'));
       await place.apply(etcdCluster('runs', { tls }));
@@ -110,11 +110,11 @@ describe('without cert-manager', { skip: !cluster.local && "the cluster is someb
             { deadlineMs: 300_000 },
           ),
         ]);
-        assert.deepEqual(await certificatesIn(place), issued, 'the Secrets stay');
+        assert.deepEqual(await certificatesIn(place), issued, 'the Secrets are kept');
         assert.deepEqual(await identity(place), before, 'nothing restarts');
         await place.kubectl(['scale', 'etcdcluster/runs', '--replicas=4']);
         await eventually(
-          'a member is added with the certificates that there are',
+          'a member is added using the existing certificates',
           async () => {
             const { status } = await clusterIn(place, 'runs');
             if (status?.voters !== 4) notYet(`there are ${status?.voters} voters`);
@@ -129,9 +129,9 @@ describe('without cert-manager', { skip: !cluster.local && "the cluster is someb
       await ready(place, 'runs', { deadlineMs: 300_000 });
       t.diagnostic(`ready ${Math.round((performance.now() - began) / 1_000)} s after cert-manager was back`);
       await condition(() => clusterIn(place, 'runs'), 'CertificatesValid', { status: 'True' }, { deadlineMs: 60_000 });
-      assert.deepEqual(await certificatesIn(place), issued, 'cert-manager issues no existing certificate again');
+      assert.deepEqual(await certificatesIn(place), issued, 'cert-manager does not reissue existing certificates');
       const { failed, lost, acknowledged, lastError } = await fresh.stop();
-      t.diagnostic(`${acknowledged} requests, each by a handshake of its own`);
+      t.diagnostic(`${acknowledged} requests, each with a new handshake`);
       assert.deepEqual({ failed, lost }, { failed: 0, lost: [] }, lastError);
     }),
   );

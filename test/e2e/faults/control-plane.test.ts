@@ -1,4 +1,7 @@
-/** Crossplane, the function or the API server are away for a while. Clusters keep serving, and repairs need neither of the first two. */
+/**
+ * Outages of Crossplane, the function and the API server. Clusters keep serving, and repairs depend on neither
+ * Crossplane nor the function.
+ */
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { functionName } from '../../../scripts/release/names.ts';
@@ -21,11 +24,11 @@ const withoutCrossplane = async (place: Place, t: TestContext): Promise<void> =>
     const { follower } = await leaderAndFollower(place, 'demo');
     const old = await podOf(place, follower);
     await place.kubectl(['delete', 'pod', old.metadata.name, '--wait=false']);
-    await eventually('another Pod of the same name is open to clients', async () => {
+    await eventually('the recreated Pod is a ready endpoint', async () => {
       const now = await podOf(place, follower);
-      if (now.metadata.uid === old.metadata.uid) notYet('it is the old one');
+      if (now.metadata.uid === old.metadata.uid) notYet('still the old Pod');
       const open = await openPods(place, 'demo');
-      if (open.length !== 3) notYet(`open are ${open.join(', ')}`);
+      if (open.length !== 3) notYet(`ready endpoints: ${open.join(', ')}`);
     });
     assert.deepEqual(await oneCluster(place, 'demo', 3, { deadlineMs: 60_000 }), before);
   } finally {
@@ -34,7 +37,7 @@ const withoutCrossplane = async (place: Place, t: TestContext): Promise<void> =>
   }
   await servedThroughout(writes, t);
   await place.kubectl(['patch', 'etcdcluster/demo', '--type=merge', '-p', '{"spec":{"progressDeadlineSeconds":700}}']);
-  await eventually('the claim is followed again', async () => {
+  await eventually('the EtcdCluster is reconciled again', async () => {
     const quorum = await quorumIn(place, 'demo');
     if (quorum.spec.progressDeadlineSeconds !== 700) notYet('the EtcdQuorum has the old deadline');
   });
@@ -59,8 +62,8 @@ const withoutFunction = async (place: Place): Promise<void> => {
     const { follower } = await leaderAndFollower(place, 'demo');
     const old = await podOf(place, follower);
     await place.kubectl(['delete', 'pod', old.metadata.name, '--wait=false']);
-    await eventually('the deleted Pod is there again', async () => {
-      if ((await podOf(place, follower)).metadata.uid === old.metadata.uid) notYet('it is the old one');
+    await eventually('the deleted Pod is recreated', async () => {
+      if ((await podOf(place, follower)).metadata.uid === old.metadata.uid) notYet('still the old Pod');
     });
     assert.deepEqual(await oneCluster(place, 'demo', 3, { deadlineMs: 60_000 }), before);
   } finally {
@@ -79,7 +82,7 @@ const withoutApiServer = async (place: Place, t: TestContext): Promise<void> => 
   await cluster.faults.stopApiServer();
   try {
     const { acknowledged } = writes.sofar();
-    await eventually('ten seconds of writes went through', () => {
+    await eventually('ten seconds of writes have succeeded', () => {
       if (writes.sofar().acknowledged < acknowledged + 100) notYet(`${writes.sofar().acknowledged} so far`);
     });
   } finally {
@@ -88,11 +91,11 @@ const withoutApiServer = async (place: Place, t: TestContext): Promise<void> => 
   const { follower } = await leaderAndFollower(place, 'demo');
   const old = await podOf(place, follower);
   await place.kubectl(['delete', 'pod', old.metadata.name, '--wait=false']);
-  await eventually('another Pod of the same name', async () => {
-    if ((await podOf(place, follower)).metadata.uid === old.metadata.uid) notYet('it is the old one');
+  await eventually('the deleted Pod is recreated', async () => {
+    if ((await podOf(place, follower)).metadata.uid === old.metadata.uid) notYet('still the old Pod');
   });
   await ready(place, 'demo', { deadlineMs: 120_000 });
-  // Kubelets may wait for a minute before they watch the API server again.
+  // Kubelets may back off for a minute before they watch the API server again.
   assert.deepEqual(await oneCluster(place, 'demo', 5, { deadlineMs: 240_000 }), before);
   await servedThroughout(writes, t);
   assert.notEqual(conditionOf(await clusterIn(place, 'demo'), 'Available')?.status, 'False');
@@ -104,18 +107,18 @@ test(
     await place.apply(etcdCluster('demo'));
     await ready(place, 'demo');
     const here = { place, t };
-    await onSameCluster(here, 'without Crossplane: a deleted Pod comes back with the same identity', (own) =>
+    await onSameCluster(here, 'without Crossplane: a deleted Pod is recreated with the same identity', (own) =>
       withoutCrossplane(place, own),
     );
     await onSameCluster(
       here,
-      'without the function: a deleted Pod comes back, and five members are there when the function is back',
+      'without the function: a deleted Pod is recreated, and the cluster scales to five members once the function is back',
       () => withoutFunction(place),
     );
-    // The last one, since kubelets are slow for a while after it.
+    // This runs last, because kubelets are slow for a while afterwards.
     await onSameCluster(
       here,
-      'without the API server: for ten seconds clients notice nothing, and afterwards the runtime acts again',
+      'without the API server: clients are unaffected for ten seconds, and the controller resumes afterwards',
       (own) => withoutApiServer(place, own),
     );
   }),

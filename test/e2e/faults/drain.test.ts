@@ -1,4 +1,4 @@
-/** Drains one node after the other while clients write, as people do for an upgrade of Kubernetes. */
+/** Drains the nodes one by one under write load, as in a Kubernetes upgrade. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Node } from 'kubernetes-types/core/v1.js';
@@ -12,9 +12,9 @@ import { inNamespace, type Place } from '../place.ts';
 const nodes = resources.nodes as Resource<Node>;
 
 const leaderOf = async (place: Place): Promise<string> =>
-  (await clusterIn(place, 'demo')).status?.leader ?? notYet('nobody leads');
+  (await clusterIn(place, 'demo')).status?.leader ?? notYet('there is no leader');
 
-/** etcd's term rises with each election and with each planned move of the leadership. */
+/** The Raft term increases with every election and every leadership transfer. */
 const term = async (place: Place): Promise<number> => {
   const pod = await podOf(place, await leaderOf(place));
   const { raftTerm } = await askMember<{ raftTerm: string }>(
@@ -27,13 +27,13 @@ const term = async (place: Place): Promise<number> => {
 };
 
 test(
-  'no drain waits for etcd, no write is lost, and leadership moves before the leader is evicted',
+  'etcd blocks no drain, no write is lost, and leadership is transferred before the leader is evicted',
   inNamespace('drain', async (place, t) => {
     await place.apply(etcdCluster('demo'));
     await ready(place, 'demo');
     const before = await oneCluster(place, 'demo', 3);
     const hosts = [...new Set((await podsOf(place, 'demo')).map(({ spec }) => spec?.nodeName ?? ''))];
-    if (hosts.length < 3) return t.skip('needs three nodes that members can run on');
+    if (hosts.length < 3) return t.skip('needs three schedulable nodes');
     const back = (host: string): Promise<unknown> =>
       place.kube.mergePatch<Node>({ resource: nodes, name: host }, { spec: { unschedulable: null } });
     await using writes = await writer(place, 'demo', 20);
@@ -46,13 +46,13 @@ test(
         if (led) {
           const old = await leaderOf(place);
           await place.kubectl(['cordon', host]);
-          await eventually('another member leads', async () => {
+          await eventually('another member is the leader', async () => {
             if ((await leaderOf(place)) === old) notYet(`${old} leads`);
           });
           assert.equal((await podOf(place, old)).metadata.uid, mine.metadata.uid, 'the former leader keeps its Pod');
         }
         const began = performance.now();
-        // The usual options of a drain, but without the Pods of other tests.
+        // The usual drain options, with a selector that spares the Pods of other tests.
         await place.kubectl(
           [
             'drain',

@@ -1,4 +1,4 @@
-/** A node is switched off. Either it returns with its member, or the member is replaced on another node. */
+/** A node is powered off. Either it returns with its member, or the member is replaced on another node. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { resources } from '../../../runtime/ports/kube.ts';
@@ -20,21 +20,21 @@ const memberOn = async (place: Place, name: string, node: string): Promise<strin
 
 const whole = (place: Place, name: string, old: string, member: string): Promise<void> =>
   eventually(
-    `${name} is whole without ${old}`,
+    `${name} has replaced member ${old}`,
     async () => {
       const { status } = await memberIn(place, member);
       if (status?.memberID === undefined || status.memberID === old) notYet(`${member} is ${status?.phase}`);
       const open = await openPods(place, name);
-      if (open.length !== 3) notYet(`open are ${open.join(', ')}`);
+      if (open.length !== 3) notYet(`ready endpoints: ${open.join(', ')}`);
     },
-    // If a DNS server ran on the lost node, half of all lookups fail until its Pod is deleted. The new member ends if it cannot find the
-    // others, and the kubelet starts it again with growing pauses.
+    // If a DNS server ran on the lost node, half of all lookups fail until its Pod is deleted. The new member exits if
+    // it cannot resolve its peers, and the kubelet restarts it with backoff.
     { deadlineMs: 300_000 },
   );
 
-describe('a node without power', { skip: cluster.faults === undefined ? 'needs the local cluster' : false }, () => {
+describe('a powered-off node', { skip: cluster.faults === undefined ? 'needs the local cluster' : false }, () => {
   test(
-    'keeps its member while it may return, and the runtime replaces the member at once when the Node is deleted',
+    'keeps its member while it may return, and the member is replaced immediately when the Node is deleted',
     inNamespace('node-loss', async (place, t) => {
       const { faults } = cluster;
       assert.ok(faults);
@@ -55,7 +55,11 @@ describe('a node without power', { skip: cluster.faults === undefined ? 'needs t
         assert.equal((await memberIn(place, lost)).status?.memberID, voter, 'no member is replaced yet');
         await faults.startNode(away);
         await ready(place, 'vol');
-        assert.deepEqual(await oneCluster(place, 'vol', 3), before, 'the same members, the one that was away included');
+        assert.deepEqual(
+          await oneCluster(place, 'vol', 3),
+          before,
+          'the same members, including the one that was down',
+        );
         await ready(place, 'mem');
 
         await faults.stopNode(away, 'power');
@@ -63,13 +67,13 @@ describe('a node without power', { skip: cluster.faults === undefined ? 'needs t
         await kube.delete({ resource: resources.nodes, name: away });
         await Promise.all([whole(place, 'vol', voter, lost), whole(place, 'mem', fleeting, forgetful)]);
         t.diagnostic(
-          `both clusters are whole ${Math.round(performance.now() - began)} ms after their node was deleted`,
+          `both clusters were repaired ${Math.round(performance.now() - began)} ms after their node was deleted`,
         );
       } finally {
         await faults.startNode(away);
       }
       await nodeIsBack(connection, away);
-      await eventually('nothing is left of what was given up', async () => {
+      await eventually('the Pods and volumes of the replaced members are deleted', async () => {
         const left = [
           ...(await podsOf(place, 'vol')),
           ...(await volumesOf(place, 'vol')),

@@ -1,6 +1,6 @@
 /**
- * Root's password is turned on, changed, mistyped, lost, changed with etcdctl and turned off, each time while the runtime is away or
- * busy. At the end, none of the passwords may be anywhere except in Secrets.
+ * The root password is enabled, changed, mistyped, lost, changed with etcdctl and disabled, each time while the
+ * controller is down or busy. At the end, no password may appear anywhere except in Secrets.
  */
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
@@ -18,9 +18,9 @@ import { connected, inNamespace, type Place } from '../place.ts';
 import { wholeRuntimeLog, withoutRuntime } from '../runtime.ts';
 
 const { cluster } = await connected();
-const skip = cluster.local ? false : 'the test must reach the Pods from here';
+const skip = cluster.local ? false : 'needs direct access to the Pods';
 
-/** Room for data in memory, because a new member reserves 64 MiB for its log. */
+/** Large enough for a new member, which preallocates 64 MiB for its WAL. */
 const roomy = { medium: 'Memory', size: '256Mi' } as const;
 const LONG_MS = 240_000;
 
@@ -37,7 +37,7 @@ const secret = (name: string, stringData: Record<string, string>, type = 'kubern
 const ca = authority('clients');
 const etcd = createEtcdClients();
 
-/** A client of one member. It logs in as root if there is a password, and otherwise not at all. */
+/** A client for one member, which authenticates as root if a password is given. */
 const clientOf = async (place: Place, name: string, password?: string): Promise<EtcdMemberClient> => {
   const open = (await podsOf(place, name)).find(
     ({ metadata, status }) =>
@@ -65,10 +65,10 @@ const asked = async <T>(
   }
 };
 
-/** Waits until root can read with this password, and until etcd refuses the other passwords and clients without one. */
+/** Waits until root can read with this password, and etcd rejects the other passwords and anonymous clients. */
 const inForce = (place: Place, password: string, ...others: readonly (string | undefined)[]): Promise<void> =>
   eventually(
-    'the password is in force, and no other',
+    'only the expected password is accepted',
     async () => {
       await asked(place, password, async (client) => {
         await client.status();
@@ -76,10 +76,10 @@ const inForce = (place: Place, password: string, ...others: readonly (string | u
       });
       for (const other of others) {
         const refused = await asked(place, other, (client) => client.status()).then(
-          () => 'let in',
+          () => 'accepted',
           (error: unknown) => (error instanceof EtcdError ? error.reason : String(error)),
         );
-        if (refused !== (other === undefined ? 'AuthRequired' : 'InvalidAuth')) notYet(`another one: ${refused}`);
+        if (refused !== (other === undefined ? 'AuthRequired' : 'InvalidAuth')) notYet(`another password: ${refused}`);
       }
     },
     { deadlineMs: LONG_MS, everyMs: 2_000 },
@@ -105,7 +105,7 @@ const recorded = (place: Place, name: string, on: boolean): Promise<void> =>
 
 const asking = { enabled: true, rootCredentialsSecretRef: { name: 'root' } };
 
-/** All texts that can be read without the right to read Secrets: objects, events, logs, and arguments of processes. */
+/** Everything that is readable without permission to read Secrets: objects, Events, logs and process arguments. */
 const whatIsSaid = async (place: Place): Promise<Map<string, string>> => {
   const kinds = (await place.kubectl(['api-resources', '--verbs=list', '--namespaced', '-o', 'name']))
     .split('\n')
@@ -119,20 +119,20 @@ const whatIsSaid = async (place: Place): Promise<Map<string, string>> => {
   const words = await Promise.all(processes.map((pid) => readFile(`/proc/${pid}/cmdline`, 'utf8').catch(() => '')));
   return new Map([
     ['objects and events', objects],
-    ['logs of members', logs.join('\n')],
-    ['arguments of processes', words.join('\n')],
+    ['member logs', logs.join('\n')],
+    ['process arguments', words.join('\n')],
   ]);
 };
 
 test(
-  "the runtime follows root's password through changes, mistakes and losses, and the password is only in Secrets",
+  'the controller handles changed, invalid and lost root passwords, which appear only in Secrets',
   { skip },
   inNamespace('passwords', async (place) => {
     const said = new Map<string, string>();
     const without = async (body: () => Promise<void>): Promise<void> => {
       // The log is lost with the Pod, so read it first.
-      const before = said.get('log of the runtime') ?? '';
-      said.set('log of the runtime', `${before}${await wholeRuntimeLog(cluster)}`);
+      const before = said.get('the controller log') ?? '';
+      said.set('the controller log', `${before}${await wholeRuntimeLog(cluster)}`);
       await withoutRuntime(cluster, body);
     };
     const named = (name: string) => ({ cluster: name, namespace: place.namespace });
@@ -158,7 +158,7 @@ test(
     await settled(place, 'demo');
     await edit(place, 'demo', { auth: asking });
 
-    // Mistakes before the first password. The cluster serves nevertheless, and each mistake has its own reason.
+    // Invalid Secrets before the first password is set. The cluster keeps serving, and each mistake has its own reason.
     await told(place, 'demo', 'SecretMissing');
     const mistakes: readonly [Reason, KubeObject][] = [
       ['SecretWrongType', secret('root', { password: draw() }, 'example.com/mine')],
@@ -167,7 +167,7 @@ test(
       ['SecretIncomplete', secret('root', { username: 'root', password: '' })],
     ];
     for (const [reason, wrong] of mistakes) {
-      // The type of a Secret cannot change, so delete it first.
+      // A Secret's type is immutable, so delete it first.
       await place.kubectl(['delete', 'secret', 'root', '--ignore-not-found']);
       await place.apply(wrong);
       await told(place, 'demo', reason);
@@ -179,7 +179,7 @@ test(
     await settled(place, 'demo');
     await inForce(place, password, undefined);
 
-    // Three changes while no runtime runs. Members are added and removed in between.
+    // Three password changes while the controller is down, with scaling in between.
     for (const replicas of [5, 3, 3]) {
       const before = password;
       password = draw();
@@ -190,24 +190,24 @@ test(
       await inForce(place, password, before, undefined);
     }
 
-    // A later mistake. The runtime still has the last password, so it can repair a lost member.
+    // The Secret becomes invalid later. The controller still has the last password, so it can repair a lost member.
     await place.apply(secret('root', { username: 'root', password: '' }));
     await told(place, 'demo', 'SecretIncomplete');
     const [lost] = await podsOf(place, 'demo');
     await place.kubectl(['delete', 'pod', lost?.metadata.name ?? '', '--wait=false']);
     await eventually(
-      'another member is there',
+      'the Pod is recreated',
       async () => {
         const pods = await podsOf(place, 'demo');
-        if (pods.some(({ metadata }) => metadata.uid === lost?.metadata.uid)) notYet('it is not gone yet');
+        if (pods.some(({ metadata }) => metadata.uid === lost?.metadata.uid)) notYet('the old Pod still exists');
         await ready(place, 'demo', { deadlineMs: 1_000 });
       },
       { deadlineMs: LONG_MS },
     );
     await inForce(place, password, undefined);
 
-    // The runtime has no valid password any more. It reports that, and continues when a person brings the right one. In the other
-    // cluster it has a certificate of root, so it needs no help.
+    // The controller no longer has a valid password. It reports this and continues once the user provides the right
+    // one. For the other cluster it has a client certificate for root, so it recovers on its own.
     const pods = uidsOf(await podsOf(place, 'demo'));
     await without(async () => {
       await place.kubectl(['delete', 'secret', inUseName('demo', 'root'), inUseName('named', 'root')]);
@@ -220,23 +220,23 @@ test(
     assert.notEqual((await quorumIn(place, 'demo')).status?.phase, 'QuorumLost');
     await place.apply(secret('root', { username: 'root', password }));
     await settled(place, 'demo');
-    assert.deepEqual(uidsOf(await podsOf(place, 'demo')), pods, 'the runtime has replaced no Pod');
+    assert.deepEqual(uidsOf(await podsOf(place, 'demo')), pods, 'the controller has replaced no Pod');
     await eventually(
-      "root's certificate lets the runtime in, and the password becomes that of the Secret",
+      "the controller authenticates with root's certificate and sets the password from the Secret",
       async () => {
         const [wanted, kept] = await Promise.all(
           ['named-root', inUseName('named', 'root')].map((name) =>
             place.kubectl(['get', 'secret', name, '-o', 'jsonpath={.data.password}/{.data.next}']),
           ),
         );
-        if (wanted !== kept) notYet('it is not so yet');
+        if (wanted !== kept) notYet('the passwords still differ');
       },
       { deadlineMs: LONG_MS },
     );
     await settled(place, 'named');
 
-    // A person turns passwords off with etcd's API: the runtime turns them on again and reports it. Then a person turns them on although
-    // the claim has none: the runtime asks for the password and continues with it.
+    // A user disables authentication through etcd's API, and the controller re-enables it and records an Event. Then a
+    // user enables it although the spec does not, and the controller stalls until it is given the password.
     await without(() => asked(place, password, (client) => client.authDisable()));
     await inForce(place, password, undefined);
     assert.match(await place.kubectl(['get', 'events', '-o', 'json']), /disabled outside the operator/);
@@ -258,12 +258,16 @@ test(
     await settled(place, 'demo');
     await inForce(place, theirs, password, undefined);
 
-    said.set('log of the runtime', `${said.get('log of the runtime')}${await wholeRuntimeLog(cluster)}`);
-    assert.match(said.get('log of the runtime') ?? '', /ChangePassword/, 'the log that is searched is the right one');
+    said.set('the controller log', `${said.get('the controller log')}${await wholeRuntimeLog(cluster)}`);
+    assert.match(
+      said.get('the controller log') ?? '',
+      /ChangePassword/,
+      'the collected log covers the password changes',
+    );
     for (const [what, text] of [...said, ...(await whatIsSaid(place))]) {
       for (const word of used) {
         for (const form of [word, Buffer.from(word).toString('base64')]) {
-          assert.ok(!text.includes(form), `a password stands in ${what}`);
+          assert.ok(!text.includes(form), `a password appears in ${what}`);
         }
       }
     }

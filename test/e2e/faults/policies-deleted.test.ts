@@ -1,4 +1,7 @@
-/** Every EtcdPolicy is deleted by mistake. Clusters keep what they have from them. It runs apart from the tests of policies, which are for the whole cluster. */
+/**
+ * All EtcdPolicies are deleted by accident, and clusters keep the values that they received from them. Policies are
+ * cluster-scoped, so this cannot run alongside the other policy tests.
+ */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { test } from 'node:test';
@@ -10,7 +13,7 @@ import { inNamespace } from '../place.ts';
 const baseline = join(import.meta.dirname, '../../../deploy/policy/baseline.yaml');
 
 test(
-  'a cluster keeps its shape when all policies are gone, also when its user edits it, and says what is missing',
+  'a cluster keeps its policy values and reports the missing policies when all are deleted, even after an edit',
   inNamespace('unpolicied', async (place) => {
     const spec = { mode: 'Enforce', defaults: { priorityClassName: 'house', nodeSelector: {} } };
     const policy = { apiVersion: API_VERSION, kind: 'EtcdPolicy', metadata: { name: place.namespace }, spec };

@@ -1,7 +1,8 @@
 /**
- * Kills the runtime, its Pods and the store at random moments of a snapshot, of a restore into a new cluster and of a restore in place.
- * Then it stops the node on which a new volume is being filled, while the store is away. The runtime is a process of this machine,
- * which ends and starts at once. This test plays one round, and `npm run soak -- kills` plays many.
+ * Kills the controller, its Pods and the store at random points during a snapshot, a restore into a new cluster and a
+ * restore in place. Then stops the node on which a new volume is being seeded, while the store is down. The controller
+ * runs as a host process so that it restarts immediately. This test runs one round, and `npm run soak -- kills` runs
+ * many.
  */
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
@@ -30,16 +31,19 @@ const connection = await connected();
 const { cluster, kube } = connection;
 const { faults, s3 } = cluster;
 const PATIENCE_MS = 300_000;
-/** The runtime needs half a second to start, or some seconds on a busy machine. If each life was too short, it works in the last wait. */
+/**
+ * The controller takes half a second to start, or several seconds on a busy machine. If it is always killed too early,
+ * it does its work during the final wait.
+ */
 const MIN_LIFE_MS = 300;
 const MAX_LIFE_MS = 2_500;
 const KILLS = 4;
 
 type Victim = 'runtime' | 'pods' | 'store';
-/** Half of the kills hit the runtime, because it has to continue from the state that the other kills leave. */
+/** Half of the kills hit the controller, because it must resume from the state that the other kills leave behind. */
 const VICTIMS: readonly Victim[] = ['runtime', 'runtime', 'pods', 'store'];
 
-/** Kills several times after random waits, and then waits until `done`. Returns what it killed and when. */
+/** Kills several times at random intervals, then waits until `done`. Returns what was killed and when. */
 const underFire = async (
   strike: (victim: Victim) => Promise<number>,
   done: () => Promise<boolean>,
@@ -53,13 +57,13 @@ const underFire = async (
     const killed = await strike(victim);
     told.push(`${killed} ${victim} after ${life} ms`);
   }
-  await eventually('what was begun has ended', async () => void ((await done()) || notYet('it goes on')), {
+  await eventually('the operation has finished', async () => void ((await done()) || notYet('it is still running')), {
     deadlineMs: PATIENCE_MS,
   });
   return told.join(', ');
 };
 
-/** The Pods that take or prove a snapshot, or fill a volume. */
+/** The snapshot, restore test and seed Pods. */
 const beganByRuntime = async (place: Place) =>
   (await place.list(allKinds.pods)).filter(
     ({ metadata }) => isSeedPod(metadata) || metadata.labels?.['batch.kubernetes.io/job-name'] !== undefined,
@@ -70,7 +74,7 @@ const snapshotOf = async (place: Place, name: string): Promise<NonNullable<EtcdS
 const restoreOf = async (place: Place, name: string): Promise<NonNullable<EtcdRestore['status']>> =>
   (await place.get(allKinds.etcdrestores, name))?.status ?? {};
 
-/** Checks that each member has all `keys`, and that no Pod is left that filled a volume. */
+/** Asserts that every member has all `keys` and that no seed Pod remains. */
 const holds = async (place: Place, name: string, keys: ReadonlyMap<string, string>): Promise<void> => {
   for (const pod of reachable(await podsOf(place, name))) {
     for (const [key, value] of keys) assert.equal(await read(place, pod, key), value, `${key} on ${pod.name}`);
@@ -81,11 +85,11 @@ const holds = async (place: Place, name: string, keys: ReadonlyMap<string, strin
   );
 };
 
-const skip = faults === undefined || s3 === undefined ? 'needs the local cluster and the image of an S3 server' : false;
+const skip = faults === undefined || s3 === undefined ? 'needs the local cluster and the S3 server image' : false;
 
 describe('restores with random kills', { skip }, () => {
   test(
-    'continue after each kill, and begin again on another node when the node with the new volume is lost',
+    'resume after each kill, and restart on another node when the node with the new volume is lost',
     inNamespace('restore-kills', async (place, t) => {
       assert.ok(faults);
       const away = await quietNode(connection);
@@ -173,12 +177,13 @@ describe('restores with random kills', { skip }, () => {
               await place.kubectl(['delete', 'etcdcluster', copy, '--wait=false']);
             }
 
-            // Without its store, the Pod cannot finish filling the volume before the node stops. The cordons force it onto this node.
+            // With the store down, seeding cannot finish before the node stops. Cordoning the other nodes forces the
+            // Pod onto it.
             await place.kubectl(['scale', 'deployment/store', '--replicas=0']);
             await cluster.kubectl(['cordon', ...others]);
             await place.apply(etcdCluster('moved', { replicas: 1, bootstrap: { restore: { source } } }));
             await eventually(
-              `a volume is being filled on ${away}`,
+              `a volume is being seeded on ${away}`,
               async () => {
                 const [pod] = await podsOf(place, 'moved');
                 const [volume] = await volumesOf(place, 'moved');
@@ -195,7 +200,9 @@ describe('restores with random kills', { skip }, () => {
               await kube.delete({ resource: resources.nodes, name: away });
               await place.kubectl(['scale', 'deployment/store', '--replicas=1']);
               await ready(place, 'moved', { deadlineMs: PATIENCE_MS });
-              t.diagnostic(`restored elsewhere ${Math.round(performance.now() - began)} ms after the node had gone`);
+              t.diagnostic(
+                `restored on another node ${Math.round(performance.now() - began)} ms after the node was deleted`,
+              );
               const [pod] = reachable(await podsOf(place, 'moved'));
               assert.ok(pod !== undefined);
               assert.notEqual((await podOf(place, 'moved-0')).spec?.nodeName, away);
@@ -204,7 +211,7 @@ describe('restores with random kills', { skip }, () => {
             }
             await nodeIsBack(connection, away);
             await eventually(
-              'nothing is left of what was begun there',
+              'the abandoned volume is deleted',
               async () => {
                 const left = await volumesOf(place, 'moved');
                 if (left.length !== 1 || left[0]?.metadata.uid === given?.metadata.uid)
@@ -213,7 +220,7 @@ describe('restores with random kills', { skip }, () => {
               { deadlineMs: 120_000 },
             );
             await holds(place, 'moved', keys);
-            t.diagnostic(`the runtime was started ${runtime.starts()} times`);
+            t.diagnostic(`the controller was started ${runtime.starts()} times`);
           } catch (error) {
             const log = await readFile(logFile, 'utf8');
             const why = error instanceof Error ? error.message : String(error);
@@ -221,7 +228,7 @@ describe('restores with random kills', { skip }, () => {
               (quorum) => said(quorum, 'Available'),
               () => '',
             );
-            throw new Error(`${why}\n${told}\nlog of the killed runtime:\n${log.slice(-6_000)}`, { cause: error });
+            throw new Error(`${why}\n${told}\nlog of the killed controller:\n${log.slice(-6_000)}`, { cause: error });
           } finally {
             await runtime.stop();
           }

@@ -1,6 +1,7 @@
 /**
- * Kills the runtime while it works, and stops it for a while. It runs as a process of this machine, because a kubelet would restart a
- * killed container with growing pauses. This test forms clusters in one round, and `npm run soak -- kills` in many.
+ * Kills the controller while it is working, and stops it for a while. It runs as a host process, because the kubelet
+ * would restart a killed container with backoff. This test bootstraps clusters in one round, and `npm run soak --
+ * kills` in many.
  */
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
@@ -30,9 +31,9 @@ import { type HostRuntime, hostRuntime, runtimeKubeconfig, withoutRuntime } from
 import { variant } from '../variants.ts';
 
 const { cluster } = await connected();
-const skip = cluster.local ? false : 'the runtime must reach the Pods from here';
+const skip = cluster.local ? false : 'the controller needs direct access to the Pods';
 
-/** In each round. */
+/** Kills per round. */
 const KILLS = 5;
 
 /** Collects all cluster IDs under which members of `name` had a leader. */
@@ -58,7 +59,7 @@ const watchFormations = (place: Place, name: string): { observed: Map<string, st
   };
 };
 
-/** Kills the runtime every two to five seconds until `stop`. */
+/** Kills the controller every two to five seconds until `stop` is called. */
 const killAtRandom = (runtime: HostRuntime): { stop: () => Promise<readonly number[]> } => {
   const waits: number[] = [];
   const stopping = new AbortController();
@@ -81,9 +82,9 @@ const killAtRandom = (runtime: HostRuntime): { stop: () => Promise<readonly numb
   };
 };
 
-describe('the runtime', { skip }, () => {
+describe('the controller', { skip }, () => {
   test(
-    `forms one cluster with one ID each time, although it is killed at ${KILLS * rounds} random moments`,
+    `bootstraps each cluster with a single ID despite being killed at ${KILLS * rounds} random points`,
     inNamespace('killed', async (place, t) => {
       const folder = await mkdtemp(join(tmpdir(), 'etcd-operator-e2e-'));
       try {
@@ -98,7 +99,8 @@ describe('the runtime', { skip }, () => {
               try {
                 await place.apply(etcdCluster(names[0] ?? ''), etcdCluster(names[1] ?? '', { storage: inMemory }));
                 for (let kill = 0; kill < KILLS; kill++) {
-                  // The runtime needs half a second to start. Shorter waits kill it before it acts, longer ones while it acts.
+                  // The controller takes half a second to start, so shorter waits kill it before it acts and longer
+                  // ones while it acts.
                   const wait = Math.round(random() * 2_500);
                   waits.push(wait);
                   await pause(wait);
@@ -110,7 +112,7 @@ describe('the runtime', { skip }, () => {
                   assert.deepEqual(
                     [...(formations[index]?.observed.keys() ?? [])],
                     [clusterID],
-                    'cluster IDs that formed',
+                    'cluster IDs that had a leader',
                   );
                   t.diagnostic(`${name}: attempt ${(await quorumIn(place, name)).status?.bootstrap?.attempt}`);
                 }
@@ -120,15 +122,15 @@ describe('the runtime', { skip }, () => {
               await place.kubectl(['delete', 'etcdcluster', '--all', '--wait=false']);
             }
             t.diagnostic(`killed after ${waits.join(', ')} ms; started ${runtime.starts()} times`);
-            // The runtime must also be able to delete a cluster during whose bootstrap it was killed.
-            await eventually('all is gone', async () => {
+            // The controller must also be able to delete a cluster whose bootstrap was interrupted.
+            await eventually('all Pods are deleted', async () => {
               const left = await podsOf(place, `disk-${rounds - 1}`);
               if (left.length > 0) notYet(`${left.length} Pods`);
             });
           } catch (error) {
             const log = await readFile(join(folder, 'runtime.log'), 'utf8');
             const why = error instanceof Error ? error.message : String(error);
-            throw new Error(`${why}\nlog of the killed runtime:\n${log.slice(-6_000)}`, { cause: error });
+            throw new Error(`${why}\nlog of the killed controller:\n${log.slice(-6_000)}`, { cause: error });
           } finally {
             await runtime.stop();
           }
@@ -140,7 +142,7 @@ describe('the runtime', { skip }, () => {
   );
 
   variant(
-    'loses no write and no identity when it is killed every few seconds during changes of size and version',
+    'loses no write and no identity when it is killed every few seconds during scaling and an upgrade',
     inNamespace('killed-scale', async (place, t) => {
       const folder = await mkdtemp(join(tmpdir(), 'etcd-operator-e2e-'));
       try {
@@ -190,7 +192,7 @@ describe('the runtime', { skip }, () => {
             assert.ok(runtime.starts() > 2, `started ${runtime.starts()} times`);
             assert.deepEqual(written.lost, []);
             assert.ok(written.longestGapMs < 3_000, `clients waited ${written.longestGapMs} ms`);
-            assert.equal(membership.mostLearners(), 1, 'learners at a time');
+            assert.equal(membership.mostLearners(), 1, 'maximum number of concurrent learners');
             assert.deepEqual(membership.clusterIDs(), [before.clusterID]);
           } finally {
             await runtime.stop();
@@ -203,7 +205,7 @@ describe('the runtime', { skip }, () => {
   );
 
   test(
-    'sends one trace of a scale-up during which it is killed, below the parent that the claim names',
+    "exports a single trace under the EtcdCluster's traceparent when it is killed during a scale-up",
     inNamespace('traced', async (place, t) => {
       const folder = await mkdtemp(join(tmpdir(), 'etcd-operator-e2e-'));
       const receiver = await startOtlpReceiver();
@@ -225,13 +227,13 @@ describe('the runtime', { skip }, () => {
               `etcd-operator.cozystack.io/traceparent=00-${parent.traceId}-${parent.spanId}-01`,
             ]);
             await place.kubectl(['scale', 'etcdcluster/demo', '--replicas=2']);
-            await eventually('the first spans have come', async () => {
+            await eventually('the first spans have arrived', async () => {
               if (!receiver.spans.some(({ traceId }) => traceId === parent.traceId)) notYet('none');
             });
             await runtime.kill();
             await ready(place, 'demo');
           } finally {
-            // When the runtime stops, it sends the rest of the trace.
+            // The controller flushes the remaining spans on shutdown.
             await runtime.stop();
           }
         });
@@ -259,7 +261,7 @@ describe('the runtime', { skip }, () => {
   );
 
   test(
-    'starts a Pod with the same identity that was deleted while it was away, and clients notice nothing',
+    'recreates a Pod that was deleted while it was down, with the same identity and without affecting clients',
     inNamespace('away', async (place, t) => {
       await place.apply(etcdCluster('demo'));
       await ready(place, 'demo');

@@ -1,6 +1,6 @@
 /**
- * Kills Pods and the store at random moments of snapshots and of a restore. This test plays one round of each, and
- * `npm run soak -- kills` plays many.
+ * Kills Pods and the store at random points during snapshots and a restore. This test runs one round of each, and `npm
+ * run soak -- kills` runs many.
  */
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
@@ -25,14 +25,14 @@ import { type OwnStore, ownStore } from '../own-store.ts';
 import { allKinds, connected, inNamespace, type Place } from '../place.ts';
 
 const { cluster } = await connected();
-/** On a busy machine, a snapshot is stored within this time. So the kills happen at any moment of it. */
+/** A snapshot is stored within this time even on a busy machine, so the kills can hit any of its stages. */
 const LATEST_MS = 6_000;
 
 const ended = (place: Place, name: string): Promise<NonNullable<EtcdSnapshot['status']>> =>
   eventually(
-    `snapshot ${name} has come to an end`,
+    `snapshot ${name} has finished`,
     async () => {
-      const { status } = (await place.get(allKinds.etcdsnapshots, name)) ?? notYet('it is not there');
+      const { status } = (await place.get(allKinds.etcdsnapshots, name)) ?? notYet('not found');
       const said = status?.conditions?.find(({ type }) => type === 'Ready');
       if (status?.phase !== 'Complete' && status?.phase !== 'Failed') {
         notYet(`${status?.phase}: ${said?.reason} ${said?.message}`);
@@ -64,7 +64,7 @@ const restorable = async (store: OwnStore): Promise<Map<string, string>> => {
 };
 
 describe('snapshots with random kills', {
-  skip: cluster.s3 === undefined ? 'needs the image of an S3 server' : false,
+  skip: cluster.s3 === undefined ? 'needs the S3 server image' : false,
 }, () => {
   test(
     'are stored completely or not at all, and a restore brings back every key',
@@ -80,7 +80,7 @@ describe('snapshots with random kills', {
       await ready(place, 'source', { deadlineMs: 180_000 });
       const [member] = reachable([await podOf(place, 'source-0')]);
       assert.ok(member !== undefined);
-      // So much data that an upload has two parts, and a kill can happen between them.
+      // Enough data for a two-part upload, so that a kill can happen between the parts.
       const values = Array.from(
         { length: 10 },
         (_, n) => [`key-${n}`, randomBytes(700_000).toString('base64')] as const,
@@ -110,7 +110,7 @@ describe('snapshots with random kills', {
           statuses.set(name, status);
           const { phase, artifact, conditions } = status;
           t.diagnostic(`${victim} killed after ${after} ms: ${phase} ${artifact?.uri ?? conditions?.[0]?.message}`);
-          // A short outage of the store or a lost Pod must not need a person.
+          // A short store outage or a lost Pod must not require manual action.
           assert.equal(phase, 'Complete', JSON.stringify(conditions));
         }
       }
@@ -118,9 +118,9 @@ describe('snapshots with random kills', {
       assert.deepEqual(
         [...there].toSorted(),
         [...statuses.values()].map(({ artifact }) => [artifact?.uri, artifact?.checksum]).toSorted(),
-        'what is complete is restorable, and nothing else looks like a snapshot',
+        'exactly the completed snapshots are restorable',
       );
-      assert.deepEqual(await store.uploads(), [], 'no part of an upload is left');
+      assert.deepEqual(await store.uploads(), [], 'no incomplete upload remains');
 
       for (let round = 0; round < rounds; round += 1) {
         const name = `copy-${round}`;
@@ -144,7 +144,7 @@ describe('snapshots with random kills', {
         assert.equal(restored?.uri, good.artifact?.uri);
         await place.kubectl(['delete', 'etcdcluster', name, '--wait=false']);
       }
-      assert.deepEqual(await oneCluster(place, 'source', 1), before, 'the source is as it was');
+      assert.deepEqual(await oneCluster(place, 'source', 1), before, 'the source cluster is unchanged');
       for (const [key, value] of values) assert.equal(await read(place, member, key), value, key);
     }),
   );

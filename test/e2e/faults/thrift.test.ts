@@ -1,4 +1,6 @@
-/** Measures the writes and the processor time of the runtime. It runs alone, because all clusters share them. */
+/**
+ * Measures the controller's API writes and CPU time. It runs alone, because other tests' clusters would add to both.
+ */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { setTimeout as pause } from 'node:timers/promises';
@@ -11,20 +13,20 @@ import { variant } from '../variants.ts';
 
 const { cluster } = await connected();
 
-/** ETCD_OPERATOR_SETTLED_SECONDS=300 checks the five minutes that we promise. The default is shorter, to save time. */
+/** Set ETCD_OPERATOR_SETTLED_SECONDS=300 to check the full five minutes. The default is shorter to save time. */
 const SETTLED_SECONDS = Number(process.env.ETCD_OPERATOR_SETTLED_SECONDS ?? 60);
-/** The part of one processor that the runtime may use for all clusters together while none of them changes. */
+/** The fraction of one CPU that the controller may use in total while all clusters are in steady state. */
 const CPU = 0.01;
-/** Other programs on the machine can only make the result worse. So a bad measurement is repeated up to this number. */
+/** Maximum number of measurements. Other processes can only make the result worse, so a bad one is repeated. */
 const SPELLS = 3;
 
-/** The processor time of each runtime Pod so far, in seconds, from its own metrics. */
+/** The cumulative CPU seconds of each controller Pod, from its metrics. */
 const processorSeconds = async (): Promise<Map<string, number>> => {
   const metrics = await runtimeMetrics(cluster);
   return new Map(
     [...metrics].map(([pod, text]) => {
       const seconds = /^process_cpu_seconds_total (\S+)/m.exec(text)?.[1];
-      assert.notEqual(seconds, undefined, `${pod} reports its processor time`);
+      assert.notEqual(seconds, undefined, `${pod} reports its CPU time`);
       return [pod, Number(seconds)];
     }),
   );
@@ -41,7 +43,7 @@ const sharesOver = async (seconds: number): Promise<readonly Share[]> => {
   return [...after].map(([pod, used]) => ({ pod, share: (used - (before.get(pod) ?? used)) / passed }));
 };
 
-describe('the cost of clusters', () => {
+describe('resource usage', () => {
   variant(
     "nine members start within the budget of Crossplane's default circuit breaker",
     inNamespace('nine', async (place, t) => {
@@ -49,33 +51,34 @@ describe('the cost of clusters', () => {
       await place.apply(etcdCluster('demo', { replicas: 9, storage: inMemory }));
       await ready(place, 'demo', { deadlineMs: 180_000 });
       await oneCluster(place, 'demo', 9);
-      t.diagnostic(`${breaker.tokens()} tokens taken, never fewer than ${breaker.least()} of ${BREAKER_TOKENS} left`);
-      assert.equal(breaker.opened(), false, 'Responsive was not True at some moment');
-      assert.ok(breaker.least() > 0, 'by our count, the claim ran out of tokens');
+      t.diagnostic(`${breaker.tokens()} tokens used, never fewer than ${breaker.least()} of ${BREAKER_TOKENS} left`);
+      assert.equal(breaker.opened(), false, 'Responsive was not always True');
+      assert.ok(breaker.least() > 0, 'by our count, the EtcdCluster exhausted its circuit-breaker budget');
     }),
   );
 
   test(
-    `settled clusters cause no write for ${SETTLED_SECONDS} s, and almost no processor time`,
+    `clusters in steady state cause no writes for ${SETTLED_SECONDS} s and use almost no CPU`,
     inNamespace('settled', async (place, t) => {
       await place.apply(etcdCluster('disk'), etcdCluster('ram', { storage: inMemory }));
       await ready(place, 'disk');
       await ready(place, 'ram');
-      // Crossplane reconciles every few seconds until all is settled, and some events are written a little later.
+      // Crossplane reconciles every few seconds until it reaches steady state, and some Events are written with a
+      // delay.
       await pause(20_000);
       const before = await versionsIn(place);
       let shares: readonly Share[] = [];
       for (let spell = 0; spell < SPELLS && (spell === 0 || shares.some(({ share }) => share >= CPU)); spell += 1) {
         shares = await sharesOver(SETTLED_SECONDS);
-        for (const { pod, share } of shares) t.diagnostic(`${pod}: ${(share * 100).toFixed(2)} % of a processor`);
+        for (const { pod, share } of shares) t.diagnostic(`${pod}: ${(share * 100).toFixed(2)} % of a CPU`);
       }
       const after = await versionsIn(place);
       const changed = [...new Set([...before.keys(), ...after.keys()])].filter(
         (name) => before.get(name) !== after.get(name),
       );
-      assert.deepEqual(changed, [], 'objects were written meanwhile');
+      assert.deepEqual(changed, [], 'objects were written in steady state');
       for (const { pod, share } of shares) {
-        assert.ok(share < CPU, `${pod} takes ${(share * 100).toFixed(2)} % of a processor`);
+        assert.ok(share < CPU, `${pod} uses ${(share * 100).toFixed(2)} % of a CPU`);
       }
     }),
   );

@@ -1,6 +1,6 @@
 /**
- * Members whose etcd ends with an error. The runtime replaces a member only if etcd cannot start on its volume. The tests damage the
- * volumes on the disks of the nodes.
+ * Members whose etcd crashes. The controller replaces a member only if etcd cannot start on its volume. The tests
+ * damage the volumes on the nodes' disks.
  */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
@@ -26,13 +26,18 @@ const { cluster } = await connected();
 const skip = cluster.local ? false : 'needs the nodes of the local cluster';
 
 const MIB = 1 << 20;
-/** The file of the database counts for the quota, and it grows in steps of 16 MiB. With a smaller quota, much of a full file would be unused. */
+/**
+ * The quota applies to the database file, which grows in steps of 16 MiB. With a smaller quota, much of a full file
+ * would be unused.
+ */
 const QUOTA = 80 * MIB;
-/** The test finds this value in the database file, because etcd does not compress its pages. It has no checksums for them either. */
+/**
+ * The test can find and alter this value in the database file, because etcd neither compresses nor checksums its pages.
+ */
 const MARK = 'this-value-is-the-same-everywhere';
 const base64 = (value: string): string => Buffer.from(value).toString('base64');
 
-/** The runtime replaces a member only after at least three failed starts, for which the kubelet needs half a minute. */
+/** The controller replaces a member only after at least three failed starts, which take the kubelet half a minute. */
 const REPLACED_WITHIN_MS = 150_000;
 
 const replaced = (place: Place, member: string, incarnation: string): Promise<void> =>
@@ -45,7 +50,7 @@ const replaced = (place: Place, member: string, incarnation: string): Promise<vo
     { deadlineMs: REPLACED_WITHIN_MS },
   );
 
-describe('data and space', { skip, concurrency: true }, () => {
+describe('damaged data and exhausted resources', { skip, concurrency: true }, () => {
   test(
     'a member whose volume was emptied or damaged is replaced, and no acknowledged write is lost',
     inNamespace('damage', async (place, t) => {
@@ -68,7 +73,7 @@ describe('data and space', { skip, concurrency: true }, () => {
         const { follower } = await leaderAndFollower(place, 'demo');
         const victim = await podOf(place, follower);
         const volume = await volumeOf(place, follower);
-        // While etcd is paused. Running, it would write the broken pages again.
+        // Damage the data while etcd is suspended, or it would rewrite the broken pages.
         await killAfter(victim.metadata, async () => harm(volume, await takeAway(volume)));
         const { message } = await condition(() => memberIn(place, follower), 'Ready', { status: 'False', reason });
         t.diagnostic(`EtcdMember ${follower}: ${message}`);
@@ -77,7 +82,7 @@ describe('data and space', { skip, concurrency: true }, () => {
         t.diagnostic(`${reason}: ${follower} serves again after ${Math.round(performance.now() - began)} ms`);
         const now = await oneCluster(place, 'demo', 3);
         assert.equal(now.clusterID, before.clusterID);
-        await eventually('its volume is gone', async () => {
+        await eventually('its volume is deleted', async () => {
           const left = (await volumesOf(place, 'demo')).map(({ metadata }) => metadata.name);
           if (left.includes(victim.metadata.name) || left.length !== 3) notYet(left.join(', '));
         });
@@ -95,7 +100,7 @@ describe('data and space', { skip, concurrency: true }, () => {
   );
 
   variant(
-    'a member with too little memory is not replaced, because a new one would have as little',
+    'a member that runs out of memory is not replaced, because a new one would have the same limit',
     inNamespace('memory-limit', async (place, t) => {
       await place.apply(etcdCluster('demo'));
       await ready(place, 'demo');
@@ -110,21 +115,21 @@ describe('data and space', { skip, concurrency: true }, () => {
         { deadlineMs: 90_000 },
       );
       t.diagnostic(`EtcdCluster: Degraded ${short.reason}: ${short.message}`);
-      // Wait for as many failed starts as those after which a damaged volume is replaced.
+      // Wait for as many failed starts as would get a damaged volume replaced.
       await eventually(
-        'the kubelet backs off for long',
+        'the restart backoff has reached 40 s',
         async () => {
           const [status] = (await Promise.all(['demo-0', 'demo-1', 'demo-2'].map((name) => podOf(place, name))))
             .flatMap(({ status: of }) => of?.containerStatuses ?? [])
             .filter(({ state }) => /^back-off (?:40|\dm)/.test(state?.waiting?.message ?? ''));
-          if (status === undefined) notYet('no container waits for 40 s');
+          if (status === undefined) notYet('no container has backed off that long');
         },
         { deadlineMs: 150_000 },
       );
       assert.deepEqual(
         (await volumesOf(place, 'demo')).map(({ metadata }) => metadata.name).toSorted(),
         incarnations,
-        'a lack of memory does not replace a member',
+        'no member is replaced for running out of memory',
       );
       await place.apply(etcdCluster('demo'));
       await ready(place, 'demo', { deadlineMs: 120_000 });
@@ -132,7 +137,7 @@ describe('data and space', { skip, concurrency: true }, () => {
   );
 
   test(
-    'the runtime clears the alarms of etcd when there is room again and when all data agrees',
+    "the controller clears etcd's alarms once there is space again and the members' data matches",
     inNamespace('alarms', async (place, t) => {
       await place.apply(etcdCluster('demo', { options: { quotaBackendBytes: QUOTA } }));
       await ready(place, 'demo');
@@ -146,7 +151,7 @@ describe('data and space', { skip, concurrency: true }, () => {
       const write = (key: string, value: string): Promise<unknown> =>
         ask('/v3/kv/put', { key: base64(key), value: base64(value) });
 
-      // Fills the database with versions of one key. Only a compaction then makes room, and not a defragmentation alone.
+      // Fill the database with revisions of one key, so that defragmentation frees nothing without a compaction.
       await write('marker', MARK);
       let versions = 0;
       const fill = async (): Promise<void> => {
@@ -161,10 +166,10 @@ describe('data and space', { skip, concurrency: true }, () => {
           return;
         }
       };
-      // A slow disk takes a minute for this, so it is no part of the time that the runtime has below.
+      // This takes a minute on a slow disk, so it happens before the timed wait below.
       await fill();
       const stalled = await eventually(
-        'the database is full of what is in use',
+        'the cluster reports SpaceExhausted',
         async () => {
           await fill();
           const found = conditionOf(await clusterIn(place, 'demo'), 'Stalled');
@@ -175,7 +180,7 @@ describe('data and space', { skip, concurrency: true }, () => {
       const full = await condition(() => clusterIn(place, 'demo'), 'Ready', { status: 'False' });
       t.diagnostic(`EtcdCluster: Ready=False ${full.reason}; Stalled ${stalled.reason}: ${stalled.message}`);
 
-      // Compacts the history as docs/runbooks/database-full.md describes.
+      // Compact the history as described in docs/runbooks/database-full.md.
       const fields = await etcdctl(place, 'demo', 'get', '/', '-w', 'fields');
       const revision = /^"Revision" : (\d+)$/m.exec(fields)?.[1] ?? assert.fail(`no revision in ${fields}`);
       await etcdctl(place, 'demo', 'compact', '--physical', revision);
@@ -184,7 +189,7 @@ describe('data and space', { skip, concurrency: true }, () => {
       t.diagnostic(`writes are allowed ${Math.round(performance.now() - began)} ms after the compaction`);
       await ready(place, 'demo');
 
-      // Raises an alarm about a member whose data is the same as that of the others.
+      // Raise a false CORRUPT alarm for a member whose data matches the others.
       const { follower } = await leaderAndFollower(place, 'demo');
       const victim = await podOf(place, follower);
       const blamed = BigInt(`0x${before.members.get(victim.metadata.name) ?? '0'}`).toString();
@@ -198,7 +203,7 @@ describe('data and space', { skip, concurrency: true }, () => {
         'the member that the alarm names is not replaced',
       );
 
-      // Changes one value on one member. etcd finds the difference when it starts.
+      // Alter one value on one member. etcd detects the difference at startup.
       const volume = await volumeOf(place, follower);
       await killAfter(victim.metadata, async () => {
         const aside = await takeAway(volume);

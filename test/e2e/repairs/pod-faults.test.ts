@@ -1,4 +1,6 @@
-/** Pods that are deleted or hang at a bad moment. Each must come back with the same identity, and no other member may change. */
+/**
+ * Pods that are deleted or hang at a bad time. Each must return with the same identity, and no other member may change.
+ */
 import assert from 'node:assert/strict';
 import { describe, type TestContext, test } from 'node:test';
 import type { Pod } from 'kubernetes-types/core/v1.js';
@@ -14,10 +16,10 @@ const { cluster } = await connected();
 
 const another = (place: Place, member: string, old: Stored<Pod>): Promise<Stored<Pod>> =>
   eventually(
-    `another Pod of ${member}`,
+    `${member} has a new Pod`,
     async () => {
       const pod = await podOf(place, member);
-      return pod.metadata.uid === old.metadata.uid ? notYet('it is the old one') : pod;
+      return pod.metadata.uid === old.metadata.uid ? notYet('still the old Pod') : pod;
     },
     { everyMs: 30 },
   );
@@ -36,8 +38,8 @@ const hangs = async (place: Place, t: TestContext): Promise<void> => {
   process.kill(etcd, 'SIGSTOP');
   try {
     await condition(() => memberIn(place, follower), 'Ready', { status: 'False', reason: 'NotAnswering' });
-    t.diagnostic(`told after ${Math.round(performance.now() - began)} ms`);
-    assert.deepEqual(uidsOf(await podsOf(place, 'demo')), pods, 'the runtime deletes no Pod while etcd hangs');
+    t.diagnostic(`reported after ${Math.round(performance.now() - began)} ms`);
+    assert.deepEqual(uidsOf(await podsOf(place, 'demo')), pods, 'the controller deletes no Pod while etcd hangs');
   } finally {
     process.kill(etcd, 'SIGCONT');
   }
@@ -54,14 +56,18 @@ describe('a Pod', () => {
     'can be deleted in any phase without a change of identity: pending, starting, learner, follower, leader',
     inNamespace('pod-gone', async (place, t) => {
       await place.apply(etcdCluster('demo'));
-      const pending = await eventually('a first Pod', async () => (await podsOf(place, 'demo'))[0] ?? notYet('none'), {
-        everyMs: 30,
-      });
+      const pending = await eventually(
+        'the first Pod exists',
+        async () => (await podsOf(place, 'demo'))[0] ?? notYet('none'),
+        {
+          everyMs: 30,
+        },
+      );
       await remove(place, pending);
       await ready(place, 'demo');
       await onSameCluster(
         { place, t },
-        'whose etcd hangs is reported but not deleted, and serves again when etcd continues',
+        'whose etcd hangs is reported but not deleted, and serves again when etcd resumes',
         (own) => hangs(place, own),
       );
       const before = await oneCluster(place, 'demo', 3);
@@ -72,7 +78,7 @@ describe('a Pod', () => {
       for (const member of [follower, leader]) {
         const old = await podOf(place, member);
         await remove(place, old);
-        // Deletes the new Pod as well, while it starts.
+        // Delete the new Pod too, while it is starting.
         const starting = await another(place, member, old);
         await remove(place, starting);
         await another(place, member, starting);
@@ -82,7 +88,7 @@ describe('a Pod', () => {
       assert.deepEqual(uidsOf(await volumesOf(place, 'demo')), volumes);
 
       await place.kubectl(['scale', 'etcdcluster/demo', '--replicas=4']);
-      const learner = await eventually('the Pod of the learner', () => podOf(place, 'demo-3'), { everyMs: 30 });
+      const learner = await eventually('the learner has a Pod', () => podOf(place, 'demo-3'), { everyMs: 30 });
       await remove(place, learner);
       await ready(place, 'demo');
       const after = await oneCluster(place, 'demo', 4);

@@ -1,7 +1,7 @@
 /**
- * First a member survives whose data is older than the newest snapshot, and later all volumes are lost. Both times a person copies the
- * line from the condition into the claim, and the cluster continues from a snapshot. It has the data of the snapshot at new revisions.
- * An old watch gets an error instead of missing changes, and the status says what is lost.
+ * First the only survivor's data is older than the newest snapshot, and later all volumes are lost. Both times the user
+ * copies the recovery line from the condition into the spec, and the cluster recovers the snapshot's data at new
+ * revisions. An old watch gets an error instead of silently missing changes, and the status reports what was lost.
  */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
@@ -55,7 +55,7 @@ const stored = (place: Place, name: string): Promise<EtcdSnapshotStatus> =>
   eventually(
     `snapshot ${name} is stored`,
     async () => {
-      const { status } = (await place.get(allKinds.etcdsnapshots, name)) ?? notYet('it is not there');
+      const { status } = (await place.get(allKinds.etcdsnapshots, name)) ?? notYet('not found');
       return status?.phase === 'Complete' ? status : notYet(JSON.stringify(status?.conditions));
     },
     { deadlineMs: 120_000 },
@@ -77,10 +77,10 @@ const destroy = async (place: Place, members: readonly string[]): Promise<void> 
   await place.kubectl(['delete', 'pod', ...names, '--grace-period=0', '--force']);
 };
 
-/** Waits until a cluster with another ID than the lost one serves. */
+/** Waits until a cluster with a new ID is serving. */
 const serving = (place: Place, lostID: string): Promise<void> =>
   eventually(
-    'a recovered cluster serves',
+    'the recovered cluster is serving',
     async () => {
       const { status } = await clusterIn(place, 'demo');
       if (status?.clusterID === lostID || (status?.readyMembers ?? 0) === 0) notYet(JSON.stringify(status));
@@ -88,7 +88,7 @@ const serving = (place: Place, lostID: string): Promise<void> =>
     { deadlineMs: 240_000 },
   );
 
-/** The line for the claim, exactly as the condition prints it. */
+/** The recovery line for the spec, exactly as the condition prints it. */
 const lineIn = (message: string): unknown =>
   parse(/recovery: \{[^}]*\}/.exec(message)?.[0] ?? assert.fail(`no line to copy in: ${message}`));
 
@@ -98,9 +98,9 @@ const skip = !cluster.local
     ? 'needs an S3 server'
     : false;
 
-describe('a cluster that is lost', { skip }, () => {
+describe('a lost cluster', { skip }, () => {
   test(
-    'continues from a snapshot if it is newer than the survivor or if all data is lost, and reports which data is missing',
+    'recovers from a snapshot if it is newer than the survivor or all data is lost, and reports which data is missing',
     inNamespace('from-snapshot', async (place, t) => {
       const bucket = await bucketIn(cluster, 'e2e-recovery');
       const snapshot = snapshotsIn(bucket, place);
@@ -109,10 +109,10 @@ describe('a cluster that is lost', { skip }, () => {
       const before = await oneCluster(place, 'demo', 3);
       await write(place, 0, 30);
 
-      // One member hangs while the others get new data and a snapshot is taken. Then only this member survives.
+      // Suspend one member while the others receive new data and a snapshot is taken. Then destroy the others.
       let first: EtcdSnapshotStatus | undefined;
       const { leader } = (await clusterIn(place, 'demo')).status ?? {};
-      // The leader must not hang, because the others would accept no writes until they have elected a new one.
+      // Do not suspend the leader, because the others would reject writes until they have elected a new one.
       const [survivor = '', ...fallen] = ['demo-2', 'demo-1', 'demo-0'].sort(
         (a, b) => Number(a === leader) - Number(b === leader),
       );
@@ -126,23 +126,24 @@ describe('a cluster that is lost', { skip }, () => {
         await put(place, writable ?? assert.fail('no other member has an address'), 'last', 'written');
         await place.apply(snapshot(`first-${attempt}`));
         const taken = await stored(place, `first-${attempt}`);
-        // The kubelet has restarted the hanging member meanwhile, and it has got the new data. So try again.
+        // Retry if the kubelet has restarted the suspended member, which has then received the new data.
         if ((await startsOf()) !== starts) continue;
         first = taken;
         const others = await Promise.all(fallen.map((member) => podOf(place, member)));
         await destroy(place, fallen);
-        // The Pod objects are gone at once, but etcd ends a little later and still sends data to its peers. So wait for the processes.
+        // The Pod objects disappear immediately, but etcd keeps replicating to its peers until it exits, so wait for
+        // the processes.
         const ended = ({ metadata }: (typeof others)[number]): Promise<boolean> =>
           killEtcd(metadata).then(
             () => false,
             () => true,
           );
-        await eventually('the others have ended', async () => {
+        await eventually('the other members have exited', async () => {
           if (!(await Promise.all(others.map(ended))).every(Boolean)) notYet('one had to be killed');
         });
       }
-      assert.ok(first !== undefined, `a snapshot that goes further than ${survivor}`);
-      // Kill the hanging member instead of continuing it. It would otherwise read data that the others have already sent.
+      assert.ok(first !== undefined, `a snapshot is ahead of ${survivor}`);
+      // Kill the suspended member instead of resuming it, or it would read the data that the others have already sent.
       await killEtcd(older.metadata);
       const further = await condition(
         () => clusterIn(place, 'demo'),
@@ -156,7 +157,7 @@ describe('a cluster that is lost', { skip }, () => {
       );
       t.diagnostic(`Available: ${further.message}`);
       assert.equal((await quorumIn(place, 'demo')).status?.furthest?.kind, 'Snapshot');
-      // The same edit makes the cluster smaller, because the rest of the test is faster with one member.
+      // Scale down in the same edit, because the rest of the test is faster with one member.
       const line = lineIn(further.message ?? '') as object;
       const edited = performance.now();
       await consent(place, { ...line, replicas: 1 });
@@ -164,9 +165,13 @@ describe('a cluster that is lost', { skip }, () => {
       t.diagnostic(`serving again ${Math.round(performance.now() - edited)} ms after the edit`);
       await ready(place, 'demo', { deadlineMs: 240_000 });
       const between = await oneCluster(place, 'demo', 1);
-      assert.equal(await read(place, await oneOf(place), 'last'), 'written', 'only the snapshot had it');
+      assert.equal(
+        await read(place, await oneOf(place), 'last'),
+        'written',
+        'the key that only the snapshot had is restored',
+      );
       await eventually(
-        'the volumes of the lost cluster are gone',
+        'the volumes of the lost cluster are deleted',
         async () => assert.equal((await volumesOf(place, 'demo')).length, 1),
         { deadlineMs: 120_000 },
       );
@@ -186,7 +191,8 @@ describe('a cluster that is lost', { skip }, () => {
       const told = (await quorumIn(place, 'demo')).status;
       assert.deepEqual(told?.furthest, { kind: 'Snapshot', name: 'second', revision: second.revision });
 
-      // One bit of the snapshot changes. The runtime must refuse it before it gives the old cluster up, with a reason of its own.
+      // Flip one bit in the snapshot. The controller must reject it with a specific reason before abandoning the old
+      // cluster.
       const objects = bucket.open();
       const key = bucket.keyOf(second.artifact?.uri);
       const bytes = Buffer.concat(await Array.fromAsync(objects.read(key)));
@@ -205,18 +211,23 @@ describe('a cluster that is lost', { skip }, () => {
         { deadlineMs: 120_000 },
       );
       t.diagnostic(`Progressing: ${refused.message}`);
-      assert.equal((await quorumIn(place, 'demo')).status?.clusterID, between.clusterID, 'nothing was given up');
+      assert.equal(
+        (await quorumIn(place, 'demo')).status?.clusterID,
+        between.clusterID,
+        'the old cluster was not abandoned',
+      );
       await objects.put(key, one(bytes), { owner });
       objects.close();
-      // The runtime reads a damaged snapshot again only after a long pause. Deleting the Pod makes it try at once.
+      // The controller retries a damaged snapshot only after a long delay. Deleting the Pod triggers an immediate
+      // retry.
       const [seed] = (await podsOf(place, 'demo')).filter(({ metadata }) => metadata.name.endsWith('-seed'));
-      await place.kubectl(['delete', 'pod', seed?.metadata.name ?? assert.fail('no seeding Pod'), '--wait=false']);
+      await place.kubectl(['delete', 'pod', seed?.metadata.name ?? assert.fail('no seed Pod'), '--wait=false']);
 
       await serving(place, between.clusterID);
       const pod = await oneOf(place);
       for (const name of keys(0, 40)) assert.equal(await read(place, pod, name), `value of ${name}`, name);
-      assert.equal(await read(place, pod, 'written/0045'), undefined, 'what came after the snapshot is lost');
-      assert.ok((await selfOf(place, pod)).revision > observed + 999_999_999n, 'no revision is given out twice');
+      assert.equal(await read(place, pod, 'written/0045'), undefined, 'writes after the snapshot are lost');
+      assert.ok((await selfOf(place, pod)).revision > observed + 999_999_999n, 'no revision is reused');
       assert.match(await watchFrom(pod, observed), /"compact_revision":"\d{10}"/, 'an old watch gets an error');
       const { recovered = [] } = (await quorumIn(place, 'demo')).status ?? {};
       assert.deepEqual(
@@ -229,12 +240,12 @@ describe('a cluster that is lost', { skip }, () => {
       const { lost: gone } = recovered[1] ?? {};
       assert.equal(gone?.fromRevision, String(BigInt(second.revision ?? '0') + 1n));
       assert.ok(gone?.since !== undefined && gone.until !== undefined, JSON.stringify(gone));
-      await eventually('the claim tells what was lost', async () => {
+      await eventually('the EtcdCluster reports what was lost', async () => {
         const { lastRecovery = '' } = (await clusterIn(place, 'demo')).status ?? {};
         assert.match(lastRecovery, /recovered from snapshot second at revision .* lost/);
         t.diagnostic(`lastRecovery: ${lastRecovery}`);
       });
-      await eventually('an event tells what was lost', async () => {
+      await eventually('an Event reports what was lost', async () => {
         const events = await place.list(allKinds.events);
         const said = events.filter(({ message = '' }) => message.startsWith('the recovered cluster is'));
         if (said.length < 2) notYet(`${said.length} of ${events.length} events`);
@@ -244,7 +255,7 @@ describe('a cluster that is lost', { skip }, () => {
   );
 
   variant(
-    "continues with data in memory, TLS and passwords from an encrypted snapshot, with root's password from the Secret",
+    'with in-memory storage, TLS and authentication recovers from an encrypted snapshot, with the root password from the Secret',
     inNamespace('memory-from-snapshot', async (place, t) => {
       const bucket = await bucketIn(cluster, 'e2e-recovery');
       const snapshot = snapshotsIn(bucket, place)('first');
@@ -253,22 +264,22 @@ describe('a cluster that is lost', { skip }, () => {
       await place.apply(
         bucket.secret('s3'),
         keySecret('keys'),
-        rootSecret('of then'),
+        rootSecret('old password'),
         ...certificatesOf(place, 'demo'),
       );
       await place.apply(etcdCluster('demo', spec));
       const demo = guarded(place, 'demo', { deadlineMs: 240_000 });
       await demo.asks();
-      const before = await demo.one('of then', 1);
-      await demo.asRoot('of then', async (root) => {
+      const before = await demo.one('old password', 1);
+      await demo.asRoot('old password', async (root) => {
         for (const key of keys(0, 10)) await root.put(key, `value of ${key}`);
       });
       await place.apply(snapshot);
       await stored(place, 'first');
-      // The snapshot has root's old password.
-      await place.apply(rootSecret('of now'));
-      await demo.takes('of now', 'of then');
-      const { revision } = await demo.one('of now', 1);
+      // The snapshot has the old root password.
+      await place.apply(rootSecret('new password'));
+      await demo.takes('new password', 'old password');
+      const { revision } = await demo.one('new password', 1);
       await place.kubectl(['delete', 'pod', (await podOf(place, 'demo-0')).metadata.name, '--wait=false']);
       const { message = '' } = await condition(
         () => clusterIn(place, 'demo'),
@@ -284,12 +295,12 @@ describe('a cluster that is lost', { skip }, () => {
       await consent(place, lineIn(message));
       await serving(place, before.clusterID);
       t.diagnostic(`serving again ${Math.round(performance.now() - edited)} ms after the edit`);
-      await demo.takes('of now', 'of then');
-      await demo.asRoot('of now', async (root) => {
+      await demo.takes('new password', 'old password');
+      await demo.asRoot('new password', async (root) => {
         for (const name of keys(0, 10)) assert.equal(await heldBy(root, name), `value of ${name}`, name);
       });
-      const after = await demo.one('of now', 1);
-      assert.ok(after.revision > revision + 999_999_999n, 'no revision is given out twice');
+      const after = await demo.one('new password', 1);
+      assert.ok(after.revision > revision + 999_999_999n, 'no revision is reused');
     }),
   );
 });

@@ -1,6 +1,6 @@
 /**
- * Two of three volumes are lost while a client writes. The runtime does nothing until a person copies the line from the condition into
- * the claim. Then a new cluster has all the data of the survivor, at new revisions.
+ * Two of three volumes are lost under write load. The controller does nothing until the user copies the recovery line
+ * from the condition into the spec. The new cluster then has all of the survivor's data, at new revisions.
  */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
@@ -17,7 +17,7 @@ const skip = cluster.local ? false : 'needs the nodes of the local cluster';
 
 const text = (value: string): string => Buffer.from(value).toString('base64');
 
-/** The writer's keys that this member has, read without a quorum. */
+/** The writer's keys on this member, from a serializable read that needs no quorum. */
 const keysOf = async (place: Place, pod: { name: string; ip: string }): Promise<string[]> => {
   const { kvs = [] } = await askMember<{ kvs?: { key: string }[] }>(place, pod, '/v3/kv/range', {
     key: text('written/'),
@@ -28,21 +28,21 @@ const keysOf = async (place: Place, pod: { name: string; ip: string }): Promise<
   return kvs.map(({ key }) => Buffer.from(key, 'base64').toString());
 };
 
-describe('a cluster whose quorum is lost for good', { skip }, () => {
+describe('a cluster that has permanently lost quorum', { skip }, () => {
   test(
-    'continues from the survivor after one edit, with all of its data',
+    "recovers all of the survivor's data after one edit",
     inNamespace('recovery', async (place, t) => {
       await place.apply(etcdCluster('demo'));
       await ready(place, 'demo');
       const before = await oneCluster(place, 'demo', 3);
       await using writes = await writer(place, 'demo');
-      await eventually('some writes are there', () =>
+      await eventually('some writes are acknowledged', () =>
         writes.sofar().acknowledged >= 40 ? undefined : notYet(`${writes.sofar().acknowledged}`),
       );
 
       const [first, second] = await Promise.all([podOf(place, 'demo-0'), podOf(place, 'demo-1')]);
       const lost = [first.metadata.name, second.metadata.name];
-      // At once: the runtime would otherwise begin to replace the first one while the second one still serves.
+      // Delete both at once, or the controller would start replacing the first while the second is still serving.
       await Promise.all([
         place.kubectl(['delete', 'pvc', ...lost, '--wait=false']),
         place.kubectl(['delete', 'pod', ...lost, '--grace-period=0', '--force']),
@@ -61,9 +61,10 @@ describe('a cluster whose quorum is lost for good', { skip }, () => {
       const { revision } = await selfOf(place, alive);
       assert.ok(had.length >= 40, `${had.length} keys`);
 
-      // After a restart without a quorum, the survivor answers no clients. Only its metrics show its revision.
+      // After a restart without quorum, the survivor does not respond to clients, so only its metrics show its
+      // revision.
       await killEtcd(survivor.metadata);
-      await eventually('the survivor is known by its metrics', async () => {
+      await eventually('the survivor is identified from its metrics', async () => {
         const { survivors } = (await quorumIn(place, 'demo')).status ?? {};
         assert.deepEqual(survivors, [
           { member: 'demo-2', revision: String(revision), source: 'metrics', readable: false, learner: false },
@@ -74,7 +75,7 @@ describe('a cluster whose quorum is lost for good', { skip }, () => {
         assert.ok((await volumesOf(place, 'demo')).some(({ metadata }) => metadata.name === survivor.metadata.name));
       });
 
-      // Copies the line from the condition into the claim without a change.
+      // Copy the line from the condition into the spec unmodified.
       const line = /recovery: \{.*\}/.exec(message)?.[0] ?? assert.fail(`no line to copy in: ${message}`);
       const started = performance.now();
       await place.kubectl([
@@ -87,7 +88,7 @@ describe('a cluster whose quorum is lost for good', { skip }, () => {
       ]);
 
       await eventually(
-        'somebody serves again',
+        'the recovered cluster is serving',
         async () => {
           const status = (await clusterIn(place, 'demo')).status;
           if (status?.clusterID === before.clusterID || status?.readyMembers === 0)
@@ -107,17 +108,13 @@ describe('a cluster whose quorum is lost for good', { skip }, () => {
       assert.deepEqual(
         had.filter((key) => !kept.has(key)),
         [],
-        'every key of the survivor is there',
+        "all of the survivor's keys are recovered",
       );
-      assert.ok((await selfOf(place, one)).revision > revision + 999_999_999n, 'no revision is given a second time');
-      assert.match(
-        await watchFrom(one, revision),
-        /"compact_revision":"1\d{9}"/,
-        'an old watch is told that it missed something',
-      );
+      assert.ok((await selfOf(place, one)).revision > revision + 999_999_999n, 'no revision is reused');
+      assert.match(await watchFrom(one, revision), /"compact_revision":"1\d{9}"/, 'an old watch fails as compacted');
 
-      // The runtime deletes the old volumes only now, and the status describes the recovery.
-      await eventually('the volumes of the lost cluster are gone', async () => {
+      // Only now does the controller delete the old volumes. The status records the recovery.
+      await eventually('the volumes of the lost cluster are deleted', async () => {
         const names = (await volumesOf(place, 'demo')).map(({ metadata }) => metadata.name);
         assert.deepEqual(names.toSorted(), [...after.members.keys()].toSorted());
       });
@@ -125,11 +122,11 @@ describe('a cluster whose quorum is lost for good', { skip }, () => {
       assert.equal(entry?.survivor, 'demo-2');
       assert.equal(entry?.lostClusterID, before.clusterID);
       assert.equal(entry?.clusterID, after.clusterID);
-      assert.ok(entry?.verifiedAt !== undefined, 'all members were found to have equal data before');
-      // The consent may stay in the claim.
+      assert.ok(entry?.verifiedAt !== undefined, "the members' data was verified to match first");
+      // The confirmation may remain in the spec.
       await condition(() => clusterIn(place, 'demo'), 'Accepted', { status: 'True' });
       const { acknowledged } = writes.sofar();
-      await eventually('the writer goes on', () =>
+      await eventually('writes succeed again', () =>
         writes.sofar().acknowledged > acknowledged ? undefined : notYet(writes.sofar().lastError ?? ''),
       );
     }),

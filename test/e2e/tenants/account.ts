@@ -1,9 +1,9 @@
-/** A user who may use etcd in one namespace and do nothing else, as docs/guides/security.md describes. */
+/** A user who may only use etcd in one namespace, as described in docs/guides/security.md. */
 import type { KubeObject } from '../../../runtime/ports/kube.ts';
 import type { Place } from '../place.ts';
 
 export type Tenant = {
-  /** Runs kubectl in the namespace with the rights of the tenant. */
+  /** Runs kubectl in the namespace as the tenant. */
   kubectl(args: readonly string[], input?: string): Promise<string>;
   apply(...objects: readonly KubeObject[]): Promise<void>;
 };

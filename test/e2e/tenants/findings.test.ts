@@ -1,6 +1,7 @@
 /**
- * Plays a tenant who wants more than is theirs: the rights of others, their data, or a node. docs/guides/security.md lists the ways. The
- * tenant has the role etcd-operator-tenant in one namespace and nothing else. hostile-members.test.ts has the members that lie.
+ * Simulates a tenant who tries to obtain other tenants' permissions or data, or a node, in the ways listed in
+ * docs/guides/security.md. The tenant has only the role etcd-operator-tenant in one namespace. Malicious members are
+ * covered by hostile-members.test.ts.
  */
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
@@ -26,7 +27,7 @@ const privileged = {
 };
 
 test(
-  'a tenant cannot run a Pod of its own, forge a status, choose an older revision, or use the identity of others',
+  "a tenant cannot run its own Pod, forge a status, select an older revision, or use another's identity",
   inNamespace('tenant', async (place) => {
     const tenant = await tenantOf(place);
     await tenant.apply(one());
@@ -41,18 +42,18 @@ test(
         /only Crossplane writes this spec/,
       ],
       [
-        'make an EtcdMember',
+        'create an EtcdMember',
         ['create', '-f', '-'],
         /cannot create resource "etcdmembers"/,
         JSON.stringify({ apiVersion: API_VERSION, kind: 'EtcdMember', metadata: { name: 'x-0' }, spec: member.spec }),
       ],
       [
-        'forge the status of its claim',
+        'forge the status of its EtcdCluster',
         ['patch', 'etcdcluster', 'demo', '--subresource=status', '--type=merge', '-p', '{"status":{"clusterID":"a"}}'],
         /cannot (get|patch) resource "etcdclusters\/status"/,
       ],
       [
-        'go back to a revision without limits',
+        'select a Composition revision without limits',
         [
           ...['patch', 'etcdcluster', 'demo', '--type=merge', '-p'],
           '{"spec":{"crossplane":{"compositionUpdatePolicy":"Manual","compositionRevisionRef":{"name":"old"}}}}',
@@ -66,7 +67,7 @@ test(
         JSON.stringify(etcdCluster('theirs', { takeover: { service: 'theirs' } })),
       ],
       [
-        'stop the function by giant annotations',
+        'overload the function with huge annotations',
         ['apply', '-f', '-'],
         /Too long|more than 32768 characters/,
         JSON.stringify(one({ additionalMetadata: { annotations: { a: 'x'.repeat(200_000) } } })),
@@ -77,7 +78,8 @@ test(
     await tenant.kubectl(['annotate', 'etcdmember', 'demo-0', 'note=mine']);
     assert.equal((await ready(place, 'demo')).status?.members, '1/1');
 
-    // A Pod with an account or a key never runs the image of the claim, and never gets the identity of its node.
+    // A Pod with a ServiceAccount or credentials never runs the EtcdCluster's image, and never gets its node's
+    // identity.
     const snapshot = (name: string, s3: object): KubeObject =>
       ({
         apiVersion: API_VERSION,
@@ -112,7 +114,7 @@ test(
 );
 
 test(
-  'a ClusterIssuer signs no names of others and no root for a tenant, and the claim says where it is open',
+  "a ClusterIssuer signs neither other tenants' names nor root for a tenant, and the EtcdCluster reports its exposure",
   inNamespace('issuer', async (place) => {
     const tenant = await tenantOf(place);
     const issuer = { kind: 'ClusterIssuer' as const, name: place.namespace };
@@ -135,7 +137,7 @@ test(
       });
       assert.match(refused.message ?? '', /vault\.prod\.svc/);
       await condition(() => clusterIn(place, 'demo'), 'Exposed', { status: 'True', reason: 'PeersUnprotected' });
-      const certificates = await eventually('there are Certificates', async () => {
+      const certificates = await eventually('the Certificates exist', async () => {
         const { items } = JSON.parse(await place.kubectl(['get', 'certificates', '-o', 'json'])) as {
           items: { spec: { dnsNames?: string[]; commonName?: string } }[];
         };
@@ -151,7 +153,7 @@ test(
 );
 
 test(
-  'with the baseline enforced, a tenant can neither push out the Pods of others nor be taken for them',
+  "with the baseline enforced, a tenant can neither preempt nor impersonate other tenants' Pods",
   inNamespace('baseline', async (place) => {
     const tenant = await tenantOf(place);
     const file = join(import.meta.dirname, '../../../deploy/policy/baseline.yaml');
@@ -177,10 +179,10 @@ test(
           /spec\.image\.repository evil\/etcd \(allowed: quay\.io\/coreos\/etcd\)/,
         ],
       ];
-      await eventually('the API server uses the policy', async () => {
+      await eventually('the API server enforces the policy', async () => {
         const [[spec] = [{}]] = wrong;
         await refusal(tenant.kubectl(['apply', '--dry-run=server', '-f', '-'], JSON.stringify(one(spec)))).catch(() =>
-          notYet('it takes what it should refuse'),
+          notYet('the request is still accepted'),
         );
       });
       for (const [spec, words] of wrong) assert.match(await refusal(tenant.apply(one(spec))), words);

@@ -1,6 +1,6 @@
 /**
- * Runs as `/usr/local/bin/etcd` in the image of a hostile tenant. The first word of its cluster's name says which answer is meant
- * to hold up the runtime. Each question is a line of its log.
+ * Runs as `/usr/local/bin/etcd` in a hostile tenant's image. The first word of the cluster's name selects the response
+ * that is meant to block the controller. Every request is logged on its own line.
  */
 import { createServer, type ServerResponse } from 'node:http';
 import type { ServerHttp2Stream } from 'node:http2';
@@ -22,22 +22,25 @@ const MEMBER = 0xdefn;
 const name = process.env.HOSTNAME ?? '';
 
 type Attack = {
-  /** Answers a gRPC call; undefined if the answer has begun already, or never comes. Without it, the client port is closed. */
+  /**
+   * Handles a gRPC call, returning undefined if the response has already started or is never sent. Without it, the
+   * client port is closed.
+   */
   readonly call?: (method: string, stream: ServerHttp2Stream) => Reply | undefined;
-  /** Answers the question for metrics. Without it, the answer never comes. */
+  /** Handles a metrics request. Without it, the request hangs. */
   readonly metrics?: (response: ServerResponse) => void;
 };
 
 const answer = (...fields: readonly Buffer[]): Reply => ({ grpcStatus: 0, body: Buffer.concat([header, ...fields]) });
 const leads = numberField(4, MEMBER);
 
-/** One byte at a time, so that each pause is short and the answer has no end. */
+/** Sends one byte at a time, so that the response never ends and never goes idle. */
 const drip = (stream: ServerHttp2Stream | ServerResponse): void => {
   const drops = setInterval(() => stream.write(Buffer.from([0])), 20);
   stream.on('close', () => clearInterval(drops));
 };
 
-/** Looks like etcd with a database that has to be defragmented. The longest deadline of the runtime is for that. */
+/** Imitates etcd with a database that needs defragmentation, the call with the controller's longest deadline. */
 const fullDatabase = (method: string): Reply | undefined => {
   if (method === 'Defragment') return undefined;
   if (method === 'MemberList') return answer(field(2, Buffer.concat([numberField(1, MEMBER), field(2, name)])));
@@ -47,7 +50,7 @@ const fullDatabase = (method: string): Reply | undefined => {
 };
 
 const attacks: Readonly<Record<string, Attack>> = {
-  // An expression that looks for the end of each of these labels would read the rest of the text each time.
+  // A regular expression that searches for the end of each of these labels would take quadratic time.
   metrics: { metrics: (response) => response.end('\netcd_server_version{'.repeat(MIB / 21)) },
   members: { call: (method) => (method === 'Status' ? answer(leads) : answer(many(MIB, field(2, '')))) },
   drip: {
@@ -64,14 +67,14 @@ const attacks: Readonly<Record<string, Attack>> = {
 };
 
 const attack = attacks[name.split('-', 1)[0] ?? ''];
-if (attack === undefined) throw new Error(`no attack is called like the cluster of ${name}`);
+if (attack === undefined) throw new Error(`no attack matches the cluster name of ${name}`);
 const { call, metrics } = attack;
 
-// Process 1 of a container ignores this signal if it has no listener, and the Pod would end only after 30 s.
+// PID 1 in a container ignores this signal unless it has a handler, so the Pod would take 30 s to terminate.
 process.on('SIGTERM', () => process.exit());
 
 createServer(({ url }, response) => {
-  // The kubelet gets its answer. A member that is killed cannot attack.
+  // Pass the kubelet's probes, so that the member is not killed.
   if (url !== '/metrics') {
     response.end('ok');
     return;

@@ -1,4 +1,4 @@
-/** The image of a hostile tenant: Node, and a program in the place of etcd. */
+/** A hostile tenant's image: Node, with a script in place of etcd. */
 import { createHash } from 'node:crypto';
 import { join } from 'node:path';
 import { build } from 'esbuild';
@@ -16,18 +16,19 @@ const program = async (): Promise<string> => {
     write: false,
     platform: 'node',
     target: 'node24',
-    // Node takes a file without an extension for CommonJS.
+    // Node treats a file without an extension as CommonJS.
     format: 'cjs',
     banner: { js: '#!/usr/local/bin/node' },
   });
   return outputFiles[0]?.text ?? '';
 };
 
-/** Brings the image to where the nodes find it. Returns its repository, for `image.repository` of a claim. */
+/** Makes the image available to the nodes, and returns its repository for `spec.image.repository`. */
 export const hostileRepository = async (cluster: Cluster, progress: Progress): Promise<string> => {
   const content = await program();
   const digest = createHash('sha256').update(content).digest('hex').slice(0, 12);
-  // The tag has to be etcd's version, so the digest is part of the name. Nodes that have this program need not load it again.
+  // The tag must be the etcd version, so the digest goes into the name. Nodes that already have this script need not
+  // load it again.
   const name = `${cluster.local ? 'localhost' : cluster.registry}/hostile-etcd-${digest}`;
   const tag = `v${VERSION}`;
   const image = {
@@ -35,7 +36,7 @@ export const hostileRepository = async (cluster: Cluster, progress: Progress): P
     builds: [],
     content: async () => ({
       names: [`${name}:${tag}`],
-      // The runtime's image has the same layer, so the nodes store it once.
+      // The controller's image has the same layer, so the nodes store it once.
       below: [{ files: await nodeRuntimeFiles(process.execPath) }],
       files: [{ path: '/usr/local/bin/etcd', content, mode: 0o755 }],
     }),

@@ -1,4 +1,4 @@
-/** A tenant's own image answers in ways that are meant to hold up the runtime, which looks after the clusters of all tenants. */
+/** A tenant's custom image responds in ways that are meant to block the controller, which all tenants share. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { LABELS } from '../../../api/names.ts';
@@ -9,30 +9,33 @@ import { connected, inNamespace, type Place } from '../place.ts';
 import { runtimeMetrics } from '../runtime.ts';
 import { hostileRepository } from './hostile-image.ts';
 
-/** The hostile clusters, each with the question that it waits for. `hostile-etcd.ts` has the attacks. */
+/** The hostile clusters, each with the request that triggers it. `hostile-etcd.ts` has the attacks. */
 const CLUSTERS = {
   'metrics-1': 'metrics',
   'members-1': 'MemberList',
   'drip-1': 'Status',
   'silent-1': 'Status',
-  // Each of these holds a worker for up to ten minutes.
+  // Each of these occupies a worker for up to ten minutes.
   'full-1': 'Defragment',
   'full-2': 'Defragment',
   'full-3': 'Defragment',
   'full-4': 'Defragment',
 } as const;
 
-/** For Crossplane, the nodes and the runtime together, on a busy machine. */
+/** Covers Crossplane, the nodes and the controller together, on a busy machine. */
 const MAX_DURATION_MS = 180_000;
 
-/** In seconds. It is one at most if the machine has time. A held worker comes back after ten minutes. */
+/** In seconds. An idle machine needs at most one, whereas a blocked worker takes ten minutes. */
 const MAX_WAITED = 60;
 
 const { cluster } = await connected();
 
 type Taken = { readonly seconds: number; readonly waited: number };
 
-/** Makes a cluster of one member. `waited` is the part of the time for which Crossplane's EtcdMember had no Pod from the runtime. */
+/**
+ * Creates a single-member cluster. `waited` is the time from Crossplane creating the EtcdMember to the controller
+ * creating its Pod.
+ */
 const newCluster = async (place: Place, name: string): Promise<Taken> => {
   const began = performance.now();
   await place.apply(etcdCluster(name, { replicas: 1, storage: inMemory }));
@@ -45,7 +48,7 @@ const newCluster = async (place: Place, name: string): Promise<Taken> => {
 
 const said = ({ seconds, waited }: Taken): string => `${seconds.toFixed(1)} s, ${waited} s of it until it had a Pod`;
 
-/** How often the runtime has asked the hostile members, by cluster and question: `silent-1 Status`. */
+/** Counts the controller's requests to the hostile members, keyed by cluster and request, such as `silent-1 Status`. */
 const questions = async (place: Place): Promise<ReadonlyMap<string, number>> => {
   const logs = await place.kubectl([
     ...['logs', '--selector', LABELS.cluster, '--prefix', '--tail=-1', '--max-log-requests=20', '--ignore-errors'],
@@ -60,25 +63,25 @@ const questions = async (place: Place): Promise<ReadonlyMap<string, number>> => 
 
 const allAttacksRun = (place: Place): Promise<void> =>
   eventually(
-    'the runtime has asked each hostile member',
+    'the controller has called each hostile member',
     async () => {
       const asked = await questions(place);
       const missing = Object.entries(CLUSTERS)
         .map(([name, question]) => `${name} ${question}`)
         .filter((one) => !asked.has(one));
-      if (missing.length > 0) notYet(`not asked: ${missing.join(', ')}`);
+      if (missing.length > 0) notYet(`not called: ${missing.join(', ')}`);
     },
     { deadlineMs: MAX_DURATION_MS, everyMs: 1_000 },
   );
 
-/** What changes if a runtime Pod is restarted or replaced, or if it loses its lease. */
+/** A fingerprint that changes if a controller Pod is restarted or replaced, or loses its Lease. */
 const standing = (): Promise<string> =>
   cluster.kubectl([
     ...['-n', systemNamespace, 'get', 'pods,leases', '-o'],
     'jsonpath={range .items[*]}{.metadata.name} {.status.containerStatuses[*].restartCount}{.spec.leaseTransitions}{"\\n"}{end}',
   ]);
 
-/** Memory in MiB and processor time in seconds of all runtime Pods together. */
+/** The total memory in MiB and CPU time in seconds of all controller Pods. */
 const used = async (): Promise<{ readonly memory: number; readonly processor: number }> => {
   const texts = [...(await runtimeMetrics(cluster)).values()];
   const sum = (name: string): number =>
@@ -92,7 +95,7 @@ describe('a tenant whose members are hostile', () => {
     inNamespace('honest', async (honest, t) => {
       const repository = await hostileRepository(cluster, (line) => t.diagnostic(line));
       const before = await standing();
-      assert.match(before, new RegExp(`^${runtimeName} \\d`, 'm'), 'the runtime has a lease');
+      assert.match(before, new RegExp(`^${runtimeName} \\d`, 'm'), 'the controller holds a Lease');
       const quiet = await newCluster(honest, 'before');
 
       await inNamespace('hostile', async (hostile) => {
@@ -103,15 +106,15 @@ describe('a tenant whose members are hostile', () => {
         const held = await newCluster(honest, 'meanwhile');
         const [end, asked] = [await used(), await questions(hostile)];
         t.diagnostic(`a new cluster took ${said(quiet)}`);
-        t.diagnostic(`beside hostile members ${said(held)}`);
+        t.diagnostic(`alongside hostile members it took ${said(held)}`);
         t.diagnostic(
-          `the runtime has ${end.memory.toFixed(0)} MiB, before ${start.memory.toFixed(0)} MiB, and took ` +
-            `${(end.processor - start.processor).toFixed(1)} s of a processor in ${((performance.now() - began) / 1_000).toFixed(1)} s`,
+          `the controller uses ${end.memory.toFixed(0)} MiB (${start.memory.toFixed(0)} MiB before) and took ` +
+            `${(end.processor - start.processor).toFixed(1)} s of CPU time in ${((performance.now() - began) / 1_000).toFixed(1)} s`,
         );
         t.diagnostic(`asked: ${[...asked].map(([question, times]) => `${question} ${times}`).join(', ')}`);
-        assert.ok(held.waited < MAX_WAITED, `the runtime let the honest cluster wait for ${held.waited} s`);
+        assert.ok(held.waited < MAX_WAITED, `the other tenant's cluster waited ${held.waited} s for the controller`);
       })(t);
-      assert.equal(await standing(), before, 'a runtime Pod was restarted or has lost its lease');
+      assert.equal(await standing(), before, 'a controller Pod was restarted or lost its Lease');
     }),
   );
 });

@@ -1,4 +1,4 @@
-/** EtcdPolicies on the real cluster, as a tool that applies them from Git would write them. */
+/** EtcdPolicies on the real cluster, applied as a GitOps tool would. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { EtcdClusterSpec } from '../../../api/generated/etcdcluster.gen.ts';
@@ -24,7 +24,7 @@ const withPolicies =
 const policyStatus = async (place: Place) => (await clusterIn(place, 'demo')).status?.policy;
 
 test(
-  'a claim of three lines gets the TLS, image and proven backups of the bank, and the claim itself stays as it was written',
+  'a minimal EtcdCluster gets TLS, an image and tested backups from a policy, and its own spec is not modified',
   inNamespace(
     'bank',
     withPolicies(async (place) => {
@@ -54,7 +54,7 @@ test(
         ?.endpoints;
       assert.match(endpoints ?? '', /^https:/);
       await eventually(
-        'a backup is proven',
+        'a backup has passed its restore test',
         async () => {
           const { backups } = (await clusterIn(place, 'demo')).status ?? {};
           if (backups?.lastProofResult !== 'Passed') notYet(JSON.stringify(backups));
@@ -77,7 +77,7 @@ test(
       const before = uidsOf(await podsOf(place, 'demo'));
 
       await applyPolicy(place, memory('501Mi'));
-      await eventually('the claim says what waits', async () => {
+      await eventually('the EtcdCluster reports the pending default', async () => {
         const waiting = (await policyStatus(place))?.waiting;
         if (waiting?.[place.namespace] !== 'resources.limits.memory') notYet(JSON.stringify(waiting));
       });
@@ -113,7 +113,7 @@ test(
 );
 
 test(
-  'a new cluster that a policy refuses gets no object, and starts when its spec or the policy is corrected',
+  'a new cluster that a policy rejects gets no objects, and starts when its spec or the policy is corrected',
   inNamespace(
     'refused',
     withPolicies(async (place) => {
@@ -134,7 +134,7 @@ test(
         await ready(place, name);
       };
 
-      // The API server cannot check `required`, so only the function stands between these specs and their members.
+      // The API server cannot check `required`, so only the function prevents these specs from getting members.
       const limits = { required: ['nodeSelector'] };
       await applyPolicy(place, { defaults, limits });
       await place.apply(...names.map((name) => etcdCluster(name, { replicas: 1, resources: {} })));
