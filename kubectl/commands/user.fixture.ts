@@ -8,7 +8,7 @@ import { buffer } from 'node:stream/consumers';
 import { resources } from '../../runtime/ports/kube.ts';
 import { type InProcessKube, kubeInProcess } from '../../test/fakes/fake-kube-in-process.ts';
 import { fakeKubeStore, type Store } from '../../test/fakes/fake-kube-store.ts';
-import type { Command, CommandContext, Given, Output } from '../cli/command.ts';
+import type { Command, CommandContext, Connection, Given, Output } from '../cli/command.ts';
 
 export const NAMESPACE = 'team-a';
 export const NOW = Date.parse('2026-01-01T00:30:00Z');
@@ -34,7 +34,7 @@ export type Person = {
   /** Returns kubectl's output for the given arguments. */
   readonly kubectl?: (args: string) => string | undefined;
   /** Returns kubectl's stdout and stderr for the given arguments and stdin. */
-  readonly asked?: (args: string, input: string) => { readonly said: string; readonly complaint: string };
+  readonly asked?: (args: string, input: string) => Awaited<ReturnType<Connection['ask']>>;
   /** The content of the input file or stdin. */
   readonly file?: string;
   /** The output stream of a command executed in a Pod. */

@@ -4,7 +4,7 @@ import { describe, it } from 'node:test';
 import { gunzipSync } from 'node:zlib';
 import { extract } from 'tar-stream';
 import { KubeError, resources } from '../../../runtime/ports/kube.ts';
-import { NAMESPACE, openPlace, type Place, runAs } from '../user.fixture.ts';
+import { NAMESPACE, openPlace, type Person, type Place, runAs } from '../user.fixture.ts';
 import { report } from './command.ts';
 
 const labels = { 'etcd-operator.cozystack.io/cluster': 'demo', 'etcd-operator.cozystack.io/member': 'demo-0' };
@@ -49,7 +49,7 @@ const unpacked = async (archive: Uint8Array): Promise<Map<string, string>> => {
 
 const reported = async (place: Pick<Place, 'server'>) => {
   let archive: Uint8Array = new Uint8Array();
-  const asked = () => ({ said: '', complaint: 'forbidden' });
+  const asked: NonNullable<Person['asked']> = () => ({ said: '', complaint: 'forbidden' });
   const saved = (_: string, content: Uint8Array): void => {
     archive = content;
   };
