@@ -86,7 +86,7 @@ describe('explain', () => {
     const { clusterID } = stage.quorum?.status ?? {};
     const [consent] = found.consents;
     assert.equal(consent?.line, `recovery: {survivor: demo-0, clusterID: "${clusterID}", acceptDataLoss: true}`);
-    assert.match(consent.says, /data is lost for good, consent to losing/);
+    assert.match(consent.says, /data is permanently lost, accept losing/);
     assert.ok(!commands(found).some((command) => command.includes('delete')));
     const text = explanationText(page, found);
     assert.equal(text.split('acceptDataLoss').length, 2, 'the recovery line is printed once');

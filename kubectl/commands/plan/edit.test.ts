@@ -85,7 +85,7 @@ describe('a kubectl error', () => {
   it('is recognized as a missing permission or a connection failure', () => {
     const right =
       'Error from server (Forbidden): etcdclusters.etcd-operator.cozystack.io "demo" is forbidden: User "eve" cannot patch resource "etcdclusters" in API group "etcd-operator.cozystack.io" in the namespace "a"';
-    assert.deepEqual(complaintOf(right), { is: 'right', verb: 'patch' });
+    assert.deepEqual(complaintOf(right), { is: 'forbidden', verb: 'patch' });
     const message = 'Unable to connect to the server: EOF';
     assert.deepEqual(complaintOf(`${message}\n`), { is: 'failure', message });
   });

@@ -71,7 +71,7 @@ export type Complaint =
   /** The API server rejects the edit. */
   | { readonly is: 'refusal'; readonly message: string }
   /** The user lacks permission for this edit, so the API server did not validate it. */
-  | { readonly is: 'right'; readonly verb: string }
+  | { readonly is: 'forbidden'; readonly verb: string }
   | { readonly is: 'failure'; readonly message: string };
 
 /**
@@ -87,7 +87,7 @@ export const complaintOf = (text: string): Complaint => {
     .replace(/\s*\n\* /, ' ')
     .replaceAll(/\s*\n\* /g, '; ');
   const verb = /cannot (patch|create|get) resource "etcdclusters"/.exec(message)?.[1];
-  if (verb !== undefined) return { is: 'right', verb };
+  if (verb !== undefined) return { is: 'forbidden', verb };
   const isRefused = /is invalid: |denied|strict decoding error|\((?:Forbidden|Invalid|BadRequest)\)/.test(text);
   return { is: isRefused ? 'refusal' : 'failure', message };
 };

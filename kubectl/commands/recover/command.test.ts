@@ -49,7 +49,7 @@ const asAtFirst = (kube: Kube, change: () => Person['atFirst']): Kube => ({
 
 const run = async (stage: Stage, { answer, options = {}, leavesAt, atFirst }: Person = {}) => {
   const ended = new AbortController();
-  let said = '';
+  let printed = '';
   let pauses = 0;
   const ctx: Partial<CommandContext> = {
     page: { width: 200, colours: false },
@@ -64,7 +64,7 @@ const run = async (stage: Stage, { answer, options = {}, leavesAt, atFirst }: Pe
       if (pauses === 2) stage.kubelet.refuse(undefined);
     },
     print: (text) => {
-      said += `${text}\n`;
+      printed += `${text}\n`;
       if (leavesAt?.test(text)) ended.abort();
     },
     ask: async () => await answer?.(stage),
@@ -82,7 +82,7 @@ const run = async (stage: Stage, { answer, options = {}, leavesAt, atFirst }: Pe
     }),
   };
   const code = await recover.run(ctx as CommandContext, { name: 'demo', rest: [], options });
-  return { code, said };
+  return { code, printed };
 };
 
 const clusterID = ({ quorum }: Stage): string => quorum?.status?.clusterID ?? '';
@@ -92,7 +92,7 @@ describe('kubectl etcd recover', () => {
   it('recovers the cluster after the user types the cluster ID', async () => {
     const stage = await withoutQuorum();
     const lost = clusterID(stage);
-    const { code, said } = await run(stage, { answer: clusterID });
+    const { code, printed } = await run(stage, { answer: clusterID });
     assert.equal(code, 0);
     const order = [
       /1\. Bring the other members back/,
@@ -104,8 +104,8 @@ describe('kubectl etcd recover', () => {
       /The operator is adding the other members: 2\/3 serving/,
       /demo has quorum\. .* recovered from member demo-2/,
     ];
-    const places = order.map((words) => said.search(words));
-    assert.ok(!places.includes(-1), said);
+    const places = order.map((words) => printed.search(words));
+    assert.ok(!places.includes(-1), printed);
     assert.deepEqual(
       places.toSorted((a, b) => a - b),
       places,
@@ -119,10 +119,10 @@ describe('kubectl etcd recover', () => {
     const stage = await withoutQuorum();
     const first = await run(stage, { answer: clusterID, leavesAt: /The operator is copying/ });
     assert.equal(first.code, 3);
-    assert.match(first.said, /You can exit with Ctrl-C/);
+    assert.match(first.printed, /You can exit with Ctrl-C/);
     const second = await run(stage, { answer: () => assert.fail('the user has already confirmed') });
-    assert.equal(second.code, 0, second.said);
-    assert.doesNotMatch(second.said, /3\. Only if/);
+    assert.equal(second.code, 0, second.printed);
+    assert.doesNotMatch(second.printed, /3\. Only if/);
     stage.close();
   });
 
@@ -130,16 +130,16 @@ describe('kubectl etcd recover', () => {
     const stage = await withoutQuorum();
     const silent = await run(stage);
     assert.deepEqual([silent.code, consent(stage)], [3, undefined]);
-    assert.match(silent.said, /recovery: \{survivor: demo-2/);
+    assert.match(silent.printed, /recovery: \{survivor: demo-2/);
     for (const answer of ['', 'yes']) {
-      const { said } = await run(stage, { answer: () => answer });
-      assert.match(said, /Nothing was changed/);
+      const { printed } = await run(stage, { answer: () => answer });
+      assert.match(printed, /Nothing was changed/);
     }
     stage.change(resources.etcdclusters, 'demo', ({ metadata }) => {
       metadata.annotations = { 'argocd.argoproj.io/tracking-id': 'prod:x' };
     });
     const kept = await run(stage, { options: { yes: true } });
-    assert.match(kept.said, /Argo CD \(prod\) manages this EtcdCluster, so add this line to its spec in Git/);
+    assert.match(kept.printed, /Argo CD \(prod\) manages this EtcdCluster, so add this line to its spec in Git/);
     assert.deepEqual([kept.code, consent(stage)], [3, undefined]);
     stage.close();
   });
@@ -150,7 +150,7 @@ describe('kubectl etcd recover', () => {
     await stage.settled();
     for (const node of ['node-1', 'node-2']) stage.kubelet.loseNode(node);
     await stage.pass(90_000);
-    const { code, said } = await run(stage, {
+    const { code, printed } = await run(stage, {
       answer: async () => {
         const id = clusterID(stage);
         for (const node of ['node-1', 'node-2']) stage.kubelet.restoreNode(node);
@@ -158,7 +158,7 @@ describe('kubectl etcd recover', () => {
         return id;
       },
     });
-    assert.match(said, /The cluster state changed during the prompt, so nothing was written/);
+    assert.match(printed, /The cluster state changed during the prompt, so nothing was written/);
     assert.deepEqual([code, consent(stage)], [0, undefined]);
     stage.close();
   });
@@ -169,10 +169,10 @@ describe('kubectl etcd recover', () => {
     await stage.settled();
     for (const node of ['node-1', 'node-2']) stage.kubelet.loseNode(node);
     await stage.pass(30_000);
-    const { said } = await run(stage);
-    assert.match(said, /Wait: they may still come back on their own/);
-    assert.doesNotMatch(said, /acceptDataLoss/);
-    const { said: later } = await run(stage, { answer: () => '' });
+    const { printed } = await run(stage);
+    assert.match(printed, /Wait: they may still come back on their own/);
+    assert.doesNotMatch(printed, /acceptDataLoss/);
+    const { printed: later } = await run(stage, { answer: () => '' });
     assert.match(later, /they may still come back on their own.*3\. Only if/s);
     stage.close();
   });
@@ -195,8 +195,8 @@ describe('kubectl etcd recover', () => {
       const recoveryOptions = [{ description: 'go back:', spec: line, snapshot: 'nightly' }];
       return { ...quorum, status: { ...status, conditionDetails: [{ type: 'Available', recoveryOptions }] } };
     };
-    const { code, said } = await run(stage, { options: { yes: true }, atFirst: withoutMember });
-    assert.match(said, /3\. Wait for demo-2 to respond/);
+    const { code, printed } = await run(stage, { options: { yes: true }, atFirst: withoutMember });
+    assert.match(printed, /3\. Wait for demo-2 to respond/);
     assert.deepEqual([code, consent(stage)?.survivor, consent(stage)?.snapshot], [0, 'demo-2', undefined]);
     stage.close();
   });
@@ -210,8 +210,8 @@ describe('kubectl etcd recover', () => {
     lose(stage, 0);
     lose(stage, 1);
     await stage.pass(90_000);
-    const { said, code } = await run(stage, { options: { yes: true } });
-    assert.match(said, /kubectl patch etcdcluster demo --type merge -p '\{"spec":\{"recovery":null\}\}'/);
+    const { printed, code } = await run(stage, { options: { yes: true } });
+    assert.match(printed, /kubectl patch etcdcluster demo --type merge -p '\{"spec":\{"recovery":null\}\}'/);
     assert.equal(code, 3);
     stage.close();
   });
