@@ -42,7 +42,7 @@ test('the demo starts a registry if none is configured, and Pods cannot push to 
 
   const env = { ...process.env, KUBECONFIG: kubeconfig, ETCD_OPERATOR_REGISTRY: '' };
   const printed = await run([process.execPath, join(root, 'test/cluster/demo.ts')], { env, timeoutMs: 1_200_000 });
-  t.diagnostic(printed.slice(printed.indexOf('== times'), printed.indexOf('== go on')));
+  t.diagnostic(printed.slice(printed.indexOf('== times'), printed.indexOf('== next steps')));
   assert.match(printed, /^greeting\nhello from etcd$/m);
 
   const [pod] = await placeIn(place, registryNamespace).list(allKinds.pods);

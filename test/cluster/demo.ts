@@ -238,7 +238,7 @@ async function demo(): Promise<void> {
   for (const { what, took } of times) print(`   ${what.padEnd(width)}  ${took.padStart(7)}`);
   print(`   ${'total'.padEnd(width)}  ${secondsSince(started).padStart(7)}`);
 
-  title('go on');
+  title('next steps');
   if (cluster.local)
     print(
       '   eval "$(npm run --silent cluster -- env)"               # kubectl, crossplane and etcdctl for this cluster',

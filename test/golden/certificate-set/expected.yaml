@@ -28,7 +28,7 @@ status:
       status: "True"
       type: Responsive
     - lastTransitionTime: "2024-01-01T00:00:00Z"
-      message: "Certificate demo-peer: Waiting for cert-manager to act."
+      message: "Certificate demo-peer: Waiting for cert-manager to issue it."
       reason: CertificateNotIssued
       status: "False"
       type: CertificatesReady

@@ -29,26 +29,26 @@ status:
       reason: WatchCircuitClosed
       status: "True"
       type: Responsive
-    - message: The API server has no EtcdPolicy.
+    - message: No EtcdPolicy exists.
       reason: PolicyMissing
       status: Unknown
       type: PolicyCompliant
     - reason: Accepted
       status: "True"
       type: Accepted
-    - message: This cluster exists, but its EtcdQuorum has no status. Waiting for the runtime to write it again; if this stays, check the etcd-operator runtime Deployment.
+    - message: This cluster exists, but its EtcdQuorum has no status. Waiting for the operator to rebuild it; if this persists, check the etcd-operator-runtime Deployment.
       reason: RecordLost
       status: Unknown
       type: Available
-    - message: This cluster exists, but its EtcdQuorum has no status. Waiting for the runtime to write it again; if this stays, check the etcd-operator runtime Deployment.
+    - message: This cluster exists, but its EtcdQuorum has no status. Waiting for the operator to rebuild it; if this persists, check the etcd-operator-runtime Deployment.
       reason: RecordLost
       status: "True"
       type: Progressing
-    - message: This cluster exists, but its EtcdQuorum has no status. Waiting for the runtime to write it again; if this stays, check the etcd-operator runtime Deployment.
+    - message: This cluster exists, but its EtcdQuorum has no status. Waiting for the operator to rebuild it; if this persists, check the etcd-operator-runtime Deployment.
       reason: RecordLost
       status: Unknown
       type: Degraded
-    - message: This cluster exists, but its EtcdQuorum has no status. Waiting for the runtime to write it again; if this stays, check the etcd-operator runtime Deployment.
+    - message: This cluster exists, but its EtcdQuorum has no status. Waiting for the operator to rebuild it; if this persists, check the etcd-operator-runtime Deployment.
       reason: RecordLost
       status: "False"
       type: Stalled

@@ -28,7 +28,7 @@ status:
       reason: WatchCircuitClosed
       status: "True"
       type: Responsive
-    - message: The API server has no EtcdPolicy.
+    - message: No EtcdPolicy exists.
       reason: PolicyMissing
       status: Unknown
       type: PolicyCompliant

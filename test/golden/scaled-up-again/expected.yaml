@@ -29,7 +29,7 @@ status:
       reason: WatchCircuitClosed
       status: "True"
       type: Responsive
-    - message: The API server has no EtcdPolicy.
+    - message: No EtcdPolicy exists.
       reason: PolicyMissing
       status: Unknown
       type: PolicyCompliant
@@ -40,7 +40,7 @@ status:
       reason: QuorumHealthy
       status: "True"
       type: Available
-    - message: The runtime has not seen the change yet.
+    - message: The operator has not observed the change yet.
       reason: SpecChanged
       status: "True"
       type: Progressing

@@ -36,26 +36,26 @@ status:
       reason: WatchCircuitClosed
       status: "True"
       type: Responsive
-    - message: The API server has no EtcdPolicy.
+    - message: No EtcdPolicy exists.
       reason: PolicyMissing
       status: Unknown
       type: PolicyCompliant
     - reason: Accepted
       status: "True"
       type: Accepted
-    - message: Waiting for the runtime to act; if this stays, check the etcd-operator runtime Deployment.
+    - message: Waiting for the operator; if this persists, check the etcd-operator-runtime Deployment.
       reason: Creating
       status: "False"
       type: Available
-    - message: Waiting for the runtime to act; if this stays, check the etcd-operator runtime Deployment.
+    - message: Waiting for the operator; if this persists, check the etcd-operator-runtime Deployment.
       reason: Creating
       status: "True"
       type: Progressing
-    - message: Waiting for the runtime to act; if this stays, check the etcd-operator runtime Deployment.
+    - message: Waiting for the operator; if this persists, check the etcd-operator-runtime Deployment.
       reason: Creating
       status: "False"
       type: Degraded
-    - message: Waiting for the runtime to act; if this stays, check the etcd-operator runtime Deployment.
+    - message: Waiting for the operator; if this persists, check the etcd-operator-runtime Deployment.
       reason: Creating
       status: "False"
       type: Stalled

@@ -42,34 +42,34 @@ status:
     - reason: WatchCircuitClosed
       status: "True"
       type: Responsive
-    - message: The API server has no EtcdPolicy.
+    - message: No EtcdPolicy exists.
       reason: PolicyMissing
       status: Unknown
       type: PolicyCompliant
-    - message: "EtcdCertificateSet: Waiting for Crossplane to act."
+    - message: "EtcdCertificateSet: Waiting for Crossplane to reconcile it."
       reason: CertificateNotIssued
       status: "False"
       type: CertificatesValid
-    - message: Waiting for the runtime to report that members enforce spec.tls and spec.auth.
+    - message: Waiting for the operator to verify that members enforce spec.tls and spec.auth.
       reason: NotReported
       status: Unknown
       type: Exposed
     - reason: Accepted
       status: "True"
       type: Accepted
-    - message: Waiting for the runtime to act; if this stays, check the etcd-operator runtime Deployment.
+    - message: Waiting for the operator; if this persists, check the etcd-operator-runtime Deployment.
       reason: Creating
       status: "False"
       type: Available
-    - message: Waiting for the runtime to act; if this stays, check the etcd-operator runtime Deployment.
+    - message: Waiting for the operator; if this persists, check the etcd-operator-runtime Deployment.
       reason: Creating
       status: "True"
       type: Progressing
-    - message: Waiting for the runtime to act; if this stays, check the etcd-operator runtime Deployment.
+    - message: Waiting for the operator; if this persists, check the etcd-operator-runtime Deployment.
       reason: Creating
       status: "False"
       type: Degraded
-    - message: Waiting for the runtime to act; if this stays, check the etcd-operator runtime Deployment.
+    - message: Waiting for the operator; if this persists, check the etcd-operator-runtime Deployment.
       reason: Creating
       status: "False"
       type: Stalled

@@ -42,11 +42,11 @@ status:
     - reason: WatchCircuitClosed
       status: "True"
       type: Responsive
-    - message: The API server has no EtcdPolicy.
+    - message: No EtcdPolicy exists.
       reason: PolicyMissing
       status: Unknown
       type: PolicyCompliant
-    - message: "EtcdCertificateSet: Waiting for Crossplane to act."
+    - message: "EtcdCertificateSet: Waiting for Crossplane to reconcile it."
       reason: CertificateNotIssued
       status: "False"
       type: CertificatesValid
@@ -56,19 +56,19 @@ status:
     - reason: Accepted
       status: "True"
       type: Accepted
-    - message: Waiting for the runtime to act; if this stays, check the etcd-operator runtime Deployment.
+    - message: Waiting for the operator; if this persists, check the etcd-operator-runtime Deployment.
       reason: Creating
       status: "False"
       type: Available
-    - message: Waiting for the runtime to act; if this stays, check the etcd-operator runtime Deployment.
+    - message: Waiting for the operator; if this persists, check the etcd-operator-runtime Deployment.
       reason: Creating
       status: "True"
       type: Progressing
-    - message: Waiting for the runtime to act; if this stays, check the etcd-operator runtime Deployment.
+    - message: Waiting for the operator; if this persists, check the etcd-operator-runtime Deployment.
       reason: Creating
       status: "False"
       type: Degraded
-    - message: Waiting for the runtime to act; if this stays, check the etcd-operator runtime Deployment.
+    - message: Waiting for the operator; if this persists, check the etcd-operator-runtime Deployment.
       reason: Creating
       status: "False"
       type: Stalled
