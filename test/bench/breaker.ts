@@ -1,4 +1,7 @@
-/** Measures how many tokens of Crossplane's circuit breaker each kind of change takes, and whether many changes open it. */
+/**
+ * Measures how much of Crossplane's circuit-breaker budget each kind of change uses, and whether repeated changes open
+ * the breaker.
+ */
 import { setTimeout as pause } from 'node:timers/promises';
 import type { EtcdClusterSpec } from '../../api/generated/etcdcluster.gen.ts';
 import { edit, etcdCluster, inMemory, OLDER_VERSION, ready, VERSION } from '../e2e/etcd-cluster.ts';
@@ -10,7 +13,7 @@ import type { Measurement } from './function.ts';
 type Spec = Partial<EtcdClusterSpec>;
 
 const patience = { deadlineMs: 180_000 };
-/** The last writes of a change come after the claim is Ready. */
+/** The last writes of a change happen after the EtcdCluster is Ready. */
 const LAST_WRITES_MS = 7_000;
 const CHANGES = 10;
 const EVERY_MS = 30_000;
@@ -26,7 +29,7 @@ const tokensOf = async (place: Place, change: () => Promise<unknown>): Promise<n
 const creation = (spec: Spec): Promise<number> =>
   inPlace((place) => tokensOf(place, () => place.apply(etcdCluster('bench', spec))));
 
-/** Each change has a new cluster. An open breaker would hide writes, and changes in a row could open it. */
+/** Uses a new cluster per change, because consecutive changes could open the breaker, which would hide writes. */
 const change = (from: Spec, to: Spec): Promise<number> =>
   inPlace(async (place) => {
     await tokensOf(place, () => place.apply(etcdCluster('bench', from)));
@@ -38,7 +41,7 @@ const tokens = (what: string, value: number): Measurement => ({ what, value, uni
 const changesOfSize = async (place: Place): Promise<Measurement[]> => {
   await using breaker = await watchBreaker(place);
   const created = await tokensOf(place, () => place.apply(etcdCluster('bench')));
-  // One token comes back each second.
+  // The budget refills at one token per second.
   await pause(created * 1_000);
   const grown: number[] = [];
   const shrunk: number[] = [];
@@ -48,18 +51,18 @@ const changesOfSize = async (place: Place): Promise<Measurement[]> => {
     costs.push(cost);
   }
   return [
-    tokens('a new cluster of 3', created),
+    tokens('new cluster of 3', created),
     { ...tokens(`3 → 5, median of ${grown.length}`, median(grown)), budget: 15 },
     { ...tokens(`5 → 3, median of ${shrunk.length}`, median(shrunk)), budget: 15 },
-    { ...tokens('ten of these in five minutes: fewest left', breaker.least()), atLeast: 1 },
-    { what: 'ten of these in five minutes: breakers opened', value: Number(breaker.opened()), unit: '', budget: 0 },
+    { ...tokens('ten resizes in five minutes: minimum remaining', breaker.least()), atLeast: 1 },
+    { what: 'ten resizes in five minutes: breakers opened', value: Number(breaker.opened()), unit: '', budget: 0 },
   ];
 };
 
 export const benchBreaker = async (): Promise<Measurement[]> => [
   ...(await inPlace(changesOfSize)),
-  { ...tokens('a new cluster of 9', await creation({ replicas: 9, storage: inMemory })), budget: 80 },
-  tokens('another label, 3 members', await change({}, { additionalMetadata: { labels: { team: 'a' } } })),
-  tokens('another option, 3 members', await change({}, { options: { snapshotCount: 20_000 } })),
-  tokens('an upgrade, 3 members', await change({ version: OLDER_VERSION }, { version: VERSION })),
+  { ...tokens('new cluster of 9', await creation({ replicas: 9, storage: inMemory })), budget: 80 },
+  tokens('label change, 3 members', await change({}, { additionalMetadata: { labels: { team: 'a' } } })),
+  tokens('option change, 3 members', await change({}, { options: { snapshotCount: 20_000 } })),
+  tokens('upgrade, 3 members', await change({ version: OLDER_VERSION }, { version: VERSION })),
 ];

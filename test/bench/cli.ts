@@ -1,7 +1,7 @@
 /**
- * `npm run bench [-- bootstrap function policy breaker settled scale upgrade renewal snapshot]` measures time and cost of the
- * operator, and compares them with budgets. The figures depend on this machine and its load. So a missed budget is only printed, and the
- * command does not fail.
+ * `npm run bench [-- bootstrap function policy breaker settled scale upgrade renewal snapshot]` measures the operator's
+ * latency and resource usage against budgets. Results depend on the machine and its load, so a missed budget is
+ * reported but does not fail the command.
  */
 import { loadavg } from 'node:os';
 import { connect } from '../cluster/cluster.ts';
@@ -18,7 +18,7 @@ import { benchUpgrade } from './upgrade.ts';
 const onCluster =
   (bench: () => Promise<Measurement[]>): (() => Promise<Measurement[]>) =>
   async () => {
-    // With this variable, the person has already started a runtime for the namespaces with this prefix.
+    // If this variable is set, the user already runs a controller for the namespaces with this prefix.
     if (process.env.ETCD_OPERATOR_E2E_PREFIX === undefined) await installOperator(await connect());
     return bench();
   };
@@ -40,18 +40,18 @@ const shown = (value: number): string => (Number.isInteger(value) ? String(value
 const asked = process.argv.slice(2);
 const unknown = asked.filter((name) => !(name in benches));
 if (unknown.length > 0) {
-  console.error(`no bench is called ${unknown.join(', ')}; there are ${Object.keys(benches).join(', ')}`);
+  console.error(`unknown benchmark ${unknown.join(', ')}; available: ${Object.keys(benches).join(', ')}`);
   process.exitCode = 1;
 } else {
   for (const [name, bench] of Object.entries(benches)) {
     if (asked.length > 0 && !asked.includes(name)) continue;
-    console.log(`\n== ${name} (load of the machine before: ${(loadavg()[0] ?? 0).toFixed(1)})`);
+    console.log(`\n== ${name} (load average at start: ${(loadavg()[0] ?? 0).toFixed(1)})`);
     for (const { what, value, unit, budget, atLeast } of await bench()) {
       const verdict =
         budget !== undefined
-          ? `  budget ${budget} ${unit}  ${value <= budget ? 'kept' : 'MISSED'}`
+          ? `  budget ${budget} ${unit}  ${value <= budget ? 'met' : 'MISSED'}`
           : atLeast !== undefined
-            ? `  budget at least ${atLeast} ${unit}  ${value >= atLeast ? 'kept' : 'MISSED'}`
+            ? `  budget at least ${atLeast} ${unit}  ${value >= atLeast ? 'met' : 'MISSED'}`
             : '';
       console.log(`${what.padEnd(58)}${`${shown(value)} ${unit}`.padStart(12)}${verdict}`);
     }

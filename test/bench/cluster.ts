@@ -1,6 +1,6 @@
 /**
- * Measures how long a person waits for a claim on the real cluster. The time begins when the claim is sent. It ends when watches
- * show that the claim is Ready and that the client Service has all members. The images are already on the nodes.
+ * Measures EtcdCluster latency on a real cluster: from the API request until watches show that the EtcdCluster is Ready
+ * and the client Service lists all members. Images are already on the nodes.
  */
 import { randomBytes } from 'node:crypto';
 import { setTimeout as pause } from 'node:timers/promises';
@@ -15,7 +15,10 @@ import type { Measurement } from './function.ts';
 
 const RUNS = Number(process.env.ETCD_OPERATOR_BENCH_RUNS ?? 5);
 const GIVE_UP_MS = 300_000;
-/** Crossplane's circuit breaker gets the tokens of a change back in this time. If it opened, later runs would take longer. */
+/**
+ * Long enough for Crossplane's circuit-breaker budget to refill after a change. An open breaker would slow down later
+ * runs.
+ */
 const BETWEEN_CHANGES_MS = 30_000;
 
 /** The best and worst times of cozystack/etcd-operator, measured side by side on the local cluster (docs/reference/benchmarks.md). */
@@ -53,8 +56,7 @@ export const inPlace = async <T>(body: (place: Place) => Promise<T>): Promise<T>
 };
 
 /**
- * Seconds from `change` until the changed claim is Ready, and the client Service has as many ready Pods as the claim has
- * replicas.
+ * Seconds from `change` until the updated EtcdCluster is Ready and the client Service has `spec.replicas` ready Pods.
  */
 const timed = async (place: Place, name: string, change: () => Promise<number>): Promise<number> => {
   const { promise, resolve } = Promise.withResolvers<void>();
@@ -112,7 +114,7 @@ const bringUp = (storage: EtcdCluster['spec']['storage']): Promise<number> =>
     });
     await oneCluster(place, 'bench', 3);
     await place.kube.delete({ resource: allKinds.etcdclusters, namespace: place.namespace, name: 'bench' });
-    // Wait until everything is deleted, because the deletion would slow the next measurement.
+    // Wait for the deletion to finish, so that it does not slow down the next measurement.
     await nothingLeft(place, 'bench', { deadlineMs: 120_000 });
     return seconds;
   });
@@ -131,7 +133,7 @@ const compared = (
   );
   return [
     { what: `${what}, median of ${seconds.length}`, value: middle, unit: 's' },
-    // Compare with the peer's best time. A ratio to its worst time would promise too much.
+    // Use the peer's best time, because its worst time would overstate our advantage.
     { what: `${what}, ratio to the peer`, value: middle / peer.best, unit: '×', budget: ratio },
   ];
 };
@@ -144,12 +146,17 @@ const repeated = async (work: () => Promise<number>): Promise<number[]> => {
 
 export const benchBootstrap = async (): Promise<Measurement[]> => [
   ...compared(
-    'claim applied → 3 voters ready, volumes',
+    'EtcdCluster applied → 3 voters ready, volumes',
     await repeated(() => bringUp({ size: '1Gi' })),
     PEER.disk,
     0.3,
   ),
-  ...compared('claim applied → 3 voters ready, memory', await repeated(() => bringUp(inMemory)), PEER.memory, 0.3),
+  ...compared(
+    'EtcdCluster applied → 3 voters ready, memory',
+    await repeated(() => bringUp(inMemory)),
+    PEER.memory,
+    0.3,
+  ),
 ];
 
 const setReplicas = async (place: Place, name: string, replicas: number): Promise<number> => {
@@ -160,7 +167,7 @@ const setReplicas = async (place: Place, name: string, replicas: number): Promis
   return replicas;
 };
 
-/** Seconds from `change` until the member list of etcd, confirmed by a quorum, has `voters` voters and no learner. */
+/** Seconds from `change` until etcd's linearizable member list has `voters` voters and no learner. */
 const untilListed = async (
   place: Place,
   name: string,
@@ -172,7 +179,7 @@ const untilListed = async (
   const began = performance.now();
   await change();
   let listed = false;
-  // Call all members at the same time. A member that is being removed may not answer, and would otherwise delay the others.
+  // Poll all members concurrently, because one that is being removed may not respond.
   const asked = async (pod: (typeof pods)[number]): Promise<number> => {
     while (!listed && performance.now() - began < GIVE_UP_MS) {
       const members = await listOf(place, pod, 500).catch(() => []);
@@ -188,12 +195,12 @@ const untilListed = async (
   return Promise.any(pods.map(asked));
 };
 
-/** Seconds until another member votes in the place of a follower that has lost its data, or whose EtcdMember was deleted. */
+/** Seconds until a new voter has replaced a follower that lost its data or whose EtcdMember was deleted. */
 const replacement = (deleted: 'memory Pod' | 'EtcdMember'): Promise<number> =>
   inPlace(async (place) => {
     await place.apply(etcdCluster('bench', deleted === 'memory Pod' ? { storage: inMemory } : {}));
     await ready(place, 'bench');
-    // etcd also refuses changes of members until all have been connected for five seconds.
+    // etcd also rejects membership changes until all members have been connected for five seconds.
     await pause(BETWEEN_CHANGES_MS);
     const { follower } = await leaderAndFollower(place, 'bench');
     const { name } = (await podOf(place, follower)).metadata;
@@ -234,8 +241,8 @@ export const benchScale = async (): Promise<Measurement[]> => {
   return [
     ...compared('scale 3 → 5', grown, PEER.grow, 0.35),
     ...compared('scale 5 → 3, until etcd lists 3 voters', listed, PEER.shrink, 1),
-    { what: 'scale 5 → 3, until the claim is Ready', value: median(shrunk), unit: 's' },
+    { what: 'scale 5 → 3, until the EtcdCluster is Ready', value: median(shrunk), unit: 's' },
     ...compared('memory Pod deleted → 3 voters', lost, PEER.memoryPod, 0.35),
-    { what: `EtcdMember on a volume deleted → 3 voters, median of ${RUNS}`, value: median(replaced), unit: 's' },
+    { what: `EtcdMember with a volume deleted → 3 voters, median of ${RUNS}`, value: median(replaced), unit: 's' },
   ];
 };

@@ -1,6 +1,6 @@
 /**
- * Measures the cost of the function in the way in which Crossplane uses it. The bundle of the image runs as a process of its
- * own. The calls use mutual TLS, and the requests of a settled cluster with seven members.
+ * Benchmarks the function as Crossplane calls it: the image's bundle runs in a separate process and receives, over
+ * mutual TLS, the requests of a seven-member cluster in steady state.
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -21,7 +21,7 @@ export type Measurement = {
   readonly what: string;
   readonly value: number;
   readonly unit: string;
-  /** The highest value that is good enough. */
+  /** The highest acceptable value. */
   readonly budget?: number;
   readonly atLeast?: number;
 };
@@ -30,7 +30,7 @@ const MEMBERS = 7;
 const CALLS = 2_000;
 const STARTS = 5;
 
-/** Takes about ten seconds. Rejects if the server does not start, or if it refuses a call. */
+/** Takes about ten seconds. Rejects if the server does not start or a call fails. */
 export const benchFunction = async (): Promise<Measurement[]> => {
   const scratch = await mkdtemp(join(tmpdir(), 'bench-function-'));
   try {
@@ -62,7 +62,7 @@ export const benchFunction = async (): Promise<Measurement[]> => {
     const sizes = Object.fromEntries([...requests].map(([step, bytes]) => [step, bytes.length]));
     const times = new Map<StepName, number[]>(stepNames.map((step) => [step, []]));
     let processorBefore = 0;
-    // Do not count the first 200 calls. Node still compiles the code then, and a function runs for weeks.
+    // The first 200 calls warm up the JIT compiler and are not counted, since a function runs for weeks.
     for (let call = -200; call < CALLS; call++) {
       if (call === 0) processorBefore = await processorMs(process.pid);
       for (const step of stepNames) {
@@ -72,7 +72,7 @@ export const benchFunction = async (): Promise<Measurement[]> => {
       }
     }
     const processor = (await processorMs(process.pid)) - processorBefore;
-    // Send the same bytes to a missing method. That shows the time for the transport and for other work of the machine.
+    // Baseline: the same payload sent to an unknown method measures transport overhead and background load.
     const control: number[] = [];
     for (let call = 0; call < CALLS; call++) {
       const started = performance.now();
@@ -95,19 +95,19 @@ export const benchFunction = async (): Promise<Measurement[]> => {
           budget: 5,
         },
       ]),
-      { what: 'the same request to a method that is not there, p50', value: quantile(control, 0.5), unit: 'ms' },
-      { what: 'the same request to a method that is not there, p99', value: quantile(control, 0.99), unit: 'ms' },
-      // Unlike the times above, this value does not depend on other work of the machine.
-      { what: 'processor time per call, server side', value: processor / (CALLS * stepNames.length), unit: 'ms' },
-      { what: 'resident memory once started', value: idle.resident, unit: 'MB', budget: 80 },
+      { what: 'same request to an unknown method, p50', value: quantile(control, 0.5), unit: 'ms' },
+      { what: 'same request to an unknown method, p99', value: quantile(control, 0.99), unit: 'ms' },
+      // Unlike the latencies above, this is independent of background load.
+      { what: 'CPU time per call, server side', value: processor / (CALLS * stepNames.length), unit: 'ms' },
+      { what: 'resident memory after startup', value: idle.resident, unit: 'MB', budget: 80 },
       {
-        what: `resident memory after ${CALLS * stepNames.length} calls without a pause`,
+        what: `resident memory after ${CALLS * stepNames.length} back-to-back calls`,
         value: after.resident,
         unit: 'MB',
         budget: 80,
       },
-      { what: 'of that its own, the rest being pages of the node program', value: after.own, unit: 'MB' },
-      { what: `start to serving, median of ${STARTS}`, value: quantile(starts, 0.5), unit: 'ms', budget: 300 },
+      { what: 'of which anonymous (the rest is the node binary)', value: after.own, unit: 'MB' },
+      { what: `startup time, median of ${STARTS}`, value: quantile(starts, 0.5), unit: 'ms', budget: 300 },
     ];
   } finally {
     await rm(scratch, { recursive: true, force: true });
@@ -122,7 +122,7 @@ const memoryOf = async (pid: number): Promise<{ resident: number; own: number }>
   return { resident: read('VmRSS'), own: read('RssAnon') };
 };
 
-/** The processor time of a process in milliseconds. Linux counts it in hundredths of a second. */
+/** The CPU time of a process in milliseconds. Linux reports it in hundredths of a second. */
 const processorMs = async (pid: number): Promise<number> => {
   const text = await readFile(`/proc/${pid}/stat`, 'utf8').catch(() => '');
   const fields = text.slice(text.lastIndexOf(')') + 2).split(' ');
@@ -154,7 +154,8 @@ const startServer = async (entry: string, certificates: string) => {
     port = Number(/"port":(\d+),.*"serving functions"/.exec(String(chunk))?.[1]);
     if (port > 0) break;
   }
-  if (port === undefined || child.pid === undefined) throw new Error('the function server ended before it served');
+  if (port === undefined || child.pid === undefined)
+    throw new Error('the function server exited before it started serving');
   const startMs = performance.now() - started;
   child.stdout.resume();
   return {
@@ -184,7 +185,7 @@ const callOnce = (client: Client, request: Buffer, method = 'RunFunction'): Prom
 
 type Json = { [key: string]: unknown };
 
-/** Adds the fields that an API server adds. Half of the size comes from `managedFields`, which names the owner of each field. */
+/** Adds the fields that an API server would add. `managedFields` accounts for half of the size. */
 const asStored = (object: Json, key: string, ordinal: number): Json => {
   const { metadata, spec } = object as { metadata: Json; spec: unknown };
   const fields = (value: unknown): Json =>
@@ -222,7 +223,7 @@ const asStored = (object: Json, key: string, ordinal: number): Json => {
   };
 };
 
-/** The encoded request of each step, as Crossplane sends it for a settled cluster. */
+/** The encoded request for each step, as Crossplane sends it for a cluster in steady state. */
 const settledRequests = (): Map<StepName, Buffer> => {
   const etcdCluster = {
     apiVersion: API_VERSION,

@@ -1,6 +1,6 @@
 /**
- * Measures what EtcdPolicies cost: the preview of 500 claims, and one more policy in each reconcile and at each admission. Every policy
- * is for every claim, which is the most expensive case.
+ * Measures the cost of EtcdPolicies: previewing 500 EtcdClusters, and the cost per additional policy in each reconcile
+ * and admission. Every policy matches every cluster, which is the worst case.
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -49,7 +49,7 @@ const etcdCluster = (name: string): object => ({
   spec,
 });
 
-/** Limits and a default, as a platform team would write them. The claim above keeps to them. */
+/** Typical limits and defaults of a platform team. The spec above complies with them. */
 const policy = (number: number, memory = '2Gi'): EtcdPolicy => ({
   apiVersion: API_VERSION,
   kind: 'EtcdPolicy',
@@ -87,7 +87,7 @@ export const benchPolicy = async (): Promise<Measurement[]> => [
   ...(await benchAdmission()),
 ];
 
-/** JSON is YAML too. */
+/** Writes the manifests as JSON, which is valid YAML. */
 const benchCommand = async (): Promise<Measurement[]> => {
   const scratch = await mkdtemp(join(tmpdir(), 'bench-policy-'));
   try {
@@ -113,10 +113,10 @@ const benchCommand = async (): Promise<Measurement[]> => {
       const args = [join(root, 'scripts/policy.ts'), '--claims', 'claims', '--policies', 'policies', ...more];
       const child = spawn(process.execPath, args, { cwd: scratch, stdio: ['ignore', 'ignore', 'inherit'] });
       const [code] = await once(child, 'exit');
-      if (code !== 0) throw new Error(`npm run policy ended with ${code}`);
+      if (code !== 0) throw new Error(`npm run policy exited with ${code}`);
       return (performance.now() - started) / 1_000;
     };
-    const files = `${CLAIMS} claims, ${POLICIES} policies`;
+    const files = `${CLAIMS} clusters, ${POLICIES} policies`;
     return [
       { what: `npm run policy, ${files}`, value: await run(), unit: 's' },
       { what: 'the same with --was', value: await run('--was', 'was'), unit: 's' },
@@ -126,7 +126,10 @@ const benchCommand = async (): Promise<Measurement[]> => {
   }
 };
 
-/** Decodes the request of a settled cluster, runs the step `Policy` and encodes the response, as the function does. */
+/**
+ * Decodes the request of a cluster in steady state, runs the `Policy` step and encodes the response, as the function
+ * does.
+ */
 const benchStep = (): Measurement[] => {
   const input = (kind: string) => ({ apiVersion: INPUT_API_VERSION, kind });
   const processorMs = (count: number): number => {
@@ -149,7 +152,7 @@ const benchStep = (): Measurement[] => {
     });
     const bytes = Buffer.from(RunFunctionRequest.encode(request).finish());
     let before = process.cpuUsage();
-    // Node still compiles the code during the first calls.
+    // The first calls warm up the JIT compiler.
     for (let call = -200; call < CALLS; call++) {
       if (call === 0) before = process.cpuUsage();
       encodeResponse(compose(decodeRequest(bytes)));
@@ -159,13 +162,13 @@ const benchStep = (): Measurement[] => {
   };
   const [one, all] = [processorMs(1), processorMs(POLICIES)];
   return [
-    { what: 'step Policy with 1 policy, processor time', value: one, unit: 'ms' },
-    { what: `step Policy with ${POLICIES} policies, processor time`, value: all, unit: 'ms' },
-    { what: 'each more policy, for each reconcile', value: (all - one) / (POLICIES - 1), unit: 'ms' },
+    { what: 'Policy step with 1 policy, CPU time', value: one, unit: 'ms' },
+    { what: `Policy step with ${POLICIES} policies, CPU time`, value: all, unit: 'ms' },
+    { what: 'per additional policy, per reconcile', value: (all - one) / (POLICIES - 1), unit: 'ms' },
   ];
 };
 
-/** A real API server judges new claims, one after the other, without storing them. */
+/** Sends sequential dry-run creates of an EtcdCluster to a real API server. */
 const benchAdmission = async (): Promise<Measurement[]> => {
   await using server = await startApiServer();
   await server.define(...(await definitions(root)));
@@ -176,17 +179,17 @@ const benchAdmission = async (): Promise<Measurement[]> => {
   await enforce(server, ...numbers(POLICIES - 1).map((number) => policy(number + 1)));
   const all = await admissionMs(server);
   return [
-    { what: 'admission of a claim without policies, median', value: without, unit: 'ms' },
+    { what: 'admission without policies, median', value: without, unit: 'ms' },
     { what: 'admission with 1 policy, median', value: one, unit: 'ms' },
     { what: `admission with ${POLICIES} policies, median`, value: all, unit: 'ms' },
-    { what: 'each more policy, for each admission', value: (all - one) / (POLICIES - 1), unit: 'ms' },
+    { what: 'per additional policy, per admission', value: (all - one) / (POLICIES - 1), unit: 'ms' },
   ];
 };
 
 const ask = (server: ApiServer, object: object) =>
   server.request('POST', `/apis/${API_VERSION}/namespaces/default/etcdclusters?dryRun=All`, object, 'jane');
 
-/** Creates the policies, and waits until the API server judges by the last one. It learns of them in their order. */
+/** Creates the policies and waits until the API server enforces the last one. It observes them in creation order. */
 const enforce = async (server: ApiServer, ...policies: readonly EtcdPolicy[]): Promise<void> => {
   const mark = `mark-${policies.length}`;
   const last = { ...policy(0), metadata: { name: mark }, spec: { mode: 'Enforce', limits: { tolerations: [mark] } } };
@@ -199,7 +202,7 @@ const enforce = async (server: ApiServer, ...policies: readonly EtcdPolicy[]): P
   const until = async (wanted: boolean): Promise<void> => {
     const deadline = performance.now() + 60_000;
     while ((await isJudged()) !== wanted) {
-      if (performance.now() > deadline) throw new Error('the API server has not noticed the policies within a minute');
+      if (performance.now() > deadline) throw new Error('the API server did not pick up the policies within a minute');
       await pause(50);
     }
   };

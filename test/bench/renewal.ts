@@ -1,6 +1,6 @@
 /**
- * Renews all certificates every minute, and checks that clients notice nothing. cert-manager issues certificates for at least one
- * hour. So the claims tell it to renew them 59 minutes before their end.
+ * Renews all certificates every minute and checks that clients are unaffected. cert-manager's minimum duration is one
+ * hour, so the clusters set `renewBefore` to 59 minutes.
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import type { EtcdCluster } from '../../api/generated/etcdcluster.gen.ts';
@@ -25,21 +25,23 @@ import type { Measurement } from './function.ts';
 const MINUTES = Number(process.env.ETCD_OPERATOR_BENCH_MINUTES ?? 10);
 const WRITE_EVERY_MS = 50;
 const FRESH_EVERY_MS = 1_000;
-/** How often we read the certificates of the members. Not more often, because etcd logs each connection to the peer port. */
+/**
+ * How often the members' certificates are read. Kept infrequent because etcd logs every connection to the peer port.
+ */
 const LOOK_AT_PEERS_EVERY_MS = 10_000;
 
 const EVERY_MINUTE = { duration: '1h', renewBefore: '59m' } as const;
 
 type Plan = { readonly name: string; readonly words: string; readonly mutual: boolean; readonly renewed: boolean };
 
-/** The last plan renews nothing. It runs at the same time, so it shows which problems come from the machine. */
+/** The last plan is a control without renewals. It runs concurrently, so it shows which failures the machine causes. */
 const PLANS: readonly Plan[] = [
-  { name: 'server', words: 'TLS for clients and members', mutual: false, renewed: true },
-  { name: 'mutual', words: 'mutual TLS for clients, TLS for members', mutual: true, renewed: true },
-  { name: 'control', words: 'mutual TLS for clients, TLS for members, never renewed', mutual: true, renewed: false },
+  { name: 'server', words: 'client and peer TLS', mutual: false, renewed: true },
+  { name: 'mutual', words: 'mutual client TLS, peer TLS', mutual: true, renewed: true },
+  { name: 'control', words: 'mutual client TLS, peer TLS, never renewed', mutual: true, renewed: false },
 ];
 
-/** So long that a slow request on a busy machine does not count as failed. */
+/** Long enough that a slow request on a busy machine does not count as a failure. */
 const PATIENCE_MS = 30_000;
 
 const tls = ({ mutual, renewed }: Plan): NonNullable<EtcdCluster['spec']['tls']> => ({
@@ -53,7 +55,7 @@ const tls = ({ mutual, renewed }: Plan): NonNullable<EtcdCluster['spec']['tls']>
   peer: { certManager: { issuerRef: { name: 'members' }, ...(renewed ? EVERY_MINUTE : {}) } },
 });
 
-/** Collects the certificates that each member shows on each port. */
+/** Collects the certificates that each member presents on each port. */
 const watchShown = async (
   place: Place,
   name: string,
@@ -65,7 +67,7 @@ const watchShown = async (
       for (const port of [PORTS.client, PORTS.peer]) {
         const key = `${pod}:${port}`;
         const observed = shown.get(key) ?? new Set();
-        // Ignore a failed handshake here. The clients count theirs.
+        // Failed handshakes are counted by the clients, not here.
         const certificate = await shownAt(ip, port).catch(() => undefined);
         if (certificate !== undefined) shown.set(key, observed.add(certificate));
       }
@@ -115,7 +117,8 @@ const soak = async (place: Place, plan: Plan): Promise<Measurement[]> => {
   const client = plan.mutual ? certificateSecretName(name, 'consumer') : undefined;
   const ways: SecureOptions['ways'] = async () => [await wayOf(place, name, client)];
   const kept = await ways();
-  // The writer keeps its first certificate and its connections, like an application that reads its certificate only at the start.
+  // The writer keeps its first certificate and its connections, like an application that only loads its certificate at
+  // startup.
   await using writer = await secureTraffic(place, name, {
     ways: () => Promise.resolve(kept),
     everyMs: WRITE_EVERY_MS,
@@ -140,7 +143,8 @@ const soak = async (place: Place, plan: Plan): Promise<Measurement[]> => {
   const after = await restarts();
   const conditions = [...unwell];
   const written = claims.happenings.length - writesBefore;
-  // A new member connects to every other member, and they connect to it. So this shows that all of them use valid certificates.
+  // A new member connects to every other member and vice versa, so a scale-up verifies that all peer certificates are
+  // valid.
   await place.kubectl(['scale', `etcdcluster/${name}`, '--replicas=4']);
   await ready(place, name, { deadlineMs: 600_000 });
 
@@ -151,21 +155,21 @@ const soak = async (place: Place, plan: Plan): Promise<Measurement[]> => {
     process.stdout.write(`${plan.words}: ${line}\n`);
   };
   say(`renewed ${renewals.map(([secret, times]) => `${secret} ${times} ×`).join(', ')}`);
-  say(`fewest certificates that a member showed: ${least(PORTS.client)} to clients, ${least(PORTS.peer)} to members`);
-  say(`${written} writes of the claim; conditions: ${conditions.join('; ') || 'as they should be, all the time'}`);
+  say(`fewest certificates presented by a member: ${least(PORTS.client)} to clients, ${least(PORTS.peer)} to peers`);
+  say(`${written} writes to the EtcdCluster; conditions: ${conditions.join('; ') || 'healthy throughout'}`);
   for (const [who, { acknowledged, triesFailed, longestRequestMs, lastError }] of [
     ['writer', ofWriter],
     ['fresh clients', ofFresh],
   ] as const) {
     say(
-      `${who}: ${acknowledged} requests, tries that failed: ${JSON.stringify(triesFailed)}, longest ${longestRequestMs} ms ${lastError ?? ''}`,
+      `${who}: ${acknowledged} requests, failed attempts: ${JSON.stringify(triesFailed)}, longest ${longestRequestMs} ms ${lastError ?? ''}`,
     );
   }
   return [
     { what: `${name}: minutes`, value: MINUTES, unit: 'min' },
     { what: `${name}: fewest renewals of a Secret`, value: Math.min(...renewals.map(([, times]) => times)), unit: '' },
-    { what: `${name}: requests of the writer failed`, value: ofWriter.failed, unit: '', budget: 0 },
-    { what: `${name}: requests of fresh clients failed`, value: ofFresh.failed, unit: '', budget: 0 },
+    { what: `${name}: failed requests of the writer`, value: ofWriter.failed, unit: '', budget: 0 },
+    { what: `${name}: failed requests of fresh clients`, value: ofFresh.failed, unit: '', budget: 0 },
     { what: `${name}: handshakes refused`, value: refused(ofWriter) + refused(ofFresh), unit: '', budget: 0 },
     {
       what: `${name}: acknowledged writes lost`,
@@ -174,8 +178,8 @@ const soak = async (place: Place, plan: Plan): Promise<Measurement[]> => {
       budget: 0,
     },
     { what: `${name}: longest time without a write`, value: ofWriter.longestGapMs / 1000, unit: 's', budget: 1 },
-    { what: `${name}: Pods or containers started anew`, value: after === before ? 0 : 1, unit: '', budget: 0 },
-    { what: `${name}: wrong conditions seen`, value: conditions.length, unit: '', budget: 0 },
+    { what: `${name}: Pods or containers restarted`, value: after === before ? 0 : 1, unit: '', budget: 0 },
+    { what: `${name}: unhealthy conditions observed`, value: conditions.length, unit: '', budget: 0 },
   ];
 };
 

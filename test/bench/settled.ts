@@ -1,4 +1,4 @@
-/** Measures what many clusters cost while none of them changes. Each has one member, so that they fit on a small machine. */
+/** Measures the cost of many idle clusters. Each has a single member so that they fit on a small machine. */
 import { setTimeout as pause } from 'node:timers/promises';
 import { BREAKER_OPEN_MS, CALM_SECONDS, SETTLED_SECONDS } from '../../functions/composing/settling.ts';
 import type { KubeObject, Stored } from '../../runtime/ports/kube.ts';
@@ -16,12 +16,12 @@ const CLAIM_RECONCILES = /^controller_runtime_reconcile_total\{controller="compo
 const programs = [
   { what: 'the function', pods: new RegExp(`^${functionName}-`), budget: 0.5 },
   { what: 'Crossplane', pods: /^crossplane-(?!rbac)/, budget: 0.5 },
-  { what: 'the runtime', pods: new RegExp(`^${runtimeName}-`) },
+  { what: 'the controller', pods: new RegExp(`^${runtimeName}-`) },
 ] as const;
 
 type Summary = { pods: { podRef: { name: string }; cpu?: { usageCoreNanoSeconds?: number } }[] };
 
-/** The processor time of each Pod so far, as the kubelets report it. */
+/** The cumulative CPU time of each Pod, as reported by the kubelets. */
 const processorSeconds = async ({ cluster, kube }: Place): Promise<Map<string, number>> => {
   const seconds = new Map<string, number>();
   for (const { metadata } of (await kube.list(allKinds.nodes)).items) {
@@ -38,7 +38,7 @@ const sumOf = (seconds: ReadonlyMap<string, number>, pods: RegExp): number => {
   return found.reduce((sum, [, used]) => sum + used, 0);
 };
 
-/** How often Crossplane has computed a claim so far, by its own metrics. */
+/** The number of EtcdCluster reconciles so far, from Crossplane's metrics. */
 const computations = async ({ cluster }: Place): Promise<number> => {
   const pods = ['get', 'pods', '--all-namespaces', '--selector=app=crossplane', '--output=json'];
   const { items } = JSON.parse(await cluster.kubectl(pods)) as { items: Stored<KubeObject>[] };
@@ -48,7 +48,7 @@ const computations = async ({ cluster }: Place): Promise<number> => {
     const metrics = await cluster.kubectl(['get', '--raw', path]);
     counts.push(...Array.from(metrics.matchAll(CLAIM_RECONCILES), ([, count]) => Number(count)));
   }
-  if (counts.length === 0) throw new Error("Crossplane's metrics count no reconciles of EtcdClusters");
+  if (counts.length === 0) throw new Error("Crossplane's metrics report no EtcdCluster reconciles");
   return counts.reduce((sum, count) => sum + count);
 };
 
@@ -73,16 +73,16 @@ const bringUp = async (place: Place): Promise<void> => {
 export const benchSettled = (): Promise<Measurement[]> =>
   inPlace(async (place) => {
     await bringUp(place);
-    // Crossplane asks for a new claim each minute at first. In the time that is measured after that, it asks for each claim once.
-    // It may ask a tenth later than the function wishes, so that time begins later by as much.
+    // Crossplane reconciles a new EtcdCluster every minute at first, and then once within the measured window. It may
+    // exceed the function's TTL by up to 10%, so the window starts that much later.
     const calmMs = BREAKER_OPEN_MS + (SETTLED_SECONDS + CALM_SECONDS / 10) * 1_000;
-    console.log(`${CLAIMS} clusters are ready; the result comes in ${calmMs / 60_000 + CALM_SECONDS / 60} minutes`);
+    console.log(`${CLAIMS} clusters are ready; results in ${calmMs / 60_000 + CALM_SECONDS / 60} minutes`);
     await pause(calmMs);
     const before = await reading(place);
     await pause(CALM_SECONDS * 1_000);
     const after = await reading(place);
     const names = new Set([...before.versions.keys(), ...after.versions.keys()]);
-    // The API server deletes each Event after an hour, so those from the start of the clusters are gone by now.
+    // Events expire after an hour, so those from the bootstrap are gone by now.
     const hasExpired = (name: string): boolean => name.startsWith('Event ') && !after.versions.has(name);
     const written = [...names].filter(
       (name) => before.versions.get(name) !== after.versions.get(name) && !hasExpired(name),
@@ -90,12 +90,16 @@ export const benchSettled = (): Promise<Measurement[]> =>
     if (written.length > 0) console.log(`written: ${written.join(', ')}`);
     return [
       ...programs.map(({ what, pods, ...budget }) => ({
-        what: `${CLAIMS} settled claims: ${what}, part of a processor`,
+        what: `${CLAIMS} idle clusters: ${what}, share of one CPU`,
         value: ((sumOf(after.seconds, pods) - sumOf(before.seconds, pods)) / CALM_SECONDS) * 100,
         unit: '%',
         ...budget,
       })),
-      { what: 'computations of each claim in that time', value: (after.computed - before.computed) / CLAIMS, unit: '' },
+      {
+        what: 'Crossplane reconciles per cluster in that time',
+        value: (after.computed - before.computed) / CLAIMS,
+        unit: '',
+      },
       { what: `objects written in ${CALM_SECONDS / 60} minutes`, value: written.length, unit: '', budget: 0 },
     ];
   });

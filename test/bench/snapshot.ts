@@ -1,6 +1,6 @@
 /**
- * Compares a snapshot by the agent with the same work by hand: `etcdctl snapshot save` to a file, and an upload of that file.
- * Both use the same large database, a real S3 server, and processes of their own, one after the other.
+ * Compares the agent with a manual backup: `etcdctl snapshot save` followed by an upload of the file. Both run
+ * sequentially, as separate processes, against the same large database and a real S3 server.
  */
 
 import { type ChildProcess, execFile, spawn } from 'node:child_process';
@@ -43,16 +43,16 @@ const say = (line: string): void => {
 
 type Ran = {
   readonly seconds: number;
-  /** The processor time of this process. It depends less on the load of the machine than `seconds`. */
+  /** CPU time, which is less sensitive to machine load than `seconds`. */
   readonly processorSeconds: number;
   readonly memoryMiB: readonly number[];
   readonly peakMiB: number;
 };
 
-/** The processor time of a process: `utime` and `stime` of proc(5). Linux counts them in hundredths of a second. */
+/** The CPU time of a process: `utime` plus `stime` in proc(5), which Linux reports in hundredths of a second. */
 const processorSecondsOf = async (pid: number): Promise<number | undefined> => {
   const text = await readFile(`/proc/${pid}/stat`, 'utf8').catch(() => '');
-  // Begin after the name of the program, which may have spaces and parentheses.
+  // Skip the command name, which may contain spaces and parentheses.
   const fields = text.slice(text.lastIndexOf(')') + 2).split(' ');
   return fields.length < 13 ? undefined : (Number(fields[11]) + Number(fields[12])) / 100;
 };
@@ -63,7 +63,7 @@ const memoryOf = async (pid: number): Promise<{ readonly now: number; readonly p
   return text.includes('VmRSS') ? { now: read('VmRSS'), peak: read('VmHWM') } : undefined;
 };
 
-/** Runs a command and measures its time, memory and processor time. If it fails, the error has its output. */
+/** Runs a command and measures its wall time, memory and CPU time. On failure, the error includes its output. */
 const ran = async (command: string, args: readonly string[], env: NodeJS.ProcessEnv = {}): Promise<Ran> => {
   const started = performance.now();
   const child: ChildProcess = spawn(command, args, {
@@ -91,7 +91,7 @@ const ran = async (command: string, args: readonly string[], env: NodeJS.Process
     await Promise.race([over, pause(SAMPLE_MS)]);
   }
   const code = await over;
-  if (code !== 0) throw new Error(`${command} ${args[0]} ended with ${code}: ${output.slice(-2_000)}`);
+  if (code !== 0) throw new Error(`${command} ${args[0]} exited with ${code}: ${output.slice(-2_000)}`);
   return { seconds: (ended - started) / 1_000, processorSeconds, memoryMiB, peakMiB };
 };
 
@@ -101,7 +101,7 @@ const loadNow = (): string => (loadavg()[0] ?? 0).toFixed(1);
 
 type Etcd = { readonly url: string; readonly clusterID: string; readonly databaseMiB: number; readonly tools: string };
 
-/** Starts one member and writes keys of 1 MiB. It runs without fsync, because we measure only reads, and they sync nothing. */
+/** Starts one member and fills it with 1 MiB values. fsync is disabled because only reads are measured. */
 const filledEtcd = async (bench: EtcdWorkbench): Promise<Etcd> => {
   const [peer, client, metrics] = await freePorts(3);
   const [url, peerURL] = [`http://127.0.0.1:${client}`, `http://127.0.0.1:${peer}`];
@@ -133,15 +133,15 @@ const filledEtcd = async (bench: EtcdWorkbench): Promise<Etcd> => {
   }
 };
 
-/** Ten of the values, at equal distances in time. They show a person whether the memory grows. */
+/** Ten evenly spaced samples, enough to show whether memory usage grows. */
 const tenOf = (values: readonly number[]): string =>
   Array.from({ length: 10 }, (_, n) => values[Math.floor(((n + 0.5) * values.length) / 10)] ?? 0)
     .map((value) => value.toFixed(0))
     .join(' ');
 
 /**
- * How much the memory grows from the second fifth of the time to the last. In the first fifth it grows by connections and
- * buffers.
+ * Memory growth from the second fifth of the run to the last. The first fifth is skipped because connections and
+ * buffers are still being allocated.
  */
 const growthOf = ({ memoryMiB }: Ran): number => {
   const fifth = (n: number): number =>
@@ -151,13 +151,13 @@ const growthOf = ({ memoryMiB }: Ran): number => {
 
 type Way = {
   readonly what: string;
-  /** The way by hand with which this one is compared. */
+  /** The manual method that serves as the baseline. */
   readonly against?: string;
-  /** The part of the way by hand that does the same work. */
+  /** The part of the manual method that does the same work. */
   readonly alone?: string;
   /** @param run a unique name */
   take(run: string): Promise<Ran>;
-  /** Deletes everything that this run has stored. */
+  /** Deletes everything that the run stored. */
   clear(run: string): Promise<void>;
 };
 
@@ -176,11 +176,11 @@ export const benchSnapshot = async (): Promise<Measurement[]> => {
   });
   try {
     const agent = join(await bundle(programs.runtime, join(scratch, 'build')), 'lib/agent.mjs');
-    // The flags with which the Job starts Node.
+    // The Node.js flags that the Job uses.
     const flags = AGENT.slice(1, -1);
     const etcd = await filledEtcd(workbench);
     say(
-      `database of ${etcd.databaseMiB} MiB, etcd ${VERSION}; ${RUNS} rounds of all ways, one after the other; load ${loadNow()}`,
+      `database of ${etcd.databaseMiB} MiB, etcd ${VERSION}; ${RUNS} sequential rounds of all methods; load ${loadNow()}`,
     );
     const [volume, keys, byHand] = ['volume', 'keys', 'by-hand'].map((name) => join(scratch, name)) as [
       string,
@@ -224,14 +224,14 @@ export const benchSnapshot = async (): Promise<Measurement[]> => {
         [join(import.meta.dirname, 'upload-file.ts'), file, s3.hostEndpoint, bucket.name, key],
         credentials,
       );
-    const [saved, uploaded] = ['by hand: save to a file', 'by hand: save, then upload of the file'];
+    const [saved, uploaded] = ['manual: save to a file', 'manual: save, then upload'];
     const ways: readonly Way[] = [
       byAgent('agent: to the bucket', inBucket),
       {
         what: uploaded,
         take: async (run) => {
           const [first, then] = [await save(join(byHand, run)), await upload(join(byHand, run), `by-hand/${run}`)];
-          say(`  of that the file ${first.seconds.toFixed(1)} s, the upload ${then.seconds.toFixed(1)} s`);
+          say(`  save ${first.seconds.toFixed(1)} s, upload ${then.seconds.toFixed(1)} s`);
           const processorSeconds = first.processorSeconds + then.processorSeconds;
           return { ...then, processorSeconds, seconds: first.seconds + then.seconds };
         },
@@ -248,7 +248,7 @@ export const benchSnapshot = async (): Promise<Measurement[]> => {
     const rounds: ReadonlyMap<string, Ran>[] = [];
     for (let round = 0; round < RUNS; round += 1) {
       const results = new Map<string, Ran>();
-      // Each round begins with another way, because the first one in a round may be slower or faster than the others.
+      // Rotate the order between rounds, because running first may affect the result.
       for (const n of ways.keys()) {
         const way = ways[(n + round) % ways.length] as Way;
         const name = `run-${round}-${n}`;
@@ -256,11 +256,11 @@ export const benchSnapshot = async (): Promise<Measurement[]> => {
         const result = await way.take(name);
         results.set(way.what, result);
         say(
-          `${way.what}: ${result.seconds.toFixed(1)} s, processor ${result.processorSeconds.toFixed(1)} s (load ${before} to ${loadNow()})`,
+          `${way.what}: ${result.seconds.toFixed(1)} s, CPU ${result.processorSeconds.toFixed(1)} s (load ${before} to ${loadNow()})`,
         );
         if (way.against !== undefined)
           say(`  resident MiB ${tenOf(result.memoryMiB)}, peak ${result.peakMiB.toFixed(0)}`);
-        // Check once that etcd's own tool can restore the snapshot.
+        // Check once that etcdutl can restore the snapshot.
         if (round === RUNS - 1 && way === ways[0]) await restorable(store, name, etcd, scratch);
         await way.clear(name);
       }
@@ -269,26 +269,31 @@ export const benchSnapshot = async (): Promise<Measurement[]> => {
 
     const ofAll = (what: string, figure: (ran: Ran) => number): number[] =>
       rounds.flatMap((results) => results.get(what) ?? []).map(figure);
-    /** Compares the two ways within each round, because the load of the machine differs between rounds. */
+    /** Compares two methods within each round, because machine load varies between rounds. */
     const ratio = (figure: (ran: Ran) => number, what: string, against: string): number =>
       median(rounds.map((results) => figure(results.get(against) as Ran) / figure(results.get(what) as Ran)));
     return ways.flatMap(({ what, against, alone }): Measurement[] => [
       { what: `${what}, median of ${RUNS}`, value: etcd.databaseMiB / median(ofAll(what, seconds)), unit: 'MiB/s' },
-      { what: '  of a processor', value: median(ofAll(what, processorSeconds)), unit: 's' },
+      { what: '  CPU time', value: median(ofAll(what, processorSeconds)), unit: 's' },
       ...(against === undefined
         ? []
         : [
-            { what: '  against by hand', value: ratio(seconds, what, against), unit: '×', atLeast: BUDGET },
-            { what: '  the same by processor time', value: ratio(processorSeconds, what, against), unit: '×' },
+            {
+              what: '  speedup over the manual method',
+              value: ratio(seconds, what, against),
+              unit: '×',
+              atLeast: BUDGET,
+            },
+            { what: '  the same by CPU time', value: ratio(processorSeconds, what, against), unit: '×' },
             ...(alone === undefined
               ? []
               : [
-                  { what: '  against the file alone', value: ratio(seconds, what, alone), unit: '×' },
-                  { what: '  the same by processor time', value: ratio(processorSeconds, what, alone), unit: '×' },
+                  { what: '  speedup over saving to a file only', value: ratio(seconds, what, alone), unit: '×' },
+                  { what: '  the same by CPU time', value: ratio(processorSeconds, what, alone), unit: '×' },
                 ]),
-            { what: '  most resident memory', value: Math.max(...ofAll(what, ({ peakMiB }) => peakMiB)), unit: 'MiB' },
+            { what: '  peak resident memory', value: Math.max(...ofAll(what, ({ peakMiB }) => peakMiB)), unit: 'MiB' },
             {
-              what: '  its growth from the second fifth to the last',
+              what: '  memory growth from the second fifth to the last',
               value: Math.max(...ofAll(what, growthOf)),
               unit: 'MiB',
             },
@@ -301,7 +306,7 @@ export const benchSnapshot = async (): Promise<Measurement[]> => {
   }
 };
 
-/** Restores the stored object with etcd's own tool alone. */
+/** Restores the stored object using only etcdutl. */
 const restorable = async (
   store: ReturnType<typeof createS3Store>,
   run: string,
@@ -320,7 +325,7 @@ const restorable = async (
   await promisify(execFile)(etcdutl, ['snapshot', 'restore', file, '--data-dir', join(scratch, 'restored')]);
   const [member] = await readdir(join(scratch, 'restored'));
   say(
-    `restored by etcdutl into ${member}: revision ${revision}, ${totalKey} keys; the manifest says revision ${manifest.revision}`,
+    `restored by etcdutl into ${member}: revision ${revision}, ${totalKey} keys; manifest revision ${manifest.revision}`,
   );
   await rm(join(scratch, 'restored'), { recursive: true });
   await rm(file);

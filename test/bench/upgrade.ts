@@ -1,4 +1,4 @@
-/** Measures the longest time without a successful write during a rolling upgrade, and during the way back. */
+/** Measures the longest gap between successful writes during a rolling upgrade and the following downgrade. */
 
 import { writer } from '../e2e/client.ts';
 import { clusterIn, etcdCluster, OLDER_VERSION, ready, VERSION } from '../e2e/etcd-cluster.ts';
@@ -10,8 +10,8 @@ import type { Measurement } from './function.ts';
 
 const EVERY_MS = 10;
 /**
- * The timeout of a write. When the leader changes, etcd may drop a write and not answer it. Then the client waits for this
- * time, so the measured gap cannot be shorter.
+ * The write timeout. During a leader change etcd may drop a write without responding, in which case this is a lower
+ * bound on the measured gap.
  */
 const PATIENCE_MS = 500;
 
@@ -20,10 +20,10 @@ const change = async (place: Place, from: string, to: string): Promise<Measureme
   const began = performance.now();
   await place.apply(etcdCluster('bench', { version: to }));
   await eventually(
-    `all run ${to}`,
+    `all members run ${to}`,
     async () => {
       const { status } = await clusterIn(place, 'bench');
-      if (status?.version !== to) notYet(`they run ${status?.version}`);
+      if (status?.version !== to) notYet(`status.version is ${status?.version}`);
     },
     { deadlineMs: 300_000 },
   );
@@ -31,11 +31,13 @@ const change = async (place: Place, from: string, to: string): Promise<Measureme
   const seconds = (performance.now() - began) / 1000;
   const { longestGapMs, acknowledged, failed, lost } = await writes.stop();
   const what = `${from} → ${to}, 3 members`;
-  process.stdout.write(`${what}: ${acknowledged} writes acknowledged, ${failed} tries failed, ${lost.length} lost\n`);
+  process.stdout.write(
+    `${what}: ${acknowledged} writes acknowledged, ${failed} attempts failed, ${lost.length} lost\n`,
+  );
   return [
     { what: `${what}, longest time without a write`, value: longestGapMs / 1000, unit: 's', budget: 1 },
     { what: `${what}, acknowledged writes lost`, value: lost.length, unit: '', budget: 0 },
-    { what: `${what}, until the claim is Ready`, value: seconds, unit: 's' },
+    { what: `${what}, until the EtcdCluster is Ready`, value: seconds, unit: 's' },
   ];
 };
 

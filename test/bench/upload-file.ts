@@ -1,4 +1,4 @@
-/** Uploads a file with the defaults of the AWS SDK, as a person could do after `etcdctl snapshot save`. */
+/** Uploads a file with the AWS SDK's defaults, as a user might after `etcdctl snapshot save`. */
 import { createReadStream } from 'node:fs';
 import { S3Client } from '@aws-sdk/client-s3';
 import { Upload } from '@aws-sdk/lib-storage';

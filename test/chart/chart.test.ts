@@ -1,4 +1,4 @@
-/** Checks the Helm chart: what it renders, which values it refuses, and how a release publishes it. */
+/** Tests the Helm chart: what it renders, which values it rejects, and how a release publishes it. */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { cp, lstat, mkdtemp, mkdtempDisposable, readFile, rm, writeFile } from 'node:fs/promises';
@@ -46,13 +46,13 @@ const objectsOf = (yaml: string): Map<string, Manifest> =>
 const rendered = async (...args: string[]): Promise<Map<string, Manifest>> =>
   objectsOf(await helm('template', name, chart, '-n', systemNamespace, '--kube-version', versions.kubernetes, ...args));
 
-describe('without values, the chart', async () => {
+describe('with default values, the chart', async () => {
   const chosen = await rendered();
 
-  test('installs what kustomize installs', async () => {
+  test('installs the same objects as kustomize', async () => {
     const kustomize = await run([programPath(builds.kubernetes, 'kubectl'), 'kustomize', join(root, 'deploy')]);
     const expected = objectsOf(kustomize);
-    // Helm makes the namespace by --create-namespace. Kustomize leaves the baseline to a second command.
+    // Helm creates the namespace with --create-namespace. With kustomize, the baseline policy is applied separately.
     assert.ok(expected.delete(`Namespace/${systemNamespace}`));
     const { 'EtcdPolicy/baseline': baseline, ...others } = Object.fromEntries(chosen);
     assert.ok(baseline);
@@ -60,12 +60,12 @@ describe('without values, the chart', async () => {
     for (const [key, object] of expected) {
       const { annotations, ...metadata } = others[key]?.metadata ?? assert.fail();
       const { namespace } = object.metadata;
-      // Helm puts an object without a namespace into that of the release.
+      // Helm puts objects without a namespace into the release namespace.
       assert.deepEqual({ ...others[key], metadata: { ...(namespace && { namespace }), ...metadata } }, object, key);
     }
   });
 
-  test('keeps each definition and each policy when it is uninstalled, since data would be lost with them', () => {
+  test('keeps definitions and admission policies on uninstall, because deleting them would lose data', () => {
     const kept = [...chosen].filter(([, { metadata }]) => metadata.annotations?.['helm.sh/resource-policy'] === 'keep');
     const vital = [...chosen.keys()].filter((key) => /Definition|^ValidatingAdmission/.test(key));
     assert.ok(vital.includes(`CompositeResourceDefinition/${DEFINITION}`));
@@ -81,7 +81,7 @@ describe('without values, the chart', async () => {
   });
 });
 
-test('the archive of a release has the same chart, and the same commit gives the same bytes', async () => {
+test('the release archive contains the same chart and is reproducible', async () => {
   const [files, again] = [await manifestFiles('a.b/c', digests), await manifestFiles('a.b/c', digests)];
   assert.deepEqual(again, files);
   const folder = await mkdtemp(join(tmpdir(), 'etcd-operator-chart-'));
@@ -181,14 +181,14 @@ describe('a value', async () => {
     [['baseline=Enforce'], { [`${baseline}.mode`]: 'Enforce' }],
     [['baseline=None'], { 'EtcdPolicy/baseline': undefined }],
   ] as const) {
-    test(`changes only what it names: ${values.join(', ')}`, async () => {
+    test(`changes only the expected fields: ${values.join(', ')}`, async () => {
       const found = changes(usual, Object.fromEntries(await rendered(...values.flatMap((value) => ['--set', value]))));
       const digest = 'EtcdPolicy/baseline.metadata.annotations.etcd-operator.cozystack.io/chart-digest';
       assert.deepEqual(Object.fromEntries(Object.entries(found).filter(([path]) => path !== digest)), expected);
     });
   }
 
-  test('adds monitors and alert rules, as kubectl would apply them', async () => {
+  test('adds the same monitors and alert rules as the plain manifests', async () => {
     const monitored = await rendered('--set', 'monitoring.enabled=true,monitoring.labels.release=prometheus');
     const added = [...monitored].filter(([key]) => !(key in usual));
     const files = ['monitors', 'prometheusrule'].map((file) => join(root, `deploy/monitoring/${file}.yaml`));
@@ -203,7 +203,7 @@ describe('a value', async () => {
     );
   });
 
-  test('names the accounts that may write members, wherever they are', async () => {
+  test('sets the ServiceAccounts that may write EtcdMembers, in any namespace', async () => {
     const text = await helm(
       ...['template', name, chart, '-n', 'databases', '--kube-version', versions.kubernetes],
       ...['--set', 'crossplane.namespace=upbound-system,crossplane.serviceAccount=xp'],
@@ -222,13 +222,13 @@ describe('a value', async () => {
     ['runtime.replicas=0', /replicas.*minimum/s],
     ['runtime.pod.containers[0].name=x', /additional properties 'containers' not allowed/],
   ] as const) {
-    test(`is refused if it would have no effect or a wrong one: ${value}`, async () => {
+    test(`is rejected if it is invalid or would have no effect: ${value}`, async () => {
       assert.match(await refusal(rendered('--set', value)), complaint);
     });
   }
 });
 
-test('every supported Helm renders the same objects', async () => {
+test('every supported Helm version renders the same objects', async () => {
   const expected = await rendered();
   for (const version of [helmVersions.oldest, helmVersions.newest]) {
     const other = await helmOfVersion(version);
@@ -237,7 +237,7 @@ test('every supported Helm renders the same objects', async () => {
   }
 });
 
-test('a copy without the symbolic links, as Flux makes it from Git, is refused whatever the values are', async () => {
+test('a copy without symbolic links, as Flux builds it from Git, is rejected regardless of values', async () => {
   await using copy = await mkdtempDisposable(join(tmpdir(), 'etcd-operator-chart-'));
   await cp(chart, copy.path, { recursive: true, filter: async (path) => !(await lstat(path)).isSymbolicLink() });
   for (const baseline of ['Audit', 'None']) {
@@ -246,7 +246,7 @@ test('a copy without the symbolic links, as Flux makes it from Git, is refused w
   }
 });
 
-test('Helm pulls the chart of a release from the registry to which it was pushed', async (t) => {
+test('Helm can pull a released chart from the registry it was pushed to', async (t) => {
   await ensureProgram('skopeo', 'skopeo', toStderr);
   await ensureProgram('docker-registry', 'docker-registry', toStderr);
   await using scratch = await mkdtempDisposable(join(tmpdir(), 'etcd-operator-chart-'));
@@ -255,7 +255,7 @@ test('Helm pulls the chart of a release from the registry to which it was pushed
   await writeFile(config, JSON.stringify({ version: '0.1', storage: { inmemory: {} }, http: { addr: address } }));
   const registry = spawn('docker-registry', ['serve', config], { stdio: 'ignore' });
   t.after(() => registry.kill('SIGKILL'));
-  await eventually('the registry answers', () => fetch(`http://${address}/v2/`));
+  await eventually('the registry responds', () => fetch(`http://${address}/v2/`));
 
   const files = await manifestFiles(`${address}/etcd`, digests);
   for (const [file, content] of files) await writeFile(join(scratch.path, file), content);

@@ -1,4 +1,4 @@
-/** What the tests of the Helm chart share. */
+/** Helpers for the Helm chart tests. */
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -28,10 +28,10 @@ export const connectionFlags = (server: ApiServer): string[] => [
 /** The arguments of the command in docs/getting-started/installation.md, without `--wait`, because no controller runs in these tests. */
 export const INSTALL = ['upgrade', '--install', name, chart, '--create-namespace', '--take-ownership'] as const;
 
-/** The error output of a command that has to fail. */
+/** The stderr of a command that is expected to fail. */
 export const refusal = async (answer: Promise<unknown>): Promise<string> => {
   const error = await answer.then(
-    () => assert.fail('Helm did not refuse it'),
+    () => assert.fail('expected Helm to fail'),
     (reason: unknown) => reason,
   );
   assert.ok(error instanceof CommandFailed, String(error));
@@ -62,7 +62,9 @@ export const deployCrossplane = (server: ApiServer, version: string): Promise<un
     },
   });
 
-/** Applies the XRD as `kubectl apply --server-side` of an older release would: its first column has another name. */
+/**
+ * Server-side applies the XRD as kubectl would for an older release, simulated by renaming the first printer column.
+ */
 export async function applyOlderXrd(server: ApiServer): Promise<void> {
   const xrd = parse(await readFile(join(root, 'xrds/etcdcluster.yaml'), 'utf8'));
   xrd.spec.versions[0].additionalPrinterColumns[0].name = 'OLDER';

@@ -1,4 +1,7 @@
-/** Installs, upgrades and uninstalls the Helm chart at a real API server, at both ends of the supported versions. */
+/**
+ * Installs, upgrades and uninstalls the Helm chart against a real API server, with the oldest and newest supported
+ * versions.
+ */
 import assert from 'node:assert/strict';
 import { delimiter, dirname, join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
@@ -41,8 +44,11 @@ for (const [helmVersion, kubernetes] of [
     const field = (object: string, path: string): Promise<string> =>
       server.kubectl('get', object, '-o', `jsonpath={${path}}`);
 
-    test('the chart says what is missing before it installs anything', async () => {
-      assert.match(await refusal(install()), /this cluster has no Crossplane 2: install Crossplane 2.4 or later first/);
+    test('the chart reports missing prerequisites before installing anything', async () => {
+      assert.match(
+        await refusal(install()),
+        /Crossplane 2 is not installed in this cluster: install Crossplane 2.4 or later first/,
+      );
       await defineCrossplane(server);
       assert.match(await refusal(install()), /no Deployment in the namespace crossplane-system runs as .* crossplane/);
       await deployCrossplane(server, 'v2.3.4');
@@ -54,12 +60,12 @@ for (const [helmVersion, kubernetes] of [
       await deployCrossplane(server, `v${versions.crossplane}`);
     });
 
-    test('one command installs all, the policy baseline too', async () => {
+    test('one command installs everything, including the baseline policy', async () => {
       await install();
       assert.equal(await field('etcdpolicy/baseline', '.spec.mode'), 'Audit');
     });
 
-    test('the commands in the notes create an EtcdCluster when they are pasted into a shell', async () => {
+    test('the commands in the notes create an EtcdCluster when pasted into a shell', async () => {
       await server.define(await convertXrd(join(root, 'xrds/etcdcluster.yaml')));
       const [, commands = ''] = /\n\n( *kubectl apply.*?)\n\n/s.exec(await onServer('get', 'notes', name)) ?? [];
       const PATH = [dirname(server.program('kubectl')), process.env.PATH].join(delimiter);
@@ -67,7 +73,7 @@ for (const [helmVersion, kubernetes] of [
       assert.match(await run(['sh', '-ec', commands], { env }), /demo created\nNAME .*\ndemo /);
     });
 
-    test('an upgrade makes the baseline again only if it changes, since it is absent for a moment', async () => {
+    test('an upgrade recreates the baseline only if it changed, because that briefly removes it', async () => {
       const first = await field('etcdpolicy/baseline', '.metadata.uid');
       await install();
       assert.equal(await field('etcdpolicy/baseline', '.metadata.uid'), first);
@@ -75,7 +81,7 @@ for (const [helmVersion, kubernetes] of [
       assert.equal(await field('etcdpolicy/baseline', '.spec.mode'), 'Enforce');
     });
 
-    test('an upgrade keeps what the user has changed in the baseline', async () => {
+    test("an upgrade keeps the user's changes to the baseline", async () => {
       const turn = (mode: string): Promise<string> =>
         server.kubectl('patch', 'etcdpolicy/baseline', '--type=merge', '-p', JSON.stringify({ spec: { mode } }));
       const first = await field('etcdpolicy/baseline', '.metadata.uid');
@@ -87,7 +93,7 @@ for (const [helmVersion, kubernetes] of [
       await turn('Enforce');
     });
 
-    test('an uninstallation keeps the definitions, and the next installation brings them up to date', async () => {
+    test('uninstalling keeps the definitions, and reinstalling updates them', async () => {
       const columns = '.spec.versions[0].additionalPrinterColumns[*].name';
       const uid = await field(`xrd/${DEFINITION}`, '.metadata.uid');
       const current = await field(`xrd/${DEFINITION}`, columns);
@@ -101,7 +107,7 @@ for (const [helmVersion, kubernetes] of [
       assert.equal(await field(`xrd/${DEFINITION}`, columns), current);
     });
 
-    test('an installation by kubectl is taken over and updated, for which Helm 4 needs --force-conflicts', async () => {
+    test('a kubectl installation is adopted and updated, which needs --force-conflicts in Helm 4', async () => {
       const column = '.spec.versions[0].additionalPrinterColumns[0].name';
       const current = await field(`xrd/${DEFINITION}`, column);
       await onServer('uninstall', name);
@@ -123,23 +129,23 @@ for (const [helmVersion, kubernetes] of [
       });
     }
 
-    test('the chart leaves a baseline alone that the user has created', async () => {
+    test('the chart does not modify a baseline that the user created', async () => {
       await server.kubectl('annotate', 'etcdpolicy/baseline', 'etcd-operator.cozystack.io/chart-digest-');
       const plan = await install('--dry-run=server', '--set', 'baseline=Enforce');
       assert.deepEqual(plan.match(/^kind: EtcdPolicy$/m), null);
       assert.match(
         plan,
-        /^The EtcdPolicy "baseline" of this cluster is not as this chart made it.* Its mode is Audit\.$/m,
+        /^The EtcdPolicy "baseline" was created or modified outside this chart.* Its mode is Audit\.$/m,
       );
     });
 
-    test('the release fits into a Secret, which may have 1 MiB', async () => {
+    test('the release fits within the 1 MiB limit of a Secret', async () => {
       const release = await server.kubectl(
         ...['-n', systemNamespace, 'get', 'secrets', '-l', 'owner=helm,status=deployed'],
         ...['-o', 'jsonpath={.items[*].data.release}'],
       );
       const bytes = Buffer.from(release, 'base64').length;
-      assert.ok(bytes > 0 && bytes < 700_000, `it has ${bytes} bytes`);
+      assert.ok(bytes > 0 && bytes < 700_000, `the release has ${bytes} bytes`);
     });
   });
 }

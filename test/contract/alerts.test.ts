@@ -66,7 +66,7 @@ const cases: readonly Case[] = [
     firesAfter: 15,
     labels: { reason: 'NodeLost' },
     summary: '1 etcd clusters are degraded (NodeLost)',
-    // A node that restarts is back after some minutes.
+    // A rebooting node is back within a few minutes.
     silent: { [condition('Degraded', 'NodeLost')]: '_x10 1x12 stale' },
   },
   {
@@ -171,7 +171,7 @@ const cases: readonly Case[] = [
     problem: { 'etcd_operator_leads{pod="a"}': '1x9 stale', 'etcd_operator_leads{pod="b"}': '0x30' },
     firesAfter: 3,
     summary: 'The etcd operator is not running, so failed members are not being repaired',
-    // One Pod hands over to the other.
+    // Leadership moves from one Pod to the other.
     silent: { 'etcd_operator_leads{pod="a"}': '1x9 0x20', 'etcd_operator_leads{pod="b"}': '0x11 1x20' },
   },
   {

@@ -1,4 +1,4 @@
-/** Compares the runtime's verdict on certificates and PEM files with that of real etcd. */
+/** Checks that the controller and real etcd accept and reject the same certificates and PEM files. */
 import assert from 'node:assert/strict';
 import { createPrivateKey, generateKeyPairSync } from 'node:crypto';
 import { once } from 'node:events';
@@ -33,7 +33,7 @@ type Bundle = Identity & { readonly ca: string };
 
 let chains = 0;
 
-/** A client certificate below an intermediate CA, with only the root in `ca.crt`. */
+/** A client certificate issued by an intermediate CA, with only the root in `ca.crt`. */
 const chain = (of: Partial<Record<'root' | 'intermediate' | 'leaf', Partial<Wish>>> = {}): Bundle => {
   chains += 1;
   const root = issue({ subject: `root ${chains}`, authority: true, ...of.root });
@@ -61,38 +61,41 @@ const pinned = issue({ subject: 'pinned' });
 const explicit = generateKeyPairSync('ec', { namedCurve: 'P-256', paramEncoding: 'explicit' }).privateKey;
 
 const ACCEPTED: Readonly<Record<string, Bundle>> = {
-  'a usual chain': chain(),
+  'a typical chain': chain(),
   'an intermediate CA without its root': signedBy(team, team.certificate),
   'a certificate that is itself in ca.crt': { ...pinned, ca: pinned.certificate },
-  'a root that signed itself with SHA-1': chain({ root: { sha1: true } }),
-  'an expired root beside its renewal': signedBy(expired, expired.certificate + renewed.certificate),
-  'a path length that is just enough': chain({ root: { pathLength: 1 }, intermediate: { pathLength: 0 } }),
-  'an unknown extension that is not critical': chain({ leaf: { extensions: [unknownExtension(false)] } }),
+  'a root self-signed with SHA-1': chain({ root: { sha1: true } }),
+  'an expired root alongside its renewal': signedBy(expired, expired.certificate + renewed.certificate),
+  'a chain exactly at the path length limit': chain({ root: { pathLength: 1 }, intermediate: { pathLength: 0 } }),
+  'an unknown non-critical extension': chain({ leaf: { extensions: [unknownExtension(false)] } }),
   'names within the name constraints': constrained(0xa0, dns('svc'), ['*.demo.team-a.SVC', '127.0.0.1']),
   'an address within the name constraints': constrained(0xa0, TEN_SLASH_EIGHT, ['10.1.2.3']),
   'an Ed25519 key': chain({ leaf: { privateKey: generateKeyPairSync('ed25519').privateKey } }),
 };
 
 const REFUSED: Readonly<Record<string, readonly [Bundle, RegExp]>> = {
-  'a signature with SHA-1': [chain({ leaf: { sha1: true } }), /such as SHA-1/],
+  'a SHA-1 signature': [chain({ leaf: { sha1: true } }), /such as SHA-1/],
   'an intermediate CA that is signed with SHA-1': [chain({ intermediate: { sha1: true } }), /team.*such as SHA-1/],
   'a negative serial number': [chain({ leaf: { negativeSerial: true } }), /negative serial/],
-  'an intermediate that is no CA': [chain({ intermediate: { authority: false } }), /CA:TRUE/],
-  'a root that is no CA': [chain({ root: { authority: false } }), /CA:TRUE/],
+  'an intermediate that is not a CA': [chain({ intermediate: { authority: false } }), /CA:TRUE/],
+  'a root that is not a CA': [chain({ root: { authority: false } }), /CA:TRUE/],
   'a chain that is too long for its root': [chain({ root: { pathLength: 0 } }), /only 0 intermediate/],
   'an unknown critical extension': [chain({ leaf: { extensions: [unknownExtension(true)] } }), /critical extension/],
-  'an extension twice': [chain({ leaf: { extensions: [false, false].map(unknownExtension) } }), /twice/],
+  'a duplicate extension': [
+    chain({ leaf: { extensions: [false, false].map(unknownExtension) } }),
+    /has a duplicate extension/,
+  ],
   'a critical key identifier': [
     chain({ leaf: { extensions: [extension('2.5.29.14', true, tlv(0x04, Buffer.from([1])))] } }),
     /as critical/,
   ],
-  'a DNS name that is not ASCII': [chain({ leaf: { dnsNames: ['bücher.example'] } }), /malformed/],
+  'a non-ASCII DNS name': [chain({ leaf: { dnsNames: ['bücher.example'] } }), /malformed/],
   'a name outside the name constraints': [constrained(0xa0, dns('svc'), ['a.svc', 'localhost']), /forbid localhost/],
   'an excluded name': [constrained(0xa1, dns('.svc'), ['a.svc']), /forbid a\.svc/],
   'an address outside the name constraints': [constrained(0xa0, TEN_SLASH_EIGHT, ['127.0.0.1']), /forbid 127\.0\.0\.1/],
   'a CA for servers only': [chain({ intermediate: { usages: [SERVER_AUTH] } }), /extended key usage clientAuth/],
-  'a CA that is not valid yet': [chain({ intermediate: { notBefore: HOUR / 2 } }), /is valid from/],
-  'an issuer in another case': [
+  'a CA that is not valid yet': [chain({ intermediate: { notBefore: HOUR / 2 } }), /is not valid before/],
+  'an issuer name that differs in case': [
     signedBy({ ...upperCase, subject: 'case' }, upperCase.certificate),
     /encoded differently/,
   ],
@@ -114,9 +117,9 @@ const withExplicitKey = (): Identity => {
   return { certificate, key: explicit.export({ type: 'sec1', format: 'pem' }).toString() };
 };
 
-/** Files that OpenSSL reads and Go does not. */
+/** Files that OpenSSL can parse but Go cannot. */
 const MALFORMED: Readonly<Record<string, Identity>> = {
-  'certificates that are joined without a newline': {
+  'certificates concatenated without a newline': {
     ...server,
     certificate: server.certificate.trimEnd() + team.certificate,
   },
@@ -151,7 +154,7 @@ const start = async (bench: EtcdWorkbench, version: string, ca?: string) => {
 };
 
 const isAcceptedAt = async (url: string, { certificate, key }: Identity): Promise<boolean> => {
-  // At its usual security level OpenSSL would not even send a weak certificate.
+  // At its default security level, OpenSSL would not even send a weak certificate.
   const options = { cert: certificate, key, ciphers: 'DEFAULT:@SECLEVEL=0', rejectUnauthorized: false, agent: false };
   const call = request(`${url}/version`, options).end();
   try {
@@ -177,18 +180,18 @@ const connectTo = async (url: string): Promise<string> => {
   }
 };
 
-describe('the runtime', () => {
+describe('the controller', () => {
   for (const [name, bundle] of Object.entries(ACCEPTED)) {
     test(`accepts ${name}`, () => assert.equal(problemOf(bundle), undefined));
   }
   for (const [name, [bundle, message]] of Object.entries(REFUSED)) {
-    test(`refuses ${name}`, () => assert.match(problemOf(bundle) ?? 'accepted', message));
+    test(`rejects ${name}`, () => assert.match(problemOf(bundle) ?? 'accepted', message));
   }
 });
 
 for (const version of memberEtcdVersions) {
   describe(`etcd ${version}`, () => {
-    test('accepts and refuses the same certificates as the runtime', async () => {
+    test('accepts and rejects the same certificates as the controller', async () => {
       await using bench = await EtcdWorkbench.open();
       const all = [
         ...Object.entries(ACCEPTED),
@@ -201,7 +204,7 @@ for (const version of memberEtcdVersions) {
       assert.deepEqual(accepted, Object.keys(ACCEPTED));
     });
 
-    test('refuses new connections with a malformed PEM file, and accepts them with its normalized form', async () => {
+    test('rejects new connections while a PEM file is malformed, and accepts them once it is normalized', async () => {
       await using bench = await EtcdWorkbench.open();
       const { url, etcd } = await start(bench, version);
       await etcd.saw(/serving client traffic/);
@@ -217,7 +220,7 @@ for (const version of memberEtcdVersions) {
       }
     });
 
-    test('does not start with a CA that it cannot parse, even an unused one, so the runtime refuses it', async () => {
+    test('fails to start with an unparsable CA, even an unused one, so the controller rejects it', async () => {
       const bundle = chain();
       const ca = bundle.ca + issue({ subject: 'unused', authority: true, negativeSerial: true }).certificate;
       assert.match(problemOf({ ...bundle, ca }) ?? 'accepted', /ca\.crt.*unused.*negative serial/);

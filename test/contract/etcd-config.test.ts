@@ -1,6 +1,6 @@
 /**
- * Starts real etcd with the configuration files that we generate. etcd ignores unknown keys. So the tests give each key a value
- * of the wrong type: if etcd knows the key, it does not start, and its error names the key.
+ * Starts real etcd with the generated configuration files. etcd ignores unknown keys, so the tests give each key a
+ * value of the wrong type: if etcd recognizes the key, it fails to start with an error that names it.
  */
 
 import assert from 'node:assert/strict';
@@ -23,7 +23,7 @@ import { EtcdWorkbench } from './etcd-process.ts';
 
 type Keys = Record<string, unknown>;
 
-/** A value of the wrong type: a map instead of a text or a list, a text instead of anything else. */
+/** A value of the wrong type: a map for a string or list, and a string for anything else. */
 const wrong = (value: unknown): unknown =>
   typeof value === 'string' || Array.isArray(value) ? { no: 'thing' } : 'no such thing';
 
@@ -52,14 +52,15 @@ const full = async (version: string, dataDir: string): Promise<EtcdConfig & { me
       logLevel: 'debug',
       electionTimeoutMilliseconds: 2_000,
       maxTxnOps: 3,
-      // Because of this type, the compiler reports a new option that has no value here. So each option meets real etcd.
+      // This type makes a new option a compile error until it has a value here, so every option is tested against real
+      // etcd.
     } satisfies Required<EtcdMemberOptions>,
   };
 };
 
 for (const version of memberEtcdVersions) {
   describe(`etcd ${version}`, () => {
-    test('knows every key that we write, also in the TLS sections', async () => {
+    test('recognizes every generated key, including the TLS sections', async () => {
       await using bench = await EtcdWorkbench.open();
       const files = {
         certFile: '/c/tls.crt',
@@ -90,12 +91,12 @@ for (const version of memberEtcdVersions) {
         assert.match(
           member.output(),
           new RegExp(`cannot unmarshal .*\\b${key} of type`),
-          `${version} does not know ${key}`,
+          `${version} does not recognize ${key}`,
         );
       }
     });
 
-    test('starts with an unknown key, so the test above needs values of the wrong type', async () => {
+    test('ignores an unknown key, which is why the test above uses values of the wrong type', async () => {
       await using bench = await EtcdWorkbench.open();
       const config = await full(version, bench.path('data'));
       const member = await bench.start(version, 'a', `${etcdConfigFile(config)}no-such-key: {"no": "thing"}\n`);
@@ -137,14 +138,16 @@ for (const version of memberEtcdVersions) {
         assert.equal(status.version, version);
         assert.equal((await probe.metrics(at(config.metricsURL))).quotaBackendBytes, 5_368_709_120n);
       }
-      // By default, etcd refuses so large a request. The runtime refuses so large an answer, and tells its size.
+      // etcd would reject a request this large by default. The controller's client rejects the response and reports its
+      // size.
       const client = clients.at({ url: config.clientURL });
       await client.put('large', 'x'.repeat(5_000_000));
       await assert.rejects(client.get('large'), /larger than max \(50000\d\d vs /);
       clients.close();
       await member.stop();
 
-      // etcd checks for corruption only when it starts on existing data. The locked file must start on this data too.
+      // etcd only checks for corruption when it starts on existing data. The locked configuration must also start on
+      // this data.
       const again = await bench.start(version, 'a', etcdConfigFile(lockedConfig(config)));
       await again.saw(/starting initial corruption check/);
       await again.saw(/ready to serve client requests/);
@@ -159,7 +162,7 @@ for (const version of memberEtcdVersions) {
       await without.stop();
     });
 
-    test('keeps the defaults of etcd if the claim sets no options', async () => {
+    test("keeps etcd's defaults if the spec sets no options", async () => {
       await using bench = await EtcdWorkbench.open();
       const { options, ...config } = await full(version, bench.path('data'));
       assert.ok(options !== undefined);

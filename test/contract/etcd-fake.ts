@@ -3,7 +3,7 @@ import { createFakeEtcd, type FakeProcess } from '../fakes/fake-etcd.ts';
 import type { EtcdLab, EtcdUnderTest, Place } from './etcd-lab.ts';
 import { configOf } from './etcd-real.ts';
 
-/** The fake etcd, for the same tests as real etcd. */
+/** Adapts the fake etcd to the contract tests that also run against real etcd. */
 export const fakeEtcd = (version: string): EtcdUnderTest => ({
   title: `the fake as ${version}`,
   version,

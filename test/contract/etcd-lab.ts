@@ -1,9 +1,11 @@
-/** The tests of the etcd port need this from real etcd and from the fake: ways to run members and to break them. */
+/**
+ * The interface through which the etcd contract tests run members and inject faults, on both real etcd and the fake.
+ */
 
 import type { EtcdPeer } from '../../runtime/core/pods/etcd-config.ts';
 import type { EtcdAlarmKind, EtcdClients, EtcdHealthProbe, MemberId } from '../../runtime/ports/etcd.ts';
 
-/** The name and the addresses of one member. Its disk belongs to the name. */
+/** The name and URLs of a member. The name also identifies its disk. */
 export type Place = {
   readonly name: string;
   readonly peerURL: string;
@@ -25,7 +27,7 @@ export type EtcdLab = AsyncDisposable & {
   place(name: string): Promise<Place>;
   /** Starts the member's process on its disk, which may be empty or hold data. */
   run(place: Place, start: Start): Promise<void>;
-  /** Resolves when the member's process has ended by itself. */
+  /** Resolves when the member's process exits on its own. */
   ended(place: Place): Promise<LastWords>;
   kill(place: Place): Promise<void>;
   terminate(place: Place): Promise<void>;
@@ -34,10 +36,10 @@ export type EtcdLab = AsyncDisposable & {
   /** Deletes everything on the disk of a stopped member. */
   wipe(place: Place): Promise<void>;
   arm(place: Place, memberId: MemberId, alarm: EtcdAlarmKind): Promise<void>;
-  /** Makes etcd require passwords. It then knows two users with this password: `root`, and `nobody`, who has no rights. */
+  /** Enables authentication and creates two users with this password: `root`, and `nobody`, who has no permissions. */
   enableAuth(place: Place, password: string): Promise<void>;
   disableAuth(place: Place, password: string): Promise<void>;
-  /** Waits until the members have been connected long enough. Before that, etcd refuses to change the membership. */
+  /** Waits until the members have been connected long enough for etcd to allow membership changes. */
   matureConnections(): Promise<void>;
 };
 

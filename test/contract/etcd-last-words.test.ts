@@ -1,6 +1,6 @@
 /**
- * Breaks real members in many ways. Each time `classifyExit` must find the cause in the last output of etcd, as the Pod's status
- * would show it.
+ * Breaks real members in various ways and checks that `classifyExit` identifies each cause from the termination
+ * message.
  */
 
 import assert from 'node:assert/strict';
@@ -23,7 +23,7 @@ const configAt = async (bench: EtcdWorkbench, version: string): Promise<EtcdConf
   return configOf(version, place, bench.path('a', 'data'), start);
 };
 
-/** Classifies the exit with what the Pod's status would show. It has a message only if the container failed. */
+/** Classifies an exit from what the Pod's status would show, which includes a message only if the container failed. */
 const classified = ({ exitCode, signal, terminationMessage }: Ended, joining = false) =>
   classifyExit({
     exitCode: exitCode ?? 128 + (signal === 'SIGKILL' ? 9 : signal === 'SIGBUS' ? 7 : 15),
@@ -31,7 +31,10 @@ const classified = ({ exitCode, signal, terminationMessage }: Ended, joining = f
     joining,
   });
 
-/** A stopped member with some data. It made frequent raft snapshots, so its database is newer than its first log entries. */
+/**
+ * A stopped member with some data. It took frequent raft snapshots, so its database is newer than its first log
+ * entries.
+ */
 const settledMember = async (bench: EtcdWorkbench, version: string): Promise<EtcdConfig> => {
   const config: EtcdConfig = { ...(await configAt(bench, version)), options: { snapshotCount: 10 } };
   const member = await bench.start(version, 'a', etcdConfigFile(config));
@@ -56,24 +59,24 @@ const scribble = async (file: string, length: number, at: number): Promise<void>
 };
 
 const damages: readonly (readonly [string, ExitCause, (data: string) => Promise<void>])[] = [
-  ['its whole volume emptied', 'WipedOrWalGone', (data) => rm(data, { recursive: true })],
-  ['its write-ahead log gone', 'WipedOrWalGone', (data) => rm(join(data, 'member', 'wal'), { recursive: true })],
-  ['a few bytes of its log turned over', 'WalCorrupt', async (data) => scribble(await firstWal(data), 8, 2_000)],
+  ['an empty volume', 'WipedOrWalGone', (data) => rm(data, { recursive: true })],
+  ['a missing WAL', 'WipedOrWalGone', (data) => rm(join(data, 'member', 'wal'), { recursive: true })],
+  ['a few corrupted bytes in the WAL', 'WalCorrupt', async (data) => scribble(await firstWal(data), 8, 2_000)],
   [
-    'the beginning of its log gone',
+    'the start of the WAL missing',
     'SnapshotMissing',
     async (data) => {
       await rename(await firstWal(data), join(data, 'member', 'wal', '0000000000000001-0000000000001000.wal'));
     },
   ],
-  ['its database gone', 'BackendMissing', (data) => rm(join(data, 'member', 'snap', 'db'))],
-  ['its database emptied', 'BackendMissing', (data) => truncate(join(data, 'member', 'snap', 'db'), 0)],
+  ['a missing database', 'BackendMissing', (data) => rm(join(data, 'member', 'snap', 'db'))],
+  ['an empty database file', 'BackendMissing', (data) => truncate(join(data, 'member', 'snap', 'db'), 0)],
   [
-    'the head of its database overwritten',
+    'an overwritten database header',
     'BackendCorrupt',
     (data) => scribble(join(data, 'member', 'snap', 'db'), 16_384, 0),
   ],
-  ['its database cut short', 'SigBus', (data) => truncate(join(data, 'member', 'snap', 'db'), 8_192)],
+  ['a truncated database', 'SigBus', (data) => truncate(join(data, 'member', 'snap', 'db'), 8_192)],
 ];
 
 const without = (config: EtcdConfig, key: string): string =>
@@ -97,7 +100,7 @@ const refusals: readonly (readonly [key: string, value: string, ExitCause, says:
 ];
 
 for (const version of memberEtcdVersions) {
-  describe(`the last output of etcd ${version}`, () => {
+  describe(`the termination message of etcd ${version}`, () => {
     for (const [what, cause, hurt] of damages) {
       test(`shows ${cause} after a restart with ${what}`, async () => {
         await using bench = await EtcdWorkbench.open();
@@ -105,7 +108,7 @@ for (const version of memberEtcdVersions) {
         await hurt(config.dataDir);
         const member = await bench.start(version, 'a', etcdConfigFile(lockedConfig(config)));
         const ended = await Promise.race([member.ended, delay(PATIENCE_MS, undefined, { ref: false })]);
-        assert.ok(ended !== undefined, `it runs:\n${member.output().slice(-2_000)}`);
+        assert.ok(ended !== undefined, `etcd is still running:\n${member.output().slice(-2_000)}`);
         const { reason } = classified(ended);
         assert.equal(reason, cause, ended.terminationMessage);
       });

@@ -1,6 +1,6 @@
 /**
- * Tests what each option does to real etcd, started from the configuration file that the operator writes. Parsing a key proves
- * nothing: etcd 3.5 accepts a retention without a mode and then never compacts.
+ * Tests the effect of each option on real etcd, started from the configuration file that the operator writes. It is not
+ * enough that a key parses: etcd 3.5 accepts a retention without a mode and then never compacts.
  */
 
 import assert from 'node:assert/strict';
@@ -29,7 +29,7 @@ async function startMember(version: string, settings: Partial<EtcdConfig> = {}, 
   const client = clients.at({ url: place.clientURL });
   // At log level warn, etcd does not log that it is ready.
   await eventually(() => client.get('ready')).catch((cause: unknown) => {
-    throw new Error(`etcd does not serve:\n${etcd.output().slice(-2_000)}`, { cause });
+    throw new Error(`etcd is not serving:\n${etcd.output().slice(-2_000)}`, { cause });
   });
   const admin = stack.adopt(new Etcd3({ hosts: place.clientURL }), (opened) => opened.close());
   const resources = stack.move();
@@ -55,7 +55,10 @@ async function firstRefused(
   return undefined;
 }
 
-/** etcd's own report, because the revision compactor first runs after five minutes, and a bare number means hours. */
+/**
+ * Reads the setting from etcd's log, because the revision compactor first runs after five minutes and a bare number
+ * means hours.
+ */
 async function reportedCompaction({ etcd }: Member): Promise<string> {
   const report = JSON.parse(await etcd.saw(/"msg":"starting an etcd server"/)) as Record<string, string>;
   const interval = report['auto-compaction-interval'];
@@ -208,7 +211,7 @@ for (const version of memberEtcdVersions) {
 
   // etcd-config.test.ts covers URLs and the corruption check; peer-certificate.test.ts and root-certificate.test.ts cover TLS.
   describe(`settings that the operator writes for etcd ${version}`, { concurrency: 4 }, () => {
-    test('the token decides the cluster ID', async () => {
+    test('the token determines the cluster ID', async () => {
       await using member = await startMember(version);
       const { bench, config, client } = member;
       const first = await client.status();
@@ -233,7 +236,7 @@ for (const version of memberEtcdVersions) {
       assert.equal(Buffer.from((await client.get('key'))?.value ?? []).toString(), 'kept');
     });
 
-    test('strict-reconfig-check refuses a voter that would cost the quorum', async () => {
+    test('strict-reconfig-check rejects a new voter that would break quorum', async () => {
       await using member = await startMember(version);
       const add = async (name: string) =>
         member.admin.cluster.memberAdd({ peerURLs: [(await freePlace(name)).peerURL] });
@@ -242,7 +245,7 @@ for (const version of memberEtcdVersions) {
       await assert.rejects(add('c'), /not enough started members/);
     });
 
-    test('the metrics port answers the three probes, also during a NOSPACE alarm', async () => {
+    test('the metrics port serves all three probes, even during a NOSPACE alarm', async () => {
       await using member = await startMember(version, { options: { quotaBackendBytes: MIB } });
       await assert.rejects(member.client.put('quota', Buffer.alloc(1200 * KIB)), { reason: 'NoSpace' });
       for (const path of ['/livez', '/livez?exclude=serializable_read', '/readyz']) {

@@ -8,7 +8,10 @@ import { dirname, join } from 'node:path';
 import { ensureEtcd } from '../../scripts/lib/builds.ts';
 import { freeze } from '../freeze.ts';
 
-/** The path of etcd's binary. It comes from ETCD_BIN_DIR (as `etcd-3.6.16`). Without that variable we build it into the cache. */
+/**
+ * The path of the etcd binary: from ETCD_BIN_DIR (named like `etcd-3.6.16`) if that is set, and otherwise built into
+ * the cache.
+ */
 export const etcdBinary = async (version: string): Promise<string> => {
   const directory = process.env.ETCD_BIN_DIR;
   if (directory !== undefined) {
@@ -31,7 +34,7 @@ export type EtcdProcess = {
   readonly ended: Promise<Ended>;
   /** Everything that the process has printed so far. */
   output(): string;
-  /** Resolves with the first line that matches. Rejects if the process ends, or time runs out, without such a line. */
+  /** Resolves with the first matching line. Rejects if the process exits or the timeout expires first. */
   saw(pattern: RegExp, withinMs?: number): Promise<string>;
   /** Stops the process with SIGSTOP, and resolves when all of its threads have stopped. */
   freeze(withinMs?: number): Promise<void>;
@@ -48,7 +51,7 @@ const terminationMessageOf = (output: string): string => {
   return bytes.subarray(Math.max(0, bytes.length - TERMINATION_BYTES)).toString('utf8');
 };
 
-/** A directory for one test and the etcd processes in it. After the test both are removed. */
+/** A temporary directory and the etcd processes of one test. Disposing of it removes both. */
 export class EtcdWorkbench implements AsyncDisposable {
   readonly #children = new Set<ChildProcess>();
   readonly directory: string;
@@ -73,7 +76,7 @@ export class EtcdWorkbench implements AsyncDisposable {
     this.#children.add(child);
     await once(child, 'spawn');
     const { pid } = child;
-    if (pid === undefined) throw new TypeError('a spawned process has an id');
+    if (pid === undefined) throw new TypeError('the spawned process has no PID');
 
     let text = '';
     const watchers = new Set<() => void>();
@@ -108,10 +111,10 @@ export class EtcdWorkbench implements AsyncDisposable {
             if (line !== undefined) finish(() => resolve(line));
           };
           const fail = (why: string) =>
-            finish(() => reject(new Error(`${name} ${why} without ${pattern}:\n${text.slice(-4000)}`)));
-          const timer = setTimeout(() => fail(`ran ${withinMs} ms`), withinMs);
+            finish(() => reject(new Error(`${name} ${why} without printing ${pattern}:\n${text.slice(-4000)}`)));
+          const timer = setTimeout(() => fail(`ran for ${withinMs} ms`), withinMs);
           watchers.add(look);
-          void ended.then(() => fail('ended'));
+          void ended.then(() => fail('exited'));
           look();
         }),
       freeze: (withinMs) => freeze(pid, withinMs),
@@ -120,7 +123,7 @@ export class EtcdWorkbench implements AsyncDisposable {
       },
       stop: async (signal = 'SIGTERM') => {
         child.kill(signal);
-        // A process that was stopped with SIGSTOP does not react to SIGTERM before it runs again.
+        // A process stopped with SIGSTOP does not handle SIGTERM until it is resumed.
         if (signal !== 'SIGKILL') child.kill('SIGCONT');
         return ended;
       },

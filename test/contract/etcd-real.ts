@@ -8,12 +8,12 @@ import { freePorts } from '../free-ports.ts';
 import type { EtcdLab, EtcdUnderTest, Place, Start } from './etcd-lab.ts';
 import { type EtcdProcess, EtcdWorkbench } from './etcd-process.ts';
 
-/** A constant of etcd: it changes the membership only if the members have been connected for this time. */
+/** etcd only allows membership changes once the members have been connected for this long. */
 const HEALTH_INTERVAL_MS = 5_000;
 
 export const configOf = (version: string, place: Place, dataDir: string, start: Start): EtcdConfig => {
   const minor = etcdMinor(version);
-  if (minor === undefined) throw new TypeError(`no configuration file is known for ${version}`);
+  if (minor === undefined) throw new TypeError(`no configuration format for etcd ${version}`);
   return {
     minor,
     name: place.name,
@@ -27,7 +27,7 @@ export const configOf = (version: string, place: Place, dataDir: string, start: 
   };
 };
 
-/** A place on loopback with free ports. */
+/** Member URLs on free loopback ports. */
 export const freePlace = async (name: string): Promise<Place> => {
   const [peer, client, metrics] = await freePorts(3);
   return {
@@ -106,7 +106,8 @@ export const realEtcd = (version: string): EtcdUnderTest => ({
         }),
       disableAuth: (place, password) => withAdmin(place, password, (admin) => admin.auth.authDisable()),
       matureConnections: async () => {
-        // etcd does not report the age of its connections, so we can only wait. To try a change would spoil the test.
+        // etcd does not expose the age of its connections, and probing with a membership change would interfere with
+        // the test.
         await delay(Math.max(0, lastStart + HEALTH_INTERVAL_MS + 1_500 - Date.now()));
       },
       [Symbol.asyncDispose]: async () => {

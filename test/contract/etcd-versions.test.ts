@@ -42,7 +42,7 @@ async function openMember() {
   };
 }
 
-describe('minor versions of etcd', { concurrency: true }, () => {
+describe('etcd minor versions', { concurrency: true }, () => {
   for (const [older, newer] of pairs) {
     test(`${older} is upgraded to ${newer} and downgraded again, and keeps its data`, async () => {
       assert.deepEqual([upgradeRefusal(older, newer), upgradeRefusal(newer, older)], [undefined, undefined]);

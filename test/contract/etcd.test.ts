@@ -1,6 +1,6 @@
 /**
- * Checks what the etcd port promises, on real etcd and on the fake. The planner's tests use the fake, so it must behave like real
- * etcd.
+ * Contract tests for the etcd port, run against real etcd and the fake. The planner's tests rely on the fake behaving
+ * like etcd.
  */
 
 import assert from 'node:assert/strict';
@@ -28,7 +28,7 @@ const implementations: readonly EtcdUnderTest[] = [
 
 const faultOf = async (call: Promise<unknown>): Promise<EtcdError> => {
   const failure = await call.then(
-    () => assert.fail('the call went well'),
+    () => assert.fail('expected the call to fail'),
     (cause: unknown) => cause,
   );
   if (!(failure instanceof EtcdError)) throw failure;
@@ -37,7 +37,7 @@ const faultOf = async (call: Promise<unknown>): Promise<EtcdError> => {
 
 const refuses = async (call: Promise<unknown>, ...reasons: EtcdErrorReason[]): Promise<EtcdError> => {
   const fault = await faultOf(call);
-  assert.ok(reasons.includes(fault.reason), `${fault.message} is none of ${reasons.join(', ')}`);
+  assert.ok(reasons.includes(fault.reason), `expected one of ${reasons.join(', ')}, got ${fault.message}`);
   assert.equal(fault.message.includes('\n'), false);
   return fault;
 };
@@ -52,7 +52,7 @@ const collect = async (client: EtcdMemberClient) => {
   return { bytes: Buffer.concat(pieces), remaining };
 };
 
-/** A cluster whose first members are all voters and start with the same member list. */
+/** A cluster whose initial members are all voters and start with the same member list. */
 class Cluster implements AsyncDisposable {
   readonly lab: EtcdLab;
   readonly places: Place[] = [];
@@ -74,7 +74,7 @@ class Cluster implements AsyncDisposable {
     return { state, token: this.token, initialCluster: places.map(({ name, peerURL }) => ({ name, peerURL })) };
   }
 
-  /** The start of a member that already has data: its member list names only itself. */
+  /** Start options for a member that already has data: its initial cluster lists only itself. */
   locked(place: Place): Start {
     return this.start('existing', [place]);
   }
@@ -90,13 +90,13 @@ class Cluster implements AsyncDisposable {
   }
 
   /**
-   * Waits until these members name the same leader, and the member list has client URLs for all voters. Fails with etcd's last words
-   * if one of them ends, because it does not start again.
+   * Waits until these members agree on a leader and every voter has published its client URLs. Members are not
+   * restarted, so this fails with the termination message if one exits.
    */
   async settled(places: readonly Place[] = this.places): Promise<readonly EtcdMemberStatus[]> {
     const ended = places.map(async (place) => {
       const { exitCode, terminationMessage } = await this.lab.ended(place);
-      throw new Error(`${place.name} ended with ${exitCode}: ${terminationMessage}`);
+      throw new Error(`${place.name} exited with ${exitCode}: ${terminationMessage}`);
     });
     const settled = eventually(async () => {
       const all = await Promise.all(places.map((place) => this.client(place).status()));
@@ -138,7 +138,7 @@ for (const implementation of implementations) {
       });
       after(() => cluster[Symbol.asyncDispose]());
 
-      test('refuses to add a learner soon after the start, and reports that nothing has changed', async () => {
+      test('rejects adding a learner right after startup, and reports that nothing changed', async () => {
         const fault = await refuses(
           cluster.client(cluster.at(0)).memberAddLearner(['http://127.0.0.1:9']),
           'UnhealthyCluster',
@@ -149,7 +149,7 @@ for (const implementation of implementations) {
         assert.equal(members.length, 3);
       });
 
-      test('forms one cluster in which each member reports its own ID', async () => {
+      test('bootstraps one cluster in which each member reports its own ID', async () => {
         const all = await cluster.settled();
         assert.equal(new Set(all.map(({ clusterId }) => clusterId)).size, 1);
         assert.equal(new Set(all.map(({ memberId }) => memberId)).size, 3);
@@ -177,7 +177,7 @@ for (const implementation of implementations) {
         }
       });
 
-      test('writes IDs like etcdctl: in lower-case hexadecimal, without leading zeros', async () => {
+      test('formats IDs like etcdctl: lowercase hexadecimal without leading zeros', async () => {
         for (const { memberId, clusterId, leaderId } of await cluster.settled()) {
           for (const id of [memberId, clusterId, leaderId ?? '']) assert.match(id, /^[1-9a-f][0-9a-f]{0,15}$/);
         }
@@ -202,7 +202,7 @@ for (const implementation of implementations) {
         }
       });
 
-      test("reports quota and storage version from 3.6 on, although the client's protocol files lack these fields", async () => {
+      test("reports quota and storage version since 3.6, although the client's proto files lack these fields", async () => {
         const older = implementation.version.startsWith('3.5.');
         for (const place of cluster.places) {
           await eventually(async () => {
@@ -213,7 +213,7 @@ for (const implementation of implementations) {
         }
       });
 
-      test('raises the revision by one with each write, and reads the value at every member', async () => {
+      test('increments the revision on each write, and reads the value from every member', async () => {
         const client = cluster.client(cluster.at(0));
         const first = await client.put('greeting', 'hello');
         const second = await client.put('greeting', Buffer.from([0, 255]));
@@ -229,7 +229,7 @@ for (const implementation of implementations) {
         assert.equal(await client.get('greeting'), undefined);
       });
 
-      test('returns the same hash for one revision at every member', async () => {
+      test('returns the same hash for a revision on every member', async () => {
         const client = cluster.client(cluster.at(0));
         const revision = await client.put('hashed', '1');
         await client.put('hashed', '2');
@@ -242,7 +242,7 @@ for (const implementation of implementations) {
         assert.ok(later.hashRevision > revision);
       });
 
-      test('refuses to hash a compacted revision or a future one, each with its own reason', async () => {
+      test('rejects hashing a compacted or future revision, with distinct reasons', async () => {
         const client = cluster.client(cluster.at(0));
         const old = await client.put('compacted', '1');
         const present = await client.put('compacted', '2');
@@ -268,7 +268,7 @@ for (const implementation of implementations) {
         await refuses(client.countKeys(present), 'Compacted');
       });
 
-      test('measures keys in order, a page at a time', async () => {
+      test('lists key sizes in order, one page at a time', async () => {
         const client = cluster.client(cluster.at(0));
         for (const value of ['1', '22', '333']) await client.put('measured/a', value);
         await client.put('measured/b', '1');
@@ -285,13 +285,13 @@ for (const implementation of implementations) {
         assert.deepEqual(await page('measured/a', 1), [b]);
       });
 
-      test('defragments one member, which answers afterwards', async () => {
+      test('defragments a member, which keeps responding', async () => {
         const client = cluster.client(cluster.at(1));
         await client.defragment();
         assert.ok((await client.status()).dbSize > 0n);
       });
 
-      test('sends the database and then its SHA-256, and reports how many bytes are left', async () => {
+      test('streams the database followed by its SHA-256, and reports the remaining bytes', async () => {
         const client = cluster.client(cluster.at(2));
         for (let i = 0; i < 8; i += 1) await client.put(`filler-${i}`, Buffer.alloc(64 * 1024, i));
         const { bytes, remaining } = await collect(client);
@@ -305,7 +305,7 @@ for (const implementation of implementations) {
         );
       });
 
-      test('answers other calls after a client has stopped reading a snapshot', async () => {
+      test('serves other calls after a client abandons a snapshot stream', async () => {
         const client = cluster.client(cluster.at(2));
         for await (const { blob } of client.snapshot()) {
           assert.ok(blob.length > 0);
@@ -314,7 +314,7 @@ for (const implementation of implementations) {
         await client.status();
       });
 
-      test('refuses writes while a member has an alarm, and removes alarms by member and kind', async () => {
+      test('rejects writes while a member has an alarm, and disarms alarms by member and type', async () => {
         const client = cluster.client(cluster.at(0));
         assert.deepEqual(await client.alarms(), []);
         const { memberId } = await cluster.client(cluster.at(1)).status();
@@ -341,7 +341,7 @@ for (const implementation of implementations) {
         await eventually(() => client.put('corrupt', '1'));
       });
 
-      test('moves the leadership only if the leader itself gets the call, and only to a voter', async () => {
+      test('transfers leadership only when called on the leader, and only to a voter', async () => {
         const leader = await cluster.leader();
         const [target, other] = await cluster.followers();
         assert.ok(target !== undefined && other !== undefined);
@@ -353,7 +353,7 @@ for (const implementation of implementations) {
         });
       });
 
-      test('refuses an invalid member ID before it sends a request', async () => {
+      test('rejects an invalid member ID without sending a request', async () => {
         const client = cluster.client(cluster.at(0));
         for (const id of ['', '0x1', 'XYZ', '8E9E', '11112222333344445']) {
           const fault = await refuses(client.memberRemove(id), 'InvalidRequest');
@@ -361,7 +361,7 @@ for (const implementation of implementations) {
         }
       });
 
-      test('is alive and ready, and reports version, leader and revision on the metrics port', async () => {
+      test('is live and ready, and reports version, leader and revision on the metrics port', async () => {
         for (const [index, status] of (await cluster.settled()).entries()) {
           const { metricsURL } = cluster.at(index);
           assert.deepEqual(await cluster.lab.probe.livez(metricsURL), { ok: true });
@@ -377,7 +377,7 @@ for (const implementation of implementations) {
         }
       });
 
-      test('ends a call that the caller cancels, before it begins or while it runs', async () => {
+      test('aborts a cancelled call, whether or not it has started', async () => {
         const place = cluster.at(0);
         const given = AbortSignal.abort();
         await refuses(cluster.client(place).status({ signal: given }), 'Cancelled');
@@ -393,7 +393,7 @@ for (const implementation of implementations) {
         await cluster.settled();
       });
 
-      test('refuses calls of a closed client, and other clients go on', async () => {
+      test('rejects calls on a closed client without affecting other clients', async () => {
         const own = cluster.lab.clients.dial({ url: cluster.at(0).clientURL });
         await own.status();
         own.close();
@@ -403,7 +403,7 @@ for (const implementation of implementations) {
         await cluster.client(cluster.at(0)).status();
       });
 
-      test('reports Timeout for a hung member in time, and reaches it again when it runs', async () => {
+      test('reports Timeout for a hung member in time, and reconnects when it resumes', async () => {
         const [{ place } = assert.fail('no follower')] = await cluster.followers();
         await cluster.lab.hang(place);
         const began = performance.now();
@@ -424,7 +424,7 @@ for (const implementation of implementations) {
         await eventually(() => cluster.client(place).status());
       });
 
-      test('reports Unreachable for a killed member, and reaches it again after its restart', async () => {
+      test('reports Unreachable for a killed member, and reconnects after its restart', async () => {
         const [{ place } = assert.fail('no follower')] = await cluster.followers();
         await cluster.lab.kill(place);
         for (let i = 0; i < 5; i += 1) await refuses(cluster.client(place).status(), 'Unreachable');
@@ -436,7 +436,7 @@ for (const implementation of implementations) {
       });
     });
 
-    test('adds a learner, promotes it when it has all data, and removes a voter', async () => {
+    test('adds a learner, promotes it once it has caught up, and removes a voter', async () => {
       await using cluster = await Cluster.bootstrap(implementation, 3);
       const { lab } = cluster;
       await cluster.client(cluster.at(0)).put('before', 'the learner');
@@ -455,7 +455,7 @@ for (const implementation of implementations) {
 
       const early = await refuses(cluster.client(cluster.at(0)).memberPromote(memberId), 'LearnerNotReady');
       assert.equal(early.mayHaveHappened, false);
-      // etcd computes the ID from the URL and the current second, and first looks for the ID. So both reasons are possible.
+      // etcd derives the ID from the URL and the current second and checks the ID first, so either reason is possible.
       await refuses(
         cluster.client(cluster.at(0)).memberAddLearner([newcomer.peerURL]),
         'MemberExists',
@@ -492,7 +492,7 @@ for (const implementation of implementations) {
       const [{ place: leaving, id } = assert.fail('no follower')] = await cluster.followers();
       await lab.matureConnections();
       const staying = cluster.places.filter((place) => place !== leaving);
-      const witness = staying[0] ?? assert.fail('nobody stays');
+      const witness = staying[0] ?? assert.fail('no remaining member');
       const after = await cluster.client(witness).memberRemove(id);
       assert.equal(after.members.length, 3);
       assert.equal(
@@ -505,7 +505,7 @@ for (const implementation of implementations) {
       await cluster.settled(staying);
     });
 
-    test('without quorum, refuses linearizable reads and still answers local ones', async () => {
+    test('without quorum, rejects linearizable reads but still serves serializable ones', async () => {
       await using cluster = await Cluster.bootstrap(implementation, 3);
       const [survivor, ...others] = cluster.places;
       assert.ok(survivor !== undefined);
@@ -539,19 +539,19 @@ for (const implementation of implementations) {
       assert.deepEqual(await cluster.lab.probe.livez(survivor.metricsURL), { ok: true });
     });
 
-    test('adds no learner while a voter is dead, and adds one after the removal of that voter', async () => {
+    test('rejects a new learner while a voter is down, and accepts it once that voter is removed', async () => {
       await using cluster = await Cluster.bootstrap(implementation, 3);
       const [{ place: dead, id } = assert.fail('no follower')] = await cluster.followers();
       await cluster.lab.kill(dead);
       const living = cluster.places.filter((place) => place !== dead);
       await cluster.lab.matureConnections();
-      const client = cluster.client(living[0] ?? assert.fail('nobody lives'));
+      const client = cluster.client(living[0] ?? assert.fail('no running member'));
       await refuses(client.memberAddLearner(['http://127.0.0.1:9']), 'UnhealthyCluster');
       assert.equal((await client.memberRemove(id)).members.length, 2);
       await eventually(() => client.memberAddLearner(['http://127.0.0.1:9']));
     });
 
-    test('accepts a first member that starts late, but not a second time with an empty disk', async () => {
+    test('accepts an initial member that starts late, but not a second time with an empty disk', async () => {
       const lab = await implementation.open();
       await using _ = lab;
       const places = [await lab.place('m0'), await lab.place('m1'), await lab.place('m2')];
@@ -605,7 +605,7 @@ for (const implementation of implementations) {
       assert.equal(await last(alone), 'PeersNotReached');
     });
 
-    test('after a restart without quorum, answers no client but reports its revision on the metrics port', async () => {
+    test('after a restart without quorum, serves no clients but reports its revision on the metrics port', async () => {
       await using cluster = await Cluster.bootstrap(implementation, 3);
       const { lab } = cluster;
       const [survivor, ...others] = cluster.places;
@@ -627,12 +627,12 @@ for (const implementation of implementations) {
       assert.ok((await client.get('last')) !== undefined);
     });
 
-    test('ends the process of a removed member that starts again', async () => {
+    test('exits when a removed member restarts', async () => {
       await using cluster = await Cluster.bootstrap(implementation, 3);
       const { lab } = cluster;
       const [{ place, id } = assert.fail('no follower')] = await cluster.followers();
       await lab.kill(place);
-      const witness = cluster.places.find((other) => other !== place) ?? assert.fail('nobody is left');
+      const witness = cluster.places.find((other) => other !== place) ?? assert.fail('no remaining member');
       await eventually(() => cluster.client(witness).memberRemove(id));
       await lab.run(place, cluster.locked(place));
       const { exitCode, terminationMessage } = await lab.ended(place);
@@ -640,7 +640,7 @@ for (const implementation of implementations) {
       assert.ok(reason === 'Stopped' || reason === 'RemovedMember', `${exitCode} ${terminationMessage}`);
     });
 
-    test('starts a member with only itself in its list on its own data, but not on an empty disk', async () => {
+    test('starts a member whose initial cluster lists only itself on existing data, but not on an empty disk', async () => {
       await using cluster = await Cluster.bootstrap(implementation, 3);
       const { lab } = cluster;
       const [{ place, id } = assert.fail('no follower')] = await cluster.followers();
@@ -657,14 +657,14 @@ for (const implementation of implementations) {
       assert.equal(classifyExit({ exitCode: 1, message: terminationMessage }).reason, 'WipedOrWalGone');
     });
 
-    test('requires a user after authentication was turned on, and allows root every call', async () => {
+    test('requires a user once authentication is enabled, and allows root every call', async () => {
       await using cluster = await Cluster.bootstrap(implementation, 1);
       const { lab } = cluster;
       const place = cluster.at(0);
       const url = place.clientURL;
       const as = (username: string, password = 'correct') => lab.clients.at({ url, auth: { username, password } });
 
-      // A client with a password also works before authentication is on.
+      // A client with a password also works before authentication is enabled.
       await as('root').put('early', '1');
       await lab.enableAuth(place, 'correct');
 
@@ -702,7 +702,7 @@ for (const implementation of implementations) {
       assert.equal(await root.authStatus(), 'onForRoot');
       assert.equal(await as('nobody').authStatus(), 'onForOthers');
       assert.equal(await anonymous.authStatus(), 'onForOthers');
-      // A restarted member knows no token any more. The client must request a new one by itself.
+      // A restart invalidates all tokens, so the client must request a new one automatically.
       await lab.terminate(place);
       await lab.run(place, cluster.locked(place));
       await eventually(() => root.put('after', 'restart'));
@@ -713,7 +713,7 @@ for (const implementation of implementations) {
       await root.put('open', '2');
     });
 
-    test('turns authentication on and off, and accepts a changed password at once', async () => {
+    test('enables and disables authentication, and accepts a changed password immediately', async () => {
       await using cluster = await Cluster.bootstrap(implementation, 1);
       const url = cluster.at(0).clientURL;
       const anonymous = cluster.client(cluster.at(0));
@@ -734,11 +734,11 @@ for (const implementation of implementations) {
       await root('second').authEnable();
       await root('second').userChangePassword('root', 'third');
       await root('third').put('a', 'c');
-      // etcd 3.7 tells the revision to every client.
+      // etcd 3.7 returns the auth revision to any client.
       if (compareMinors(implementation.version, '3.7.0') < 0) await refuses(anonymous.authRevision(), 'AuthRequired');
       const before = await root('third').authRevision();
       await root('third').userAdd('somebody', 'else');
-      assert.ok((await root('third').authRevision()) > before, 'each change of users raises the revision');
+      assert.ok((await root('third').authRevision()) > before, 'each user change increments the auth revision');
       await refuses(
         cluster.lab.clients.dial({ url, auth: { username: 'root', password: 'second' } }).status(),
         'InvalidAuth',
@@ -748,7 +748,7 @@ for (const implementation of implementations) {
       await anonymous.put('open', '1');
     });
 
-    test('calls a learner with the token of a voter, because a learner issues no tokens', async () => {
+    test('authenticates to a learner with a token from a voter, because learners issue no tokens', async () => {
       await using cluster = await Cluster.bootstrap(implementation, 1);
       const { lab } = cluster;
       const voter = cluster.at(0);
@@ -762,12 +762,12 @@ for (const implementation of implementations) {
       const as = (password: string) => ({ username: 'root', password, loginAt: () => places });
       const learner = lab.clients.at({ url: newcomer.clientURL, auth: as('correct') });
       await refuses(learner.status(), 'Unreachable');
-      // When the client was made, its list had no voter that serves. It must use the voter that is in the list now.
+      // The list had no serving voter when the client was created, so the client must use the current list.
       places = [nowhere, { url: voter.clientURL }];
       const { isLearner } = await eventually(() => learner.status());
       assert.equal(isLearner, true);
       await refuses(lab.clients.at({ url: newcomer.clientURL, auth: as('wrong') }).status(), 'InvalidAuth');
-      // A restarted member knows no token any more.
+      // A restart invalidates all tokens.
       await lab.terminate(newcomer);
       await lab.run(newcomer, cluster.locked(newcomer));
       await eventually(() => learner.status());

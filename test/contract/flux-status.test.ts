@@ -1,6 +1,6 @@
 /**
- * Asks the libraries of Flux's controllers how they judge our objects. Their answers must be those that docs/guides/gitops.md tells, with the
- * expressions that it recommends.
+ * Evaluates our objects with the libraries that Flux's controllers use, and checks the results against
+ * docs/guides/gitops.md, using the expressions recommended there.
  */
 import assert from 'node:assert/strict';
 import { readdir, readFile } from 'node:fs/promises';
@@ -14,14 +14,14 @@ import { root } from '../../scripts/release/bundle.ts';
 
 type Expressions = { readonly kind: string; readonly failed: string; readonly current: string };
 
-/** What Flux makes of an object, with the expressions for its kind and without them. */
+/** The status that Flux computes for an object, with and without the expressions for its kind. */
 type Verdict = { readonly expressed: string; readonly plain: string };
 
 const page = await readFile(join(root, 'docs/guides/gitops.md'), 'utf8');
 const [, manifest = ''] = /```yaml\n(apiVersion: kustomize[\s\S]*?)```/.exec(page) ?? [];
 const { spec } = parse(manifest) as { spec: { healthCheckExprs: Expressions[] } };
 
-/** The verdicts on all objects with which the health checks for Argo CD of this kind are tested, by the names of their files. */
+/** Flux's status for each Argo CD health check fixture of this kind, keyed by file name. */
 const verdictsOn = async (kind: string): Promise<Record<string, Verdict>> => {
   const expressions = spec.healthCheckExprs.find((listed) => listed.kind === kind);
   assert.ok(expressions, `docs/guides/gitops.md has no expressions for ${kind}`);
@@ -50,7 +50,7 @@ const STATES = {
 
 before(() => ensureBuilds([builds.fluxStatus]));
 
-test('docs/guides/gitops.md tells what Argo CD and Flux make of each state of a cluster', async () => {
+test('docs/guides/gitops.md lists the Argo CD and Flux status of each cluster state', async () => {
   const verdicts = await verdictsOn('EtcdCluster');
   const rows = await Promise.all(
     Object.entries(STATES).map(async ([state, file]) => {
@@ -62,7 +62,7 @@ test('docs/guides/gitops.md tells what Argo CD and Flux make of each state of a 
   assert.deepEqual(written.trimEnd().split('\n'), rows);
 });
 
-test('without the expressions, Flux judges only a new and a paused cluster differently', async () => {
+test('without the expressions, only new and paused clusters get a different status', async () => {
   const verdicts = Object.entries(await verdictsOn('EtcdCluster'));
   const differing = verdicts.filter(([, { plain, expressed }]) => plain !== expressed);
   assert.deepEqual(differing, [
@@ -71,7 +71,7 @@ test('without the expressions, Flux judges only a new and a paused cluster diffe
   ]);
 });
 
-test('only with the expressions, Flux reports a snapshot or a restore that has failed', async () => {
+test('Flux reports a failed snapshot or restore only with the expressions', async () => {
   const failed = { expressed: 'Failed', plain: 'InProgress' };
   const complete = { expressed: 'Current', plain: 'Current' };
   const snapshots = await verdictsOn('EtcdSnapshot');

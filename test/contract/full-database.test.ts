@@ -1,6 +1,6 @@
 /**
- * Shows with real etcd that a full database may still seem full after a compaction, and that a snapshot corrects the size. The
- * runtime relies on this (runtime/controllers/observe/free-pages.ts).
+ * Shows that real etcd may still report a database as full after a compaction, and that starting a snapshot corrects
+ * the size. The controller relies on this (runtime/controllers/observe/free-pages.ts).
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
@@ -19,13 +19,16 @@ import { eventually } from './patience.ts';
 
 const MIB = 1n << 20n;
 const QUOTA = 16n * MIB;
-/** Much longer than the time between two commits: etcd's timer commits ten times a second. */
+/** Much longer than etcd's commit interval of 100 ms. */
 const SETTLED_MS = 1_500;
 const PATIENCE_MS = 30_000;
-/** If etcd commits in the middle of a compaction, or writes something of its own later, it does count the freed pages. */
+/**
+ * Several rounds may be needed, because etcd does count the freed pages if it commits during the compaction or writes
+ * something itself afterwards.
+ */
 const ROUNDS = 6;
 
-/** Writes the same key until etcd refuses, because the database has reached its quota. */
+/** Overwrites one key until the database reaches its quota. */
 const fill = async (client: EtcdMemberClient): Promise<void> => {
   for (let i = 0; i < 200; i += 1) {
     try {
@@ -71,7 +74,7 @@ for (const version of memberEtcdVersions) {
 
     const inUse = async (): Promise<bigint> => (await client.status()).dbSizeInUse;
 
-    /** Frees the space on disk, and removes the alarm, so that etcd accepts writes again. */
+    /** Defragments and disarms the alarm, so that etcd accepts writes again. */
     const empty = async (): Promise<void> => {
       await client.defragment();
       const { memberId, dbSize } = await client.status();
@@ -79,17 +82,20 @@ for (const version of memberEtcdVersions) {
       await client.disarm({ memberId, alarm: 'NOSPACE' });
     };
 
-    /** Fills the database with old revisions. Then lets etcd compact them in the background, as its automatic compactions do. */
+    /** Fills the database with old revisions and compacts them in the background, as auto-compaction does. */
     const fillAndCompact = async (): Promise<void> => {
       await fill(client);
       const { revision } = await client.status();
       await admin.kv.compact({ revision: revision.toString(), physical: false });
-      // On a busy machine this takes seconds. A snapshot that begins before the end shows no free space.
+      // This takes seconds on a busy machine, and a snapshot that starts earlier shows no free space.
       await member.saw(new RegExp(`finished scheduled compaction.*"compact-revision":${revision}\\b`), PATIENCE_MS);
       await delay(SETTLED_MS);
     };
 
-    /** The size in use, if etcd does not count the freed pages although time passes and clients read. Otherwise undefined. */
+    /**
+     * The stale size in use, if etcd still has not counted the freed pages after some time and reads. Otherwise
+     * undefined.
+     */
     const hidden = async (): Promise<bigint | undefined> => {
       const said = await inUse();
       if (said <= QUOTA / 2n) return undefined;
@@ -100,24 +106,24 @@ for (const version of memberEtcdVersions) {
       return (await inUse()) === said ? said : undefined;
     };
 
-    test('seems full after a compaction, even after reads, until a snapshot begins', async (t) => {
+    test('appears full after a compaction, even after reads, until a snapshot starts', async (t) => {
       let rounds = 1;
       await fillAndCompact();
       let said = await hidden();
       while (said === undefined) {
-        assert.ok(rounds < ROUNDS, 'the pages were counted every time: there may be nothing left to work around');
+        assert.ok(rounds < ROUNDS, 'the freed pages were counted in every round: the workaround may be obsolete');
         rounds += 1;
         await empty();
         await fillAndCompact();
         said = await hidden();
       }
-      t.diagnostic(`not counted in round ${rounds}`);
+      t.diagnostic(`freed pages not counted in round ${rounds}`);
 
       const pod = { etcd: known(await client.status()) } as unknown as ObservedPod;
       const [observed] = await createFreePages(() => 0)('full', [pod], () => client, AbortSignal.timeout(20_000));
       assert.ok(observed?.etcd.known === true);
       assert.ok(observed.etcd.value.dbSizeInUse < MIB, `${observed.etcd.value.dbSizeInUse} bytes in use`);
-      assert.ok(observed.etcd.value.dbSize >= said, 'the file stays as large as it was');
+      assert.ok(observed.etcd.value.dbSize >= said, 'the file does not shrink');
     });
 
     test('can be defragmented right after that snapshot, and accepts writes again', async () => {
@@ -126,12 +132,12 @@ for (const version of memberEtcdVersions) {
       assert.deepEqual(await client.alarms(), []);
     });
 
-    test('accepts deletions, and shows the freed space at once if the client waits for the compaction', async () => {
+    test('accepts deletions, and reports the freed space immediately after a physical compaction', async () => {
       let isShown = false;
-      // A compaction that is waited for ends with a commit, which counts the freed pages. But if etcd's timer has committed a moment
-      // before, there is nothing left to commit, and the pages are counted later.
+      // A physical compaction finishes with a commit, which counts the freed pages. If etcd's timer has just committed,
+      // though, there is nothing left to commit and the pages are counted later.
       for (let round = 1; !isShown; round += 1) {
-        assert.ok(round <= ROUNDS, 'the freed space was never shown at once');
+        assert.ok(round <= ROUNDS, 'the freed space was never reported immediately');
         await fill(client);
         await client.delete('same');
         const { revision } = await client.status();

@@ -1,8 +1,8 @@
 /**
- * Checks what the runtime relies on in an API server, on the fake and on a real one. If only one of them passes a check, the fake
- * or our idea of Kubernetes is wrong.
+ * Contract tests for the API server behavior that the controller relies on, run against the fake and a real server. If
+ * only one passes, either the fake or our understanding of Kubernetes is wrong.
  *
- * The tests make two namespaces, and in them only ConfigMaps, Leases and Pods that never run.
+ * The tests create two namespaces, containing only ConfigMaps, Leases and Pods that never run.
  */
 
 import assert from 'node:assert/strict';
@@ -20,17 +20,17 @@ const faultOf = async (call: Promise<unknown>): Promise<KubeErrorReason> => {
     await call;
   } catch (error) {
     assert.ok(isKubeError(error), String(error));
-    assert.doesNotMatch(error.message, /\n/, 'a fault is one line');
+    assert.doesNotMatch(error.message, /\n/, 'error messages are a single line');
     return error.reason;
   }
-  return assert.fail('the call succeeded');
+  return assert.fail('expected the call to fail');
 };
 
 export type KubeUnderTest = { kube: Kube; done(): Promise<void> };
 
 /**
- * `forgets`: whether the server no longer knows resource version 1 when the tests begin. We cannot make a real server forget it:
- * that depends on its age and on the size of its caches.
+ * `forgets`: whether resource version 1 has been compacted when the tests start. This cannot be forced on a real
+ * server, where it depends on the server's age and cache sizes.
  */
 export const kubeContract = (
   name: string,
@@ -86,7 +86,7 @@ export const kubeContract = (
       assert.equal(await faultOf(kube.create(configmaps, lost)), 'NotFound');
     });
 
-    test('list returns the objects of all pages, by label and by field, and adds their kind', async () => {
+    test('list returns all pages, filters by label and field, and sets the kind', async () => {
       for (const n of [1, 2, 3, 4, 5]) {
         await kube.create(configmaps, configMap(`page-${n}`, {}, { pages: n === 3 ? 'odd' : 'yes' }));
       }
@@ -106,7 +106,7 @@ export const kubeContract = (
       );
     });
 
-    test('resource versions of one kind are numbers that grow', async () => {
+    test('resource versions of one kind are increasing numbers', async () => {
       const first = await kube.create(configmaps, configMap('order', { n: '0' }));
       const second = await kube.mergePatch(at('order'), { data: { n: '1' } });
       const other = await kube.create(configmaps, configMap('order-2', {}));
@@ -122,7 +122,7 @@ export const kubeContract = (
         assert.equal(made.data?.a, '1');
       });
 
-      test('with a uid, does not create a deleted object again', async () => {
+      test('with a uid, does not recreate a deleted object', async () => {
         const made = await kube.create(configmaps, configMap('ghost', {}));
         await kube.delete(at('ghost'));
         const { uid } = made.metadata;
@@ -131,7 +131,7 @@ export const kubeContract = (
         assert.equal(await kube.get(at('ghost')), undefined);
       });
 
-      test('with a uid, does not change a new object that has the name of a deleted one', async () => {
+      test('with a uid, does not modify a new object with the same name', async () => {
         const old = await kube.create(configmaps, configMap('namesake', { who: 'old' }));
         await kube.delete(at('namesake'));
         await kube.create(configmaps, configMap('namesake', { who: 'new' }));
@@ -167,7 +167,7 @@ export const kubeContract = (
         assert.equal(await faultOf(kube.apply(configmaps, other, { fieldManager: 'two' })), 'FieldConflict');
         const taken = await kube.apply(configmaps, other, { fieldManager: 'two', force: true });
         assert.equal(taken.data?.a, '2');
-        // Manager "two" owns the field now. So it stays, although manager "one" no longer applies it.
+        // Manager "two" now owns the field, so it stays although manager "one" no longer applies it.
         const after = await kube.apply(configmaps, configMap('contested', {}), { fieldManager: 'one' });
         assert.equal(after.data?.a, '2');
       });
@@ -192,7 +192,7 @@ export const kubeContract = (
       });
     });
 
-    test('merge patch removes a field with null, and fails with Conflict on an old resource version', async () => {
+    test('merge patch removes a field with null, and fails with Conflict on a stale resource version', async () => {
       const made = await kube.create(configmaps, configMap('merged', { a: '1', b: '1' }));
       const patched = await kube.mergePatch(at('merged'), { data: { a: null, c: '1' } });
       assert.deepEqual(patched.data, { b: '1', c: '1' });
@@ -245,10 +245,10 @@ export const kubeContract = (
       assert.equal(await kube.get(at('held')), undefined);
     });
 
-    test('a patch changes the status only through the status endpoint, and the other fields only without it', async () => {
+    test('a patch changes the status only through the status subresource, and other fields only without it', async () => {
       const pod = await kube.create(pods, {
         metadata: { name: 'parts', namespace },
-        // No scheduler has this name. So the Pod never runs, and nothing else writes to it.
+        // No scheduler has this name, so the Pod never runs and nothing else writes to it.
         spec: { schedulerName: 'nobody', containers: [{ name: 'c', image: 'example.invalid/c' }] },
       });
       const ref = { resource: pods, namespace, name: 'parts' };
@@ -280,7 +280,7 @@ export const kubeContract = (
       await kube.delete(ref, { gracePeriodSeconds: 0 });
     });
 
-    test('an update of a lease fails with Conflict on an old resource version', async () => {
+    test('a Lease update fails with Conflict on a stale resource version', async () => {
       const spec = { holderIdentity: 'one', leaseDurationSeconds: 15, renewTime: '2030-01-01T00:00:00.000000Z' };
       const made = await kube.create(leases, { metadata: { name: 'lease', namespace }, spec });
       const ref = { resource: leases, namespace, name: 'lease' };
@@ -326,7 +326,7 @@ export const kubeContract = (
 
       for (const sharesConnection of [false, true]) {
         const how = sharesConnection ? ', also over a shared connection' : '';
-        test(`reports creation, change and deletion in this order, with growing versions${how}`, async () => {
+        test(`reports creation, update and deletion in order, with increasing versions${how}`, async () => {
           const name = sharesConnection ? 'seen-shared' : 'seen';
           const { next, end } = await begun(undefined, sharesConnection);
           const made = await kube.create(configmaps, configMap(name, { a: '1' }));
@@ -341,7 +341,7 @@ export const kubeContract = (
             versions,
             versions.toSorted((a, b) => (a < b ? -1 : 1)),
           );
-          assert.notEqual(versions[1], versions[2], 'a deletion has a version of its own');
+          assert.notEqual(versions[1], versions[2], 'a deletion has its own resource version');
           await end();
         });
       }
@@ -358,7 +358,7 @@ export const kubeContract = (
       });
 
       if (forgets) {
-        test('fails with Gone if the server no longer knows the resource version', async () => {
+        test('fails with Gone if the resource version has been compacted', async () => {
           const watch = kube.watch(configmaps, {
             namespace,
             resourceVersion: '1',

@@ -13,7 +13,7 @@ kubeContract(
   { forgets: true },
 );
 
-// Runs the same tests on a real API server if KUBECONFIG names one.
+// Runs the same tests against a real API server if KUBECONFIG is set.
 if ((process.env.KUBECONFIG ?? '') !== '') {
   kubeContract(
     'a real API server',

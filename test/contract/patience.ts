@@ -1,9 +1,9 @@
-/** Waits for changes that etcd does not announce. */
+/** Polling for changes that etcd does not signal. */
 import { setTimeout as delay } from 'node:timers/promises';
 
 const PATIENCE_MS = 20_000;
 
-/** Calls `look` again and again until it does not throw, and returns its answer. */
+/** Retries the callback until it stops throwing, and returns its result. */
 export const eventually = async <T>(look: () => Promise<T>, withinMs = PATIENCE_MS): Promise<T> => {
   const deadline = Date.now() + withinMs;
   for (;;) {

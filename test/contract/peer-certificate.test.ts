@@ -1,6 +1,6 @@
 /**
- * Shows which certificates real etcd accepts from a process that connects as another member. The CA of a ClusterIssuer signs
- * certificates for the members of other clusters, too, so the CA alone does not tell who connects.
+ * Shows which peer certificates real etcd accepts. A ClusterIssuer's CA also signs certificates for members of other
+ * clusters, so the CA alone does not identify the peer.
  */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
@@ -18,7 +18,10 @@ import { type EtcdProcess, EtcdWorkbench } from './etcd-process.ts';
 import { configOf, freePlace } from './etcd-real.ts';
 
 const ca = issue({ subject: 'shared', authority: true });
-/** The certificate that cert-manager issues for the members of a cluster. etcd looks up `localhost` to find the caller's address. */
+/**
+ * The peer certificate that cert-manager issues for a cluster. etcd resolves `localhost` to verify the caller's
+ * address.
+ */
 const memberOf = (cluster: string, namespace: string): Identity => {
   const { dnsNames } = peerNames({ cluster, namespace, domain: 'cluster.local' });
   return issue({
@@ -30,7 +33,7 @@ const memberOf = (cluster: string, namespace: string): Identity => {
 };
 const own = memberOf('demo', 'team-a');
 
-/** A place whose peer URL has a name, since a certificate of this test has no IP address. */
+/** Uses a host name in the peer URL, because the certificates in this test have no IP SANs. */
 const placeOf = async (name: string): Promise<Place> => {
   const place = await freePlace(name);
   return { ...place, peerURL: place.peerURL.replace('http://127.0.0.1', 'https://localhost') };
@@ -70,7 +73,7 @@ const start = async (
   return bench.start(version, place.name, etcdConfigFile({ ...config, listen, peerTls, trustsAnyPeer: joinsAutoTls }));
 };
 
-/** The answer to a request that members send to each other, or the error with which the connection ends. */
+/** The status code of a peer request, or the error that closed the connection. */
 const askAs = async ({ certificate, key }: Identity, peerURL: string): Promise<string> => {
   const call = request(`${peerURL}/members`, { ca: ca.certificate, cert: certificate, key, servername: 'localhost' });
   call.end();
@@ -97,7 +100,7 @@ const greetAs = ({ certificate, key }: Identity, { peerURL }: Place) =>
   );
 
 for (const version of memberEtcdVersions) {
-  test(`a new member of etcd ${version} joins an old one with --peer-auto-tls, by a key that etcd does not document`, async () => {
+  test(`a new member of etcd ${version} joins an old one with --peer-auto-tls, using an undocumented configuration key`, async () => {
     await using bench = await EtcdWorkbench.open();
     const members = [await placeOf('old'), await placeOf('new')] as const;
     const [old, joining] = members;
@@ -119,7 +122,7 @@ for (const version of memberEtcdVersions) {
   });
 
   describe(`a member of etcd ${version} whose CA also signs for other clusters`, () => {
-    test('accepts members of its own cluster, and refuses those of others', async () => {
+    test('accepts members of its own cluster and rejects those of other clusters', async () => {
       await using bench = await EtcdWorkbench.open();
       const place = await placeOf('m0');
       const member = await start(bench, version, place, { allowedName: NAME });
@@ -132,7 +135,7 @@ for (const version of memberEtcdVersions) {
       }
     });
 
-    test('accepts members of every cluster if no name is set, so the test above shows what the name does', async () => {
+    test('accepts members of any cluster if no allowed name is set', async () => {
       await using bench = await EtcdWorkbench.open();
       const place = await placeOf('m0');
       const member = await start(bench, version, place, {});
@@ -140,7 +143,7 @@ for (const version of memberEtcdVersions) {
       assert.equal(await askAs(memberOf('demo', 'team-b'), place.peerURL), '200');
     });
 
-    test('forms a cluster with a member that checks no names, as during an upgrade of the operator', async () => {
+    test('bootstraps with a member that checks no names, as during an operator upgrade', async () => {
       await using bench = await EtcdWorkbench.open();
       const members = [await placeOf('old'), await placeOf('new')] as const;
       const [before, after] = members;

@@ -1,4 +1,4 @@
-/** Runs the commands of the Pod that proves a snapshot, unchanged, on snapshots of real etcd. */
+/** Runs the commands of the restore test Pod, unchanged, on snapshots of real etcd. */
 import assert from 'node:assert/strict';
 import { type ChildProcess, execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -32,7 +32,7 @@ const run = (program: string, words: readonly string[], env: Record<string, stri
     );
   });
 
-/** Runs the containers of the Pod as the kubelet would. Its mounts are folders of this machine, its network is loopback. */
+/** Runs the Pod's containers as the kubelet would, with local directories as mounts and loopback as the network. */
 const proven = async (key: string, manifest: SnapshotManifest): Promise<ProofReport | { readonly restore: number }> => {
   const work = await mkdtemp(join(folder, 'work-'));
   const order: ProofOrder = {
@@ -94,8 +94,8 @@ const proven = async (key: string, manifest: SnapshotManifest): Promise<ProofRep
 };
 
 for (const version of memberEtcdVersions) {
-  describe(`a snapshot of etcd ${version}, when it is proven`, () => {
-    test('passes if everything in its manifest is true, and fails if one value is wrong', async () => {
+  describe(`the restore test of an etcd ${version} snapshot`, () => {
+    test('passes if the data matches the manifest, and fails if any value differs', async () => {
       await using lab = await realEtcd(version).open();
       const place = await lab.place('m0');
       await lab.run(place, { initialCluster: [place], state: 'new', token: 't' });
@@ -132,7 +132,7 @@ for (const version of memberEtcdVersions) {
         prefixes: [{ prefix: '', sizeBytes: small + large, keys: 29, writes: 29 }],
       });
 
-      // The proof compares the data with the manifest. So a manifest with a wrong value must make it fail.
+      // The restore test compares the data with the manifest, so a wrong manifest value must fail it.
       const rewritten = async (change: Partial<SnapshotManifest>): Promise<unknown> => {
         await writeFile(join(folder, manifestKey(key)), JSON.stringify({ ...manifest, ...change }));
         const report = await proven(key, manifest);
@@ -163,14 +163,14 @@ for (const version of memberEtcdVersions) {
       await rm(join(folder, manifestKey(key)));
       assert.equal(((await proven(key, manifest)) as { reason?: string }).reason, 'NotFound');
 
-      // The member would answer no client while it computes the hash of a large database.
+      // Large databases are not hashed, because the member would not serve clients meanwhile.
       while ((await client.status()).dbSizeInUse <= 32n << 20n) await client.put('large', 'x'.repeat(1 << 20));
       const unhashed = await taken('33333333');
       assert.equal(unhashed.manifest.hashKv, undefined);
       assert.partialDeepStrictEqual(await proven(unhashed.key, unhashed.manifest), { done: true, keys: '30' });
     });
 
-    test('needs no password, because the password of the cluster may have changed since', async () => {
+    test("needs no password, because the cluster's password may have changed since", async () => {
       await using lab = await realEtcd(version).open();
       const place = await lab.place('m0');
       await lab.run(place, { initialCluster: [place], state: 'new', token: 't' });
@@ -203,7 +203,7 @@ for (const version of memberEtcdVersions) {
       await assert.rejects(
         forged.status(),
         /InvalidAuth|AuthRequired/,
-        'a cluster refuses a token that it did not sign',
+        'a cluster rejects a token that it did not sign',
       );
       forged.close();
     });

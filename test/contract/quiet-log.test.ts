@@ -1,6 +1,6 @@
 /**
- * A member that gets its data as a snapshot while no client writes does not work until etcd's log has one more entry. These tests
- * show that with real etcd. The runtime writes that entry (runtime/core/members/commit-entry.ts).
+ * Shows that in an idle cluster, a real etcd member that catches up from a raft snapshot is blocked until one more log
+ * entry is committed. The controller writes that entry (runtime/core/members/commit-entry.ts).
  */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
@@ -14,14 +14,14 @@ import { type EtcdProcess, EtcdWorkbench } from './etcd-process.ts';
 import { configOf, freePlace } from './etcd-real.ts';
 import { eventually } from './patience.ts';
 
-/** etcd keeps 5,000 log entries for members that are behind. With more than that, such a member gets a snapshot. */
+/** etcd keeps 5,000 log entries for lagging members. A member that is further behind receives a snapshot. */
 const ENTRIES = 12_000;
 const AT_ONCE = 100;
-/** After its start, a member publishes its name and URLs in the cluster. If it gets no answer for 7 s, it tries again. */
+/** On startup a member publishes its name and URLs to the cluster, and retries after 7 s without a response. */
 const PUBLISHED_MS = 9_000;
 
 for (const version of memberEtcdVersions) {
-  describe(`a quiet cluster of etcd ${version}`, () => {
+  describe(`an idle cluster of etcd ${version}`, () => {
     const open = async (size: number) => {
       const bench = await EtcdWorkbench.open();
       const clients = createEtcdClients();
@@ -52,7 +52,7 @@ for (const version of memberEtcdVersions) {
             );
           }
         },
-        /** Adds an entry to the log in the same way as the runtime. */
+        /** Commits a log entry the same way the controller does. */
         writeEntry: async () => {
           const { members } = await client(first).memberList({ linearizable: true });
           const line = members.find(({ name }) => name === first.name);
@@ -66,7 +66,7 @@ for (const version of memberEtcdVersions) {
       };
     };
 
-    test('refuses writes at a member that was frozen for long, until the log has one more entry', async () => {
+    test('rejects writes on a member that was frozen for a long time, until one more entry is committed', async () => {
       await using cluster = await open(3);
       const { places, processes, client, fill, writeEntry } = cluster;
       const [, , cut] = places;
@@ -81,7 +81,7 @@ for (const version of memberEtcdVersions) {
         processes[2]?.thaw();
         const elected = async (): Promise<boolean> => (await term()) !== before;
         await eventually(async () =>
-          assert.ok(isBehind(await client(cut).status()) || (await elected()), 'it has its snapshot'),
+          assert.ok(isBehind(await client(cut).status()) || (await elected()), 'the member has received the snapshot'),
         );
         const refusal = await client(cut)
           .put('a', 'b')
@@ -90,7 +90,7 @@ for (const version of memberEtcdVersions) {
             (fault: unknown) => fault,
           );
         refused = refusal instanceof EtcdError && refusal.reason === 'RateLimited';
-        // On a busy machine, the members may elect another leader meanwhile. Its first entry lets this member work again at once.
+        // On a busy machine a new leader may be elected meanwhile, and its first entry unblocks this member.
         assert.ok(refused || (await elected()), String(refusal));
       }
       await writeEntry();
@@ -98,7 +98,7 @@ for (const version of memberEtcdVersions) {
       await client(cut).put('a', 'b');
     });
 
-    test('lets new members answer once the log has one more entry', async (t) => {
+    test('unblocks new members once one more entry is committed', async (t) => {
       await using cluster = await open(1);
       const { first, client, run, fill, writeEntry } = cluster;
       await fill();
@@ -116,7 +116,7 @@ for (const version of memberEtcdVersions) {
         await client(first).memberRemove(memberId);
         await process.stop('SIGKILL');
       }
-      t.diagnostic(`${silent} of 3 were silent until then`);
+      t.diagnostic(`${silent} of 3 members were unresponsive until then`);
     });
   });
 }

@@ -1,4 +1,4 @@
-/** Runs retention on the real stores. It must remove the snapshots that no rule keeps, and no other object. */
+/** Runs retention against the real stores. It must remove the snapshots that no rule keeps, and nothing else. */
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { mkdtemp, rm } from 'node:fs/promises';
@@ -64,7 +64,7 @@ const retentionOn = (name: string, open: () => Promise<SnapshotStore>): void => 
     };
     const pairs = (keys: readonly string[]): string[] => keys.flatMap((key) => [key, manifestKey(key)]).sort();
 
-    test('removes database and manifest of each snapshot that no rule keeps, and no other object', async () => {
+    test('removes the database and manifest of each snapshot that no rule keeps, and nothing else', async () => {
       const { store, prefix, order, snapshot, keys } = await begin();
       const own = [await snapshot(1), await snapshot(2), await snapshot(3), await snapshot(4)];
       const foreign = [
@@ -95,7 +95,7 @@ const retentionOn = (name: string, open: () => Promise<SnapshotStore>): void => 
       store.close();
     });
 
-    test('after an error in the middle of a snapshot, removes the rest of it the next time', async () => {
+    test('finishes removing a partially removed snapshot on the next run', async () => {
       const { store, order, snapshot, keys } = await begin();
       const [newest] = [await snapshot(1), await snapshot(2), await snapshot(3)];
       const rules = { keepLast: 1 };
@@ -110,14 +110,14 @@ const retentionOn = (name: string, open: () => Promise<SnapshotStore>): void => 
       };
       const broken = await applyRetention({ ...order, rules }, breaking, now);
       assert.match(broken.error?.message ?? '', /503/);
-      assert.deepEqual(broken.removed, ['nightly-3'], 'its data is gone, and so its record may go');
+      assert.deepEqual(broken.removed, ['nightly-3'], 'its data is gone, so its record can be deleted');
       const { removed } = await applyRetention({ ...order, rules }, store, now);
       assert.deepEqual(removed, ['nightly-2', 'nightly-3']);
       assert.deepEqual(await keys(), pairs([newest ?? '']));
       store.close();
     });
 
-    test('removes nothing while there is no complete snapshot, and no snapshot with a time in the future', async () => {
+    test('removes nothing while there is no complete snapshot, and never a snapshot dated in the future', async () => {
       const { store, order, snapshot, keys } = await begin();
       const first = await snapshot(30);
       await store.remove(first);

@@ -1,6 +1,6 @@
 /**
- * Shows which rights real etcd gives a client for the common name in its certificate, if authentication is on. The runtime
- * relies on this: its certificate has the name `root`.
+ * Shows which permissions real etcd grants for the common name of a client certificate when authentication is enabled.
+ * The controller relies on this: its certificate has the common name `root`.
  */
 
 import assert from 'node:assert/strict';
@@ -29,7 +29,7 @@ const client = (commonName?: string): Identity =>
 
 const refuses = async (call: Promise<unknown>, reason: EtcdErrorReason): Promise<void> => {
   const failure = await call.then(
-    () => assert.fail('the call went well'),
+    () => assert.fail('expected the call to fail'),
     (cause: unknown) => cause,
   );
   if (!(failure instanceof EtcdError)) throw failure;
@@ -96,8 +96,8 @@ class Secured implements AsyncDisposable {
 }
 
 for (const version of memberEtcdVersions) {
-  describe(`a client's certificate, if etcd ${version} has authentication on`, () => {
-    test('makes the client root with the common name root, at voters and learners, without a password', async () => {
+  describe(`a client certificate on etcd ${version} with authentication enabled`, () => {
+    test('with the common name root authenticates as root on voters and learners, without a password', async () => {
       await using secured = await Secured.open(version);
       const [voter, learner] = [await secured.place('m0'), await secured.place('m1')];
       await secured.start(voter, [voter], 'new');
@@ -117,10 +117,10 @@ for (const version of memberEtcdVersions) {
       assert.equal((await root.memberList({ linearizable: true })).members.length, 2);
       await root.hashKv(0n);
       assert.equal((await eventually(() => secured.as(learner, client('root')).status())).isLearner, true);
-      // So a client with this certificate can replace a forgotten password.
+      // A client with this certificate can therefore reset a forgotten password.
       await root.userChangePassword('root', 'known');
       await secured.as(voter, client(), 'known').put('a', 'c');
-      // etcd sets no password of more than 72 bytes, but a login ignores the rest.
+      // etcd rejects new passwords longer than 72 bytes, but ignores the excess at login.
       await refuses(root.userChangePassword('root', 'x'.repeat(73)), 'Unknown');
       await root.userChangePassword('root', 'x'.repeat(72));
       await secured.as(voter, client(), 'x'.repeat(88)).put('a', 'c');
@@ -128,7 +128,7 @@ for (const version of memberEtcdVersions) {
       await secured.as(voter, client()).put('a', 'd');
     });
 
-    test('gives no rights of root with another name or without one, although etcd answers some calls', async () => {
+    test('with another or no common name has no root permissions, although some calls succeed', async () => {
       await using secured = await Secured.open(version);
       const voter = await secured.place('m0');
       await secured.start(voter, [voter], 'new');
@@ -141,7 +141,7 @@ for (const version of memberEtcdVersions) {
       await root.authEnable();
       for (const name of [undefined, 'shop', 'stranger']) {
         const nobody = secured.as(voter, client(name));
-        // etcd answers these calls although the client has no rights.
+        // etcd serves these calls even to a client without permissions.
         await nobody.status();
         assert.equal((await nobody.memberList({ linearizable: true })).members.length, 1);
         assert.deepEqual(await nobody.alarms(), []);
@@ -149,7 +149,7 @@ for (const version of memberEtcdVersions) {
         await refuses(nobody.put('a', 'b'), 'PermissionDenied');
         await refuses(nobody.memberPromote('1'), name === undefined ? 'AuthRequired' : 'PermissionDenied');
       }
-      // If a client gives a user and a password, etcd ignores the name in its certificate.
+      // A user name and password take precedence over the certificate's common name.
       await secured.as(voter, client('shop'), 'known').put('a', 'b');
       await refuses(secured.as(voter, client('root'), 'wrong').put('a', 'b'), 'InvalidAuth');
     });

@@ -1,6 +1,6 @@
 /**
- * A proxy between a client and an S3 server that injects faults into chosen requests. It can answer instead of the server, cut a
- * body in the middle, stop, or slow down. It passes everything else unchanged, also the Host header, which the client has signed.
+ * An S3 proxy that injects faults into selected requests: it can respond in place of the server, truncate a body, stall
+ * or throttle. Everything else is forwarded unchanged, including the signed Host header.
  */
 import { once } from 'node:events';
 import { createServer, type IncomingMessage, request, type ServerResponse } from 'node:http';
@@ -31,25 +31,26 @@ export type Asked = {
 };
 
 export type Fault =
-  /** The proxy answers instead of the server. Without a code the answer has no body, like an answer to HEAD. */
+  /** Respond in place of the server. Without a code the response has no body, like a response to HEAD. */
   | { readonly answer: number; readonly code?: string; readonly headers?: Readonly<Record<string, string>> }
-  /** The proxy cuts the connection after so many bytes of the request's body. */
+  /** Close the connection after this many bytes of the request body. */
   | { readonly cutRequestAfter: number }
-  /** The server gets the whole request. The proxy cuts its answer after so many bytes of the body, or with 0 before the head. */
-  | { readonly cutAnswerAfter: number }
   /**
-   * The client gets so many bytes of the answer's body, or with 0 no answer at all. Then the connection stays open and silent.
+   * Forward the whole request, but close the connection after this many bytes of the response body (0: before the
+   * headers).
    */
+  | { readonly cutAnswerAfter: number }
+  /** Send this many bytes of the response body (0: no response at all), then leave the connection open and idle. */
   | { readonly stallAfter: number }
-  /** The proxy passes only so many bytes of a body per second, in both directions. */
+  /** Throttle bodies to this rate in both directions. */
   | { readonly bytesPerSecond: number }
-  /** The proxy removes this header from the answer. */
+  /** Remove this header from the response. */
   | { readonly withoutHeader: string };
 
 export type FaultProxy = AsyncDisposable & {
   readonly port: number;
   readonly url: string;
-  /** Chooses the fault for each request. With undefined the request passes unchanged. */
+  /** Selects the fault for each request. Undefined forwards the request unchanged. */
   rule: (asked: Asked) => Fault | undefined;
   /** All requests so far. */
   readonly asked: readonly Asked[];
@@ -79,7 +80,7 @@ const operationOf = (method: string, hasKey: boolean, query: URLSearchParams): O
   }
 };
 
-/** Passes so many bytes. Then it calls `then` and passes no more. */
+/** Forwards `bytes` bytes, then calls `then` and blocks. */
 const gate = (bytes: number, then: () => void): Transform => {
   let left = bytes;
   return new Transform({
@@ -91,7 +92,7 @@ const gate = (bytes: number, then: () => void): Transform => {
       }
       this.push(chunk.subarray(0, left));
       left = 0;
-      // We never call `done`, so the writer waits.
+      // `done` is never called, which blocks the writer.
       setImmediate(then);
     },
   });
@@ -112,7 +113,7 @@ const slowly = (bytesPerSecond: number): Transform =>
 
 const passing = (): Transform => new Transform({ transform: (chunk, _, done) => done(null, chunk) });
 
-/** @param target URL of the server; @param listen the proxy's address. With `127.0.0.1` only this machine can call it. */
+/** Proxies to the URL `target`, listening on the address `listen` (loopback by default). */
 export const faultProxy = async (target: string, listen = '127.0.0.1'): Promise<FaultProxy> => {
   const to = new URL(target);
   const asked: Asked[] = [];
@@ -132,11 +133,11 @@ export const faultProxy = async (target: string, listen = '127.0.0.1'): Promise<
     const fault: Fault = rule(what) ?? { withoutHeader: '' };
 
     if ('answer' in fault) {
-      // Read the whole request before the answer. Otherwise a client that still writes could see a reset instead of the answer.
+      // Drain the request first, or a client that is still writing could see a reset instead of the response.
       for await (const _ of incoming);
       const xml = `<?xml version="1.0" encoding="UTF-8"?><Error><Code>${fault.code}</Code><Message>injected</Message></Error>`;
       const body = fault.code === undefined || incoming.method === 'HEAD' ? '' : xml;
-      // No Date header, because the S3 client corrects its clock by it.
+      // Omit the Date header, which the S3 client uses to correct clock skew.
       outgoing.sendDate = false;
       outgoing.writeHead(fault.answer, { 'content-type': 'application/xml', ...fault.headers }).end(body);
       return;

@@ -1,7 +1,6 @@
 /**
- * Uploads and downloads with faults of the network and of the S3 server. Each transfer must end in time, and each fault must
- * have the right reason. After an upload the bucket has the whole object or none. It has no parts, because providers charge
- * for them.
+ * Uploads and downloads under network and S3 server faults. Each transfer must finish in time and fail with the right
+ * reason. An upload must leave either the complete object or nothing, and no parts, because providers charge for them.
  */
 import assert from 'node:assert/strict';
 import { createHash, randomBytes } from 'node:crypto';
@@ -31,7 +30,7 @@ afterEach(() => {
   proxy.rule = () => undefined;
 });
 
-/** A store that gives up soon. In most of these tests no answer comes, so a longer wait would only cost time. */
+/** A store with short timeouts, because most of these tests never get a response. */
 const open = (options: { readonly silenceMs?: number; readonly maxAttempts?: number } = {}) =>
   createS3Store(destination, { silenceMs: 1_000, maxAttempts: 2, ...options });
 
@@ -74,45 +73,50 @@ describe('an upload with faults', () => {
     ['503 for every part', 'UploadPart', { answer: 503, code: 'SlowDown' }, 'Unavailable'],
     ['500 for every part', 'UploadPart', { answer: 500, code: 'InternalError' }, 'Unavailable'],
     ['429 for every part', 'UploadPart', { answer: 429, code: 'TooManyRequests' }, 'Unavailable'],
-    ['500 at its end', 'CompleteUpload', { answer: 500, code: 'InternalError' }, 'Unavailable'],
-    ['503 at its beginning', 'CreateUpload', { answer: 503, code: 'SlowDown' }, 'Unavailable'],
-    ['another program that ends its upload', 'CompleteUpload', { answer: 404, code: 'NoSuchUpload' }, 'Unavailable'],
+    ['500 on completing the upload', 'CompleteUpload', { answer: 500, code: 'InternalError' }, 'Unavailable'],
+    ['503 on creating the upload', 'CreateUpload', { answer: 503, code: 'SlowDown' }, 'Unavailable'],
+    ['an upload aborted by another client', 'CompleteUpload', { answer: 404, code: 'NoSuchUpload' }, 'Unavailable'],
     ['a connection that breaks in the middle of each part', 'UploadPart', { cutRequestAfter: 3 * MIB }, 'Unreachable'],
-    ['a server that hears parts and says nothing', 'UploadPart', { stallAfter: 0 }, 'Unreachable'],
-    ['a server that says nothing at all', 'HeadObject', { stallAfter: 0 }, 'Unreachable'],
-    ['credentials that may list and not write', 'UploadPart', { answer: 403, code: 'AccessDenied' }, 'AccessDenied'],
-    ['credentials without the right to see whether an object exists', 'HeadObject', { answer: 403 }, 'AccessDenied'],
-    ['a token that expires half-way', 'UploadPart', { answer: 400, code: 'ExpiredToken' }, 'AccessDenied'],
-    ['a quota', 'UploadPart', { answer: 403, code: 'QuotaExceeded' }, 'Full'],
+    ['a server that accepts parts but never responds', 'UploadPart', { stallAfter: 0 }, 'Unreachable'],
+    ['a server that never responds', 'HeadObject', { stallAfter: 0 }, 'Unreachable'],
+    ['credentials that can list but not write', 'UploadPart', { answer: 403, code: 'AccessDenied' }, 'AccessDenied'],
+    ['credentials without permission for HeadObject', 'HeadObject', { answer: 403 }, 'AccessDenied'],
+    ['a token that expires mid-upload', 'UploadPart', { answer: 400, code: 'ExpiredToken' }, 'AccessDenied'],
+    ['an exceeded quota', 'UploadPart', { answer: 403, code: 'QuotaExceeded' }, 'Full'],
     ['a full disk', 'UploadPart', { answer: 507, code: 'XMinioStorageFull' }, 'Full'],
-    ['a full disk without a word', 'UploadPart', { answer: 507 }, 'Full'],
-    ['a bucket that was deleted', 'CreateUpload', { answer: 404, code: 'NoSuchBucket' }, 'BucketMissing'],
-    ['another clock', 'CreateUpload', { answer: 403, code: 'RequestTimeTooSkewed' }, 'ClockSkew'],
-    ['a server that cannot do what is asked', 'CreateUpload', { answer: 501, code: 'NotImplemented' }, 'Refused'],
+    ['a full disk without an error code', 'UploadPart', { answer: 507 }, 'Full'],
+    ['a deleted bucket', 'CreateUpload', { answer: 404, code: 'NoSuchBucket' }, 'BucketMissing'],
+    ['clock skew', 'CreateUpload', { answer: 403, code: 'RequestTimeTooSkewed' }, 'ClockSkew'],
+    [
+      'a server that does not implement the request',
+      'CreateUpload',
+      { answer: 501, code: 'NotImplemented' },
+      'Refused',
+    ],
   ];
   for (const [what, operation, fault, reason] of failing) {
-    test(`${what}: it fails with ${reason}, says what to do, and leaves neither object nor parts`, async () => {
+    test(`${what}: fails with ${reason}, suggests a fix, and leaves neither object nor parts`, async () => {
       proxy.rule = always(operation, fault);
       const { key, fault: observed } = await stored(large);
       proxy.rule = () => undefined;
       assert.ok(observed instanceof StoreError, String(observed));
       assert.equal(observed.reason, reason, observed.message);
       assert.ok(observed.message.endsWith(storeFaults[reason]), observed.message);
-      assert.ok(!observed.message.includes('only-for-tests'), 'the message has no secret');
+      assert.ok(!observed.message.includes('only-for-tests'), 'the message contains no secret');
       assert.deepEqual(await thereIs(key), { whole: false, parts: 0 });
     });
   }
 
   const passing: readonly (readonly [string, (asked: Asked) => Fault | undefined])[] = [
     ['some 503s', atFirst('UploadPart', 3, { answer: 503, code: 'SlowDown' })],
-    ['a cut in the middle of a part', atFirst('UploadPart', 1, { cutRequestAfter: 2 * MIB })],
-    ['a part that is never answered', atFirst('UploadPart', 1, { stallAfter: 0 })],
+    ['a connection closed in the middle of a part', atFirst('UploadPart', 1, { cutRequestAfter: 2 * MIB })],
+    ['a part that gets no response', atFirst('UploadPart', 1, { stallAfter: 0 })],
     ['a slow store', always('UploadPart', { bytesPerSecond: 6 * MIB })],
-    ['a store that refuses to list uploads', always('ListUploads', { answer: 403, code: 'AccessDenied' })],
-    ['a store that refuses to list objects', always('ListObjects', { answer: 403, code: 'AccessDenied' })],
+    ['a store that denies listing uploads', always('ListUploads', { answer: 403, code: 'AccessDenied' })],
+    ['a store that denies listing objects', always('ListObjects', { answer: 403, code: 'AccessDenied' })],
   ];
   for (const [what, rule] of passing) {
-    test(`${what}: it succeeds and stores every byte`, async () => {
+    test(`${what}: succeeds and stores every byte`, async () => {
       proxy.rule = rule;
       const { key, fault } = await stored(large, { silenceMs: 5_000, maxAttempts: 8 });
       assert.equal(fault, undefined);
@@ -124,7 +128,7 @@ describe('an upload with faults', () => {
     });
   }
 
-  test('sends lost parts again with the right bytes, although it reuses the memory of parts that are done', async () => {
+  test('resends lost parts with the right bytes, although it reuses the buffers of completed parts', async () => {
     const huge = randomBytes(5 * 8 * MIB + 1);
     for (const checksums of ['WhenRequired', 'WhenSupported'] as const) {
       proxy.rule = atFirst('UploadPart', 3, { cutRequestAfter: 6 * MIB });
@@ -139,14 +143,14 @@ describe('an upload with faults', () => {
     }
   });
 
-  test("succeeds although this machine's clock is wrong, because it takes the time from the server's answer", async (t) => {
+  test("succeeds despite a wrong local clock, by using the time in the server's response", async (t) => {
     const now = Date.now.bind(Date);
     t.mock.method(Date, 'now', () => now() - 20 * 60_000);
     const { fault } = await stored(large);
     assert.equal(fault, undefined);
   });
 
-  test('waits for a server that does not listen yet', async () => {
+  test('waits for a server that is not listening yet', async () => {
     await proxy.down();
     const { fault } = await (async () => {
       const storing = stored(large.subarray(0, MIB), { silenceMs: 5_000, maxAttempts: 8 });
@@ -156,23 +160,23 @@ describe('an upload with faults', () => {
     assert.equal(fault, undefined);
   });
 
-  test('stops soon when its Pod ends, although the server does not answer, and leaves no parts', async () => {
+  test('stops promptly when its Pod terminates, even if the server hangs, and leaves no parts', async () => {
     const ending = new AbortController();
     proxy.rule = (asked) => {
       if (asked.operation !== 'UploadPart') return undefined;
-      setImmediate(() => ending.abort(new Error('the Pod is ending')));
+      setImmediate(() => ending.abort(new Error('the Pod is terminating')));
       return { stallAfter: 0 };
     };
     const began = performance.now();
     const { key, fault } = await stored(large, { silenceMs: 600_000 }, ending.signal);
     assert.ok(fault instanceof Error && !(fault instanceof StoreError), String(fault));
-    assert.ok(performance.now() - began < 20_000, 'the upload ends within the grace period of a Pod');
+    assert.ok(performance.now() - began < 20_000, "the upload stops within the Pod's grace period");
     proxy.rule = () => undefined;
     assert.deepEqual(await thereIs(key), { whole: false, parts: 0 });
   });
 });
 
-test('an upload removes the parts that a killed upload of the same object has left, and no others', async () => {
+test('an upload removes the parts left by a killed upload of the same object, and no others', async () => {
   const admin = new S3Client({
     endpoint: s3.url,
     region: 'us-east-1',
@@ -193,7 +197,7 @@ test('an upload removes the parts that a killed upload of the same object has le
   admin.destroy();
 });
 
-test('an upload ends an older upload of the same object that still runs, and only the newer one is stored', async () => {
+test('an upload aborts an older running upload of the same object, and only the newer one is stored', async () => {
   const key = 'twice/one.db';
   const [first, second] = [open({ silenceMs: 30_000 }), open({ silenceMs: 30_000 })];
   let goOn: () => void = () => undefined;
@@ -206,12 +210,12 @@ test('an upload ends an older upload of the same object that still runs, and onl
     yield randomBytes(1);
   }
   const lost = first.put(key, slow(), { owner: 'a' });
-  // Some servers answer that the upload no longer exists, others close the connection.
+  // Some servers respond that the upload no longer exists, and others close the connection.
   const failed = assert.rejects(
     lost,
     (error) => error instanceof StoreError && ['Unavailable', 'Unreachable'].includes(error.reason),
   );
-  await eventually('its upload is there', async () => {
+  await eventually('the first upload has started', async () => {
     if ((await thereIs(key)).parts === 0) notYet('not yet');
   });
   await second.put(key, inChunks(large), { owner: 'a' });
@@ -232,7 +236,7 @@ describe('a download with faults', () => {
       store.close();
     }
   };
-  test('goes on from the last byte after a cut, a silent server or an error, and gets the right bytes', async () => {
+  test('resumes from the last byte after a closed connection, a stall or an error, and returns the right bytes', async () => {
     const store = open({ silenceMs: 10_000 });
     await store.put(key, inChunks(large), { owner: 'a' });
     store.close();
@@ -242,7 +246,7 @@ describe('a download with faults', () => {
     }
   });
 
-  test('fails with Unreachable if each new connection is cut before the next byte', async () => {
+  test('fails with Unreachable if every new connection closes without progress', async () => {
     let sent = 0;
     proxy.rule = ({ operation }) =>
       operation === 'GetObject' ? (sent++ === 0 ? { cutAnswerAfter: MIB } : { cutAnswerAfter: 0 }) : undefined;
@@ -252,7 +256,7 @@ describe('a download with faults', () => {
     );
   });
 
-  test('fails if the object is replaced in the middle, and does not mix the two objects', async () => {
+  test('fails instead of mixing two objects if the object is replaced mid-download', async () => {
     proxy.rule = atFirst('GetObject', 1, { cutAnswerAfter: 5 * MIB });
     const [store, other] = [open({ silenceMs: 10_000 }), open({ silenceMs: 10_000 })];
     let received = 0;

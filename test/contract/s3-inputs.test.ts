@@ -1,4 +1,4 @@
-/** Shows the messages that a person gets with a real server after a mistake in the settings of a bucket. */
+/** Checks the error messages for misconfigured buckets against a real S3 server. */
 import assert from 'node:assert/strict';
 import { after, describe, test } from 'node:test';
 import { createS3Store, type S3Destination } from '../../runtime/adapters/s3/s3-store.ts';
@@ -19,7 +19,7 @@ const said = async (wrong: Partial<S3Destination>, act: 'find' | 'put'): Promise
   const store = createS3Store(to, { maxAttempts: 1, silenceMs: 2_000 });
   try {
     await (act === 'find' ? store.find('a.db') : store.put('a.db', body(), { owner: 'u' }));
-    return 'no fault';
+    return 'no error';
   } catch (error) {
     assert.ok(error instanceof StoreError, String(error));
     assert.ok(!error.message.includes(to.credentials?.secretAccessKey ?? '-'), 'no secret in the message');
@@ -29,27 +29,31 @@ const said = async (wrong: Partial<S3Destination>, act: 'find' | 'put'): Promise
   }
 };
 
-describe('a mistake in the settings of a bucket', () => {
+describe('a misconfigured bucket', () => {
   const key = (change: Partial<typeof server.credentials & { sessionToken: string }>): Partial<S3Destination> => ({
     credentials: { accessKeyId, secretAccessKey, ...change },
   });
   const cases: readonly (readonly [string, Partial<S3Destination>, RegExp])[] = [
-    ['another region', { region: 'eu-central-1' }, /^Refused: .*region "eu-central-1" is wrong; expecting "us-east-1"/],
-    ['another secret key', key({ secretAccessKey: 'not-the-secret' }), /^AccessDenied: .*SignatureDoesNotMatch/],
-    ['a token that is none', key({ sessionToken: 'expired' }), /^AccessDenied: .*InvalidToken/],
-    ['a line break in the key', key({ accessKeyId: `${accessKeyId}\n` }), /^AccessDenied: .*has a line break/],
-    ['an endpoint without a host', { endpoint: 'https://' }, /^Refused: .*the endpoint is no URL: write it like/],
-    ['a folder in the name of the bucket', { bucket: 'etcd/backups' }, /^Refused: .*InvalidBucketName: /],
-    ['a port on which no program listens', { endpoint: 'http://127.0.0.1:1' }, /^Unreachable: .*127\.0\.0\.1:1/],
+    ['a wrong region', { region: 'eu-central-1' }, /^Refused: .*region "eu-central-1" is wrong; expecting "us-east-1"/],
+    ['a wrong secret key', key({ secretAccessKey: 'not-the-secret' }), /^AccessDenied: .*SignatureDoesNotMatch/],
+    ['an invalid session token', key({ sessionToken: 'expired' }), /^AccessDenied: .*InvalidToken/],
+    ['a line break in the key', key({ accessKeyId: `${accessKeyId}\n` }), /^AccessDenied: .*contains a line break/],
+    [
+      'an endpoint without a host',
+      { endpoint: 'https://' },
+      /^Refused: .*the endpoint is not a valid URL: use the form/,
+    ],
+    ['a path in the bucket name', { bucket: 'etcd/backups' }, /^Refused: .*InvalidBucketName: /],
+    ['a closed port', { endpoint: 'http://127.0.0.1:1' }, /^Unreachable: .*127\.0\.0\.1:1/],
   ];
   for (const [what, wrong, words] of cases) {
-    test(`${what}: the message names it, for reads and for writes`, async () => {
+    test(`${what}: read and write errors name the cause`, async () => {
       assert.match(await said(wrong, 'find'), words);
       assert.match(await said(wrong, 'put'), words);
     });
   }
 
-  test('a missing bucket or user: the message of a write names it', async () => {
+  test('a missing bucket or user: the write error names the cause', async () => {
     assert.match(await said({ bucket: 'absent' }, 'put'), /^BucketMissing: .*NoSuchBucket/);
     assert.match(await said(key({ accessKeyId: 'nobody' }), 'put'), /^AccessDenied: .*XAdminUserNotFound/);
   });

@@ -1,4 +1,4 @@
-/** Checks how each option of a bucket changes the requests, and which credentials the agent of the image uses. */
+/** Checks how each bucket option affects requests, and which credentials the bundled agent uses. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { once } from 'node:events';
@@ -28,8 +28,8 @@ type Seen = {
 };
 
 /**
- * A server that records all requests. It accepts every upload and has no object. To a client with the right token it gives a
- * temporary key.
+ * A server that records all requests, accepts every upload and contains no objects. It also issues temporary
+ * credentials in exchange for the right web identity token.
  */
 const recorder = async (
   serve: (listener: RequestListener) => Server = createServer,
@@ -58,7 +58,7 @@ const recorder = async (
 
 const credentials = { accessKeyId: 'KEY', secretAccessKey: 'secret' };
 
-/** Stores an object of two bytes, and returns the request that did it. */
+/** Stores a two-byte object and returns the PUT request. */
 const storing = async (option: Partial<S3Destination>): Promise<Seen> => {
   const { port, observed } = await recorder();
   const store = createS3Store({ endpoint: `http://127.0.0.1:${port}`, bucket: 'etcd', credentials, ...option });
@@ -74,7 +74,7 @@ const storing = async (option: Partial<S3Destination>): Promise<Seen> => {
 const checksums = ({ headers }: Seen): string[] =>
   Object.keys(headers).filter((name) => /^x-amz-(checksum|sdk-checksum|trailer)/.test(name));
 
-describe('an option of a bucket', () => {
+describe('a bucket option', () => {
   test('checksums: by default requests have no checksum header, with WhenSupported they have one', async () => {
     assert.deepEqual(checksums(await storing({})), []);
     assert.deepEqual(checksums(await storing({ checksums: 'WhenRequired' })), []);
@@ -99,7 +99,7 @@ describe('an option of a bucket', () => {
     store.close();
   });
 
-  test('encryption: the request names the encryption that the server must use', async () => {
+  test('encryption: the request specifies the server-side encryption', async () => {
     const plain = await storing({});
     assert.equal(plain.headers['x-amz-server-side-encryption'], undefined);
     const own = await storing({ encryption: { mode: 'AES256' } });
@@ -110,10 +110,10 @@ describe('an option of a bucket', () => {
   });
 });
 
-describe('the agent of the image', () => {
+describe('the bundled agent', () => {
   const agent = bundle(programs.runtime, folder).then((made) => join(made, 'lib/agent.mjs'));
 
-  /** Lets the agent fetch a missing object, and returns its output. */
+  /** Has the agent fetch a missing object, and returns its output. */
   const fetching = async (endpoint: string, env: Readonly<Record<string, string>>): Promise<string> => {
     const order: FetchOrder = { source: { kind: 's3', endpoint, bucket: 'etcd', key: 'a.db' }, version: '3.6.16' };
     const { promise, resolve } = Promise.withResolvers<string>();
@@ -142,7 +142,7 @@ describe('the agent of the image', () => {
     assert.equal(observed[0]?.headers['x-amz-security-token'], 'the-session');
   });
 
-  test('exchanges the token of its service account for a key, if the platform has given it such a token', async () => {
+  test('exchanges a ServiceAccount token for credentials if the platform provides one', async () => {
     const { port, observed } = await recorder();
     const token = join(folder, 'token');
     await writeFile(token, 'token-of-the-pod');
@@ -158,23 +158,23 @@ describe('the agent of the image', () => {
     assert.equal(asked[0]?.headers['x-amz-security-token'], 'session-of-the-role');
   });
 
-  test('without a key, says what to do, and asks neither the store nor the node', async () => {
+  test('without credentials, suggests a fix and contacts neither the store nor the metadata service', async () => {
     const { port, observed } = await recorder();
     const server = `http://127.0.0.1:${port}`;
     const said = await fetching(server, { AWS_EC2_METADATA_SERVICE_ENDPOINT: server });
-    assert.match(said, /AccessDenied: .*there are no credentials.*credentialsSecretRef.*serviceAccountName/);
+    assert.match(said, /AccessDenied: .*no credentials for the store.*credentialsSecretRef.*serviceAccountName/);
     assert.deepEqual(observed, []);
   });
 
-  test('takes no key from a configuration file', async () => {
+  test('ignores credentials in a configuration file', async () => {
     const { port, observed } = await recorder();
     await mkdir(join(folder, '.aws'));
     await writeFile(join(folder, '.aws/credentials'), '[default]\naws_access_key_id=NODE\naws_secret_access_key=s\n');
-    assert.match(await fetching(`http://127.0.0.1:${port}`, { HOME: folder }), /there are no credentials/);
+    assert.match(await fetching(`http://127.0.0.1:${port}`, { HOME: folder }), /no credentials for the store/);
     assert.deepEqual(observed, []);
   });
 
-  test('trusts the server only if it was given the CA of its certificate, which may be an intermediate CA', async () => {
+  test('trusts the server only when given its CA, which may be an intermediate CA', async () => {
     const root = issue({ subject: 'company', authority: true });
     const issuer = issue({ subject: 'store authority', issuer: root, authority: true });
     const server = issue({ subject: 'store', issuer, usages: [SERVER_AUTH], dnsNames: ['localhost'] });

@@ -1,4 +1,4 @@
-/** Runs the S3 server of the test cluster as a process of its own, which a test may kill, or give a full disk. */
+/** Runs the test cluster's S3 server as a separate process, so that a test can kill it or fill its disk. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdir, mkdtemp, rm } from 'node:fs/promises';
@@ -13,10 +13,10 @@ import { freePorts } from '../free-ports.ts';
 
 export type S3Server = AsyncDisposable & {
   readonly url: string;
-  /** The directory of the buckets. Each bucket is a folder with plain files. */
+  /** The data directory. Each bucket is a subdirectory of plain files. */
   readonly directory: string;
   readonly credentials: { readonly accessKeyId: string; readonly secretAccessKey: string };
-  /** Makes a bucket, and returns its address with valid credentials. */
+  /** Creates a bucket and returns its destination with valid credentials. */
   bucket(name: string): Promise<S3Destination>;
   /** The keys of all objects, and the keys of all uploads that were neither completed nor aborted. */
   contents(bucket: string): Promise<{ readonly keys: readonly string[]; readonly uploads: readonly string[] }>;
@@ -57,7 +57,7 @@ export const s3Server = async (in_: { readonly directory?: string } = {}): Promi
       },
     );
     for (let tries = 0; !(await listens(port)); tries += 1) {
-      if (tries > 200 || child.exitCode !== null) throw new Error(`versitygw does not listen on ${port}`);
+      if (tries > 200 || child.exitCode !== null) throw new Error(`versitygw is not listening on ${port}`);
       await pause(50);
     }
   };

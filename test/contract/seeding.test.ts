@@ -1,6 +1,6 @@
 /**
- * Runs the commands of the seeding Pod, unchanged, on the data of real etcd. The new member must have all data of the surviving
- * member, a new cluster ID, and a higher revision than any client has seen.
+ * Runs the commands of the seed Pod, unchanged, on the data of real etcd. The new member must have all of the
+ * survivor's data, a new cluster ID, and a higher revision than any client has seen.
  */
 import assert from 'node:assert/strict';
 import { type ChildProcess, execFile, spawn } from 'node:child_process';
@@ -24,7 +24,7 @@ import { configOf } from './etcd-real.ts';
 
 const root = join(import.meta.dirname, '../..');
 
-/** Path, time of the last change and SHA-256 of each file below a folder. */
+/** The path, modification time and SHA-256 of each file under a directory. */
 const inventory = async (folder: string): Promise<string[]> => {
   const entries = await readdir(folder, { recursive: true, withFileTypes: true });
   const files = entries.filter((entry) => entry.isFile()).map((entry) => join(entry.parentPath, entry.name));
@@ -39,7 +39,7 @@ const inventory = async (folder: string): Promise<string[]> => {
 };
 
 for (const version of memberEtcdVersions) {
-  test(`etcd ${version}: a new member gets all data of the one surviving member of three`, async () => {
+  test(`etcd ${version}: a new member gets all data from the only survivor of three`, async () => {
     await using bench = await EtcdWorkbench.open();
     const clients = createEtcdClients();
     const ports = await freePorts(14);
@@ -68,13 +68,13 @@ for (const version of memberEtcdVersions) {
     let last = 0n;
     for (let i = 0; i < 50; i += 1) last = await of(i % 3).put(`key-${i}`, `value-${i}`);
     const before = await of(2).status();
-    // This read waits until the survivor has every confirmed write. Without it the survivor could lack the last ones.
+    // This linearizable read ensures that the survivor has applied every acknowledged write.
     assert.equal((await of(2).get('key-49'))?.modRevision, last);
     await Promise.all([running[0]?.stop('SIGKILL'), running[1]?.stop('SIGKILL')]);
     await running[2]?.stop();
     const untouched = await inventory(bench.path('old', survivor));
 
-    // Run the containers of the Pod as the kubelet would. Its mounts are folders of this machine, its network is loopback.
+    // Run the Pod's containers as the kubelet would, with local directories as mounts and loopback as the network.
     const member = incarnationName('demo-2', 'ddddd');
     const mount = bench.path('new');
     await mkdir(mount);
@@ -128,13 +128,13 @@ for (const version of memberEtcdVersions) {
       await Promise.all(sidecars.map((child) => child.exitCode ?? once(child, 'close')));
     }
 
-    assert.deepEqual(await inventory(bench.path('old', survivor)), untouched, "the survivor's volume is as it was");
+    assert.deepEqual(await inventory(bench.path('old', survivor)), untouched, "the survivor's volume is unchanged");
     const report = seedReport(await readFile(message, 'utf8'));
-    assert.ok(report, 'the agent reports what it has done');
+    assert.ok(report, 'the agent writes a report');
     assert.equal(report.revision, last);
     const snapshot = await readFile(join(mount, 'recovery/snapshot.db'));
     assert.equal(createHash('sha256').update(snapshot).digest('hex'), report.sha256);
-    assert.deepEqual(await readdir(join(mount, 'recovery')), ['saved.json', 'snapshot.db'], 'the copy is gone');
+    assert.deepEqual(await readdir(join(mount, 'recovery')), ['saved.json', 'snapshot.db'], 'the copy is deleted');
 
     const fresh = { ...place(member, 11), name: member };
     const locked = {
@@ -163,7 +163,7 @@ for (const version of memberEtcdVersions) {
     for (let i = 0; i < 50; i += 1) {
       assert.equal(Buffer.from((await client.get(`key-${i}`))?.value ?? '').toString(), `value-${i}`);
     }
-    // The old revisions are compacted. So a watch of the API server gets an error, and the API server reads everything again.
+    // The old revisions are compacted, so an API server's watch fails and triggers a relist.
     await assert.rejects(client.hashKv(last), (error) => error instanceof EtcdError && error.reason === 'Compacted');
     clients.close();
   });

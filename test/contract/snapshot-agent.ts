@@ -1,4 +1,4 @@
-/** Runs the agent of a snapshot's Job as a process, with the order and the credentials that its Pod would have. */
+/** Runs the snapshot Job's agent as a process, with the same input and credentials as in its Pod. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
@@ -14,7 +14,7 @@ const main = join(import.meta.dirname, '../../runtime/agent/main.ts');
 export type AgentEnd = {
   readonly code: number | null;
   readonly signal: NodeJS.Signals | null;
-  /** The report as the runtime reads it from the Pod. Undefined if the agent has written none. */
+  /** The report as the controller reads it from the Pod, or undefined if the agent wrote none. */
   readonly report: AgentReport | undefined;
   readonly output: string;
 };
@@ -24,7 +24,10 @@ export type RunningAgent = {
   kill(signal: NodeJS.Signals): void;
 };
 
-/** @param store the bucket with endpoint and credentials; @param port where the agent reports its progress, by default any */
+/**
+ * `store` is the bucket with its endpoint and credentials. The agent serves its progress on `port`, by default a random
+ * one.
+ */
 export const snapshotAgent = async (
   order: Omit<SnapshotAgentOrder, 'destination'>,
   store: S3Destination,

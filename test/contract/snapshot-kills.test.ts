@@ -1,6 +1,7 @@
 /**
- * Takes snapshots of real etcd into a real S3 server, and kills the agent or the server in the middle. Afterwards each
- * manifest must belong to a complete database, no other object may count as a snapshot, and the next try must succeed.
+ * Takes snapshots of real etcd into a real S3 server and kills the agent or the server midway. Afterwards every
+ * manifest must belong to a complete database, no other object may count as a snapshot, and the next attempt must
+ * succeed.
  */
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
@@ -50,7 +51,7 @@ const status = await (async () => {
     await pause(50);
   }
 })();
-// So much data that an upload has more than one part. Then a test can kill the agent between two parts.
+// Enough data for a multipart upload, so that a test can kill the agent between parts.
 for (let key = 0; key < 9; key += 1) await client.put(`key-${key}`, randomBytes(MIB).toString('base64'));
 
 const cluster = { namespace: 'shop', name: 'orders', uid: 'c1', clusterID: status.clusterId };
@@ -93,7 +94,9 @@ const undisturbed = async (name: string, change: Partial<Order> = {}): Promise<A
   return (await snapshotAgent({ ...orderOf(name), ...change }, destination)).ended;
 };
 const whole = (end: AgentEnd): void => assert.ok(end.report?.done === true && end.code === 0, end.output);
-/** Resolves when a request of this operation comes. The proxy slows such requests, so a test can kill the agent meanwhile. */
+/**
+ * Resolves when a request for this operation arrives, and throttles it so that the test can kill the agent meanwhile.
+ */
 const whenAsked = (wanted: Parameters<FaultProxy['rule']>[0]['operation']): Promise<void> =>
   new Promise((resolve) => {
     proxy.rule = ({ operation }) => {
@@ -104,7 +107,7 @@ const whenAsked = (wanted: Parameters<FaultProxy['rule']>[0]['operation']): Prom
 
 describe('an agent that is stopped in the middle of a snapshot', () => {
   for (const moment of ['CreateUpload', 'UploadPart', 'CompleteUpload', 'PutObject'] as const) {
-    test(`by a kill during ${moment}: the next try stores the snapshot and leaves no parts`, async () => {
+    test(`by SIGKILL during ${moment}: the next attempt stores the snapshot and leaves no parts`, async () => {
       const name = `killed-at-${moment.toLowerCase()}`;
       const met = whenAsked(moment);
       const agent = await snapshotAgent(orderOf(name), destination);
@@ -112,7 +115,8 @@ describe('an agent that is stopped in the middle of a snapshot', () => {
       agent.kill('SIGKILL');
       const { report, signal } = await agent.ended;
       assert.deepEqual([report, signal], [undefined, 'SIGKILL']);
-      // If the server already has the whole PutObject request, it may still store the manifest. Then the snapshot is complete.
+      // If the server has received the whole PutObject request, it may still store the manifest, which completes the
+      // snapshot.
       const before = await everythingThatCounts();
       assert.ok(
         moment === 'PutObject' || !before.includes(keyFor(name)),
@@ -124,7 +128,7 @@ describe('an agent that is stopped in the middle of a snapshot', () => {
     });
   }
 
-  test('by several kills at random moments: the next try stores the snapshot, and other snapshots stay unchanged', async (t) => {
+  test('by SIGKILL at random times: the next attempt stores the snapshot, and other snapshots are unchanged', async (t) => {
     whole(await undisturbed('other'));
     const store = createS3Store({ ...destination, endpoint: s3.url });
     const untouched = await store.find(keyFor('other'));
@@ -135,7 +139,7 @@ describe('an agent that is stopped in the middle of a snapshot', () => {
       await Promise.race([pause(after), agent.ended]);
       agent.kill('SIGKILL');
       await agent.ended;
-      t.diagnostic(`killed after ${Math.round(after)} ms, then there are ${(await everythingThatCounts()).length}`);
+      t.diagnostic(`killed after ${Math.round(after)} ms, leaving ${(await everythingThatCounts()).length} snapshots`);
     }
     whole(await undisturbed('often'));
     assert.ok((await everythingThatCounts()).includes(keyFor('often')));
@@ -144,7 +148,7 @@ describe('an agent that is stopped in the middle of a snapshot', () => {
     store.close();
   });
 
-  test('by SIGTERM: it reports that within the grace period of its Pod and leaves no parts', async () => {
+  test("by SIGTERM: it reports the termination within its Pod's grace period and leaves no parts", async () => {
     proxy.rule = ({ operation }) => (operation === 'UploadPart' ? { stallAfter: 0 } : undefined);
     const asked = new Promise<void>((resolve) => {
       const stalling = proxy.rule;
@@ -158,9 +162,9 @@ describe('an agent that is stopped in the middle of a snapshot', () => {
     agent.kill('SIGTERM');
     const began = performance.now();
     const { code, report, output } = await agent.ended;
-    assert.ok(performance.now() - began < 25_000, 'the agent ends within the thirty seconds that a Pod has');
-    assert.ok(report?.done === false && /its Pod was stopped/.test(report.message), output);
-    assert.equal(code, 1, 'another try may succeed');
+    assert.ok(performance.now() - began < 25_000, "the agent exits within the Pod's 30 s grace period");
+    assert.ok(report?.done === false && /its Pod was terminated/.test(report.message), output);
+    assert.equal(code, 1, 'the failure is retryable');
     proxy.rule = () => undefined;
     assert.equal(await partsOf(keyFor('asked')), 0);
     assert.ok(!(await everythingThatCounts()).includes(keyFor('asked')));
@@ -194,9 +198,9 @@ test('a running snapshot reports its progress and its speed', async () => {
   const [port = 0] = await freePorts(1);
   proxy.rule = ({ operation }) => (operation === 'UploadPart' ? { bytesPerSecond: 2 * MIB } : undefined);
   const agent = await snapshotAgent(orderOf('slow'), destination, port);
-  const told = await eventually('it tells', async () => {
+  const told = await eventually('the agent reports progress', async () => {
     const progress = await askProgress(`http://127.0.0.1:${port}/progress`, AbortSignal.timeout(5_000));
-    return progress !== undefined && progress.bytes > 0n ? progress : notYet('no byte');
+    return progress !== undefined && progress.bytes > 0n ? progress : notYet('no bytes yet');
   });
   assert.ok(told.expected > 8n * BigInt(MIB), `${told.expected}`);
   assert.ok((told.bytesPerSecond ?? 0n) > 0n, `${told.bytesPerSecond}`);
@@ -205,7 +209,7 @@ test('a running snapshot reports its progress and its speed', async () => {
 });
 
 describe('an S3 server with faults', () => {
-  test('is restarted in the middle of a snapshot: this try or the next one stores the snapshot', async () => {
+  test('restarts during a snapshot: this attempt or the next one stores the snapshot', async () => {
     const met = whenAsked('UploadPart');
     const agent = await snapshotAgent(orderOf('restarted'), destination);
     await met;
@@ -224,7 +228,7 @@ describe('an S3 server with faults', () => {
     assert.equal(await partsOf(keyFor('restarted')), 0);
   });
 
-  test('denies access: the agent ends with the exit code after which the Job does not try again', async () => {
+  test('denies access: the agent exits with the code that stops the Job from retrying', async () => {
     proxy.rule = ({ operation }) => (operation === 'UploadPart' ? { answer: 403, code: 'AccessDenied' } : undefined);
     const { code, report } = await (await snapshotAgent(orderOf('denied'), destination)).ended;
     assert.equal(code, HOPELESS);
@@ -246,7 +250,7 @@ describe('a stored snapshot', () => {
   }
   const bytesOf = async (key: string): Promise<Buffer> => Buffer.concat(await Array.fromAsync(stored.read(key)));
 
-  test('is refused if its database or manifest was changed, and a new try of this snapshot repairs its manifest', async () => {
+  test('is rejected if its database or manifest was modified, and a retry of the snapshot repairs its manifest', async () => {
     const owner = (name: string) => ({ owner: `${name}-0000-uid` });
     for (const name of ['altered', 'cut', 'lied', 'garbled', 'good']) whole(await undisturbed(name));
     const altered = await bytesOf(keyFor('altered'));
@@ -258,9 +262,9 @@ describe('a stored snapshot', () => {
     await stored.put(manifestKey(keyFor('lied')), one(Buffer.from(lie)), owner('lied'));
     await stored.put(manifestKey(keyFor('garbled')), one(Buffer.from('{"format": 1, ')), owner('garbled'));
 
-    await refused('altered', /damaged/);
-    await refused('cut', /altered or cut/);
-    await refused('lied', /was altered; take another snapshot/);
+    await refused('altered', /it is corrupt/);
+    await refused('cut', /modified or truncated/);
+    await refused('lied', /was modified; use another snapshot/);
     await refused('garbled', /the manifest is not JSON/);
 
     const again = await undisturbed('garbled');
@@ -268,7 +272,7 @@ describe('a stored snapshot', () => {
     assert.equal(
       (await readManifest(stored, keyFor('garbled'))).snapshot,
       'garbled',
-      'its own try mends what is its own',
+      'a retry repairs its own manifest',
     );
   });
 });

@@ -1,4 +1,4 @@
-/** Checks what every kind of snapshot store promises. */
+/** Contract tests for every kind of snapshot store. */
 import assert from 'node:assert/strict';
 import { createHash, randomBytes } from 'node:crypto';
 import { describe, test } from 'node:test';
@@ -24,7 +24,7 @@ export const storeContract = (name: string, open: () => Promise<SnapshotStore>):
     const folder = `contract-${randomBytes(4).toString('hex')}/`;
     const key = (name_: string): string => `${folder}${name_}`;
 
-    test('an object is read back unchanged, also if it was stored in several parts', async () => {
+    test('an object is read back unchanged, even if it was stored in several parts', async () => {
       const store = await open();
       for (const size of [0, 1, 100_000, 20 * MIB + 17]) {
         const bytes = randomBytes(size);
@@ -40,7 +40,7 @@ export const storeContract = (name: string, open: () => Promise<SnapshotStore>):
       store.close();
     });
 
-    test('if the body fails, put throws the error of the body and stores nothing', async () => {
+    test("if the body fails, put throws the body's error and stores nothing", async () => {
       const store = await open();
       for (const size of [1_000, 20 * MIB]) {
         async function* failing(): AsyncGenerator<Uint8Array> {
@@ -57,7 +57,7 @@ export const storeContract = (name: string, open: () => Promise<SnapshotStore>):
       store.close();
     });
 
-    test('if the body fails, the object that was there before stays', async () => {
+    test('if the body fails, the existing object is kept', async () => {
       const store = await open();
       await store.put(key('kept'), inChunks(Buffer.from('first')), { owner: 'a' });
       async function* failing(): AsyncGenerator<Uint8Array> {
@@ -78,7 +78,7 @@ export const storeContract = (name: string, open: () => Promise<SnapshotStore>):
       store.close();
     });
 
-    test('a missing object is no error for find, list and remove, and NotFound for read', async () => {
+    test('a missing object is not an error for find, list and remove, but is NotFound for read', async () => {
       const store = await open();
       assert.equal(await store.find(key('absent')), undefined);
       await fails(digest(store.read(key('absent'))), 'NotFound');
@@ -87,7 +87,7 @@ export const storeContract = (name: string, open: () => Promise<SnapshotStore>):
       store.close();
     });
 
-    test('list returns exactly the objects below the prefix, and no removed ones', async () => {
+    test('list returns exactly the objects under the prefix, excluding removed ones', async () => {
       const store = await open();
       for (const one of ['list/a/1.db', 'list/a/2.db', 'list/b/1.db']) {
         await store.put(key(one), inChunks(Buffer.from(one)), { owner: 'a' });
@@ -101,7 +101,7 @@ export const storeContract = (name: string, open: () => Promise<SnapshotStore>):
       store.close();
     });
 
-    test('an aborted upload ends and stores nothing', async () => {
+    test('an aborted upload stops and stores nothing', async () => {
       const store = await open();
       const ending = new AbortController();
       async function* endless(): AsyncGenerator<Uint8Array> {

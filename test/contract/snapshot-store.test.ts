@@ -53,7 +53,7 @@ describe('S3', () => {
     assert.equal(await reasonOf({ checksums: 'WhenSupported' }), 'stored');
   });
 
-  test('parts are larger for a larger database, because S3 allows only 10,000 parts', () => {
+  test('the part size grows with the database, because S3 allows only 10,000 parts', () => {
     const mib = 1024n * 1024n;
     for (const size of [0n, mib, 8_192n * mib, 100n * 1024n * mib, 1024n * 1024n * mib]) {
       assert.ok((size + BigInt(partBytes(size)) - 1n) / BigInt(partBytes(size)) <= 10_000n, `${size}`);

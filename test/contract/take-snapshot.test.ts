@@ -1,4 +1,4 @@
-/** Takes snapshots of real etcd, and restores them with etcd's own tool. */
+/** Takes snapshots of real etcd and restores them with etcdutl. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { createHash, randomBytes } from 'node:crypto';
@@ -22,7 +22,7 @@ after(() => rm(folder, { recursive: true, force: true }));
 
 for (const version of memberEtcdVersions) {
   describe(`a snapshot of etcd ${version}`, () => {
-    test('has every key, names their number in its manifest, and can be restored with etcdutl', async () => {
+    test('contains every key, records the key count in its manifest, and can be restored with etcdutl', async () => {
       await using lab = await realEtcd(version).open();
       {
         const place = await lab.place('m0');
@@ -54,8 +54,8 @@ for (const version of memberEtcdVersions) {
         await run(etcdutl, ['snapshot', 'restore', join(root, key), '--data-dir', join(root, 'restored')]);
 
         const [before, again] = [await readFile(join(root, key)), await takeSnapshot(order, tools)];
-        assert.deepEqual(again.manifest, manifest, 'a second try reports the snapshot of the first');
-        assert.ok(before.equals(await readFile(join(root, key))), 'the second try writes nothing');
+        assert.deepEqual(again.manifest, manifest, 'a retry reports the existing snapshot');
+        assert.ok(before.equals(await readFile(join(root, key))), 'a retry writes nothing');
 
         await rm(join(root, manifestKey(key)));
         await takeSnapshot(order, tools);
@@ -69,7 +69,8 @@ for (const version of memberEtcdVersions) {
           (error) => error instanceof StoreError && error.reason === 'TakenByOther',
           'another snapshot never overwrites this one',
         );
-        // An encrypted snapshot has no readable key in the store. Our command `decrypt` makes a file that etcdutl can restore.
+        // An encrypted snapshot contains no plaintext keys. The agent's `decrypt` command produces a file that etcdutl
+        // can restore.
         const text = randomBytes(32).toString('base64');
         const keys = join(root, 'keys');
         await mkdir(keys);
@@ -104,7 +105,11 @@ for (const version of memberEtcdVersions) {
           snapshot: { name: 'other', uid: '2' },
           cluster: { ...order.cluster, clusterID: 'abc' },
         };
-        await assert.rejects(takeSnapshot(foreign, tools), /it serves cluster/, 'data of another cluster is not taken');
+        await assert.rejects(
+          takeSnapshot(foreign, tools),
+          /it serves cluster/,
+          'a member of another cluster is rejected',
+        );
       }
     });
   });

@@ -44,7 +44,7 @@ const because = (reason: StoreErrorReason) => (error: unknown) => {
 };
 
 describe('a volume', () => {
-  test('that is too full for a snapshot keeps older ones and no part of the failed one, and stores a smaller one', async () => {
+  test('that is too full for a snapshot keeps the older ones, leaves no partial file, and accepts a smaller one', async () => {
     const root = await fileSystem('full', 6);
     const store = createFileStore({ root, name: 'backups' });
     await store.put('n/c/first.db', inChunks(database(2 * MIB)), { owner: 'a' });
@@ -54,7 +54,7 @@ describe('a volume', () => {
     await store.put('n/c/third.db', inChunks(database(2 * MIB)), { owner: 'c' });
   });
 
-  test('that is read-only has another reason than one that is missing', async () => {
+  test('that is read-only fails with a different reason than one that is missing', async () => {
     const root = await fileSystem('read-only', 2);
     await run('mount', ['-o', 'remount,ro', root]);
     const one = inChunks(database(MIB));
@@ -64,7 +64,7 @@ describe('a volume', () => {
     await assert.rejects(nowhere.put('n/c/one.db', one, { owner: 'a' }), because('BucketMissing'));
   });
 
-  test('with the incomplete file of a killed try does not list it, and the next try replaces it', async () => {
+  test('does not list the partial file of a killed attempt, which the next attempt replaces', async () => {
     const root = join(folder, 'killed');
     await mkdir(join(root, 'n/c'), { recursive: true });
     // A process that is killed while it writes leaves such a file.
@@ -75,7 +75,7 @@ describe('a volume', () => {
     assert.deepEqual((await readdir(join(root, 'n/c'))).sort(), ['one.db', 'one.db.owner']);
   });
 
-  test('of a new member that is too small is refused before the download, and the message names spec.storage.size', async () => {
+  test('that is too small for a new member is rejected before the download, with a message that names spec.storage.size', async () => {
     const root = join(folder, 'source');
     await mkdir(root);
     const store = createFileStore({ root, name: 'backups' });
@@ -84,7 +84,7 @@ describe('a volume', () => {
     const source = { kind: 'pvc', claimName: 'backups', subPath: 'one.db' } as const;
     await assert.rejects(
       fetchSnapshot({ source, version: '3.6.16' }, store, work),
-      (error) => error instanceof Unrestorable && /raise spec.storage.size/.test(error.message),
+      (error) => error instanceof Unrestorable && /increase spec.storage.size/.test(error.message),
     );
     assert.deepEqual(await readdir(work), []);
   });

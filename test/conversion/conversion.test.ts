@@ -1,7 +1,7 @@
 /**
- * Each file here is a manifest of `etcd.aenix.io/v1alpha1` as people publish them. The file of the same name in `expected` has what
- * `kubectl etcd convert` makes of it, below its warnings. `UPDATE_GOLDEN=1` writes these files again. Then check the diff.
- * test/schema/conversion.test.ts lets a real API server check them.
+ * Each YAML file here is a typical published `etcd.aenix.io/v1alpha1` manifest. The file of the same name in `expected`
+ * holds the warnings and output of `kubectl etcd convert`. Regenerate them with `UPDATE_GOLDEN=1` and review the diff.
+ * test/schema/conversion.test.ts validates them against a real API server.
  */
 import assert from 'node:assert/strict';
 import { readdirSync } from 'node:fs';
@@ -20,16 +20,16 @@ const converted = (filename: string, options: object = {}, output: 'text' | 'jso
 
 describe('kubectl etcd convert', () => {
   for (const file of files) {
-    test(`converts ${file}, and warns of what is lost`, async () => {
+    test(`converts ${file} and warns about what is lost`, async () => {
       const { said } = await converted(file);
-      const text = said.replace(/^(EtcdCluster|EtcdBackup|EtcdBackupSchedule|Passed over)\b.*$/gm, '# $&');
+      const text = said.replace(/^(EtcdCluster|EtcdBackup|EtcdBackupSchedule|Skipped)\b.*$/gm, '# $&');
       const path = join(here, 'expected', file);
       if (process.env.UPDATE_GOLDEN === '1') await writeFile(path, text);
       assert.equal(text, await readFile(path, 'utf8'));
     });
   }
 
-  test('keeps the names if asked to, and prints one list as JSON', async () => {
+  test('keeps the names on request, and prints a single List as JSON', async () => {
     const { said } = await converted('simple.yaml', { ending: '' }, 'json');
     const { kind, items } = JSON.parse(said.slice(said.indexOf('\n{')));
     assert.deepEqual([kind, items[0].metadata.name], ['List', 'short']);
@@ -55,7 +55,7 @@ describe('kubectl etcd convert', () => {
     });
   }
 
-  test('cuts long names, so that the operator accepts them', async () => {
+  test('truncates long names so that the operator accepts them', async () => {
     const name = 'a'.repeat(60);
     const { manifests } = convertDocuments(
       [{ apiVersion: 'etcd.aenix.io/v1alpha1', kind: 'EtcdCluster', metadata: { name }, spec: {} }],
@@ -64,7 +64,7 @@ describe('kubectl etcd convert', () => {
     assert.match(manifests[0]?.metadata.name ?? '', /^a{42}-\w{8}-new$/);
   });
 
-  test('says what is wrong with a file that has nothing to convert, or is a template', async () => {
+  test('explains the error for a template or a file with nothing to convert', async () => {
     await assert.rejects(converted('../../examples/minimal.yaml'), /minimal\.yaml contains no manifests to convert/);
     await assert.rejects(
       converted('../../deploy/chart/templates/_manifests.tpl'),

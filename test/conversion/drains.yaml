@@ -1,4 +1,4 @@
-# A disruption budget and Services of the user's own making.
+# A user-defined PodDisruptionBudget and Services.
 apiVersion: etcd.aenix.io/v1alpha1
 kind: EtcdCluster
 metadata:

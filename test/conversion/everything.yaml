@@ -1,4 +1,4 @@
-# Flags of etcd, rules for placing Pods, a sidecar, and much of a Pod that this operator decides itself.
+# etcd flags, scheduling rules, a sidecar, and many Pod fields that this operator manages itself.
 apiVersion: etcd.aenix.io/v1alpha1
 kind: EtcdCluster
 metadata:

@@ -1,4 +1,4 @@
-# A mirror that needs a login, and a tag with a suffix.
+# A registry mirror that requires credentials, and a tag with a suffix.
 apiVersion: etcd.aenix.io/v1alpha1
 kind: EtcdCluster
 metadata:

@@ -1,4 +1,4 @@
-# What "kubectl get -o yaml" prints: a list, with fields that the API server wrote.
+# Output of "kubectl get -o yaml": a List with server-populated fields.
 apiVersion: v1
 kind: List
 items:

@@ -1,4 +1,4 @@
-# Data in memory.
+# In-memory storage.
 apiVersion: etcd.aenix.io/v1alpha1
 kind: EtcdCluster
 metadata:

@@ -1,4 +1,4 @@
-# Data in a directory of the node, which this operator does not have.
+# A disk-backed emptyDir, which this operator does not support.
 apiVersion: etcd.aenix.io/v1alpha1
 kind: EtcdCluster
 metadata:

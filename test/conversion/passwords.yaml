@@ -1,4 +1,4 @@
-# Users of etcd. There, root had no password and logged in by its certificate.
+# Authentication. In the old operator, root had no password and authenticated with its certificate.
 apiVersion: etcd.aenix.io/v1alpha1
 kind: EtcdCluster
 metadata:

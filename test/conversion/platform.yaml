@@ -1,4 +1,4 @@
-# As a platform's chart writes it: TLS from Secrets of cert-manager, quota by hand, members on different nodes, and a nightly backup.
+# Output of a platform chart: TLS from cert-manager Secrets, an explicit quota, members on separate nodes, and a nightly backup.
 apiVersion: etcd.aenix.io/v1alpha1
 kind: EtcdCluster
 metadata:

@@ -1,4 +1,4 @@
-# CPU and memory, with numbers that are not texts.
+# CPU and memory, with quantities written as numbers.
 apiVersion: etcd.aenix.io/v1alpha1
 kind: EtcdCluster
 metadata:

@@ -1,4 +1,4 @@
-# A cluster that began with a snapshot from a volume.
+# A cluster that was restored from a snapshot on a volume.
 apiVersion: etcd.aenix.io/v1alpha1
 kind: EtcdCluster
 metadata:

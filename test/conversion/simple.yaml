@@ -1,4 +1,4 @@
-# The shortest manifest that is allowed.
+# The minimal valid manifest.
 apiVersion: etcd.aenix.io/v1alpha1
 kind: EtcdCluster
 metadata:

@@ -1,4 +1,4 @@
-# A StorageClass, labels of the volumes, and a class of access.
+# A StorageClass, volume labels and an access mode.
 apiVersion: etcd.aenix.io/v1alpha1
 kind: EtcdCluster
 metadata:

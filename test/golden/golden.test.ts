@@ -1,7 +1,7 @@
 /**
- * Each folder here is one case. It has a claim (claim.yaml), its existing objects (observed.yaml) and the objects that the
- * function requires (required.yaml). Crossplane's own engine calls our function with them, and its result must equal
- * expected.yaml. `UPDATE_GOLDEN=1` writes expected.yaml again. Then check the diff.
+ * Each directory here is a test case with a composite resource (claim.yaml), its observed objects (observed.yaml) and
+ * the objects that the function requires (required.yaml). Crossplane's engine calls the function with them, and the
+ * result must equal expected.yaml. Regenerate it with `UPDATE_GOLDEN=1` and review the diff.
  */
 import assert from 'node:assert/strict';
 import { mkdtemp, readdir, rm, writeFile } from 'node:fs/promises';
@@ -24,9 +24,8 @@ type Document = {
 };
 
 /**
- * Shortens the result, so that a person sees the important differences. The members of a cluster differ only in their names, so
- * only the first one is written in full. With `keysOnly` most objects have only their key and name, because other cases show the
- * rest.
+ * Shortens the result to keep diffs readable. Members differ only in name, so only the first is written in full. With
+ * `keysOnly`, most objects are reduced to their key and name, because other cases cover the rest.
  */
 const abbreviated = (documents: readonly Document[], keysOnly: boolean): object[] => {
   const specs = new Map<string, string>();
@@ -46,7 +45,7 @@ const abbreviated = (documents: readonly Document[], keysOnly: boolean): object[
     if (spec === undefined) return document;
     const general = JSON.stringify(spec).replaceAll(`"${name}"`, '"(name)"');
     const same = specs.get(general);
-    if (same !== undefined) return { ...document, spec: `(as ${same}, but for the name)` };
+    if (same !== undefined) return { ...document, spec: `(same as ${same}, except for the name)` };
     if (kind === 'EtcdMember') specs.set(general, name);
     return document;
   });
@@ -57,7 +56,7 @@ const timeless = (status: Document['status']): object => ({
   conditions: status?.conditions?.map(({ lastTransitionTime: _, ...condition }) => condition),
 });
 
-/** Crossplane reports each key that is not ready in its own result. This function makes one list of them. */
+/** Crossplane reports each unready resource in a separate result. This merges them into one list. */
 const summary = (printed: string, keysOnly: boolean): string => {
   const documents = parseAllDocuments(printed).map((document) => document.toJS() as Document);
   const [asked = {}, ...rest] = documents;
@@ -109,7 +108,7 @@ describe('compositions as Crossplane renders them', () => {
     });
   }
 
-  test('the cases have every combination of TLS for clients and members: off, own Secret or cert-manager', async () => {
+  test('the cases cover every combination of client and peer TLS: off, user-provided Secret or cert-manager', async () => {
     const how = (plane: object | undefined): string =>
       plane === undefined ? 'off' : 'certManager' in plane ? 'issued' : 'own';
     const observed = new Set<string>();

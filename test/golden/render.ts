@@ -1,4 +1,7 @@
-/** Runs `crossplane composition render`. It calls our function as Crossplane does in a cluster, but with objects from files. */
+/**
+ * Runs `crossplane composition render`, which calls the function as Crossplane does in a cluster, but with objects from
+ * files.
+ */
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -15,8 +18,8 @@ const root = join(import.meta.dirname, '../..');
 
 export type Renderer = {
   /**
-   * Returns the YAML that the CLI prints: claim, composed objects and results. Before it we add a document with two facts that
-   * the CLI does not print: the shortest TTL of the steps, and the objects that they require. Rejects if a step returns a FATAL
+   * Returns the CLI's YAML output (composite resource, composed resources and results), preceded by a document with
+   * what the CLI omits: the steps' shortest TTL and the resources they require. Rejects if a step returns a fatal
    * result.
    */
   render(files: {
@@ -29,7 +32,7 @@ export type Renderer = {
   stop(): Promise<void>;
 };
 
-/** Starts a function server in this process, and builds the two Crossplane programs if they are missing. */
+/** Starts an in-process function server, and builds the two Crossplane binaries if they are missing. */
 export const startRenderer = async (): Promise<Renderer> => {
   await ensureBuilds([builds.crossplane, builds.crossplaneCli]);
   let ttls: number[] = [];

@@ -1,4 +1,4 @@
-/** Keeps traces in a list instead of sending them, with the IDs that the caller chose. */
+/** Records traces in memory instead of exporting them, using the caller's IDs. */
 import type { FinishedSpan, SpanAttributes, TraceContext, Tracing } from '../../runtime/ports/tracing.ts';
 
 export type MemoryTrace = {
@@ -9,13 +9,13 @@ export type MemoryTrace = {
   readonly parent: TraceContext | undefined;
   attributes: SpanAttributes;
   readonly steps: { readonly span: FinishedSpan; readonly calls: readonly FinishedSpan[] }[];
-  /** How often the root span was ended. */
+  /** How many times the root span was ended. */
   ends: number;
   endMs: number | undefined;
   error: string | undefined;
 };
 
-/** If a root is opened again with the same IDs, it continues the same trace, because a receiver would see it so. */
+/** Reopening a root span with the same IDs continues the same trace, as it would for a receiver. */
 export const memoryTracing = (): Tracing & { readonly traces: readonly MemoryTrace[] } => {
   const traces: MemoryTrace[] = [];
   return {

@@ -1,6 +1,6 @@
 /**
- * Receives traces over OTLP/HTTP, like a collector. It has its own schema with the field numbers of the protocol, because with
- * the schema of the tested code it would not find mistakes in it.
+ * An OTLP/HTTP trace receiver. It defines its own schema from the protocol's field numbers, because reusing the schema
+ * under test would hide mistakes in it.
  */
 import { once } from 'node:events';
 import { createServer, type IncomingHttpHeaders } from 'node:http';
@@ -64,10 +64,10 @@ const attributesOf = (list: readonly KeyValue[] = []): Record<string, unknown> =
 
 export type OtlpReceiver = {
   readonly url: string;
-  /** All received spans, in the order of their arrival. */
+  /** All received spans in arrival order. */
   readonly spans: readonly ReceivedSpan[];
   readonly requests: readonly { readonly path: string; readonly headers: IncomingHttpHeaders }[];
-  /** From now on, the receiver answers with this HTTP status. */
+  /** Sets the HTTP status of subsequent responses. */
   answer(status: number): void;
   close(): Promise<void>;
 };
@@ -123,7 +123,7 @@ export const startOtlpReceiver = async (port = 0): Promise<OtlpReceiver> => {
   };
 };
 
-/** Shows a trace as text. Each span is below its parent, in the order of the start times. */
+/** Renders a trace as an indented tree, ordered by start time. */
 export const picture = (spans: readonly ReceivedSpan[], note: (span: ReceivedSpan) => string = () => ''): string => {
   const ids = new Set(spans.map(({ spanId }) => spanId));
   const lines = (parent: string | undefined, depth: number): string[] =>

@@ -1,4 +1,4 @@
-/** Looks into the images of a release. Those for another kind of processor cannot run here. */
+/** Inspects the contents of the release images, since those for other architectures cannot run here. */
 import assert from 'node:assert/strict';
 import { mkdir, mkdtemp, open, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -33,7 +33,7 @@ const json = async <T>(path: string): Promise<T> => JSON.parse(await readFile(pa
 before(async () => {
   folder = await mkdtemp(join(tmpdir(), 'images-'));
   await ensureBuilds([builds.crossplaneCli]);
-  // Ubuntu lacks the keys of Debian, by which apt checks the libraries.
+  // Ubuntu lacks the Debian keyring, which apt needs to verify the libraries.
   await ensureProgram('/usr/share/keyrings/debian-archive-keyring.gpg', 'debian-archive-keyring', console.error);
   const crossplane = (args: readonly string[]): Promise<string> =>
     run([programPath(builds.crossplaneCli, 'crossplane'), ...args]);
@@ -60,11 +60,11 @@ before(async () => {
 });
 after(() => rm(folder, { recursive: true }));
 
-/** By what an ELF file names its processor. */
+/** The `e_machine` value in the ELF header for each architecture. */
 const machines: Readonly<Record<Architecture, number>> = { amd64: 62, arm64: 183 };
 
 for (const architecture of architectures) {
-  test(`all programs and libraries in the image for ${architecture} are for this processor`, async () => {
+  test(`all binaries and libraries in the ${architecture} image are built for that architecture`, async () => {
     const root = join(folder, `root-${architecture}`);
     const found: string[] = [];
     for (const entry of await readdir(root, { recursive: true, withFileTypes: true })) {
@@ -89,12 +89,12 @@ for (const architecture of architectures) {
   });
 }
 
-test('the program starts from the files of the image alone', async () => {
+test('the function starts with only the files in the image', async () => {
   const node = ['/usr/local/bin/node', '/opt/etcd-operator/lib/main.mjs', '--help'];
   assert.match(await run(['chroot', join(folder, `root-${ownArchitecture}`), ...node]), /--metrics-address/);
 });
 
-test('Crossplane finds the layer with the metadata of the package by its mark', async () => {
+test('the package metadata layer has the annotation that Crossplane looks for', async () => {
   for (const { digest } of images) {
     const { layers } = await json<{ layers: Descriptor[] }>(blob(digest));
     const marked = layers.filter(({ annotations }) => annotations?.['io.crossplane.xpkg'] === 'base');

@@ -1,4 +1,4 @@
-/** Runs the single executable of `kubectl etcd` for this machine, which has no files beside it. */
+/** Runs the single-executable build of `kubectl etcd` for this machine, with no other files next to it. */
 import assert from 'node:assert/strict';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -10,7 +10,7 @@ import { release } from '../../scripts/release/names.ts';
 import { singleExecutable } from '../../scripts/release/plugin-files.ts';
 import { startFakeKube } from '../fakes/fake-kube.ts';
 
-test('the single executable has all commands, also those that read more code on demand', async (t) => {
+test('the single executable includes all commands, even lazily loaded ones', async (t) => {
   const folder = await mkdtemp(join(tmpdir(), 'executable-'));
   const fake = await startFakeKube();
   t.after(() => Promise.all([fake.close(), rm(folder, { recursive: true })]));
@@ -25,12 +25,12 @@ test('the single executable has all commands, also those that read more code on 
     users: [{ name: 'me', user: {} }],
   };
   await writeFile(join(folder, 'config'), JSON.stringify(config));
-  // Answers a dry run with what it got.
+  // A fake kubectl that echoes the input of a dry run.
   await writeFile(join(folder, 'kubectl'), '#!/bin/sh\ncat\n', { mode: 0o755 });
   const etcdCluster = { apiVersion: 'v1', kind: 'EtcdCluster', metadata: { name: 'new' }, spec: { version: '3.6.16' } };
   await writeFile(join(folder, 'claim.json'), JSON.stringify(etcdCluster));
   const env = { HOME: folder, KUBECONFIG: join(folder, 'config'), PATH: `${folder}:/usr/bin:/bin` };
   const answer = (...args: string[]): Promise<string> => run([program, ...args], { cwd: folder, env });
   assert.equal(await answer('version', '--client'), `kubectl-etcd  ${release}\n`);
-  assert.match(await answer('plan', '-f', 'claim.json'), /^This makes a new cluster new with etcd 3\.6\.16/);
+  assert.match(await answer('plan', '-f', 'claim.json'), /^This creates a new cluster new with etcd 3\.6\.16/);
 });

@@ -9,7 +9,7 @@ const run = async (these: Soaks, ...args: readonly string[]) => {
   return { code, said: lines.join('\n') };
 };
 
-/** Fails in every case whose number can be divided by seven. */
+/** Fails every case whose number is divisible by seven. */
 const sevens: Soak = {
   what: 'an example',
   *cases(seed) {
@@ -19,7 +19,7 @@ const sevens: Soak = {
 };
 
 describe('a soak', () => {
-  test('ends with 1 and with the command that plays a failed case again', async () => {
+  test('exits with 1 and prints the command that reruns a failed case', async () => {
     const { code, said } = await run({ sevens }, '--seed', '10');
     assert.equal(code, 1);
     assert.match(said, /for this reason/);
@@ -37,7 +37,7 @@ describe('a soak', () => {
     assert.match(again.said, /^sevens {5}1 cases, 1 failed$/m);
   });
 
-  test('ends with 0 if no case failed, and runs a soak that needs a cluster only if it is named', async () => {
+  test('exits with 0 if no case failed, and runs a soak that needs a cluster only if it is named', async () => {
     const onCluster: Soak = { ...sevens, onCluster: true };
     const { code, said } = await run({ sevens, onCluster }, '--seed', '15', '--minutes', '0');
     assert.equal(code, 0);
@@ -47,7 +47,7 @@ describe('a soak', () => {
 
   for (const [name, soak] of Object.entries(soaks)) {
     if (soak.onCluster) continue;
-    test(`${name} plays a case by its name, and begins with the same case for the same seed`, async () => {
+    test(`${name} runs a case by name, and starts with the same case for the same seed`, async () => {
       const first = async (): Promise<string | undefined> => {
         for await (const one of soak.cases(3)) return one;
         return undefined;

@@ -1,12 +1,14 @@
-/** Plays random or very long tests until the time is up. The end of the output lists the failed cases, with the command to repeat each. */
+/**
+ * Runs randomized or very long tests until the time is up, then lists the failed cases with the command to rerun each.
+ */
 import { Command, InvalidArgumentError } from 'commander';
 
-/** A check with so many cases that it could run for hours. */
+/** A test with enough cases to run for hours. */
 export type Soak = {
   readonly what: string;
-  /** Needs the real cluster, so it runs only if a person names it. */
+  /** Needs a real cluster, so it only runs when named explicitly. */
   readonly onCluster?: true;
-  /** The names of the cases, for `play`. The same seed gives the same names. The list may be endless. */
+  /** The case names, which are deterministic for a seed. The sequence may be infinite. */
   cases(seed: number): Iterable<string> | AsyncIterable<string>;
   /** Rejects if the case fails. */
   play(name: string): Promise<void>;
@@ -18,7 +20,7 @@ type Say = (line: string) => void;
 type Failure = { readonly name: string; readonly why: string };
 type Played = { readonly soak: string; readonly cases: number; readonly failures: readonly Failure[] };
 
-/** If every case fails for the same reason, more of them would only fill the summary. */
+/** Stops early, because cases that all fail for the same reason would only flood the summary. */
 const MAX_FAILURES = 5;
 
 const playUntil = async (soak: string, { cases, play }: Soak, seed: number, end: number, say: Say): Promise<Played> => {
@@ -53,7 +55,7 @@ const sumUp = (played: readonly Played[], say: Say): void => {
 
 const whole = (text: string): number => {
   const value = Number(text);
-  if (!Number.isInteger(value) || value < 0) throw new InvalidArgumentError('give a whole number');
+  if (!Number.isInteger(value) || value < 0) throw new InvalidArgumentError('must be a non-negative integer');
   return value;
 };
 
@@ -63,17 +65,23 @@ type Options = { readonly minutes: number; readonly seed: number; readonly case?
 export const runSoaks = async (soaks: Soaks, args: readonly string[], say: Say): Promise<0 | 1> => {
   const names = Object.keys(soaks);
   const command = new Command('soak')
-    .description('Plays random or very long checks of npm test, with as many cases as the time allows.')
-    .argument('[names...]', 'the soaks to play (default: all that need no cluster)')
-    .option('--minutes <n>', 'the time for all soaks together', whole, 10)
-    .option('--seed <n>', 'the same seed gives the same cases; the default changes each time', whole, Date.now() % 1e6)
-    .option('--case <name>', 'play only this case of the named soak')
+    .description('Runs the randomized and long-running tests of npm test with as many cases as time allows.')
+    .argument('[names...]', 'soak tests to run (default: all that need no cluster)')
+    .option('--minutes <n>', 'total time for all soak tests', whole, 10)
+    .option(
+      '--seed <n>',
+      'random seed; the same seed gives the same cases, and the default differs on each run',
+      whole,
+      Date.now() % 1e6,
+    )
+    .option('--case <name>', 'run only this case of the named soak test')
     .addHelpText('after', ['', ...names.map((name) => `  ${name.padEnd(10)} ${soaks[name]?.what}`)].join('\n'))
     .parse(args, { from: 'user' });
   const { minutes, seed, case: only } = command.opts<Options>();
   const unknown = command.args.find((name) => !names.includes(name));
-  if (unknown !== undefined) command.error(`there is no soak ${unknown}; give one of ${names.join(', ')}`);
-  if (only !== undefined && command.args.length !== 1) command.error('--case needs the name of one soak before it');
+  if (unknown !== undefined) command.error(`unknown soak test ${unknown}; available: ${names.join(', ')}`);
+  if (only !== undefined && command.args.length !== 1)
+    command.error('--case requires the name of exactly one soak test');
 
   const chosen = Object.entries(soaks).filter(([name, { onCluster }]) =>
     command.args.length === 0 ? onCluster === undefined : command.args.includes(name),

@@ -1,4 +1,4 @@
-/** What `npm run soak` plays. Each is the long version of what `npm test` has a short one of. */
+/** The tests that `npm run soak` runs. Each is the long version of a test in `npm test`. */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -30,14 +30,14 @@ function* seeded(names: readonly string[], first: number): Generator<string> {
 const partsOf = <T extends string>(name: string, known: readonly T[]): { readonly what: T; readonly rest: string } => {
   const [head, ...rest] = name.split(SEPARATOR);
   const what = known.find((one) => one === head);
-  if (what === undefined) throw new Error(`there is no such case: ${name}`);
+  if (what === undefined) throw new Error(`no such case: ${name}`);
   return { what, rest: rest.join(SEPARATOR) };
 };
 
 const numberIn = (text: string): number => Number(/\d+/.exec(text)?.[0]);
 
 const days: Soak = {
-  what: 'the whole runtime with fakes and random faults, as in test/controllers/bad-days.ts',
+  what: 'the whole controller against fakes with random faults, as in test/controllers/bad-days.ts',
   cases: (seed) => seeded(WHERES, seed),
   play: async (name) => {
     const { what, rest } = partsOf(name, WHERES);
@@ -48,7 +48,7 @@ const days: Soak = {
 const EDITS = 20;
 
 const edits: Soak = {
-  what: 'random edits of a claim, each foretold by kubectl etcd plan and then made, as in test/controllers/foretold.ts',
+  what: 'random spec edits, each predicted by kubectl etcd plan and then applied, as in test/controllers/foretold.ts',
   cases: (seed) => seeded(STORAGES, seed),
   play: async (name) => {
     const { what, rest } = partsOf(name, STORAGES);
@@ -80,12 +80,12 @@ const storyOf = (name: string): { readonly story: Scenario; readonly told: Promi
 };
 
 const deaths: Soak = {
-  what: 'the stories of test/controllers again and again, each time with another death of the runtime',
+  what: 'the scenarios of test/controllers, repeated with a controller crash at each possible point',
   async *cases(seed) {
     const names = [...storiesWithDeaths.keys()];
     const first = seed % names.length;
     for (const name of [...names.slice(first), ...names.slice(0, first)]) {
-      // If a story fails even without a death, play it as a case of its own, so that the summary has the reason.
+      // A scenario that fails even without a crash becomes a case of its own, so that the summary shows the reason.
       const writes = await storyOf(name).told.then(
         (played) => played.writes,
         () => undefined,
@@ -98,7 +98,7 @@ const deaths: Soak = {
     const { story: scenario, told } = storyOf(name);
     const { ending, writes } = await told;
     const death = everyDeathOf(writes).find((one) => name === `${scenario.name}${SEPARATOR}${one}`);
-    assert.ok(death, `the story has no such death: ${name}`);
+    assert.ok(death, `the scenario has no such crash point: ${name}`);
     const { ending: found, died } = await runScenario(scenario, new Set([death]));
     assert.deepEqual(died, [death]);
     assert.deepEqual(found, ending);
@@ -108,7 +108,7 @@ const deaths: Soak = {
 const sweepNames = sweeps.map(({ name }) => name);
 
 const model: Soak = {
-  what: 'the sweeps of docs/development/model-checker.md with more and more states; the seed changes nothing',
+  what: 'the sweeps of docs/development/model-checker.md with a growing state limit; ignores the seed',
   *cases() {
     for (let states = 250; ; states *= 2) {
       for (const name of sweepNames) yield `${name}${SEPARATOR}${states} states`;
@@ -138,7 +138,7 @@ const propertyTests = globSync('**/*.test.ts', { cwd: root, exclude: ['node_modu
   .toSorted();
 
 const properties: Soak = {
-  what: 'the tests with random input from fast-check, each time with other input',
+  what: 'the fast-check property tests, with new input each time',
   cases: (seed) => seeded(propertyTests, seed),
   play: async (name) => {
     const { what, rest } = partsOf(name, propertyTests);
@@ -147,11 +147,11 @@ const properties: Soak = {
 };
 
 const KILLS = ['snapshot-kills', 'restore-kills', 'runtime'] as const;
-/** Several rounds use one cluster, because making it takes as long as a round. */
+/** Several rounds share a cluster, because creating one takes as long as a round. */
 const KILL_ROUNDS = '5';
 
 const kills: Soak = {
-  what: 'random kills on the real cluster, as in test/e2e/faults; the seed decides what is killed, and when',
+  what: 'random kills on a real cluster, as in test/e2e/faults; the seed determines what is killed and when',
   onCluster: true,
   cases: (seed) => seeded(KILLS, seed),
   play: async (name) => {

@@ -15,7 +15,10 @@ const here = import.meta.dirname;
 const render = pipelineOf(join(here, '../..'), compose);
 const files = readdirSync(here).filter((file) => file.endsWith('.jsonl'));
 
-/** What every release's runtime hashes. It must stay equal because an old runtime may see the output of the new function. */
+/**
+ * The fields that every release's controller hashes. They must not change, because an old controller may see the new
+ * function's output.
+ */
 const hashed = ({ spec: { template, options, version, tls } }: EtcdMember): object => ({
   template,
   options,
@@ -25,7 +28,7 @@ const hashed = ({ spec: { template, options, version, tls } }: EtcdMember): obje
 
 const restartHashes = (objects: Composed): string[] => membersIn(objects).map(({ spec }) => restartHash(spec));
 
-test('the frozen releases are there', () => {
+test('the frozen releases exist', () => {
   for (const commit of ['eefc313', '2a6264e']) assert.ok(files.includes(`${commit}.jsonl`), commit);
 });
 

@@ -15,7 +15,7 @@ export type Cluster = {
   readonly status?: object;
 };
 
-/** By their keys in the Composition. */
+/** Composed resources, keyed by their name in the Composition. */
 export type Composed = { readonly quorum?: EtcdQuorum; readonly [key: `member-${number}`]: EtcdMember };
 
 export type Pipeline = (cluster: Cluster, observed?: Composed, orphans?: readonly EtcdMember[]) => Composed;
@@ -55,7 +55,7 @@ export function pipelineOf(root: string, compose: Compose): Pipeline {
 
 export const membersIn = ({ quorum: _, ...members }: Composed): EtcdMember[] => Object.values(members);
 
-/** The objects once the runtime has bootstrapped the cluster. `status` is added to that of the EtcdQuorum. */
+/** The objects after the controller has bootstrapped the cluster. `status` is merged into the EtcdQuorum's status. */
 export const running = (objects: Composed, status: EtcdQuorum['status'] = {}): Composed => {
   const { quorum } = objects;
   if (quorum === undefined) return objects;
@@ -64,7 +64,7 @@ export const running = (objects: Composed, status: EtcdQuorum['status'] = {}): C
   return { ...objects, quorum: { ...quorum, status: { ...bootstrapped, ...status } } };
 };
 
-/** One line of a release's file: what its function rendered, and the hashes that its runtime wrote on the Pods. */
+/** One line of a release's file: what its function rendered, and the hashes that its controller wrote on the Pods. */
 export type Frozen = Cluster & {
   readonly name: string;
   readonly objects: Composed;

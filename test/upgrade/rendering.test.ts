@@ -1,4 +1,7 @@
-/** When a cluster moves from an old rendering to the newest, and which clusters get a quota that is derived from their volume. */
+/**
+ * Tests when a cluster moves from an old rendering to the newest, and which clusters get a quota derived from their
+ * volume size.
+ */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -37,7 +40,7 @@ const quotaOf = (objects: Composed): number | undefined =>
   common(objects, ({ spec }) => spec.options?.quotaBackendBytes);
 
 const NEW_PROBE = '/livez?exclude=serializable_read';
-/** The status of an EtcdQuorum whose cluster the runtime has found, and not bootstrapped. */
+/** The status of an EtcdQuorum whose cluster the controller discovered rather than bootstrapped. */
 const FOUND = { phase: 'Running', clusterID: 'c1', clusterUID: 'uid' } as const;
 const RESTARTING = { resources: { requests: { memory: '1Gi' } } };
 const GROWN = { storage: { medium: '', size: '2Gi' } };
@@ -58,14 +61,14 @@ for (const [what, objects] of Object.entries({ 'an upgraded cluster': upgraded, 
       'it scales up': { replicas: 5 },
       'its volumes grow': GROWN,
       'a label is added': { additionalMetadata: { labels: { a: 'b' } } },
-      "an option gets etcd's default": { options: { logLevel: 'info' } },
-      'a version is refused': { version: '3.4.0' },
+      "an option is set to etcd's default": { options: { logLevel: 'info' } },
+      'a version is rejected': { version: '3.4.0' },
     };
     for (const [when, spec] of Object.entries(edits)) {
       test(`when ${when}`, () => assert.equal(podOf(after(objects, spec)), podOf(objects)));
     }
 
-    test('when Crossplane creates all EtcdMembers again, or the EtcdQuorum', () => {
+    test('when Crossplane recreates all EtcdMembers or the EtcdQuorum', () => {
       const { quorum, ...members } = objects;
       assert.ok(quorum !== undefined);
       assert.equal(podOf(after({ quorum }, {})), podOf(objects));
@@ -74,7 +77,7 @@ for (const [what, objects] of Object.entries({ 'an upgraded cluster': upgraded, 
       assert.equal(podOf(after({ ...members, quorum: withoutBootstrap }, {})), podOf(objects));
     });
 
-    test('when the status of every object is lost, and the runtime finds the cluster again', () => {
+    test('when the status of every object is lost and the controller rediscovers the cluster', () => {
       const { quorum, ...members } = after(after(objects, {}), GROWN);
       assert.ok(quorum !== undefined);
       for (const status of [{}, FOUND] as const) {
@@ -108,14 +111,14 @@ describe('an old cluster moves to the newest template', () => {
     assert.deepEqual(after(moved, RESTARTING), moved);
   });
 
-  test('also if Crossplane applied only a part of that edit', () => {
+  test('even if Crossplane applied only part of that edit', () => {
     const moved = after(upgraded, RESTARTING);
     for (const key of ['quorum', 'member-0', 'member-2'] as const) {
       assert.equal(podOf(after({ ...upgraded, [key]: moved[key] }, RESTARTING)), podOf(moved), key);
     }
   });
 
-  test('for good once the rollout has finished', () => {
+  test('permanently once the rollout has finished', () => {
     // The EtcdQuorum still reports the state from before the edit when the function first sees that edit.
     const begun = after(running(upgraded, { conditions }), RESTARTING);
     assert.equal(probeOf(after(begun, {})), '/livez');
@@ -132,7 +135,7 @@ describe('an old cluster moves to the newest template', () => {
   });
 });
 
-test("a record that is damaged, or has another release's fingerprint, restarts no old cluster", () => {
+test("a malformed rendering annotation, or one with another release's fingerprint, restarts no old cluster", () => {
   for (const text of ['{', 'null', '{"template":"1"}', '{"template":1,"pod":"other"}']) {
     const damaged = structuredClone(upgraded);
     for (const { metadata } of Object.values(damaged)) metadata.annotations = { [ANNOTATIONS.rendering]: text };
@@ -153,7 +156,7 @@ describe('the default quota', () => {
     assert.equal(quotaOf(create({ extraArgs: { 'quota-backend-bytes': '5000' } })), 5000);
   });
 
-  test('follows a corrected size until the cluster has formed', () => {
+  test('follows a corrected size until the cluster has bootstrapped', () => {
     const large = create({ storage: { size: '8Gi' } });
     const forming = running(large, { phase: 'Bootstrapping', clusterID: '' });
     assert.equal(quotaOf(render(edited({}, { status: {} }), forming)), 283 * MIB);
@@ -166,18 +169,18 @@ describe('the default quota', () => {
     assert.equal(quotaOf(after(grown, GROWN, restartedAt('1'))), 607 * MIB);
   });
 
-  test("stays etcd's own for an old cluster, also when it restarts or only its cluster ID is left", () => {
+  test("stays etcd's default for an old cluster, even if it restarts or only its cluster ID is left", () => {
     assert.equal(quotaOf(after(upgraded, RESTARTING)), undefined);
     assert.equal(quotaOf(after(upgraded, {}, restartedAt('1'))), undefined);
     assert.equal(quotaOf(after({}, {})), undefined);
   });
 
-  test("is etcd's own after a larger quota is removed from the spec", () => {
+  test("is etcd's default after a larger quota is removed from the spec", () => {
     const raised = after(running(create({ options: { quotaBackendBytes: 900 * MIB } })), {});
     assert.equal(quotaOf(raised), undefined);
   });
 
-  test("is etcd's own for a cluster that starts from a snapshot or takes one over, also if that is added later", () => {
+  test("is etcd's default for a restore or a takeover, even if that is added later", () => {
     const restore = { bootstrap: { restore: { source: { pvc: { claimName: 'b', subPath: 'a.db' } } } } };
     for (const spec of [restore, { takeover: { service: 'etcd', clusterID: 'c0' } }]) {
       assert.equal(quotaOf(create(spec)), undefined);
@@ -185,7 +188,7 @@ describe('the default quota', () => {
     }
   });
 
-  test("is etcd's own for a cluster that finds data on its volumes", () => {
+  test("is etcd's default for a cluster with existing data on its volumes", () => {
     const { quorum, ...members } = create();
     assert.ok(quorum !== undefined);
     const found = { ...members, quorum: { ...quorum, status: FOUND } } as const;
@@ -196,10 +199,10 @@ describe('the default quota', () => {
 
   const lifting: Readonly<Record<string, object>> = {
     'a large snapshot was restored': { pastRestores: [{ outcome: 'Complete', verified: { sizeBytes: 300 * MIB } }] },
-    'a recovery from a snapshot has ended': { recovered: [{ uri: 'pvc://b/a.db' }] },
+    'a recovery from a snapshot has finished': { recovered: [{ uri: 'pvc://b/a.db' }] },
   };
   for (const [when, status] of Object.entries(lifting)) {
-    test(`is lifted for good when ${when}`, () => {
+    test(`is lifted permanently when ${when}`, () => {
       const lifted = after(running(created, status), {});
       assert.equal(quotaOf(lifted), undefined);
       assert.equal(quotaOf(after(lifted, RESTARTING)), undefined);
@@ -212,7 +215,7 @@ describe('the default quota', () => {
     'a recovery from a snapshot begins': { operation: { kind: 'RecoverQuorum', recovery: { location: {} } } },
   };
   for (const [when, status] of Object.entries(pending)) {
-    test(`is lifted when ${when}, and comes back if that operation is given up`, () => {
+    test(`is lifted when ${when}, and returns if that operation is abandoned`, () => {
       const lifted = after(running(created, status), {});
       assert.equal(quotaOf(lifted), undefined);
       assert.equal(podOf(after(lifted, {})), podOf(created));

@@ -1,4 +1,4 @@
-/** The clusters that are frozen for each release. Together they take every branch of the Pod template. */
+/** The clusters that are frozen for each release. Together they cover every branch of the Pod template. */
 import { ANNOTATIONS, API_VERSION } from '../../api/names.ts';
 import type { Cluster } from './pipeline.ts';
 
@@ -10,7 +10,10 @@ const cluster = (spec: object, more: Partial<Cluster> = {}): Cluster => ({
 const issuer = { name: 'ca', kind: 'Issuer' };
 const selector = { matchLabels: { app: 'etcd' } };
 
-/** A release ignores the fields, annotations and policies that it does not know, so the script leaves these clusters out. */
+/**
+ * A release ignores fields, annotations and policies that it does not support, so freeze.ts skips a cluster if the
+ * release lacks the file in `needs`.
+ */
 export const CLUSTERS: Readonly<Record<string, Cluster & { readonly needs?: string }>> = {
   'three members': cluster({ replicas: 3 }),
   'no storage size': cluster({ storage: { medium: '' } }),
