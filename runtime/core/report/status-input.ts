@@ -13,6 +13,8 @@ export type Cause = { readonly reason: Reason; readonly message: string; readonl
 
 export type Phase = NonNullable<EtcdQuorumStatus['phase']>;
 
+type MemberProblem = { readonly name: string; readonly said: MemberReport };
+
 export type StatusInput = {
   readonly s: ClusterState;
   readonly decision: Decision;
@@ -22,7 +24,7 @@ export type StatusInput = {
   readonly replicas: number;
   readonly serving: number;
   readonly voters: number;
-  readonly troubles: readonly { readonly name: string; readonly said: MemberReport }[];
+  readonly troubles: readonly MemberProblem[];
 };
 
 /** Reasons for which no member has the cluster's data, although other Pods or volumes may. */
@@ -90,7 +92,7 @@ export const buildStatusInput = (
 ): StatusInput => {
   const { clusterState: s } = decision;
   const { membership } = s.observed;
-  const input = {
+  const input: Omit<StatusInput, 'phase'> = {
     s,
     decision,
     fault,
@@ -99,7 +101,7 @@ export const buildStatusInput = (
     voters: membership.known
       ? membership.value.members.filter(({ isLearner }) => !isLearner).length
       : (status.voters?.length ?? spec.replicas),
-    troubles: s.slots.flatMap((slot) => {
+    troubles: s.slots.flatMap((slot): MemberProblem[] => {
       const said = memberReport(s, slot);
       return said.trouble ? [{ name: slot.member.name, said }] : [];
     }),

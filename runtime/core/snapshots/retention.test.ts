@@ -62,7 +62,7 @@ describe('retention', () => {
   });
 
   const snapshots = fc.array(
-    fc.record({
+    fc.record<StoredSnapshot>({
       key: fc.uuid(),
       clusterUID: fc.constantFrom('c1', 'c1', 'c1', 'c2'),
       schedule: fc.constantFrom('nightly', 'nightly', 'nightly', 'other', undefined),
