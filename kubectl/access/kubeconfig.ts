@@ -54,7 +54,7 @@ export type Login = {
 
 /** An invalid kubeconfig. The message is actionable and never quotes a value that may be a secret. */
 export class KubeconfigProblem extends Error {
-  override readonly name = 'KubeconfigProblem';
+  override readonly name = 'KubeconfigError';
 }
 
 type Fields = Readonly<Record<string, unknown>>;

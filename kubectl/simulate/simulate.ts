@@ -127,7 +127,7 @@ const played = (from: Observed, others: Objects, renderFrom: (objects: Objects) 
 
 /** The plugin renders the current spec differently than the operator did, so a simulation would be wrong. */
 export class Misfit extends Error {
-  override readonly name = 'Misfit';
+  override readonly name = 'RenderMismatchError';
 }
 
 /** Throws {@link Misfit} if the running operator renders members differently than the plugin. */

@@ -56,7 +56,7 @@ describe('kubectl etcd snapshot download', () => {
   it('writes the stored bytes', async () => assert.deepEqual(await download(databaseOf('a')), TAKEN));
 
   it('rejects a snapshot that was replaced in the store', () =>
-    assert.rejects(download(databaseOf('b')), /No file was written.*it was altered/));
+    assert.rejects(download(databaseOf('b')), /No file was written.*it was modified/));
 
   it("uses the node's identity only with --node-identity", async () => {
     for (const nodeIdentity of [undefined, true]) {
