@@ -1,5 +1,5 @@
-# EtcdBackup before-the-move: spec is carried out once more: the EtcdSnapshot takes a new snapshot of the new cluster.
-# EtcdBackupSchedule nightly: spec.activeBackupJobDeadline has no place in the new object, so it was left out.
+# EtcdBackup before-the-move: spec runs again: the EtcdSnapshot takes a new snapshot of the new cluster.
+# EtcdBackupSchedule nightly: spec.activeBackupJobDeadline has no equivalent and was dropped.
 apiVersion: etcd-operator.cozystack.io/v1alpha2
 kind: EtcdSnapshot
 metadata:

@@ -1,16 +1,16 @@
-# EtcdCluster full: spec.storage.emptyDir becomes a volume of 4Gi for each member, since here data is on a volume or in memory.
-# EtcdCluster full: spec.podTemplate.spec.containers[exporter] has no place in the new object, so it was left out; etcd is the only container of a member.
-# EtcdCluster full: spec.podTemplate.spec.containers[etcd].env has no place in the new object, so it was left out.
-# EtcdCluster full: spec.options.snapshot-count is used now. Before, it was ignored, and 10000 was used.
-# EtcdCluster full: spec.options.heartbeat-interval has no place in the new object, so it was left out; these flags of etcd have one: kubectl explain etcdcluster.spec.options.
-# EtcdCluster full: spec.options.max-wals has no place in the new object, so it was left out; these flags of etcd have one: kubectl explain etcdcluster.spec.options.
-# EtcdCluster full: spec.options.log-level is error, and was left out; give debug, info or warn.
-# EtcdCluster full: spec.security.tls.peerSecret is absent, and members made certificates for each other (peer-auto-tls). Now they replicate unencrypted, unless you set spec.tls.peer.
-# EtcdCluster full: spec.storage.volumeClaimTemplate had no effect beside emptyDir, and was left out.
-# EtcdCluster full: spec.podTemplate.spec.securityContext has no place in the new object, so it was left out.
-# EtcdCluster full: spec.podTemplate.spec.terminationGracePeriodSeconds has no place in the new object, so it was left out.
-# EtcdCluster full: spec.podTemplate.spec.runtimeClassName has no place in the new object, so it was left out.
-# EtcdCluster full: spec.podTemplate.spec.volumes has no place in the new object, so it was left out.
+# EtcdCluster full: spec.storage.emptyDir becomes a 4Gi volume for each member, because only volumes and in-memory storage are supported.
+# EtcdCluster full: spec.podTemplate.spec.containers[exporter] has no equivalent and was dropped; etcd is the only container of a member.
+# EtcdCluster full: spec.podTemplate.spec.containers[etcd].env has no equivalent and was dropped.
+# EtcdCluster full: spec.options.snapshot-count now takes effect; the old operator ignored it and used 10000.
+# EtcdCluster full: spec.options.heartbeat-interval has no equivalent and was dropped; to list the supported etcd flags: kubectl explain etcdcluster.spec.options.
+# EtcdCluster full: spec.options.max-wals has no equivalent and was dropped; to list the supported etcd flags: kubectl explain etcdcluster.spec.options.
+# EtcdCluster full: spec.options.log-level has the invalid value error and was dropped; expected debug, info or warn.
+# EtcdCluster full: spec.security.tls.peerSecret is not set, so members used self-signed peer certificates (peer-auto-tls). They now replicate in plaintext unless you set spec.tls.peer.
+# EtcdCluster full: spec.storage.volumeClaimTemplate had no effect together with emptyDir and was dropped.
+# EtcdCluster full: spec.podTemplate.spec.securityContext has no equivalent and was dropped.
+# EtcdCluster full: spec.podTemplate.spec.terminationGracePeriodSeconds has no equivalent and was dropped.
+# EtcdCluster full: spec.podTemplate.spec.runtimeClassName has no equivalent and was dropped.
+# EtcdCluster full: spec.podTemplate.spec.volumes has no equivalent and was dropped.
 apiVersion: etcd-operator.cozystack.io/v1alpha2
 kind: EtcdCluster
 metadata:

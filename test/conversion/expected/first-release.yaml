@@ -1,9 +1,9 @@
-# EtcdCluster early: spec.storage.emptyDir becomes a volume of 1Gi for each member, since here data is on a volume or in memory.
-# EtcdCluster early: spec.podTemplate.spec.containers[etcd].image is absent, and the default was etcd 3.5.12. If another version runs, write that into spec.version.
+# EtcdCluster early: spec.storage.emptyDir becomes a 1Gi volume for each member, because only volumes and in-memory storage are supported.
+# EtcdCluster early: spec.podTemplate.spec.containers[etcd].image is not set and defaulted to etcd 3.5.12. If a different version is running, set it in spec.version.
 # EtcdCluster early: spec.options.quota-backend-bytes is 972.7 MiB as before, but a volume of 1Gi holds a database of 328.8 MiB. Raise spec.storage.size or lower spec.options.quotaBackendBytes, or the volume fills up first.
-# EtcdCluster early: spec.security.tls.peerSecret is absent, and members made certificates for each other (peer-auto-tls). Now they replicate unencrypted, unless you set spec.tls.peer.
-# EtcdCluster early: spec.podSpec has no place in the new object, so it was left out.
-# EtcdCluster early: spec.security.peer has no place in the new object, so it was left out.
+# EtcdCluster early: spec.security.tls.peerSecret is not set, so members used self-signed peer certificates (peer-auto-tls). They now replicate in plaintext unless you set spec.tls.peer.
+# EtcdCluster early: spec.podSpec has no equivalent and was dropped.
+# EtcdCluster early: spec.security.peer has no equivalent and was dropped.
 apiVersion: etcd-operator.cozystack.io/v1alpha2
 kind: EtcdCluster
 metadata:

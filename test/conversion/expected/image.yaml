@@ -1,7 +1,7 @@
-# EtcdCluster mirrored: spec.podTemplate.spec.containers[etcd].image was registry.example.org:5000/mirror/etcd:v3.5.21-arm64, and is registry.example.org:5000/mirror/etcd:v3.5.21 now.
-# EtcdCluster mirrored: spec.podTemplate.spec.containers[etcd].imagePullPolicy has no place in the new object, so it was left out.
+# EtcdCluster mirrored: spec.podTemplate.spec.containers[etcd].image was registry.example.org:5000/mirror/etcd:v3.5.21-arm64 and is now registry.example.org:5000/mirror/etcd:v3.5.21.
+# EtcdCluster mirrored: spec.podTemplate.spec.containers[etcd].imagePullPolicy has no equivalent and was dropped.
 # EtcdCluster mirrored: spec.options.quota-backend-bytes is 3.7 GiB as before, but a volume of 4Gi holds a database of 1.8 GiB. Raise spec.storage.size or lower spec.options.quotaBackendBytes, or the volume fills up first.
-# EtcdCluster mirrored: spec.security.tls.peerSecret is absent, and members made certificates for each other (peer-auto-tls). Now they replicate unencrypted, unless you set spec.tls.peer.
+# EtcdCluster mirrored: spec.security.tls.peerSecret is not set, so members used self-signed peer certificates (peer-auto-tls). They now replicate in plaintext unless you set spec.tls.peer.
 apiVersion: etcd-operator.cozystack.io/v1alpha2
 kind: EtcdCluster
 metadata:

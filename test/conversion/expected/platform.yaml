@@ -1,13 +1,13 @@
-# EtcdCluster etcd: spec.podTemplate.spec.containers[etcd].image is absent, and the default was etcd 3.5.12. If another version runs, write that into spec.version.
+# EtcdCluster etcd: spec.podTemplate.spec.containers[etcd].image is not set and defaulted to etcd 3.5.12. If a different version is running, set it in spec.version.
 # EtcdCluster etcd: spec.options.quota-backend-bytes is 3.7 GiB as before, but a volume of 4Gi holds a database of 1.8 GiB. Raise spec.storage.size or lower spec.options.quotaBackendBytes, or the volume fills up first.
 # EtcdCluster etcd: spec.security.tls.serverSecret needs a certificate for the names of the new cluster: *.etcd-new.tenant-a.svc and etcd-new-client.tenant-a.svc.
 # EtcdCluster etcd: spec.security.tls.peerSecret needs a certificate for the names of the new cluster: *.etcd-new.tenant-a.svc and etcd-new.tenant-a.svc.
-# EtcdCluster etcd: spec.security.tls.serverTrustedCASecret has no place in the new object, so it was left out; the ca.crt of Secret etcd-server-tls is used, so it must have the CA of etcd-ca-tls.
-# EtcdCluster etcd: spec.security.tls.clientTrustedCASecret has no place in the new object, so it was left out; the ca.crt of Secret etcd-server-tls is used, so it must have the CA of etcd-ca-tls.
-# EtcdCluster etcd: spec.security.tls.peerTrustedCASecret has no place in the new object, so it was left out; the ca.crt of Secret etcd-peer-tls is used, so it must have the CA of etcd-peer-ca-tls.
-# EtcdBackupSchedule etcd: spec.successfulJobsHistoryLimit was about finished Jobs, and was left out; retention says which stored snapshots are kept.
-# EtcdBackupSchedule etcd: spec.failedJobsHistoryLimit was about finished Jobs, and was left out; retention says which stored snapshots are kept.
-# Passed over, since only kinds of etcd.aenix.io/v1alpha1 are converted: Issuer etcd-issuer.
+# EtcdCluster etcd: spec.security.tls.serverTrustedCASecret has no equivalent and was dropped; the ca.crt of Secret etcd-server-tls is used instead, so it must contain the CA from etcd-ca-tls.
+# EtcdCluster etcd: spec.security.tls.clientTrustedCASecret has no equivalent and was dropped; the ca.crt of Secret etcd-server-tls is used instead, so it must contain the CA from etcd-ca-tls.
+# EtcdCluster etcd: spec.security.tls.peerTrustedCASecret has no equivalent and was dropped; the ca.crt of Secret etcd-peer-tls is used instead, so it must contain the CA from etcd-peer-ca-tls.
+# EtcdBackupSchedule etcd: spec.successfulJobsHistoryLimit applied to finished Jobs and was dropped; use retention to control which snapshots are kept.
+# EtcdBackupSchedule etcd: spec.failedJobsHistoryLimit applied to finished Jobs and was dropped; use retention to control which snapshots are kept.
+# Skipped, because only etcd.aenix.io/v1alpha1 kinds are converted: Issuer etcd-issuer.
 apiVersion: etcd-operator.cozystack.io/v1alpha2
 kind: EtcdCluster
 metadata:

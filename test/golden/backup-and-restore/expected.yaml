@@ -348,7 +348,7 @@ metadata:
       kind: EtcdCluster
       name: demo
       uid: 7d2f1c52-0001-4000-8000-000000000001
-spec: (as demo-0, but for the name)
+spec: (same as demo-0, except for the name)
 ---
 apiVersion: etcd-operator.cozystack.io/v1alpha2
 kind: EtcdMember
@@ -373,7 +373,7 @@ metadata:
       kind: EtcdCluster
       name: demo
       uid: 7d2f1c52-0001-4000-8000-000000000001
-spec: (as demo-0, but for the name)
+spec: (same as demo-0, except for the name)
 ---
 apiVersion: v1
 kind: Service

@@ -316,7 +316,7 @@ metadata:
       kind: EtcdCluster
       name: test
       uid: 7d2f1c52-0001-4000-8000-000000000002
-spec: (as test-0, but for the name)
+spec: (same as test-0, except for the name)
 ---
 apiVersion: etcd-operator.cozystack.io/v1alpha2
 kind: EtcdMember
@@ -342,7 +342,7 @@ metadata:
       kind: EtcdCluster
       name: test
       uid: 7d2f1c52-0001-4000-8000-000000000002
-spec: (as test-0, but for the name)
+spec: (same as test-0, except for the name)
 ---
 apiVersion: v1
 kind: Service
