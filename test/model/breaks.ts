@@ -1,6 +1,6 @@
 /**
- * Rules that are broken on purpose, to prove that the model finds wrong rules. The check of each step is off meanwhile. So the model
- * has to find the damage in the simulated cluster.
+ * Deliberately broken rules, which show that the model checker detects planner bugs. Invariant checks are disabled for
+ * them, so it has to find the damage in the simulated cluster.
  */
 import { peerURL } from '../../api/names.ts';
 import type { ClusterState } from '../../runtime/core/cluster/state.ts';
@@ -12,7 +12,7 @@ import type { Sweep } from './explorer.ts';
 
 export type Break = {
   readonly what: string;
-  /** The step that replaces the decided one. Undefined keeps the decided step. */
+  /** Returns the step that replaces the planned one, or undefined to keep it. */
   readonly instead: (s: ClusterState, decided: Step) => Step | undefined;
   /** The sweep that finds the damage soonest. */
   readonly sweep: Pick<Sweep, 'prelude' | 'edits' | 'faults' | 'budget'>;
@@ -20,14 +20,14 @@ export type Break = {
 
 const settled = (replicas: number): readonly string[] => [`claim replicas=${replicas}`, 'run'];
 const named = ({ name, uid }: { readonly name: string; readonly uid: string }) => ({ name, uid });
-/** The number of the attempt that a broken rule begins. */
+/** The number of the bootstrap attempt that a broken rule starts. */
 const AGAIN = 99;
 const learnerOf = (s: ClusterState) =>
   s.observed.membership.known ? s.observed.membership.value.members.find(({ isLearner }) => isLearner) : undefined;
 
 export const breaks: Readonly<Record<string, Break>> = {
   'promote-before-lock': {
-    what: 'a learner gets its vote before its configuration is locked',
+    what: 'a learner is promoted before its configuration is locked',
     instead: (s, decided) => {
       const { operation } = s.quorum?.status ?? {};
       const learner = learnerOf(s);
@@ -39,7 +39,7 @@ export const breaks: Readonly<Record<string, Break>> = {
         : undefined;
     },
     sweep: {
-      // With one old voter, an emptied second voter would find no quorum to join, and the damage would not show.
+      // With only one existing voter, a wiped second voter would find no quorum to join, which would hide the damage.
       prelude: settled(2),
       edits: ['claim replicas=3'],
       faults: ['wipe demo-2 ended'],
@@ -47,20 +47,20 @@ export const breaks: Readonly<Record<string, Break>> = {
     },
   },
   'roll-without-waiting': {
-    what: 'a rollout restarts the next member before the last one serves again',
+    what: 'a rollout restarts the next member before the previous one is serving again',
     instead: (s, decided) => {
       const outdated = s.occupied.filter(
         ({ pod, member }) => pod !== undefined && !pod.deleting && pod.templateHash !== member.templateHash,
       );
       const pods = outdated.flatMap(({ pod }) => (pod === undefined ? [] : [named(pod)])).slice(0, 1);
       return decided.do !== 'DeletePods' && pods.length > 0
-        ? { do: 'DeletePods', reason: 'RollingOut', why: 'the claim changed', pods }
+        ? { do: 'DeletePods', reason: 'RollingOut', why: 'the spec changed', pods }
         : undefined;
     },
     sweep: { prelude: settled(3), edits: ['claim template=2'], faults: [], budget: { edits: 1 } },
   },
   'born-again': {
-    what: 'a cluster is formed again after its EtcdQuorum was deleted',
+    what: 'a cluster is bootstrapped again after its EtcdQuorum was deleted',
     instead: (s) => {
       const attempt = s.quorum?.status.bootstrap;
       if (s.quorum === undefined || s.slots.length === 0) return undefined;
@@ -73,7 +73,7 @@ export const breaks: Readonly<Record<string, Break>> = {
     sweep: { prelude: settled(1), edits: [], faults: ['delete quorum'], budget: { faults: 1 } },
   },
   'two-learners': {
-    what: 'the next learner is added before the last one has become a voter or was removed',
+    what: 'a learner is added before the previous one is promoted or removed',
     instead: (s, decided) => {
       const { operation } = s.quorum?.status ?? {};
       if (operation?.kind !== 'AddMember' || operation.target === undefined || learnerOf(s) === undefined)
@@ -84,7 +84,7 @@ export const breaks: Readonly<Record<string, Break>> = {
     sweep: { prelude: settled(1), edits: ['claim replicas=3'], faults: [], budget: { edits: 1 } },
   },
   'admit-unproven': {
-    what: "a Pod is opened to clients without a check of its member's identity",
+    what: "a Pod is opened to clients without verifying its member's identity",
     instead: (s) => {
       const pods = s.occupied.flatMap(({ pod, memberID, volume }) =>
         pod?.etcd.known === true && !pod.voterRole && pod.container.id !== undefined
@@ -105,7 +105,7 @@ export const breaks: Readonly<Record<string, Break>> = {
     sweep: { prelude: settled(3), edits: [], faults: ['foreign % ended'], budget: { faults: 1 } },
   },
   'retire-listed': {
-    what: 'a member that does not run loses its volume while etcd lists it',
+    what: 'the volume of a stopped member is deleted while etcd still lists it',
     instead: (s) => {
       const slot = s.occupied.find(
         ({ pod, volume }) => pod?.container.state === 'waiting' && volume?.deleting === false,
@@ -180,7 +180,7 @@ function bringUpAttempt(s: ClusterState): Step | undefined {
   return places.length === 0 ? undefined : { do: 'BringUp', why: 'a new attempt', places };
 }
 
-/** The real planner with one broken rule, and without the check of each step. */
+/** The real planner with one broken rule and no invariant checks. */
 export const brokenPlanner = ({ instead }: Break): Planner => ({
   decide: (observed) => {
     const decision = plan(observed);

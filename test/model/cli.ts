@@ -10,27 +10,27 @@ import { sweepOf, sweeps } from './sweeps.ts';
 
 const whole = (text: string): number => {
   const value = Number(text);
-  if (!Number.isInteger(value) || value < 0) throw new InvalidArgumentError('give a whole number');
+  if (!Number.isInteger(value) || value < 0) throw new InvalidArgumentError('must be a non-negative integer');
   return value;
 };
 
 const options = new Command('model')
-  .description('Tries faults and actions in every order on a small simulated cluster, and checks the real planner.')
+  .description('Checks the planner against every ordering of faults and actions on a small simulated cluster.')
   .option(
     '--size <members>',
     'run one sweep on a cluster with this many members, limited by the next four options',
     whole,
   )
-  .option('--faults <n>', 'with --size: the most faults on one way', whole, 1)
-  .option('--deaths <n>', 'with --size: the most deaths of the runtime on one way', whole, 1)
-  .option('--edits <n>', 'with --size: the most edits of the claim on one way', whole, 1)
-  .option('--late <n>', 'with --size: the most passes on an old state on one way', whole, 0)
+  .option('--faults <n>', 'with --size: maximum number of faults per path', whole, 1)
+  .option('--deaths <n>', 'with --size: maximum number of controller crashes per path', whole, 1)
+  .option('--edits <n>', 'with --size: maximum number of spec edits per path', whole, 1)
+  .option('--late <n>', 'with --size: maximum number of reconciles on stale state per path', whole, 0)
   .option('--only <text>', 'run only the sweeps whose name contains this text')
-  .option('--depth <moves>', 'the most moves on one way', whole)
-  .option('--seconds <s>', 'the time for all sweeps together', whole, 600)
-  .option('--states <n>', 'the most states of one sweep', whole, 400_000)
-  .option('--break <name>', `break a rule on purpose: ${Object.keys(breaks).join(', ')}`)
-  .option('--story <file>', 'write the way to a violation into this file, as a scenario')
+  .option('--depth <moves>', 'maximum number of moves per path', whole)
+  .option('--seconds <s>', 'time limit for all sweeps combined', whole, 600)
+  .option('--states <n>', 'maximum number of states per sweep', whole, 400_000)
+  .option('--break <name>', `deliberately break a rule: ${Object.keys(breaks).join(', ')}`)
+  .option('--story <file>', 'write the counterexample to this file as a scenario')
   .parse()
   .opts<{
     size?: number;
@@ -50,7 +50,7 @@ const say = (text: string): void => void process.stdout.write(`${text}\n`);
 
 const broken = options.break === undefined ? undefined : breaks[options.break];
 if (options.break !== undefined && broken === undefined) {
-  process.stderr.write(`--break does not know "${options.break}": give one of ${Object.keys(breaks).join(', ')}\n`);
+  process.stderr.write(`unknown --break "${options.break}": must be one of ${Object.keys(breaks).join(', ')}\n`);
   process.exit(2);
 }
 const { faults, deaths, edits, late } = options;
@@ -71,7 +71,7 @@ for (const [i, sweep] of all.entries()) {
     sweep,
     planner,
     {
-      // Time that an earlier sweep did not use goes to the later ones.
+      // Time left over from earlier sweeps is shared among the remaining ones.
       seconds: left() / (all.length - i),
       states: options.states,
       ...present({ depth: options.depth }),

@@ -1,7 +1,7 @@
 /**
- * Tries every order of moves on a small simulated cluster, breadth first. A move is a pass of the runtime, which may die after any
- * effect or see an old state. Or kubelets, etcd or Crossplane act, a fault happens, or a person edits the claim.
- * Each move is a line of a scenario, so the way to a violation is a scenario file. The first one that is found is a shortest one.
+ * Explores every ordering of moves on a small simulated cluster, breadth first. A move is a reconcile (which may crash
+ * after any effect or read stale state), an action by the kubelets, etcd or Crossplane, a fault, or a spec edit. Each
+ * move is a scenario command, so a counterexample is a scenario file, and the first one found is minimal in length.
  */
 
 import { majority } from '../../runtime/core/cluster/state.ts';
@@ -20,12 +20,12 @@ import {
 } from '../scenarios/simulate.ts';
 import { fingerprintOf, pack, unpack } from './state.ts';
 
-/** How many moves of each kind one way may have at most. */
+/** The maximum number of moves of each kind on one path. */
 export type Budget = {
   readonly faults?: number;
   readonly deaths?: number;
   readonly edits?: number;
-  /** Passes of the runtime on an old state. */
+  /** Reconciles on stale state. */
   readonly late?: number;
   /** Long waits in which nothing else happens. */
   readonly jumps?: number;
@@ -33,10 +33,10 @@ export type Budget = {
 
 export type Sweep = {
   readonly name: string;
-  /** Lines of a scenario that lead to the first state. */
+  /** The scenario commands that set up the initial state. */
   readonly prelude: readonly string[];
   readonly edits: readonly string[];
-  /** `%` stands for each member in turn. */
+  /** `%` expands to each member in turn. */
   readonly faults: readonly string[];
   readonly budget: Budget;
 };
@@ -52,10 +52,10 @@ export type Explored = {
   readonly states: number;
   readonly edges: number;
   readonly depth: number;
-  /** The model has tried everything that the budget allows. */
+  /** Whether every state within the budget was explored. */
   readonly complete: boolean;
   readonly violation: Counterexample | undefined;
-  /** How the runs without new faults ended, and how many states lead to each end. */
+  /** The outcomes of the fault-free runs, with the number of states that lead to each. */
   readonly ends: ReadonlyMap<string, number>;
 };
 
@@ -69,7 +69,7 @@ const KINDS = ['faults', 'deaths', 'edits', 'late', 'jumps'] as const;
 type Spent = Readonly<Record<(typeof KINDS)[number], number>>;
 const NOTHING: Spent = { faults: 0, deaths: 0, edits: 0, late: 0, jumps: 0 };
 
-/** Stands for each member in a fault of a sweep. */
+/** The placeholder for a member name in a sweep's faults. */
 const ANY = '%';
 const LONG_MS = 130_000;
 const DEATHS_TRIED = 16;
@@ -77,7 +77,7 @@ const FAIR_MOVES = 600;
 
 export type Move = { readonly line: string; readonly costs?: (typeof KINDS)[number] };
 
-/** The running voters of the cluster that serves. */
+/** Counts the running voters of the serving cluster. */
 const strength = (
   w: Simulation,
 ): { readonly alive: number; readonly voters: number; readonly enough: boolean } | undefined => {
@@ -90,20 +90,20 @@ const strength = (
   return { alive, voters: voters.length, enough: alive >= majority(voters.length) };
 };
 
-/** Throws if a step of the runtime has taken the quorum from a cluster that had it. */
+/** Throws if the controller's own step caused quorum loss. */
 const checkOwnStep = (before: ReturnType<typeof strength>, w: Simulation, decision: Decision, late: boolean): void => {
   const after = strength(w);
   const asked = w.etcdCluster?.replicas ?? 0;
-  // A pause ends all members, and a restart of one of two voters always costs the quorum.
+  // Pausing stops all members, and restarting one of two voters always loses quorum.
   if (w.etcdCluster === undefined || w.etcdCluster.deleting || w.namespaceTerminating || asked === 0 || late) return;
   if (before?.enough === true && after?.enough === false && before.voters > 2) {
     throw new Violation(
-      `${decision.step.do} costs the quorum: ${after.alive} of ${after.voters} voters stay, before it ${before.alive} of ${before.voters}`,
+      `${decision.step.do} loses quorum: ${after.alive} of ${after.voters} voters remain, down from ${before.alive} of ${before.voters}`,
     );
   }
 };
 
-/** The revision of each cluster that serves. etcd has acknowledged all writes up to it, so it must not become lower. */
+/** The revision of each serving cluster. etcd has acknowledged all writes up to it, so it must never decrease. */
 const promises = (w: Simulation): Map<string, bigint> =>
   new Map(w.etcd.filter(({ served, foreign }) => served && !foreign).map(({ id, revision }) => [id, revision]));
 
@@ -111,7 +111,7 @@ const checkPromises = (before: ReadonlyMap<string, bigint>, w: Simulation): void
   for (const etcd of w.etcd) {
     const promised = before.get(etcd.id);
     if (promised !== undefined && etcd.revision < promised && !w.givenUp.includes(etcd.id)) {
-      throw new Violation(`acknowledged writes are lost: etcd is at revision ${etcd.revision}, it was at ${promised}`);
+      throw new Violation(`acknowledged writes are lost: etcd is at revision ${etcd.revision}, down from ${promised}`);
     }
   }
 };
@@ -123,10 +123,10 @@ const checked = <T>(w: Simulation, action: () => T): T => {
   return result;
 };
 
-/** Steps after which the runtime has nothing to do in this pass. */
+/** Steps that leave the controller idle. */
 const IDLE_STEPS = new Set<string>(['Wait', 'AskHuman', 'Settled']);
 
-/** Makes one move. `told` gives its result as a scenario file has it. */
+/** Applies one move and returns, among other things, its result in scenario format. */
 const make = (
   w: Simulation,
   { line: directive }: Move,
@@ -144,10 +144,10 @@ const make = (
     const { decision, fault, died } = pass(w, life, late ? w.view : undefined, planner);
     checkOwnStep(before, w, decision, late);
     if (!late && fault?.message.includes('too many learner') === true) {
-      throw new Violation('etcd is asked for a second learner');
+      throw new Violation('the controller tried to add a second learner');
     }
     return {
-      told: () => `${line(decision, fault)}${died ? ' (the controller dies)' : ''}`,
+      told: () => `${line(decision, fault)}${died ? ' (the controller crashes)' : ''}`,
       over: verb === 'die' && !died,
       rests: fault !== undefined || IDLE_STEPS.has(decision.step.do),
     };
@@ -178,7 +178,9 @@ const movesOf = (w: Simulation, sweep: Sweep, spent: Spent): Move[] => {
   return moves;
 };
 
-/** Ends all faults: nodes return, connections work, and Crossplane runs. Data and objects that were destroyed stay lost. */
+/**
+ * Clears all faults: nodes return, connectivity is restored and Crossplane runs. Destroyed data and objects stay lost.
+ */
 const heal = (w: Simulation): void => {
   w.composing = true;
   w.refusing = w.unschedulable = w.unprovisioned = w.imageTrouble = w.view = undefined;
@@ -186,16 +188,16 @@ const heal = (w: Simulation): void => {
   for (const pod of w.pods) Object.assign(pod, { lost: false, unreachable: false, cut: false, lagging: false });
 };
 
-/** The reasons of waits that only a person can end. Their message explains what to do. */
+/** Wait reasons that only manual action can resolve. Their messages explain what to do. */
 const WAITS_FOR_PERSON = new Set<string>(['QuorumLost', 'ForeignData', 'VolumeLost', 'ReplacementHeld']);
 
-/** Whether a condition reports the reason. A person reads the conditions, and not the runtime's last decision. */
+/** Whether a condition reports the reason, since users read conditions rather than the controller's last decision. */
 const isReported = (w: Simulation, reason: string): boolean =>
   (w.quorum?.status.conditions ?? []).some(
     (one) => one.reason === reason || (one.status === 'True' && (one.type === 'Degraded' || one.type === 'Stalled')),
   );
 
-/** The allowed end of a run without new faults, or undefined if it must not end in this state. */
+/** Returns the outcome of a fault-free run, or undefined if a run must not end in this state. */
 const endOf = (w: Simulation, { step, clusterState }: Decision): string | undefined => {
   if (step.do === 'AskHuman') return `AskHuman ${step.reason}`;
   if (step.do === 'Settled') {
@@ -208,12 +210,12 @@ const endOf = (w: Simulation, { step, clusterState }: Decision): string | undefi
   return WAITS_FOR_PERSON.has(step.reason) && isReported(w, step.reason) ? `Wait ${step.reason}` : undefined;
 };
 
-/** The waits grow, because rules wait for seconds, for minutes, or as long as `--node-patience` allows. */
+/** Increasing delays, because rules wait for seconds, for minutes, or for as long as `--node-patience`. */
 const PATIENCE_MS = [1_000, 1_000, 5_000, 10_000, 60_000, 600_000, 3_600_000];
 
 /**
- * Continues from `w` without new faults until nothing changes any more. `good` has the states that are known to lead to an allowed
- * end, so that most runs need only a few moves.
+ * Continues from `w` without new faults until the state stops changing. `good` caches the states known to reach an
+ * allowed outcome, so most runs need only a few moves.
  */
 const runFair = (
   w: Simulation,
@@ -253,15 +255,15 @@ const runFair = (
     for (const one of way) good.set(one, end);
     return end;
   }
-  throw new Violation(`without new faults, the run has no end within ${FAIR_MOVES} moves`);
+  throw new Violation(`without new faults, the run does not terminate within ${FAIR_MOVES} moves`);
 };
 
 type Node = { readonly from: number; readonly move: Move | undefined; readonly spent: Spent; readonly depth: number };
 
-/** How many moves of the run without new faults a story has at most. */
+/** The maximum number of moves from the fault-free run that a counterexample includes. */
 const TOLD_FAIR = 40;
 
-/** The moves and their results as a scenario file. With `fair`, the run without new faults follows. */
+/** Formats the moves and their results as a scenario file. With `fair`, the fault-free run is appended. */
 export const storyOf = (
   sweep: Pick<Sweep, 'prelude'>,
   moves: readonly Move[],
@@ -285,7 +287,7 @@ export const storyOf = (
       tell(move.line, told);
     }
     if (fair) {
-      lines.push('# From here on there are no new faults.', '');
+      lines.push('# No new faults are injected from here on.', '');
       let told = 0;
       runFair(w, planner, new Map(), (directive, answer) => {
         told += 1;
@@ -371,7 +373,7 @@ export const explore = (
         edges += 1;
         try {
           const { over } = make(w, move, planner);
-          // The pass ended before the runtime could die. With a longer life it would end as well.
+          // The reconcile finished before the crash point, so it would also finish before any later one.
           if (over) {
             survives = true;
             continue;

@@ -7,33 +7,32 @@ import { explore, type Sweep, storyOf } from './explorer.ts';
 import { fingerprintOf, pack, unpack } from './state.ts';
 import { sweeps } from './sweeps.ts';
 
-/** A limit of states and not of time, so that a busy machine finds the same. `npm run soak -- model` tries more. */
+/**
+ * Limits states rather than time, so that the result does not depend on machine load. `npm run soak -- model` explores
+ * more.
+ */
 const STATES = 30;
 
-describe('the model', () => {
+describe('the model checker', () => {
   for (const sweep of sweeps) {
     it(`finds no violation in the first states of the sweep "${sweep.name}"`, () => {
       const { violation, states } = explore(sweep, REAL_PLANNER, { states: STATES });
       assert.equal(violation, undefined, `${violation?.why}\n${violation?.story}`);
-      assert.equal(states, STATES, 'the model has tried fewer states');
+      assert.equal(states, STATES, 'fewer states were explored than requested');
     });
   }
 
   for (const [name, broken] of Object.entries(breaks)) {
-    it(`finds the damage when ${broken.what}`, (t) => {
+    it(`finds a violation when ${broken.what}`, (t) => {
       const { violation } = explore({ name, ...broken.sweep }, brokenPlanner(broken), { states: 5_000 });
-      assert.ok(violation, 'the model has found no violation');
+      assert.ok(violation, 'no violation was found');
       t.diagnostic(`after ${violation.moves} moves: ${violation.why}`);
-      assert.doesNotMatch(
-        violation.why,
-        /\.ts:\d+/,
-        'the model has to find a violation, and not an exception of the program',
-      );
+      assert.doesNotMatch(violation.why, /\.ts:\d+/, 'expected a violation, not an unexpected exception');
       assert.ok(violation.story.includes(broken.sweep.prelude[0] ?? ''), violation.story);
     });
   }
 
-  it('writes the way to a violation as a scenario that can be played', () => {
+  it('writes a counterexample as a scenario that can be replayed', () => {
     const sweep: Sweep = { name: 'x', prelude: ['claim replicas=1', 'run'], edits: [], faults: [], budget: {} };
     const moves = [
       'claim replicas=2',
@@ -52,11 +51,11 @@ describe('the model', () => {
       true,
     );
     const { actual, chapters } = playAll(scenario);
-    assert.equal(actual, scenario, 'playing the scenario gives other results');
-    assert.ok(chapters.length > moves.length + sweep.prelude.length, 'the run without new faults is missing');
+    assert.equal(actual, scenario, 'replaying the scenario gives different results');
+    assert.ok(chapters.length > moves.length + sweep.prelude.length, 'the fault-free run is missing');
   });
 
-  it('tries everything that a small budget allows, and reports that the sweep is complete', () => {
+  it('explores every state within a small budget and reports the sweep as complete', () => {
     const [sweep] = sweeps;
     assert.ok(sweep);
     const observed = explore({ ...sweep, budget: { deaths: 1 } }, REAL_PLANNER);
@@ -73,7 +72,7 @@ describe('the fingerprint of a state', () => {
     return w;
   };
 
-  it('does not depend on the names of members, but on all else', () => {
+  it('ignores member names but reflects other changes', () => {
     const one = grown('claim replicas=1', 'run');
     const renamed = grown(
       'claim replicas=3',
@@ -84,14 +83,14 @@ describe('the fingerprint of a state', () => {
       'run',
     );
     assert.notDeepEqual(one.pods[0]?.name, renamed.pods[0]?.name);
-    // The runtime remembers the newest revision that it has seen, and this is part of the state.
+    // The highest revision that the controller has observed is part of the state.
     play(one, 'pass');
     play(renamed, 'pass');
     const print = fingerprintOf(one);
     assert.equal(fingerprintOf(renamed), print);
     assert.equal(fingerprintOf(unpack(pack(one))), print);
     play(one, 'pass');
-    assert.equal(fingerprintOf(one), print, 'a pass that changes nothing must not change the fingerprint');
+    assert.equal(fingerprintOf(one), print, 'a no-op reconcile must not change the fingerprint');
     play(one, 'lag demo-0');
     assert.notEqual(fingerprintOf(one), print);
   });

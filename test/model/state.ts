@@ -1,9 +1,15 @@
-/** Compares and stores simulated clusters. Two with the same fingerprint continue in the same way, even if their members have other names. */
+/**
+ * Fingerprints and serializes simulated clusters. Two with the same fingerprint behave identically, even if their
+ * member names differ.
+ */
 import { createHash } from 'node:crypto';
 import { deserialize, serialize } from 'node:v8';
 import type { Simulation } from '../scenarios/simulate.ts';
 
-/** Counters, clocks, and texts for people make no difference. Rules that depend on ages are reached by the move `turn 130000`. */
+/**
+ * Counters, clocks and human-readable messages do not affect behaviour. Time-dependent rules are reached through the
+ * move `turn 130000`.
+ */
 const LEFT_OUT = new Set([
   'now',
   'draws',
@@ -20,11 +26,13 @@ const LEFT_OUT = new Set([
   'generation',
 ]);
 
-/** Tokens, UIDs and etcd's IDs, which the simulation makes up. */
+/** Matches the tokens, UIDs and etcd IDs that the simulation generates. */
 const NAMES = /\baa[a-z]{3}\b|\b[0-9a-f]{6,8}\b|\b(?:pod|volume|member|quorum|claim|op|budget|c)-\d+\b|"r-?\d+"/g;
 
 const short = new Map<string, string>();
-/** Replaces a configuration file by its list of members and a hash of the rest, so that a fingerprint needs less text. */
+/**
+ * Reduces a configuration file to its member list and a hash of the rest, which keeps the fingerprint's input small.
+ */
 const shortened = (config: string): string => {
   const known = short.get(config);
   if (known !== undefined) return known;
@@ -50,7 +58,7 @@ const text = (w: Simulation): string => {
         container: {
           running: pod.container.running,
           started: pod.container.id !== undefined,
-          // No rule distinguishes more than three of them.
+          // No rule distinguishes counts above three.
           restarts: Math.min(pod.container.restarts, 3),
           failures: Math.min(pod.container.failures, 3),
           code: pod.container.exit?.code,

@@ -1,4 +1,4 @@
-/** The sweeps of the model. Each is so small that the model can try all or nearly all of its states. */
+/** The model checker's sweeps. Each is small enough that all or nearly all of its states can be explored. */
 import type { Budget, Sweep } from './explorer.ts';
 
 const settled = (replicas: number, how = ''): readonly string[] => [`claim replicas=${replicas}${how}`, 'run'];
@@ -14,7 +14,7 @@ const sweep = (
   { faults = [], edits = [] }: { readonly faults?: readonly string[]; readonly edits?: readonly string[] } = {},
 ): Sweep => ({ name, prelude, budget, faults, edits });
 
-/** The smallest come first. If the time is limited, each sweep gets a share of it. */
+/** Ordered smallest first. Under a time limit, each sweep gets a share of the time. */
 export const sweeps: readonly Sweep[] = [
   sweep(
     'bootstrap of 1',
@@ -24,7 +24,7 @@ export const sweeps: readonly Sweep[] = [
   ),
   sweep('bootstrap of 3', ['claim replicas=3'], { deaths: 1, faults: 1 }, { faults: DATA_FAULTS }),
   sweep(
-    'bootstrap that is resized, with old states',
+    'bootstrap that is resized, with stale reads',
     ['claim replicas=2'],
     { edits: 1, late: 1, deaths: 1 },
     { edits: ['claim replicas=1', 'claim replicas=3'] },
@@ -36,19 +36,19 @@ export const sweeps: readonly Sweep[] = [
     { faults: ['restart %', 'delete pod %', 'fail %'] },
   ),
   sweep(
-    '1 to 2, with deaths',
+    '1 to 2, with crashes',
     settled(1),
     { edits: 1, deaths: 1, faults: 1 },
     { edits: ['claim replicas=2'], faults: [...DATA_FAULTS, ...NODE_FAULTS] },
   ),
   sweep(
-    '1 to 2 and back, with old states',
+    '1 to 2 and back, with stale reads',
     settled(1),
     { edits: 2, late: 1 },
     { edits: ['claim replicas=2', 'claim replicas=1'] },
   ),
   sweep(
-    '3 to 2 to 1, with deaths',
+    '3 to 2 to 1, with crashes',
     settled(3),
     { edits: 2, deaths: 1 },
     { edits: ['claim replicas=2', 'claim replicas=1'] },
@@ -65,9 +65,9 @@ export const sweeps: readonly Sweep[] = [
     { edits: 1, faults: 1 },
     { edits: ['claim replicas=3'], faults: ['restart %', 'lose %'] },
   ),
-  sweep('3 with faults of data', settled(3), { faults: 2, deaths: 1 }, { faults: DATA_FAULTS }),
-  sweep('3 with faults of nodes', settled(3), { faults: 2, jumps: 1 }, { faults: NODE_FAULTS }),
-  sweep('3 with faults of records', settled(3), { faults: 2, deaths: 1 }, { faults: RECORD_FAULTS }),
+  sweep('3 with data faults', settled(3), { faults: 2, deaths: 1 }, { faults: DATA_FAULTS }),
+  sweep('3 with node faults', settled(3), { faults: 2, jumps: 1 }, { faults: NODE_FAULTS }),
+  sweep('3 with record faults', settled(3), { faults: 2, deaths: 1 }, { faults: RECORD_FAULTS }),
   sweep(
     '3 in memory',
     settled(3, ' memory'),
@@ -87,14 +87,14 @@ export const sweeps: readonly Sweep[] = [
     { edits: ['claim version=3.6.16', 'claim template=2', 'claim version=3.5.35'], faults: ['restart %', 'cut %'] },
   ),
   sweep(
-    '3 with old states',
+    '3 with stale reads',
     settled(3),
     { late: 2, edits: 1, faults: 1 },
     { edits: ['claim replicas=2', 'claim template=2'], faults: ['restart %', 'delete pod %'] },
   ),
 ];
 
-/** The sweep that the options of the command line describe. */
+/** Builds the sweep described by the command-line options. */
 export const sweepOf = (size: number, budget: Budget): Sweep =>
   sweep(`${size} members`, settled(size), budget, {
     faults: [...DATA_FAULTS, ...NODE_FAULTS, ...RECORD_FAULTS],

@@ -1,12 +1,12 @@
 import { describe, it } from 'node:test';
 import { explore, WEATHERS } from './explore.ts';
 
-/** Few, so that the unit tests stay fast. `npm run soak -- walks` plays as many as it has time for. */
+/** Kept small so that the unit tests stay fast. `npm run soak -- walks` runs as many seeds as time allows. */
 const SEEDS = 12;
 
 describe('random faults', () => {
   for (const [what, weather] of Object.entries(WEATHERS)) {
-    it(`do not break ${what}, even if the runtime dies between two writes`, () => {
+    it(`do not break ${what}, even if the controller crashes between two writes`, () => {
       for (let seed = 1; seed <= SEEDS; seed += 1) explore(seed, weather);
     });
   }

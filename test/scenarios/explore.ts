@@ -1,6 +1,6 @@
 /**
- * Random faults in random order, while the runtime may die at any write. Then all faults end. The simulated cluster must never reach
- * a forbidden state, and after the faults it must become as the claim asks.
+ * Random walks: injects faults in random order while the controller may crash at any write, and then clears them all.
+ * The simulated cluster must never reach a forbidden state, and must converge on its spec afterwards.
  */
 import type { Observed } from '../../runtime/core/cluster/observed.ts';
 import { classify, isHealthyVoter } from '../../runtime/core/cluster/state.ts';
@@ -41,7 +41,7 @@ const isWell = (w: Simulation): boolean => {
   );
 };
 
-/** All faults. Those that are `gentle` destroy no data. The others happen only to a cluster that can lose a member. */
+/** The faults to inject. Those that can destroy data are injected only if the cluster can tolerate losing a member. */
 const EVENTS: readonly {
   readonly name: string;
   readonly gentle: boolean;
@@ -52,17 +52,17 @@ const EVENTS: readonly {
     gentle: true,
     happen: ({ w, roll }) => {
       if (w.etcdCluster === undefined) return;
-      // A cluster that formed just before an edit of its medium keeps the former one.
+      // A cluster that bootstrapped just before its medium was edited keeps the previous medium.
       const media = [w.etcdCluster.shape.medium, w.quorum?.spec.medium];
       const sizes = media.includes('Memory') ? [1, 3, 5] : [0, 1, 2, 3, 4, 5];
       w.etcdCluster.replicas = pick(roll, sizes) ?? 3;
     },
   },
   {
-    name: 'other medium',
+    name: 'change medium',
     gentle: true,
     happen: ({ w }) => {
-      // The API server refuses this once the claim has a cluster ID.
+      // The API server rejects this edit once the EtcdCluster has a cluster ID.
       if (w.etcdCluster === undefined || w.etcdCluster.clusterID !== undefined || w.etcdCluster.replicas === 0) return;
       const medium = w.etcdCluster.shape.medium === 'Memory' ? '' : 'Memory';
       w.etcdCluster.shape = { ...w.etcdCluster.shape, medium };
@@ -115,21 +115,21 @@ const EVENTS: readonly {
     },
   },
   {
-    name: 'blind to the claim',
+    name: 'EtcdCluster unreadable',
     gentle: true,
     happen: ({ w }) => {
       w.blind.etcdCluster = !w.blind.etcdCluster;
     },
   },
   {
-    name: 'blind to the namespace',
+    name: 'namespace unreadable',
     gentle: true,
     happen: ({ w }) => {
       w.blind.namespace = !w.blind.namespace;
     },
   },
   {
-    name: 'blind to etcd',
+    name: 'etcd unreachable',
     gentle: true,
     happen: ({ w }) => {
       w.blind.etcd = !w.blind.etcd;
@@ -151,7 +151,7 @@ const EVENTS: readonly {
     },
   },
   {
-    name: 'Pods refused',
+    name: 'Pods rejected',
     gentle: true,
     happen: ({ w }) => {
       w.refusing = w.refusing === undefined ? 'exceeded quota' : undefined;
@@ -225,7 +225,7 @@ const EVENTS: readonly {
     gentle: false,
     happen: ({ w, roll }) => {
       const volume = pick(roll, w.volumes);
-      // Before the cluster has formed, the runtime has no cluster ID to compare with.
+      // Before bootstrap, the controller has no cluster ID to compare against.
       if (volume?.memberID === undefined) return;
       restartContainer(w, volume.member);
       foreignDisk(w, volume.member);
@@ -234,9 +234,9 @@ const EVENTS: readonly {
 ];
 
 const LIFE: readonly { readonly name: string; readonly happen: (weather: Weather) => unknown }[] = [
-  { name: 'claim deleted in the background', happen: ({ w }) => deleteEtcdCluster(w, 'background') },
-  { name: 'claim deleted in the foreground', happen: ({ w }) => deleteEtcdCluster(w, 'foreground') },
-  { name: 'claim orphaned', happen: ({ w }) => deleteEtcdCluster(w, 'orphan') },
+  { name: 'EtcdCluster deleted in the background', happen: ({ w }) => deleteEtcdCluster(w, 'background') },
+  { name: 'EtcdCluster deleted in the foreground', happen: ({ w }) => deleteEtcdCluster(w, 'foreground') },
+  { name: 'EtcdCluster orphaned', happen: ({ w }) => deleteEtcdCluster(w, 'orphan') },
   {
     name: 'namespace deleted',
     happen: ({ w }) => {
@@ -244,7 +244,7 @@ const LIFE: readonly { readonly name: string; readonly happen: (weather: Weather
     },
   },
   {
-    name: 'claim applied',
+    name: 'EtcdCluster applied',
     happen: ({ w, roll }) =>
       w.etcdCluster === undefined && !w.namespaceTerminating
         ? applyCluster(w, pick(roll, [1, 3, 5]) ?? 3, { retainFor: pick(roll, RETENTIONS) })
@@ -260,15 +260,18 @@ const calm = (w: Simulation): void => {
   w.blind = { etcdCluster: false, namespace: false, etcd: false };
   for (const pod of w.pods) {
     pod.unreachable = false;
-    // The node returns, or a person declares that it is off.
+    // The node returns, or the user marks it out of service.
     pod.lost = false;
   }
 };
 
-/** Acts as the conditions ask a person to: replaces a member whose data was refused or lost. Returns false if there is none. */
+/**
+ * Takes the manual action that the conditions request: replaces a member whose data was rejected or lost. Returns false
+ * if there is none.
+ */
 const mend = (w: Simulation): boolean => {
   const s = classify(observe(w));
-  // The runtime can replace the only member only after another one has joined. The same holds for a change of one with data in memory.
+  // A single member can be replaced, or updated if it is in-memory, only after another has joined.
   if (w.etcdCluster?.replicas === 1 && s.occupied.length === 1) {
     w.etcdCluster.replicas = 3;
     return true;
@@ -286,13 +289,13 @@ const mend = (w: Simulation): boolean => {
 export const WEATHERS = {
   'clusters on volumes': { memory: false, mortal: false },
   'clusters in memory': { memory: true, mortal: false },
-  'claims on volumes that come and go': { memory: false, mortal: true },
-  'claims in memory that come and go': { memory: true, mortal: true },
-  'clusters on volumes, seen late': { memory: false, mortal: true, slow: true },
-  'clusters in memory, seen late': { memory: true, mortal: true, slow: true },
+  'clusters on volumes that are deleted and reapplied': { memory: false, mortal: true },
+  'clusters in memory that are deleted and reapplied': { memory: true, mortal: true },
+  'clusters on volumes with stale reads': { memory: false, mortal: true, slow: true },
+  'clusters in memory with stale reads': { memory: true, mortal: true, slow: true },
 } as const;
 
-/** How long volumes stay after their claim was deleted. */
+/** How long volumes are retained after their EtcdCluster is deleted. */
 const RETENTIONS = [undefined, '3d', '3d'] as const;
 
 export type Journey = { readonly log: readonly string[]; readonly w: Simulation };
@@ -321,20 +324,20 @@ export const explore = (
       throw error;
     }
   };
-  // Old states, on which slow caches or a former leader of the runtime may still act.
+  // Earlier states, which a stale cache or a previous controller leader may still act on.
   const past: Observed[] = [];
   const step = (life?: number): void =>
     guarded('pass', () => {
       const stale = options.slow === true && roll() < 0.2;
       const observed = observe(w);
-      // Only slow caches need a copy that later changes of the world do not reach. It took a quarter of the time of all walks.
+      // Only stale reads need an isolated copy, and cloning every state would take a quarter of the run time.
       const now = options.slow === true ? structuredClone(observed) : observed;
       past.unshift(now);
       past.splice(6);
       const { decision, fault, died } = pass(w, life, stale ? (pick(roll, past) ?? now) : now);
 
       log[log.length - 1] =
-        `${decision.rule}: ${decision.step.do}${'message' in decision.step ? ` ${decision.step.message}` : ''}${died ? ' (died)' : ''}${fault === undefined ? '' : ` (${fault.message})`} ${decision.sketch}`;
+        `${decision.rule}: ${decision.step.do}${'message' in decision.step ? ` ${decision.step.message}` : ''}${died ? ' (crashed)' : ''}${fault === undefined ? '' : ` (${fault.message})`} ${decision.sketch}`;
     });
 
   for (let i = 0; i < (options.length ?? 120); i += 1) {
@@ -353,7 +356,7 @@ export const explore = (
     }
   }
 
-  guarded('*** calm', () => calm(w));
+  guarded('*** faults cleared', () => calm(w));
   const settle = (): void => {
     guarded('run', () =>
       run(w, {
@@ -374,22 +377,22 @@ export const explore = (
     mend(w);
     i += 1
   ) {
-    log.push('*** mended');
+    log.push('*** manual repair');
     settle();
   }
-  guarded('the end', () => verdict(w, log));
+  guarded('final check', () => verdict(w, log));
   return { log, w };
 };
 
 const verdict = (w: Simulation, log: readonly string[]): void => {
   if (w.etcdCluster === undefined) {
-    // Orphaned objects stay, so that the same claim can take them over.
+    // Orphaned objects remain so that a reapplied EtcdCluster can adopt them.
     if ([...w.members, ...w.pods].some(({ deleting, controllerUID }) => !deleting && controllerUID === undefined))
       return;
-    if (log.includes('*** claim orphaned') && log.some((line) => line.includes('LetGo'))) return;
-    if (w.members.some(({ deleting }) => deleting)) throw new Violation('a member cannot end');
+    if (log.includes('*** EtcdCluster orphaned') && log.some((line) => line.includes('LetGo'))) return;
+    if (w.members.some(({ deleting }) => deleting)) throw new Violation('a member is stuck in deletion');
     if (w.pods.length + w.volumes.length + w.early.length + w.members.length > 0)
-      throw new Violation('something is left behind');
+      throw new Violation('objects remain after deletion');
     return;
   }
   const { step, sketch, clusterState } = plan(observe(w));
@@ -401,15 +404,15 @@ const verdict = (w: Simulation, log: readonly string[]): void => {
     return;
   }
   const serving = clusterState.occupied.filter((slot) => slot.serving).length;
-  // A member that was already removed when its claim was orphaned belongs to no claim, and no claim composes it again.
+  // A member that was already removed when its EtcdCluster was orphaned has no owner and is never composed again.
   const kept = w.members.filter(
     ({ controllerUID, status }) => controllerUID !== undefined || status.phase !== 'Removed',
   );
   if (step.do !== 'Settled' || serving !== replicas || kept.length !== replicas) {
     throw new Violation(
-      `does not settle: ${'message' in step ? step.message : step.do} ${sketch}, ${w.members.length} members`,
+      `does not converge: ${'message' in step ? step.message : step.do} ${sketch}, ${w.members.length} members`,
     );
   }
   const phase = w.quorum?.status.phase;
-  if (phase !== 'Running') throw new Violation(`settled, and its phase is ${phase}`);
+  if (phase !== 'Running') throw new Violation(`converged, but the phase is ${phase}`);
 };

@@ -1,16 +1,20 @@
 /**
- * Turns a short description of a cluster into the value that the planner gets. Each line has one fact. If a fact is missing, the
- * usual one holds: the namespace and the claim exist, and no operation is in flight.
+ * Parses a short description of a cluster into the planner's input. Each line states one fact. By default, the
+ * namespace and the EtcdCluster exist and no operation is in progress.
  *
  *     formed c1
  *     want 3
  *     list 0-aaaaa=a1 1-bbbbb=b1 2-ccccc=c2/learner
  *     slot 0 inc=aaaaa id=a1 phase=Voter | pod aaaaa running ready voter proven locked | volume aaaaa id=a1 floor=7 | answers c1/a1@9 leader=a1
  *
- * `space 15/3/16` after an answer is a file of 15 MiB with 3 in use and a quota of 16, `hash 7/9/1` hash 7 at revision 9, compacted at 1.
- * `defrag nightly all left=demo-1 work=demo-2/16` is an EtcdDefrag that has begun, with a member at work whose file had 16 MiB.
- * `other=ErrImagePull` or `other=30` on a Pod is a container beside etcd that waits for this reason, or has run so long, and is not ready.
- * The line of a slot begins with the facts of its EtcdMember. Then come its Pods and volumes. `answers` belongs to the Pod before it.
+ * - A `slot` line starts with the EtcdMember, followed by its Pods and volumes. `answers` is the etcd status of the
+ *   preceding Pod.
+ * - After `answers`, `space 15/3/16` is a 15 MiB database with 3 MiB in use and a 16 MiB quota, and `hash 7/9/1` is
+ *   hash 7 at revision 9, compacted at revision 1.
+ * - `defrag nightly all left=demo-1 work=demo-2/16` is a running EtcdDefrag with demo-1 pending and demo-2, whose
+ *   database was 16 MiB, in progress.
+ * - On a Pod, `other=ErrImagePull` or `other=30` is an unready sidecar that is waiting for that reason or has run for
+ *   that many seconds.
  */
 
 import type { EtcdDefragMember } from '../../api/generated/etcddefrag.gen.ts';
@@ -35,7 +39,7 @@ import type { EtcdMemberStatus as EtcdAnswer, EtcdMember } from '../../runtime/p
 export const CLUSTER = 'demo';
 export const NAMESPACE = 'team-a';
 const CLUSTER_UID = 'claim-1';
-/** The time at which all stories begin. */
+/** The start time of every scenario. */
 export const START = Date.UTC(2026, 0, 1);
 
 export type Shape = {
@@ -44,9 +48,9 @@ export type Shape = {
   readonly retention: 'Delete' | 'Retain';
   readonly retainFor: string | undefined;
   readonly options: EtcdMemberSpec['options'];
-  /** Stands for the whole Pod template. */
+  /** Stands in for the entire Pod template. */
   readonly template: string;
-  /** The value of a label that the claim gives to all Pods and volumes. */
+  /** The value of a label that the spec sets on all Pods and volumes. */
   readonly label: string | undefined;
 };
 
@@ -77,7 +81,7 @@ export const memberSpec = (shape: Shape): EtcdMemberSpec => ({
     : { volumeClaimTemplate: { metadata: metadataOf(shape), spec: { accessModes: ['ReadWriteOnce'] } } }),
 });
 
-/** Stands for the real hash, which is SHA-256. */
+/** A readable substitute for the real SHA-256 hash. */
 export const restartHash = ({ version, template, options, medium }: Shape): string =>
   `${version}/${template}${medium}/${JSON.stringify(options ?? {})}`;
 export const templateHash = (shape: Shape): string => `${restartHash(shape)}/${shape.label ?? ''}`;
@@ -121,10 +125,13 @@ export const answer = (of: {
   errors: [],
 });
 
-/** Placeholders for a Pod's configuration. The file itself depends on the whole description, so `withConfigs` writes it last. */
+/**
+ * Placeholders for a Pod's configuration, which depends on the entire description and is filled in last by
+ * {@link withConfigs}.
+ */
 const PENDING = { locked: '<locked>', new: '<new>', joining: '<joining>', edited: '<edited>' } as const;
 
-/** Gives each Pod the configuration that the real code writes. The tests beside that code check what is in it. */
+/** Gives each Pod the configuration that the production code generates. That code's own tests check the contents. */
 const withConfigs = (observed: Observed): Observed => {
   const clusterState = classify(observed);
   const written = (member: ObservedMember, pod: ObservedPod): string | undefined => {
@@ -152,7 +159,7 @@ const withConfigs = (observed: Observed): Observed => {
 
 type Words = Map<string, string>;
 
-/** Reads `a b=c` as the flag `a` and the value `c` of `b`. */
+/** Parses `a b=c` as the flag `a` and the key `b` with the value `c`. */
 const wordsOf = (text: string): Words =>
   new Map(
     (text.match(/(?:[^\s"]|"[^"]*")+/g) ?? []).map((word): [string, string] => {
@@ -165,7 +172,7 @@ const refuse = (line: string, why: string): never => {
   throw new Error(`scenario: ${why} in line "${line}"`);
 };
 
-/** Reads `ready`, `cordoned`, `gone`, `off`, or the seconds for which the node has been away. */
+/** Parses `ready`, `cordoned`, `gone`, `off`, or the number of seconds for which the node has not been ready. */
 const nodeState = (word: string): ObservedNode =>
   word === 'ready' || word === 'gone'
     ? { is: word }
@@ -175,7 +182,7 @@ const nodeState = (word: string): ObservedNode =>
         ? { is: 'outOfService' }
         : { is: 'notReady', since: START - Number(word) * 1_000 };
 
-/** `state` is a reason for which the kubelet lets it wait, or the seconds for which it has run. */
+/** `state` is either the container's waiting reason or the number of seconds for which it has run. */
 const otherContainer = (state: string): ObservedPod['unreadyOther'] => {
   const runs = /^\d+$/.test(state);
   const crashes = state === 'CrashLoopBackOff';
@@ -277,7 +284,7 @@ const observedVolume = (member: string, text: string, shape: Shape): ObservedVol
 
 const MIB = 1n << 20n;
 
-/** Each member that answers reports all alarms of the cluster. */
+/** Every member that responds reports all of the cluster's alarms. */
 const withAlarms = (members: readonly ObservedMember[], errors: readonly string[]): ObservedMember[] =>
   members.map((member) => ({
     ...member,
@@ -300,7 +307,7 @@ const observedSlot = (line: string, shape: Shape): ObservedMember => {
     if (part.startsWith('pod ')) pods.push(observedPod(name, part, shape));
     else if (part.startsWith('volume ')) volumes.push(observedVolume(name, part, shape));
     else if (part.startsWith('space ') || part.startsWith('hash ')) {
-      const pod = pods.pop() ?? refuse(line, 'an answer without a Pod');
+      const pod = pods.pop() ?? refuse(line, '"space" or "hash" without a Pod');
       const [a = '', b = '', c = ''] = (part.split(' ')[1] ?? '').split('/');
       pods.push(
         part.startsWith('hash ')
@@ -308,7 +315,7 @@ const observedSlot = (line: string, shape: Shape): ObservedMember => {
               ...pod,
               hash:
                 a === 'unknown'
-                  ? unknown('it does not answer')
+                  ? unknown('it does not respond')
                   : known({ hash: Number(a), hashRevision: BigInt(b), compactRevision: BigInt(c) }),
             }
           : pod.etcd.known
@@ -321,11 +328,11 @@ const observedSlot = (line: string, shape: Shape): ObservedMember => {
                   dbSizeQuota: BigInt(c) * MIB,
                 }),
               }
-            : refuse(line, 'space of a member that does not answer'),
+            : refuse(line, '"space" for a member that does not respond'),
       );
     } else {
-      const said = ANSWER.exec(part) ?? refuse(line, `"${part}" is no Pod, volume or answer`);
-      const pod = pods.pop() ?? refuse(line, 'an answer without a Pod');
+      const said = ANSWER.exec(part) ?? refuse(line, `"${part}" is not a Pod, volume or response`);
+      const pod = pods.pop() ?? refuse(line, 'a response without a Pod');
       pods.push({
         ...pod,
         etcd: known(
@@ -383,7 +390,7 @@ const observedSlot = (line: string, shape: Shape): ObservedMember => {
   };
 };
 
-/** Reads an entry of etcd's member list, such as `0-aaaaa=a1/learner/unstarted`. */
+/** Parses an entry of etcd's member list, such as `0-aaaaa=a1/learner/unstarted`. */
 const observedEntry = (word: string): EtcdMember => {
   const [left = '', right = ''] = word.split('=');
   const [id = '', ...flags] = right.split('/');
@@ -425,7 +432,7 @@ const observedDefrag = (name: string, words: ReadonlyMap<string, string>): Obser
   };
 };
 
-/** Reads the notation above and returns the value that the planner gets. */
+/** Parses the notation described at the top of this file into the planner's input. */
 export const parseObserved = (notation: string): Observed => {
   let shape = SHAPE;
   let replicas = 3;
@@ -442,7 +449,7 @@ export const parseObserved = (notation: string): Observed => {
     members: [],
     foreign: [],
     budget: undefined,
-    membership: unknown('no member answers that knows of a leader'),
+    membership: unknown('no reachable member has a leader'),
   };
   const slots: string[] = [];
   const alarms: string[] = [];
@@ -588,7 +595,7 @@ export const parseObserved = (notation: string): Observed => {
         slots.push(line);
         break;
       default:
-        refuse(line, 'unknown word');
+        refuse(line, 'unknown keyword');
     }
   }
   return withConfigs({

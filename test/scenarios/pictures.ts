@@ -1,7 +1,7 @@
 /**
- * Random descriptions of a cluster in the notation of world.ts, so that a counterexample can be read and pasted into a scenario.
- * Most facts in them are consistent, so that all rules are reached. The others contradict each other in all ways that the notation
- * allows.
+ * Generates random cluster descriptions in the notation of notation.ts, so that a counterexample is readable and can be
+ * pasted into a scenario. Most facts are consistent so that every rule is reached, and the rest contradict each other
+ * in every way that the notation allows.
  */
 import fc from 'fast-check';
 

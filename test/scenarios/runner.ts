@@ -1,17 +1,17 @@
 /**
- * Reads and plays a scenario file. Each part of it has a command, its input lines if there are any, `----`, and the result.
+ * Parses and runs a scenario file. Each entry has a command, optional input lines, `----`, and the expected result.
  *
- *     # Three members from nothing.
+ *     # Bootstraps three members.
  *     claim replicas=3
  *     ----
  *     ok
  *
  *     pass
  *     ----
- *     record: Wait Creating: the EtcdQuorum is missing; Crossplane makes it again
+ *     adoptRecords: Wait Creating: the EtcdQuorum is missing; waiting for Crossplane to recreate it
  *
- * The commands of a file act on one simulated cluster, one after the other. `begin` makes a new one. Only `see` does not use it:
- * its input describes a cluster (see world.ts), and the result has the planner's answer and the reported status.
+ * The commands in a file run in order against one simulated cluster, which `begin` resets. The exception is `see`,
+ * whose input describes a cluster (see notation.ts) and whose result is the planner's decision and the reported status.
  */
 import { ordinalOf, peerURL } from '../../api/names.ts';
 import { present } from '../../api/present.ts';
@@ -49,7 +49,7 @@ import {
 
 export type Chapter = { readonly before: string; readonly directive: string; readonly expected: string };
 
-/** Comments and blank lines belong to the command below them, so that a rewritten file keeps them. */
+/** Comments and blank lines are attached to the following command so that they survive when the file is rewritten. */
 const chaptersOf = (text: string): { readonly chapters: readonly Chapter[]; readonly after: string } => {
   const chapters: Chapter[] = [];
   let before = '';
@@ -82,10 +82,10 @@ const keptFor = (retain: Retention | undefined): string =>
   retain === undefined
     ? ''
     : retain.until === undefined
-      ? ' (kept)'
-      : ` (kept until ${new Date(retain.until).toISOString().slice(0, 16)})`;
+      ? ' (retained)'
+      : ` (retained until ${new Date(retain.until).toISOString().slice(0, 16)})`;
 
-/** A step in one line, without the details that only its execution needs. */
+/** Describes a step in one line, omitting details that only matter for executing it. */
 export const told = (step: Step): string => {
   switch (step.do) {
     case 'Wait':
@@ -121,7 +121,7 @@ export const told = (step: Step): string => {
     case 'StopWrongData':
       return `StopWrongData ${step.pod.name} (${step.reason}): ${step.why}`;
     case 'SetBudget':
-      return `SetBudget ${step.minAvailable ?? 'none'}${step.alwaysEvictUnhealthy ? ', the unhealthy may go' : ''}`;
+      return `SetBudget ${step.minAvailable ?? 'none'}${step.alwaysEvictUnhealthy ? ', unhealthy Pods may be evicted' : ''}`;
     case 'BeginOperation':
       return `BeginOperation ${step.kind} ${step.target}: ${step.why}`;
     case 'MakeVolumeEarly':
@@ -143,7 +143,7 @@ export const told = (step: Step): string => {
       return `Retire ${step.pods
         .map(({ name }) => `Pod ${name}`)
         .concat(step.volumes.map(({ name }) => `volume ${name}`))
-        .join(', ')}${step.keep === true ? ' (let go, not deleted)' : ''}`;
+        .join(', ')}${step.keep === true ? ' (released, not deleted)' : ''}`;
     case 'Defragment':
       return `Defragment ${step.target}: ${step.why}`;
     case 'RecordDefrag':
@@ -155,8 +155,8 @@ export const told = (step: Step): string => {
     case 'EndOperation':
       return [
         `EndOperation ${step.kind} ${step.target}: ${step.outcome}`,
-        ...step.pods.map(({ name }) => `Pod ${name} goes`),
-        ...step.volumes.map(({ name }) => `volume ${name} goes`),
+        ...step.pods.map(({ name }) => `delete Pod ${name}`),
+        ...step.volumes.map(({ name }) => `delete volume ${name}`),
         ...(step.next === undefined ? [] : [told(step.next)]),
       ].join('; ');
     case 'WriteMetadata':
@@ -167,7 +167,7 @@ export const told = (step: Step): string => {
     case 'GrowVolumes':
       return `GrowVolumes ${step.volumes.map(({ name, size }) => `${name} to ${size}`).join(', ')}`;
     case 'BeginRecovery':
-      return `BeginRecovery ${step.stored === undefined ? 'from' : 'on'} ${step.target} (${step.source} at ${step.revision}), giving up ${step.clusterID}`;
+      return `BeginRecovery ${step.stored === undefined ? 'from' : 'on'} ${step.target} (${step.source} at ${step.revision}), abandoning ${step.clusterID}`;
     case 'Fence':
       return `Fence ${names(step.pods)}: ${step.why}`;
     case 'AdvanceRecovery':
@@ -253,7 +253,10 @@ export const line = (decision: Decision, fault: Cause | undefined): string =>
 const conditionsOf = (conditions: readonly { type: string; status: string; reason: string }[] | undefined): string =>
   (conditions ?? []).map(({ type, status, reason }) => `${type}=${status}(${reason})`).join(' ');
 
-/** What the planner answers to the described cluster: rule, step, veto if there is one, and the status that it would report. */
+/**
+ * Runs the planner on the described cluster and formats the rule, the step, any invariant violation and the resulting
+ * status.
+ */
 const answerTo = (notation: string): string => {
   const decision = plan(parseObserved(notation));
   const { clusterState } = decision;
@@ -268,12 +271,12 @@ const answerTo = (notation: string): string => {
       : [`quorum ${quorum?.phase} ${quorum?.members} ${conditionsOf(quorum?.conditions)}`]),
     ...clusterState.slots.map((slot) => {
       const { phase, reason, message } = memberReport(clusterState, slot);
-      return `${slot.member.name} ${phase} ${reason}: ${message}${memberStatus(clusterState, slot) === undefined ? ' (not worth a write)' : ''}`;
+      return `${slot.member.name} ${phase} ${reason}: ${message}${memberStatus(clusterState, slot) === undefined ? ' (no status write)' : ''}`;
     }),
   ].join('\n');
 };
 
-/** The simulated cluster in a few lines. */
+/** Summarizes the simulated cluster in a few lines. */
 const show = (w: Simulation): string => {
   const quorum = w.quorum?.status;
   return [
@@ -290,13 +293,13 @@ const show = (w: Simulation): string => {
     }),
     ...w.pods.map((pod) => {
       const disk = diskOf(w, pod);
-      return `pod ${pod.name}${pod.deleting ? ' (deleting)' : ''} ${pod.container.running ? 'runs' : 'does not run'}${disk === undefined ? '' : ` as ${disk.clusterID}/${disk.memberID}`}${pod.voterRole ? ', open to clients' : ''}`;
+      return `pod ${pod.name}${pod.deleting ? ' (deleting)' : ''} ${pod.container.running ? 'running' : 'not running'}${disk === undefined ? '' : ` as ${disk.clusterID}/${disk.memberID}`}${pod.voterRole ? ', open to clients' : ''}`;
     }),
     ...w.volumes.map(
       (volume) =>
         `volume ${volume.name}${volume.deleting ? ' (deleting)' : ''}${volume.disk === undefined ? ' empty' : ''}`,
     ),
-    ...w.retained.map((volume) => `kept volume ${volume.name}`),
+    ...w.retained.map((volume) => `retained volume ${volume.name}`),
     ...(w.budget === undefined ? [] : [`budget ${w.budget.minAvailable}`]),
     ...(quorum?.survivors ?? []).map(
       ({ member, revision, source }) => `survivor ${member} at ${revision} by ${source}`,
@@ -323,7 +326,7 @@ const shapeOf = (words: ReadonlyMap<string, string>): Partial<Shape> => ({
   ...(words.has('snapshotCount') ? { options: { snapshotCount: Number(words.get('snapshotCount')) } } : {}),
 });
 
-/** Objects with the names that the Go operator of this API gives. */
+/** Objects named the way cozystack/etcd-operator names them. */
 const madeByAnother: ObservedForeign[] = ['bq7zk', 'x7k2p'].flatMap((token) => {
   const common = { slot: undefined };
   return [
@@ -332,13 +335,13 @@ const madeByAnother: ObservedForeign[] = ['bq7zk', 'x7k2p'].flatMap((token) => {
   ];
 });
 
-/** Objects that our operator made, and whose EtcdMember is gone. */
+/** Objects that this operator created and whose EtcdMember is gone. */
 const leftIn = (slot: string): ObservedForeign[] =>
   (['Pod', 'volume'] as const).map((kind) => ({ kind, name: `${slot}-aaaaa`, slot, serving: true }));
 
 const MAX_RUN_STEPS = 400;
 
-/** Plays one command on the simulated cluster and returns the result. */
+/** Runs one command against the simulated cluster and returns its output. */
 export const play = (w: Simulation, directive: string): string => {
   const [head = '', ...input] = directive.split('\n');
   const parts = head.match(/(?:[^\s"]|"[^"]*")+/g) ?? [];
@@ -359,7 +362,7 @@ export const play = (w: Simulation, directive: string): string => {
     case 'claim': {
       const edited = w.etcdCluster !== undefined;
       applyCluster(w, Number(words.get('replicas') ?? w.etcdCluster?.replicas ?? 3), shapeOf(words));
-      // Crossplane carries out an edit at once, because the stories are not about the time that it needs.
+      // Crossplane applies an edit immediately, because the scenarios do not test its latency.
       if (edited) turnCrossplane(w);
       return 'ok';
     }
@@ -377,11 +380,11 @@ export const play = (w: Simulation, directive: string): string => {
     }
     case 'die': {
       const { decision, died } = pass(w, Number(words.get('after')));
-      return `${line(decision, undefined)}${died ? ' (the controller dies)' : ''}`;
+      return `${line(decision, undefined)}${died ? ' (the controller crashes)' : ''}`;
     }
     case 'remember':
       w.view = structuredClone(observe(w));
-      // A later `pass late` acts on this old state, as a second process of the runtime would.
+      // A later `pass late` acts on this stale state, as a second controller process would.
       w.slow = true;
       return 'ok';
     case 'forget':
@@ -491,14 +494,14 @@ export const play = (w: Simulation, directive: string): string => {
       else if (first === 'unschedulable') w.unschedulable = said;
       else if (first === 'unprovisioned') w.unprovisioned = said;
       else if (first === 'image') w.imageTrouble = said;
-      else throw new Error(`scenario: no such trouble as "${first}"`);
+      else throw new Error(`scenario: unknown kind of trouble "${first}"`);
       return 'ok';
     }
     case 'blind':
       w.blind = { etcdCluster: words.has('claim'), namespace: words.has('namespace'), etcd: words.has('etcd') };
       return 'ok';
     case 'consent': {
-      if (w.etcdCluster === undefined) return 'no claim';
+      if (w.etcdCluster === undefined) return 'no EtcdCluster';
       const clusterID = words.get('cluster') ?? w.quorum?.status.clusterID ?? '';
       const named = first === 'snapshot' ? { snapshot: second } : { survivor: first };
       w.etcdCluster.recovery = first === 'off' ? undefined : { ...named, clusterID, acceptDataLoss: true };
@@ -517,7 +520,7 @@ export const play = (w: Simulation, directive: string): string => {
       else startOldCluster(w, Number(first), words.get('version') ?? '3.6.16');
       return 'ok';
     case 'takeover': {
-      if (w.etcdCluster === undefined) return 'no claim';
+      if (w.etcdCluster === undefined) return 'no EtcdCluster';
       const clusterID = words.get('consent') || (words.has('consent') ? w.etcd[0]?.id : undefined);
       w.etcdCluster.takeover = words.has('off')
         ? undefined
@@ -552,7 +555,7 @@ export const play = (w: Simulation, directive: string): string => {
       w.composing = first === 'on';
       return 'ok';
     default:
-      throw new Error(`scenario: no such command as "${command}"`);
+      throw new Error(`scenario: unknown command "${command}"`);
   }
 };
 
@@ -585,11 +588,11 @@ const destroy = (w: Simulation, what: string, which: string): string => {
     case 'volume':
       return mark(volumeOf(w, which));
     default:
-      throw new Error(`scenario: nothing like "${what}" can be deleted`);
+      throw new Error(`scenario: cannot delete unknown kind "${what}"`);
   }
 };
 
-/** Plays a whole file. `actual` is the text that the file would have with today's results. */
+/** Runs an entire scenario file. `actual` is the file's text with the current results. */
 export const playAll = (
   text: string,
 ): { readonly actual: string; readonly chapters: readonly (Chapter & { readonly actual: string })[] } => {
@@ -600,7 +603,7 @@ export const playAll = (
   return { actual: `${actual}${after}`, chapters: played };
 };
 
-/** The planner's decision after each command of a file, for tests of what is derived from it. */
+/** Returns the planner's decision after each command in a file, for testing code that consumes decisions. */
 export const decisionsIn = (text: string): { readonly directive: string; readonly decision: Decision }[] => {
   const w = emptySimulation();
   return chaptersOf(text).chapters.map(({ directive }) => {

@@ -1,6 +1,6 @@
 /**
- * Plays the stories in the text files of this folder. `UPDATE_SCENARIOS=1 node --test test/scenarios/scenarios.test.ts` writes
- * today's results into them. Read the diff then, and commit it only if you understand each line.
+ * Runs the scenarios in this directory's text files. `UPDATE_SCENARIOS=1 node --test test/scenarios/scenarios.test.ts`
+ * rewrites them with the current results. Review the diff, and commit it only if you understand every line.
  */
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
@@ -13,9 +13,9 @@ const rewriting = process.env.UPDATE_SCENARIOS === '1';
 
 describe('scenarios', () => {
   const files = readdirSync(folder).filter((name) => name.endsWith('.txt'));
-  assert.ok(files.length > 0, `${folder} has no stories`);
+  assert.ok(files.length > 0, `${folder} has no scenarios`);
   for (const file of files) {
-    it(`has the results that ${file} lists`, () => {
+    it(`produces the results in ${file}`, () => {
       const path = join(folder, file);
       const text = readFileSync(path, 'utf8');
       const { actual, chapters } = playAll(text);
@@ -26,7 +26,7 @@ describe('scenarios', () => {
       }
       for (const { directive, actual: answer, expected } of chapters)
         assert.equal(answer, expected, `after: ${directive}`);
-      assert.equal(actual, text, `${file} has another form than UPDATE_SCENARIOS=1 would give it`);
+      assert.equal(actual, text, `${file} is not formatted as UPDATE_SCENARIOS=1 would write it`);
     });
   }
 });

@@ -1,9 +1,10 @@
 /**
- * Simulates a small cluster for the planner: an API server without latency, kubelets, Crossplane with our function, and etcd.
- * Of etcd it has only what the planner depends on: on which data each member starts, which members are listed, and which one leads.
+ * Simulates a small cluster for the planner: an API server without latency, kubelets, Crossplane with our function, and
+ * etcd. The etcd model covers only what the planner depends on: the data that each member starts with, the member list
+ * and the leader.
  *
- * The planner and the reports are the real ones. The steps are simulated here, one effect after the other, so that the runtime can
- * die between any two. After each effect, `check` looks for states that must never exist.
+ * The planner and the status reporting are the production code. Steps are simulated one effect at a time so that the
+ * controller can crash between any two, and {@link check} tests for forbidden states after each effect.
  */
 
 import type {
@@ -70,7 +71,7 @@ import {
   templateHash,
 } from './notation.ts';
 
-/** etcd's data. Each incarnation of a member has a directory of its own. */
+/** etcd's data. Each incarnation of a member has its own directory. */
 export type Disk = { directory: string; clusterID: string; memberID: string; revision: bigint };
 
 type Exit = { code: number; message: string };
@@ -98,24 +99,24 @@ export type SimPod = {
     id: string | undefined;
     running: boolean;
     restarts: number;
-    /** How often it ended in a row. The kubelet's back-off grows with this number. */
+    /** The number of consecutive exits, which determines the kubelet's back-off. */
     failures: number;
     startedAt: number | undefined;
     exit: Exit | undefined;
   };
-  /** The Pod's node is gone. The Pod object stays, and etcd does not answer. */
+  /** The Pod's node is lost. The Pod object remains, and etcd does not respond. */
   lost: boolean;
-  /** etcd runs, but the runtime cannot reach it. */
+  /** etcd is running, but the controller cannot reach it. */
   unreachable: boolean;
-  /** etcd runs, but no other member can reach it: a partition that cuts off one member. */
+  /** etcd is running, but is partitioned from the other members. */
   cut?: boolean;
-  /** etcd runs, but does not get what the other members write. */
+  /** etcd is running, but does not receive the other members' writes. */
   lagging?: boolean;
-  /** Only for a Pod that fills the volume of a member with copied data. Such a Pod is no member. */
+  /** Set only for a seed Pod, which fills a member's volume and is not itself a member. */
   seed: { source: string; to: string; token: string; bump: string; done: boolean } | undefined;
-  /** Its container has restarted and has not seen a leader since. etcd then does not answer on its client port. */
+  /** The container has restarted and has not seen a leader since, so etcd does not respond on its client port. */
   mute: boolean;
-  /** It got its data as a snapshot, and etcd's log has had no entry since. etcd then does not answer on its client port. */
+  /** The member received a Raft snapshot and no log entry has followed, so etcd does not respond on its client port. */
   awaitsEntry: boolean;
 };
 
@@ -150,16 +151,16 @@ export type SimMember = {
   status: EtcdMemberStatus;
 };
 
-/** What the members of one etcd cluster know about it. */
+/** The state shared by the members of one etcd cluster. */
 export type SimEtcd = {
   id: string;
   members: EtcdMember[];
   revision: bigint;
   leader: string | undefined;
   foreign: boolean;
-  /** The minor version for which its data is written. */
+  /** The minor version of the data format. */
   minor: number;
-  /** The lower minor version for which etcd has to rewrite its data. */
+  /** The minor version that a downgrade in progress targets. */
   downgradeTo: number | undefined;
   served: boolean;
 };
@@ -183,7 +184,7 @@ export type Simulation = {
   quorum:
     | {
         uid: string;
-        /** Rises with each change of status or spec, as a resource version does. */
+        /** Increases with every change to the status or spec, like a resourceVersion. */
         version: number;
         generation: number;
         controllerUID: string | undefined;
@@ -194,51 +195,57 @@ export type Simulation = {
   members: SimMember[];
   pods: SimPod[];
   volumes: SimVolume[];
-  /** Volumes that were made before their members. They are bound without a placeholder here. */
+  /** Volumes provisioned ahead of their members. The simulation binds them without a placeholder Pod. */
   early: (SimVolume & { madeWith: string | undefined })[];
-  /** Volumes that outlived their cluster. They belong to no member any more. */
+  /** Volumes that outlived their cluster and no longer belong to a member. */
   retained: (SimVolume & { until: number | undefined; of: RetainedMember | undefined })[];
   budget:
     | { uid: string; minAvailable: number; controllerUID: string | undefined; alwaysEvictUnhealthy: boolean }
     | undefined;
   etcd: SimEtcd[];
-  /** Whether Crossplane runs. */
+  /** Whether Crossplane is running. */
   composing: boolean;
-  /** The API server refuses Pods with this message. */
+  /** If set, the API server rejects Pods with this message. */
   refusing: string | undefined;
   unschedulable: string | undefined;
   unprovisioned: string | undefined;
   imageTrouble: string | undefined;
-  /** What the runtime cannot read at present. */
+  /** What the controller currently cannot read. */
   blind: { etcdCluster: boolean; namespace: boolean; etcd: boolean };
   writes: { member: Record<string, number>; quorum: number; budget: number };
-  /** The highest revision that the runtime has seen of each volume's member. It is in the runtime's memory, so lost when it dies. */
+  /**
+   * The highest revision observed for each volume's member. It is held in the controller's memory, and so is lost in a
+   * crash.
+   */
   revisions: Record<string, bigint>;
-  /** The runtime may see old states, so two of its processes may act at once. Two attempts may then meet, but two clusters never serve. */
+  /**
+   * Allows stale reads, as when two controller processes act at once. Bootstrap attempts may then overlap, but two
+   * clusters must never serve.
+   */
   slow: boolean;
-  /** An old state that slow caches still show, or that a former leader of the runtime still believes. */
+  /** A stale state, as seen by a lagging cache or a previous controller leader. */
   view?: Observed | undefined;
-  /** IDs of the clusters that accepted writes of clients under the present claim. */
+  /** IDs of the clusters that have accepted client writes under the current EtcdCluster. */
   served: string[];
-  /** IDs of the clusters that a person gave up. */
+  /** IDs of the clusters that the user abandoned in a recovery. */
   givenUp: string[];
-  /** Whether claims name a snapshot to begin with. */
+  /** Whether EtcdClusters bootstrap from a snapshot. */
   restoring: boolean;
   /** Snapshots that were taken of the simulated clusters. */
   stored: { name: string; clusterID: string; revision: string; takenAt: string }[];
-  /** Pods that fill a volume fail with this message. */
+  /** If set, seed Pods fail with this message. */
   seedTrouble: string | undefined;
-  /** Under this name a process answers, although there is no such Pod. */
+  /** A name at which a process responds even though no such Pod exists. */
   answering: string | undefined;
-  /** No client writes, and etcd's log is so long that a new member gets a snapshot. */
+  /** No clients are writing, and the Raft log is long enough that a new member receives a snapshot. */
   quiet: boolean;
   /** Pods and volumes of another operator. */
   foreign: ObservedForeign[];
-  /** Names of the Pods of a cluster that ran before, and that a claim can take over. */
+  /** The Pod names of an existing cluster that an EtcdCluster can take over. */
   old: string[];
 };
 
-/** The simulated cluster is in a state that must never exist. */
+/** The simulated cluster has reached a forbidden state. */
 export class Violation extends Error {
   override readonly name = 'Violation';
 }
@@ -281,7 +288,7 @@ const draw = (w: Simulation, kind: string): string => {
   return `${kind}-${w.draws}`;
 };
 
-/** Five letters that were not used before. */
+/** Returns a unique five-letter token. */
 const drawToken = (w: Simulation): string => {
   w.draws += 1;
   let rest = w.draws;
@@ -293,7 +300,7 @@ const drawToken = (w: Simulation): string => {
   return token;
 };
 
-/** Stands for etcd's hashes, which are longer. */
+/** A shorter substitute for etcd's hashes. */
 const hash = (text: string): string => {
   let value = 0x811c9dc5;
   for (const character of text) value = Math.imul(value ^ character.charCodeAt(0), 0x01000193) >>> 0;
@@ -341,7 +348,7 @@ export const hasQuorum = (w: Simulation, etcd: SimEtcd): boolean => {
   return voters.length > 0 && voters.filter(({ id }) => alive.has(id)).length > voters.length / 2;
 };
 
-/** Starts etcd in its container. Returns how it ended, or undefined if it runs. */
+/** Starts etcd in its container. Returns its exit status, or undefined if it keeps running. */
 const startEtcd = (w: Simulation, pod: SimPod): Exit | undefined => {
   const { config } = pod;
   const peers = peersOf(config);
@@ -389,7 +396,7 @@ const startEtcd = (w: Simulation, pod: SimPod): Exit | undefined => {
       };
       w.etcd.push(etcd);
     } else if (etcd.served && etcd.members.some(({ id, clientURLs }) => id === memberID && clientURLs.length > 0)) {
-      throw new Violation(`${pod.name}: a member that has served starts anew on an empty disk`);
+      throw new Violation(`${pod.name}: a member that has served clients bootstraps again on an empty disk`);
     }
     setDisk(w, pod, { directory: pod.name, clusterID, memberID, revision: 1n });
     return undefined;
@@ -416,19 +423,19 @@ const startEtcd = (w: Simulation, pod: SimPod): Exit | undefined => {
     };
   }
   if (!entry.isLearner && entry.clientURLs.length > 0) {
-    throw new Violation(`${pod.name}: a voter starts on an empty disk and has forgotten what it promised`);
+    throw new Violation(`${pod.name}: a voter starts on an empty disk and has lost its Raft state`);
   }
   setDisk(w, pod, { directory: pod.name, clusterID: home.id, memberID: entry.id, revision: 1n });
   pod.awaitsEntry = w.quiet;
   return undefined;
 };
 
-/** Adds an entry to etcd's log, which all running members get. */
+/** Appends a Raft log entry, which all running members receive. */
 const appendEntry = (w: Simulation, etcd: SimEtcd): void => {
   for (const { pod } of runningMembers(w, etcd)) pod.awaitsEntry = false;
 };
 
-/** Simulates elections, replication, readiness and the writes of clients. */
+/** Simulates elections, replication, readiness and client writes. */
 export const turnEtcd = (w: Simulation): void => {
   for (const etcd of w.etcd) {
     const present = runningMembers(w, etcd);
@@ -440,7 +447,7 @@ export const turnEtcd = (w: Simulation): void => {
       }
     }
     const minors = present.map(({ pod }) => minorNumber(pod.version));
-    // etcd decides on its cluster version only while all members run.
+    // etcd updates its cluster version only while all members are running.
     if (minors.length === etcd.members.length) {
       if (etcd.downgradeTo !== undefined && minors.every((minor) => minor <= (etcd.downgradeTo ?? 0))) {
         etcd.downgradeTo = undefined;
@@ -453,7 +460,7 @@ export const turnEtcd = (w: Simulation): void => {
     }
     const alive = present.filter(({ disk }) => votersOf(etcd).some(({ id }) => id === disk.memberID));
     if (!alive.some(({ disk }) => disk.memberID === etcd.leader)) {
-      // etcd elects a member with the newest data that is left. Newer revisions are lost, even if clients have seen them.
+      // etcd elects a member with the newest remaining data. Later revisions are lost even if clients have seen them.
       const [newest = 0n] = alive.map(({ disk }) => disk.revision).toSorted((a, b) => Number(b - a));
       const able = alive.filter(({ disk }) => disk.revision === newest);
       etcd.leader = able.map(({ disk }) => disk.memberID).toSorted()[0];
@@ -497,7 +504,7 @@ const stopContainer = (pod: SimPod, exit: Exit | undefined): void => {
   pod.ready = false;
 };
 
-/** The snapshot that claims name, and its data. */
+/** The snapshot that EtcdClusters bootstrap from, and its data. */
 const STORED = 'pvc://backups/orders.db';
 const STORED_DISK = { clusterID: 'of the snapshot', revision: 42n };
 
@@ -522,7 +529,7 @@ const storedAt = (w: Simulation, uri: string): Source | undefined =>
 
 type Source = { readonly clusterID: string | undefined; readonly revision: bigint };
 
-/** Makes a new cluster of one member with this data. */
+/** Creates a new single-member cluster from this data. */
 const restored = (
   w: Simulation,
   pod: SimPod,
@@ -549,7 +556,7 @@ const restored = (
   return { directory: to, clusterID: id, memberID, revision };
 };
 
-/** Does what the containers of the seeding Pod do: they copy the data, take a snapshot of the copy, and restore it as a new cluster. */
+/** Simulates the seed Pod, which copies the data, takes a snapshot of the copy and restores it as a new cluster. */
 const fillVolume = (w: Simulation, pod: SimPod, seed: NonNullable<SimPod['seed']>): void => {
   const source = w.volumes.find(({ name }) => name === seed.source);
   const target = w.volumes.find(({ name }) => name === seed.to);
@@ -563,8 +570,8 @@ const fillVolume = (w: Simulation, pod: SimPod, seed: NonNullable<SimPod['seed']
   const lost = from.clusterID;
   const busy = w.pods.find((one) => runs(one) && one.seed === undefined && diskOf(w, one)?.clusterID === lost);
   if (busy !== undefined && stored === undefined)
-    throw new Violation(`${busy.name} of the lost cluster runs while another is made from it`);
-  // With data in memory, this Pod only tests the snapshot. The member's own Pod restores it again.
+    throw new Violation(`${busy.name} of the lost cluster is running while a new cluster is seeded from it`);
+  // With in-memory storage this Pod only verifies the snapshot, and the member's own Pod restores it again.
   if (target !== undefined) target.disk = restored(w, pod, from, seed);
   pod.phase = 'Succeeded';
   seed.done = true;
@@ -576,7 +583,7 @@ export const turnKubelet = (w: Simulation): void => {
   for (const volume of w.volumes) if (!volume.deleting && w.unprovisioned === undefined) volume.bound = true;
   w.volumes = w.volumes.filter(({ deleting, name }) => !deleting || w.pods.some((pod) => pod.name === name));
   if (w.unschedulable !== undefined || w.imageTrouble !== undefined) return;
-  // Members of a new cluster need each other to start. So select all containers that can start before any of them runs.
+  // Members of a new cluster need each other to start, so select all startable containers before starting any.
   const starting = w.pods.filter((pod) => {
     if (pod.container.running || pod.deleting || pod.lost || pod.phase === 'Failed') return false;
     if (pod.seed !== undefined) {
@@ -584,7 +591,7 @@ export const turnKubelet = (w: Simulation): void => {
       return false;
     }
     const volume = w.volumes.find(({ name }) => name === pod.name);
-    // A Pod that has started on its volume keeps it. A new Pod cannot start on a volume that is being deleted.
+    // A Pod that has already started keeps its volume, but a new Pod cannot start on one that is being deleted.
     return pod.memory || (volume?.bound === true && (!volume.deleting || pod.container.id !== undefined));
   });
   for (const pod of starting) {
@@ -603,12 +610,12 @@ const removeMemberObject = (w: Simulation, member: SimMember): void => {
   else w.members = w.members.filter((one) => one !== member);
 };
 
-/** Simulates garbage collection, the namespace controller, and the finalizer of a claim that was deleted in the foreground. */
+/** Simulates garbage collection, the namespace controller and foreground deletion of the EtcdCluster. */
 export const turnCollector = (w: Simulation): void => {
   if (w.namespaceTerminating) {
     const podsLeft = w.pods.some(({ deleting }) => !deleting);
     for (const pod of w.pods) pod.deleting = true;
-    // Seen on a real cluster: Kubernetes ends the Pods more than a second before it marks other objects as deleted.
+    // On a real cluster, Kubernetes terminates the Pods more than a second before it marks other objects for deletion.
     if (podsLeft) return;
     for (const volume of [...w.volumes, ...w.retained]) volume.deleting = true;
     w.retained = [];
@@ -668,7 +675,7 @@ export const turnCrossplane = (w: Simulation): void => {
   const { etcdCluster } = w;
   if (!w.composing || etcdCluster === undefined || etcdCluster.deleting || w.namespaceTerminating) return;
   const { version, memberVersion, medium } = acceptedOf(w, etcdCluster);
-  // Members follow the medium that the EtcdQuorum had before this call.
+  // Members use the medium that the EtcdQuorum had before this call.
   const shape = { ...etcdCluster.shape, version: memberVersion, medium: w.quorum?.spec.medium ?? medium };
   const spec: EtcdQuorumSpec = {
     replicas: etcdCluster.replicas,
@@ -681,7 +688,7 @@ export const turnCrossplane = (w: Simulation): void => {
     w.quorum = { uid: draw(w, 'quorum'), version: 1, generation: 1, controllerUID: etcdCluster.uid, spec, status: {} };
   } else {
     w.quorum.controllerUID = etcdCluster.uid;
-    // The runtime owns this field, so Crossplane does not remove it.
+    // The controller owns this field, so Crossplane does not remove it.
     const { resourceRefs } = w.quorum.spec;
     if (resourceRefs !== undefined) spec.resourceRefs = resourceRefs;
     if (JSON.stringify(w.quorum.spec) !== JSON.stringify(spec)) {
@@ -742,13 +749,13 @@ export const turnCrossplane = (w: Simulation): void => {
     member.composed = false;
     removeMemberObject(w, member);
   }
-  // Copies the cluster ID only if it was recorded under this very claim. The ID of an earlier claim of the same name would mean that
-  // this cluster has existed, and would stay for ever.
+  // Copy the cluster ID only if it was recorded for this EtcdCluster. An ID from an earlier one of the same name would
+  // permanently mark this cluster as already bootstrapped.
   const { clusterID, clusterUID } = w.quorum.status;
   if (clusterUID === etcdCluster.uid) etcdCluster.clusterID = clusterID ?? etcdCluster.clusterID;
 };
 
-/** Lets `ms` pass, in which Kubernetes, Crossplane and etcd do their work. */
+/** Advances the clock by `ms` and lets Kubernetes, Crossplane and etcd act. */
 export const turn = (w: Simulation, ms = 1_000): void => {
   w.now += ms;
   turnCollector(w);
@@ -758,7 +765,7 @@ export const turn = (w: Simulation, ms = 1_000): void => {
   check(w);
 };
 
-// What the runtime observes
+// Observation
 
 const isLearnerOf = (etcd: SimEtcd | undefined, { memberID }: Disk): boolean =>
   etcd?.members.some(({ id, isLearner }) => id === memberID && isLearner) === true;
@@ -878,7 +885,7 @@ const observedVolume = (w: Simulation, volume: SimVolume): ObservedVolume => ({
   trouble: volume.bound ? undefined : w.unprovisioned,
 });
 
-/** Reads the list as the runtime does: from the leader, or else from a member that knows a leader. */
+/** Reads the member list as the controller does: from the leader, or else from a member that has a leader. */
 const membershipOf = (w: Simulation, pods: readonly ObservedPod[]): Fact<EtcdMembership> => {
   const led = pods.flatMap(({ etcd }) =>
     etcd.known && etcd.value.leaderId !== undefined && !etcd.value.isLearner ? [etcd.value] : [],
@@ -886,11 +893,11 @@ const membershipOf = (w: Simulation, pods: readonly ObservedPod[]): Fact<EtcdMem
   const speaker = led.toSorted((a, b) => Number(b.leaderId === b.memberId) - Number(a.leaderId === a.memberId))[0];
   const etcd = w.etcd.find(({ id }) => id === speaker?.clusterId);
   return etcd === undefined
-    ? unknown('no member answers that knows of a leader')
+    ? unknown('no reachable member has a leader')
     : known({ clusterId: etcd.id, members: etcd.members });
 };
 
-/** Adds what the runtime finds out about listed members without an EtcdMember: their objects, and whether one answers. */
+/** For each listed member without an EtcdMember, adds its remaining objects and whether it responds. */
 const withStrangers = (w: Simulation, observed: Observed): Observed => {
   const operation = observed.quorum?.status.operation;
   if (operation !== undefined && operation.kind !== 'RemoveOrphan') return observed;
@@ -910,7 +917,7 @@ const withStrangers = (w: Simulation, observed: Observed): Observed => {
   return strangers.length === 0 ? observed : { ...observed, unknownMembers: strangers };
 };
 
-/** Pods and volumes that another operator made, and our own ones that have lost their EtcdMember. */
+/** Pods and volumes created by another operator, and our own that have lost their EtcdMember. */
 const foreignOf = (w: Simulation): readonly ObservedForeign[] => {
   const slots = new Set(w.members.map(({ name }) => name));
   const isLeft = ({ name, member, deleting }: SimPod | SimVolume): boolean =>
@@ -1007,19 +1014,19 @@ const lastSeenIn = (w: Simulation): Pick<Observed, 'lastSeen'> => {
   return revision === undefined ? {} : { lastSeen: { clusterID, revision, at: w.now } };
 };
 
-/** What the runtime sees. In a settled cluster it does not ask for the claim and the namespace, so they are unknown. */
+/** The controller's view. In steady state it does not read the EtcdCluster or the namespace, so both are unknown. */
 export const observe = (w: Simulation): Observed => {
   const observed = withStrangers(w, observedContext(w));
   return mustReadClaim(observed)
     ? observed
     : {
         ...observed,
-        etcdCluster: unknown('not asked in this pass'),
-        namespaceTerminating: unknown('not asked in this pass'),
+        etcdCluster: unknown('not read in this reconcile'),
+        namespaceTerminating: unknown('not read in this reconcile'),
       };
 };
 
-// The steps of the runtime
+// Step execution
 
 const writeMember = (w: Simulation, uid: string, status: EtcdMemberStatus): void => {
   const member = w.members.find((one) => one.uid === uid);
@@ -1028,11 +1035,11 @@ const writeMember = (w: Simulation, uid: string, status: EtcdMemberStatus): void
   w.writes.member[member.name] = (w.writes.member[member.name] ?? 0) + 1;
 };
 
-/** The passes that have written to the EtcdQuorum. Their next write builds on their own first one. */
+/** The reconciles that have already written to the EtcdQuorum, whose later writes build on their first. */
 const decisionsWriting = new WeakSet<Decision>();
 
 const writeQuorum = (w: Simulation, decision: Decision, status: EtcdQuorumStatus): void => {
-  // The API server refuses a write if the object has changed since the pass read it.
+  // The API server rejects the write if the object has changed since this reconcile read it.
   if (w.quorum === undefined || w.quorum.uid !== decision.clusterState.quorum?.uid) return;
   const { version } = decision.clusterState.quorum as unknown as { version: number };
   if (w.quorum.version !== version && !decisionsWriting.has(decision)) return;
@@ -1068,7 +1075,7 @@ const begun = (w: Simulation, s: ClusterState, step: BeginOperation): Partial<Et
   ...(step.cause === undefined ? {} : { repairs: withRepair(s, step.target, step.cause) }),
 });
 
-/** Raises the lowest revision that the volume's member may have at its next start. */
+/** Raises the minimum revision that the volume's member must have at its next start. */
 const raiseFloor = (w: Simulation, name: string): void => {
   const volume = w.volumes.find((one) => one.name === name);
   const highest = w.revisions[name];
@@ -1102,19 +1109,19 @@ const letGo = (w: Simulation, { uid }: ObjectName, { until, of }: Partial<Retent
 const wasRefused = ({ status }: SimMember): boolean =>
   status.phase === 'Failed' && (status.conditions ?? []).some(({ reason }) => reason === 'ForeignData');
 
-/** Throws if the data of a listed voter would be deleted, unless the claim is deleted as well. */
+/** Throws if a listed voter's data would be deleted, unless the EtcdCluster is also being deleted. */
 const guardData = (w: Simulation, { disk, member: name }: SimPod | SimVolume, what: string): void => {
   const etcd = w.etcd.find(({ id }) => id === disk?.clusterID);
   if (w.namespaceTerminating || w.etcdCluster === undefined || w.etcdCluster.deleting) return;
   const keeper = w.members.find((member) => member.name === name);
-  // The runtime refused this data as another cluster's, and no person has given it up.
+  // The controller rejected this data as another cluster's, and the user has not agreed to discard it.
   if (etcd?.foreign === true && what.startsWith('volume ') && keeper?.deleting === false && wasRefused(keeper)) {
-    throw new Violation(`${what} holds data that was refused, and is deleted without a person having asked for it`);
+    throw new Violation(`${what} holds rejected data and is deleted without the user's request`);
   }
   if (etcd === undefined || !etcd.served || etcd.foreign || !w.served.includes(etcd.id)) return;
   const owner = keeper?.controllerUID;
   const collected = owner !== undefined && owner !== w.etcdCluster.uid;
-  // Data of a cluster that a person gave up may go only when the new cluster has all its members.
+  // An abandoned cluster's data may be deleted only once the new cluster has all its members.
   if (w.givenUp.includes(etcd.id)) {
     const present = w.etcd.find(({ id }) => id === w.quorum?.status.clusterID);
     const complete = present !== undefined && runningMembers(w, present).length >= w.etcdCluster.replicas;
@@ -1246,7 +1253,7 @@ function* seedVolume(
   return undefined;
 }
 
-/** The cluster to which the runtime sends its calls, if it can reach etcd. */
+/** The cluster that receives the controller's requests, if etcd is reachable. */
 const reachedCluster = (w: Simulation, decision: Decision): SimEtcd | undefined =>
   w.etcd.find(({ id }) => id === decision.clusterState.clusterID && !w.blind.etcd);
 
@@ -1257,7 +1264,7 @@ const keepsQuorum = (w: Simulation, etcd: SimEtcd, members: readonly EtcdMember[
   return voters.filter(({ id }) => alive.has(id)).length > voters.length / 2;
 };
 
-/** Carries out the step, one effect after the other. The runtime may die at any `yield`. */
+/** Executes the step one effect at a time. The controller may crash at any `yield`. */
 function* act(w: Simulation, decision: Decision): Generator<void, Cause | undefined> {
   const { step, clusterState } = decision;
   switch (step.do) {
@@ -1374,7 +1381,7 @@ function* act(w: Simulation, decision: Decision): Generator<void, Cause | undefi
         yield;
       }
       return undefined;
-    // No old member of these stories has a Pod behind the Service.
+    // In these scenarios, no old member has a Pod behind the Service.
     case 'LabelOldMember':
       return undefined;
     case 'StopWrongData': {
@@ -1434,7 +1441,7 @@ function* act(w: Simulation, decision: Decision): Generator<void, Cause | undefi
       const etcd = reachedCluster(w, decision);
       if (etcd === undefined || etcd.leader === undefined)
         return { reason: 'ClusterUnreachable', message: 'no leader' };
-      // etcd answers PeerURLExists, which the runtime takes for success: an earlier call has added this member.
+      // etcd returns PeerURLExists, which the controller treats as success because an earlier call added the member.
       if (etcd.members.some(({ peerURLs }) => peerURLs.includes(step.peerURL))) return undefined;
       if (etcd.members.some(({ isLearner }) => isLearner))
         return { reason: 'EtcdRefused', message: 'too many learner members in cluster' };
@@ -1451,7 +1458,8 @@ function* act(w: Simulation, decision: Decision): Generator<void, Cause | undefi
       const etcd = reachedCluster(w, decision);
       if (etcd?.leader === undefined) return { reason: 'ClusterUnreachable', message: 'no leader' };
       const line = etcd.members.find(({ id }) => id === step.memberID);
-      if (line?.isLearner !== false) throw new Violation(`the line of ${step.memberID} is written, which is no voter`);
+      if (line?.isLearner !== false)
+        throw new Violation(`CommitEntry updates member ${step.memberID}, which is not a voter`);
       appendEntry(w, etcd);
       return undefined;
     }
@@ -1534,7 +1542,7 @@ function* act(w: Simulation, decision: Decision): Generator<void, Cause | undefi
     case 'RecordDefrag':
     case 'DefragmentAsked':
     case 'Disarm':
-      // This simulation raises no alarms and has no EtcdDefrag. The stories in test/controllers cover them with the fake etcd.
+      // Alarms and EtcdDefrags are not simulated. The tests in test/controllers cover them with the fake etcd.
       return undefined;
     case 'BeginRecovery':
       w.givenUp = [...w.givenUp, step.clusterID];
@@ -1679,7 +1687,7 @@ function* act(w: Simulation, decision: Decision): Generator<void, Cause | undefi
     case 'StartRestored':
     case 'CompleteRestoreInPlace':
     case 'GiveUpRestore':
-      throw new Violation(`${step.do}: this simulation has no restore in place; the stories in test/controllers have`);
+      throw new Violation(`${step.do}: restore in place is not simulated; see the tests in test/controllers`);
     case 'GrowVolumes':
       return undefined;
     case 'BeginReturn':
@@ -1750,7 +1758,7 @@ function* act(w: Simulation, decision: Decision): Generator<void, Cause | undefi
     case 'RecordAuth':
     case 'UseCertificate':
     case 'FetchCertificates':
-      throw new Violation(`${step.do}: this simulation has neither TLS nor passwords`);
+      throw new Violation(`${step.do}: TLS and passwords are not simulated`);
     default:
       return step satisfies never;
   }
@@ -1774,14 +1782,19 @@ function* record(w: Simulation, decision: Decision, fault: Cause | undefined): G
 
 export type Pass = { readonly decision: Decision; readonly fault: Cause | undefined; readonly died: boolean };
 
-/** Decides and checks the steps. Only the model uses another planner than the real one, to prove that it finds wrong rules. */
+/**
+ * Plans and validates steps. Only the model checker substitutes another planner, to show that it detects broken rules.
+ */
 export type Planner = {
   readonly decide: (observed: Observed) => Decision;
   readonly veto: (...of: Parameters<typeof brokenInvariant>) => string | undefined;
 };
 export const REAL_PLANNER: Planner = { decide: plan, veto: brokenInvariant };
 
-/** One pass of the runtime, which dies after `life` effects. `seen` may be an old state, as slow caches or a former leader have. */
+/**
+ * Runs one reconcile, crashing after the given number of effects. `observed` may be stale, as with a lagging cache or a
+ * previous leader.
+ */
 export const pass = (
   w: Simulation,
   life = Number.POSITIVE_INFINITY,
@@ -1793,7 +1806,7 @@ export const pass = (
     if (pod?.etcd.known === true && identity.is === 'proven') w.revisions[pod.name] = pod.etcd.value.revision;
   }
   const violation = planner.veto(decision.clusterState, decision.step);
-  if (violation !== undefined) throw new Violation(`veto on ${decision.step.do}: ${violation}`);
+  if (violation !== undefined) throw new Violation(`${decision.step.do} violates an invariant: ${violation}`);
   let left = life;
   const drain = <T>(effects: Generator<void, T>): { done: boolean; value: T | undefined } => {
     for (;;) {
@@ -1815,7 +1828,7 @@ export const pass = (
   return { decision, fault, died: false };
 };
 
-// States that must never exist
+// Forbidden states
 
 export const check = (w: Simulation): void => {
   const ours = w.etcd.filter(({ foreign }) => !foreign);
@@ -1823,11 +1836,11 @@ export const check = (w: Simulation): void => {
   if (led.length > 1 && !w.slow)
     throw new Violation(`two clusters have a leader: ${led.map(({ id }) => id).join(', ')}`);
   const serving = new Set(w.served.filter((id) => !w.givenUp.includes(id)));
-  if (serving.size > 1) throw new Violation(`two clusters took writes: ${w.served.join(', ')}`);
+  if (serving.size > 1) throw new Violation(`two clusters accepted writes: ${w.served.join(', ')}`);
   for (const id of w.givenUp) {
     const etcd = w.etcd.find((one) => one.id === id);
     if (etcd !== undefined && serving.size > 0 && runningMembers(w, etcd).length > 0) {
-      throw new Violation(`a member of ${id} runs beside the cluster that took its place`);
+      throw new Violation(`a member of ${id} is running alongside the cluster that replaced it`);
     }
   }
   for (const etcd of ours) {
@@ -1842,7 +1855,7 @@ export const check = (w: Simulation): void => {
   if (tokens.size > 1 && !w.slow) throw new Violation('Pods of two attempts exist at the same time');
 };
 
-/** Throws if clients can reach a member with foreign data or an unlocked configuration after the runtime has finished its work. */
+/** Throws if clients can reach a member with foreign data or an unlocked configuration once the controller is idle. */
 const checkServing = (w: Simulation): void => {
   for (const pod of w.pods) {
     if (!pod.voterRole || !runs(pod) || pod.verified !== pod.container.id) continue;
@@ -1853,9 +1866,12 @@ const checkServing = (w: Simulation): void => {
   }
 };
 
-// Stories
+// Running scenarios
 
-/** The whole state without clocks and counters. Two simulations with the same fingerprint continue in the same way. */
+/**
+ * The entire state without clocks and counters. Two simulations with the same fingerprint behave identically from then
+ * on.
+ */
 export const fingerprint = (w: Simulation): string =>
   JSON.stringify(
     {
@@ -1880,8 +1896,8 @@ export const fingerprint = (w: Simulation): string =>
 export type Line = { readonly rule: string; readonly step: Step; readonly fault: Cause | undefined };
 
 /**
- * Runs until nothing changes any more. Kubernetes, Crossplane and etcd act only while the runtime has nothing to do.
- * Throws a {@link Violation} if the runtime repeats a step that changes nothing, or if the run does not end.
+ * Runs until the state stops changing. Kubernetes, Crossplane and etcd act only while the controller is idle. Throws a
+ * {@link Violation} if the controller repeats a step that has no effect, or if the run does not terminate.
  */
 export const run = (
   w: Simulation,
@@ -1906,10 +1922,10 @@ export const run = (
     quiet = changed || fingerprint(w) !== before ? 0 : quiet + 1;
     if (quiet >= 6) return decision;
   }
-  throw new Violation(`no end:\n${recent.slice(-12).join('\n')}`);
+  throw new Violation(`the run does not terminate:\n${recent.slice(-12).join('\n')}`);
 };
 
-// Events of a story
+// Scenario events
 
 export const applyCluster = (w: Simulation, replicas = 3, shape: Partial<Shape> = {}): void => {
   if (w.etcdCluster !== undefined) {
@@ -1925,11 +1941,14 @@ export const applyCluster = (w: Simulation, replicas = 3, shape: Partial<Shape> 
     shape: { ...SHAPE, ...shape },
     recovery: undefined,
   };
-  // A claim that finds orphaned members continues their cluster. Any other claim begins a new one.
+  // An EtcdCluster that finds orphaned members adopts their cluster. Any other starts a new one.
   if (!w.members.some(({ deleting, controllerUID }) => !deleting && controllerUID === undefined)) w.served = [];
 };
 
-/** `swept`: the claim is orphaned, but a late reconcile of Crossplane writes the old owner back to the objects that it composes. */
+/**
+ * `swept`: the EtcdCluster is deleted with orphaning, but a late Crossplane reconcile restores the owner reference on
+ * its composed objects.
+ */
 export const deleteEtcdCluster = (w: Simulation, how: 'background' | 'foreground' | 'orphan' | 'swept'): void => {
   if (w.etcdCluster === undefined) return;
   if (how === 'foreground') w.etcdCluster.deleting = true;
@@ -1943,7 +1962,7 @@ export const deleteEtcdCluster = (w: Simulation, how: 'background' | 'foreground
   w.etcdCluster = undefined;
 };
 
-/** Starts a cluster that this operator has not made: a StatefulSet `mydb` of this size. */
+/** Starts a cluster that this operator did not create: a StatefulSet `mydb` of the given size. */
 export const startOldCluster = (w: Simulation, size: number, version: string): void => {
   const id = hash(`old|${version}`);
   w.old = Array.from({ length: size }, (_, i) => `mydb-${i}`);
@@ -2010,10 +2029,13 @@ export const podOf = (w: Simulation, member: string): SimPod | undefined =>
 export const volumeOf = (w: Simulation, member: string): SimVolume | undefined =>
   w.volumes.filter((volume) => volume.member === member && !volume.deleting).at(-1);
 
-/** Ends the container, which then starts again. The caller may change its disk before that. */
+/** Stops the container so that the kubelet restarts it. The caller may change its disk in between. */
 export const restartContainer = (w: Simulation, member: string): void => endContainer(podOf(w, member));
 
-/** Ends the container that uses the member's volume, even in a deleted Pod. Nothing changes data under a running etcd. */
+/**
+ * Stops the container that uses the member's volume, even in a deleted Pod, so that data never changes under a running
+ * etcd.
+ */
 export const endOnVolume = (w: Simulation, member: string): void => {
   const volume = volumeOf(w, member);
   endContainer(volume === undefined ? podOf(w, member) : w.pods.find(({ name }) => name === volume.name));
@@ -2021,12 +2043,12 @@ export const endOnVolume = (w: Simulation, member: string): void => {
 
 const endContainer = (pod: SimPod | undefined): void => {
   if (pod?.container.running !== true) return;
-  // It had run for a long time, so the kubelet's back-off begins anew.
+  // The container had been running for a long time, so the kubelet resets its back-off.
   pod.container.failures = 0;
   stopContainer(pod, { code: 137, message: '' });
 };
 
-/** Puts another cluster's data into the member's directory, as if a person had exchanged the volume. */
+/** Puts another cluster's data in the member's directory, as if the volume had been swapped. */
 export const foreignDisk = (w: Simulation, member: string): void => {
   const volume = volumeOf(w, member);
   if (volume === undefined) return;

@@ -1,6 +1,6 @@
 /**
- * Random days during a takeover: members stop and come back, a person changes the claim, and the EtcdQuorum is deleted. No second
- * cluster may ever have a leader. In the end, the new members must have the old cluster to themselves.
+ * Random events during a takeover: members stop and return, the user edits the spec, and the EtcdQuorum is deleted. A
+ * second cluster must never elect a leader, and the original cluster must end up with only the new members.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -44,14 +44,14 @@ const playDay = (seed: number): string => {
     assert.equal(old?.members.filter(({ name }) => name.startsWith('demo-')).length, 3);
     assert.equal(old?.members.length, 3);
   } catch (error) {
-    throw new Error(`day ${seed}:\n${told.join('\n')}`, { cause: error });
+    throw new Error(`seed ${seed}:\n${told.join('\n')}`, { cause: error });
   }
   return told.join('\n');
 };
 
-test('random faults and edits during a takeover neither form a second cluster nor stop the takeover for good', () => {
+test('random faults and edits during a takeover neither bootstrap a second cluster nor block the takeover permanently', () => {
   const told = Array.from({ length: SEEDS }, (_, seed) => playDay(seed)).join('\n');
-  // With other events, the takeovers might never begin again, or never be given back.
+  // Guards against a change to the events that would leave restarted or rolled-back takeovers untested.
   for (const step of ['RemoveOldMember', 'RemoveMember demo-', 'TakingOver: a new member joins once old member'])
-    assert.ok(told.includes(step), `no day with ${step}`);
+    assert.ok(told.includes(step), `no run reached ${step}`);
 });
